@@ -5,10 +5,13 @@
  *
  *   node build.mjs             Rebuild what changed
  *   node build.mjs --clean     Rebuild everything
+ *   node build.mjs --unbundled Let actors load their modules one by one, so that coverage is measured per source file
  *   node build.mjs --package   Build what is published: with declarations, without tests and source maps
  *   node build.mjs --prepare   The same, but only when another project installs this checkout, as from a git URL
+ *
+ * The build also rewrites code. docs/contributing.md lists how.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { posix, resolve } from 'node:path'
 
 const { basename, dirname, join, relative } = posix
@@ -96,12 +99,11 @@ function withoutImport(code) {
 /** One non-ASCII character, which esbuild leaves in comments and regular expressions, doubles the memory that each thread needs for the source. */
 const asciiOnly = (code) => code.replace(/[\u0080-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
 
-async function compile(source) {
+async function transpile(source, typeScript) {
   const target = outputOf(source)
-  if (modifiedAt(target) >= Math.max(modifiedAt(source), scriptModifiedAt)) return
   // The viewer runs in a browser.
   const usesRealTime = source.startsWith('src/') && source !== realTimeSource && !source.includes('/viewer/')
-  const { code, map } = await transform(readFileSync(source, 'utf8'), {
+  const { code, map } = await transform(typeScript, {
     loader: 'ts',
     format: 'esm',
     target: 'node20',
@@ -114,7 +116,34 @@ async function compile(source) {
   if (source === etcdClientSource) text = text.replace('"@grpc/grpc-js"', `"./${basename(grpcBundle)}"`)
   if (usesRealTime && code.includes('__realTime.'))
     text += `import { realTime as __realTime } from "./${relative(dirname(target), outputOf(realTimeSource))}";\n`
-  write(target, map ? `${text}//# sourceMappingURL=${basename(target)}.map\n` : text)
+  return { code: text, map }
+}
+
+const controllerCatalog = 'src/controllers/catalog.ts'
+
+/** Inlines the controllers' definitions into their catalog. The main thread loads it at start, and pays about 1 ms for each module. */
+async function bundleControllerCatalog() {
+  const outfile = outputOf(controllerCatalog)
+  if (modifiedAt(outfile) >= newest) return
+  // What a definition imports stays a separate module. The catalog is one folder above the definition.
+  const keepImports = ({ path, importer }) =>
+    importer.endsWith('definition.ts') ? { path: `./${join('folder', path)}`, external: true } : undefined
+  await build({
+    ...bundling,
+    entryPoints: [controllerCatalog],
+    outfile,
+    format: 'esm',
+    sourcemap: forPackage ? false : 'linked',
+    plugins: [{ name: 'keep-imports', setup: (bundler) => bundler.onResolve({ filter: /^\./ }, keepImports) }],
+  })
+}
+
+async function compile(source) {
+  if (source === controllerCatalog) return bundleControllerCatalog()
+  const target = outputOf(source)
+  if (modifiedAt(target) >= Math.max(modifiedAt(source), scriptModifiedAt)) return
+  const { code, map } = await transpile(source, readFileSync(source, 'utf8'))
+  write(target, map ? `${code}//# sourceMappingURL=${basename(target)}.map\n` : code)
   if (map) write(`${target}.map`, map)
 }
 
@@ -124,6 +153,12 @@ async function bundleProgram(source) {
   const { codeFileOf } = await import('./dist/src/kernel/thread/code-cache.js')
   const target = outputOf(source, '.cjs')
   const isActor = dirname(source) === 'actors'
+  if (isActor && has('--unbundled')) {
+    write(target, `require('./${basename(outputOf(source))}')\n`)
+    writeCode(resolve(target))
+    // It looks outdated, so the next ordinary build replaces it.
+    return utimesSync(target, 0, 0)
+  }
   if (modifiedAt(target) >= newest && (!isActor || existsSync(codeFileOf(target)))) return
   rmSync(codeFileOf(target), { force: true })
   await build({
@@ -140,6 +175,16 @@ async function bundleProgram(source) {
   if (!isActor) return
   write(target, asciiOnly(withoutImport(readFileSync(target, 'utf8'))))
   writeCode(resolve(target))
+}
+
+/** A patch that does not apply fails a package build. A development build only warns, so that the other tests can run meanwhile. */
+async function writeMutants() {
+  const [target, generator] = ['dist/src/sim/mutants/patched.mjs', './test/generators/mutants.mjs']
+  if (modifiedAt(target) >= Math.max(newest, modifiedAt(generator))) return
+  const { code, problems } = await (await import(generator)).bundleMutants(transpile)
+  if (forPackage && problems.length > 0) throw new Error(problems.join('\n'))
+  for (const problem of problems) console.error(`Warning: ${problem}`)
+  write(target, code)
 }
 
 async function bundleGrpc() {
@@ -273,6 +318,12 @@ async function writeDescriptions() {
   if (!existsSync(target)) (await import('./test/generators/descriptions.mjs')).writeDescriptions(target)
 }
 
+/** `troupe up --in` builds its image from this file. */
+function copyContainerfile() {
+  const source = 'src/cli/container/Containerfile'
+  if (modifiedAt(outputOf(source)) < modifiedAt(source)) write(outputOf(source), readFileSync(source, 'utf8').replaceAll('\r\n', '\n'))
+}
+
 function removeOrphans() {
   const kept = new Set(sources.map((source) => outputOf(source)))
   for (const file of ['dist/src', 'dist/actors', 'dist/test'].flatMap(filesIn))
@@ -298,6 +349,8 @@ const lastWasPackage = !existsSync('dist/test')
 if (has('--clean') || forPackage || lastWasPackage) rmSync('dist', { recursive: true, force: true })
 await finish([...sources.map(compile), bundleGrpc()])
 removeOrphans()
+copyContainerfile()
+await finish([writeMutants()])
 await finish([
   ...programs.map(bundleProgram),
   bundleCommonJs(),

@@ -1,4 +1,4 @@
-/** The API server, on sockets. */
+/** Worker entry of the API server, with real sockets and cryptography. */
 import { apiServerActor } from '../src/apiserver/actor.js'
 import { createAgents } from '../src/apiserver/drivers/agents.js'
 import { openAuditLog } from '../src/apiserver/drivers/audit-log.js'

@@ -1,4 +1,4 @@
-/** The worker of one controller; which one is in its config. */
+/** Worker entry of the built-in controllers. The config selects which one runs. */
 import { controllerActor } from '../src/controllers/actor.js'
 import { removeDirectory } from '../src/controllers/drivers/directories.js'
 import { runActor } from '../src/kernel/thread/entry.js'

@@ -1,4 +1,4 @@
-/** The cluster's DNS on ordinary sockets. */
+/** Worker entry of the cluster's DNS server. */
 import { runActor } from '../src/kernel/thread/entry.js'
 import { dnsActor } from '../src/node/dns/actor.js'
 import { dnsPorts } from '../src/node/dns/drivers/sockets.js'

@@ -1,3 +1,3 @@
-/** The pool's entry: stateless CPU jobs, by name. */
+/** Entry of the job pool. Each export is a stateless, CPU-bound job. */
 export { openApi } from '../src/jobs/open-api.js'
 export { simulate } from '../src/jobs/simulate.js'

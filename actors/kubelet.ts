@@ -1,4 +1,4 @@
-/** One node's kubelet with the runtime its configuration names. */
+/** Worker entry of a node's kubelet. The config selects the container runtime. */
 import { runActor } from '../src/kernel/thread/entry.js'
 import { kubeletActor } from '../src/node/kubelet/actor.js'
 import { kubeletPorts } from '../src/node/kubelet/drivers/ports.js'

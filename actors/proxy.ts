@@ -1,4 +1,4 @@
-/** One node's proxy on ordinary sockets. */
+/** Worker entry of a node's Service proxy. */
 import { runActor } from '../src/kernel/thread/entry.js'
 import { proxyActor } from '../src/node/proxy/actor.js'
 import { proxyPorts } from '../src/node/proxy/drivers/ports.js'

@@ -1,4 +1,4 @@
-/** The scheduler. */
+/** Worker entry of the scheduler. */
 import { runActor } from '../src/kernel/thread/entry.js'
 import { schedulerActor } from '../src/scheduler/actor.js'
 

@@ -19,7 +19,7 @@ export const scenario = {
   name: 'copies',
   controllers: { copier: { watches: configMaps, reconcile } },
   // The workload. Any request can fail, and a request with no response may still have taken effect.
-  async play({ client, until }) {
+  async run({ client, until }) {
     const namespace = 'default'
     const shop = {
       apiVersion: 'v1',

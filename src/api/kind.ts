@@ -1,6 +1,6 @@
 /**
- * A Kind: what the API server must know to serve one resource. The table of the published API gives names, scope, verbs
- * and schema; a kind's own file under kinds/ gives the Strategy: what no schema says.
+ * Defines Kind, the description that the API server needs to serve one resource. Names, scope, verbs and schema come from the generated
+ * tables. The Strategy, written by hand under kinds/, adds the behaviour that a schema cannot express.
  */
 import type { CustomVersions } from './custom/versions.js'
 import type { KubeObject } from './meta/object.js'
@@ -17,22 +17,22 @@ export interface Kind {
   readonly namespaced: boolean
   readonly shortNames: readonly string[]
   readonly categories: readonly string[]
-  /** As discovery lists them: 'create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'. */
+  /** The verbs that discovery lists: 'create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'. */
   readonly verbs: readonly string[]
   readonly subresources: readonly Subresource[]
   readonly schema: ObjectSchema
   readonly strategy: Strategy
   /**
-   * Where its objects live in the store: `/registry/<storage>/[<namespace>/]<name>`. Kinds of several versions (hpa v1
-   * and v2, the two Events) share one, stored in `storedAs`'s form.
+   * The key prefix in the store: `/registry/<storage>/[<namespace>/]<name>`. All versions of a kind (HorizontalPodAutoscaler v1 and v2, the
+   * two Events) share the prefix, and are stored in the `storedAs` version.
    */
   readonly storage: string
   readonly storedAs: { readonly group: string; readonly version: string }
-  /** What every answer warns of: the version is deprecated. */
+  /** For a deprecated version, the warning that is added to every response. */
   readonly deprecation?: string
-  /** Of a custom resource: all its versions. */
+  /** All versions of a custom resource. Absent for built-in kinds. */
   readonly versions?: CustomVersions
-  /** As discovery tells it; absent for kinds without storage. */
+  /** The hash that discovery reports. Absent for kinds that are not stored. */
   readonly storageVersionHash?: string
 }
 
@@ -41,12 +41,12 @@ export interface Subresource {
   readonly name: string
   readonly group?: string
   readonly version?: string
-  /** The kind of its body: 'Scale', 'Eviction', 'PodExecOptions', the kind itself for 'status'. */
+  /** The kind of the request body: 'Scale', 'Eviction', 'PodExecOptions', or the parent kind for 'status'. */
   readonly kind: string
   readonly verbs: readonly string[]
 }
 
-/** One column of the server-side Table, as meta.k8s.io/v1 TableColumnDefinition. */
+/** A column of a server-side Table (meta.k8s.io/v1 TableColumnDefinition). */
 export interface TableColumn {
   readonly name: string
   readonly type: string
@@ -55,27 +55,29 @@ export interface TableColumn {
   readonly priority: number
 }
 
-/** What a strategy may know of the world besides the object: given, so that strategies stay functions. */
+/** A strategy's inputs other than the object. They are passed in so that strategies do no I/O. */
 export interface StrategyContext {
   /** Milliseconds since the epoch. */
   readonly now: number
   readonly uid: () => string
-  /** Absent where there is no cryptography: then signatures are not judged. */
+  /** Absent where no cryptography is available. Signatures are then not verified. */
   readonly verify?: VerifySignature | undefined
-  /** Feature gates that are on though they are off by default. */
+  /** Enabled feature gates that are off by default. */
   readonly gatesOn?: readonly string[] | undefined
 }
 
-/** Who writes an object, and what they may beyond writing it. */
-export interface WriterRights {
+/** The user who writes an object, with access to further authorization checks. */
+export interface WriteAuthorizer {
   readonly user: { readonly name: string; readonly extra?: Readonly<Record<string, readonly string[]>> }
   /** 'create', 'update' or 'patch'. */
   readonly verb: string
   readonly namespace: string
-  /** Undefined when the namespace is not there. */
+  /** Returns undefined if the namespace does not exist. */
   readonly namespaceLabels: () => Readonly<Record<string, string>> | undefined
-  /** Why they may not do this to a subresource of the kind, which need not exist; undefined when they may. */
-  readonly refusal: (asked: {
+  /**
+   * Authorizes a verb on a subresource of the kind, which may be a virtual one. Returns the reason for a denial, or undefined if allowed.
+   */
+  readonly denialReason: (attributes: {
     readonly verb: string
     readonly subresource: string
     readonly namespace: string
@@ -84,77 +86,81 @@ export interface WriterRights {
 }
 
 /**
- * Whether the key (SubjectPublicKeyInfo, DER) has signed the data, in the way that an object identifier names
- * (`1.2.840.10045.4.3.2`). A way or a key that nobody knows has signed nothing.
+ * Verifies a signature. `publicKey` is a DER SubjectPublicKeyInfo and `algorithm` is an OID such as `1.2.840.10045.4.3.2`. Returns false
+ * for an unknown algorithm or key type.
  */
 export type VerifySignature = (publicKey: Uint8Array, algorithm: string, data: Uint8Array, signature: Uint8Array) => boolean
 
 /**
- * What no schema says of a kind. Every member is optional; functions that change an object do so in place (the caller
- * owns the copy), those that judge return all that is wrong, in upstream's order, paths and texts.
+ * The per-kind behaviour of create, update and delete, like upstream's RESTCreateStrategy and RESTUpdateStrategy. `T` is the kind's type.
+ * Objects have been decoded with the kind's schema, but until they pass validation they may lack fields that `T` marks as required.
+ *
+ * Every member is optional. Defaulting and prepare functions modify the object in place, so the caller passes its own copy. Validation
+ * functions return all errors, with upstream's order, paths and messages.
  */
-export interface Strategy {
-  /** Fills in what the versioned defaulting functions of upstream fill in (pkg/apis/<group>/<version>/defaults.go). */
-  readonly applyDefaults?: (object: KubeObject) => void
-  /** Clears status and sets what the server sets, before validation of a create. */
-  readonly prepareForCreate?: (object: KubeObject, context: StrategyContext) => void
-  /** Carries over what an update may not touch (status, allocated fields), before its validation. */
-  readonly prepareForUpdate?: (object: KubeObject, old: KubeObject, context: StrategyContext) => void
-  /** As prepareForUpdate, for the status subresource: all but status (and what upstream lets through) is taken from `old`. */
-  readonly prepareForStatusUpdate?: (object: KubeObject, old: KubeObject, context: StrategyContext) => void
-  readonly validate?: (object: KubeObject, context: StrategyContext) => FieldError[]
+export interface Strategy<T = KubeObject> {
+  /** Applies the same defaults as upstream's pkg/apis/<group>/<version>/defaults.go. */
+  readonly applyDefaults?: (object: T) => void
+  /** Clears the status and sets server-assigned fields. Runs before a create is validated. */
+  readonly prepareForCreate?: (object: T, context: StrategyContext) => void
+  /** Copies from `old` the fields that an update may not change (status, allocated fields). Runs before an update is validated. */
+  readonly prepareForUpdate?: (object: T, old: T, context: StrategyContext) => void
+  /** Like prepareForUpdate, for the status subresource. Resets everything but the status, with the same exceptions as upstream. */
+  readonly prepareForStatusUpdate?: (object: T, old: T, context: StrategyContext) => void
+  readonly validate?: (object: T, context: StrategyContext) => FieldError[]
   /**
-   * Marks an object whose deletion its own controller finishes, in place; false for one that goes as all others do.
-   * Called for the first delete alone.
+   * Marks the object in place so that its controller finishes the deletion. Returns false to delete it the usual way. Only the first delete
+   * request calls it.
    */
-  readonly beginDelete?: (object: KubeObject, context: StrategyContext) => boolean
+  readonly beginDelete?: (object: T, context: StrategyContext) => boolean
   /**
-   * Judges an update; runs after prepareForUpdate. Includes what validate() would say where upstream does so. `warn` hears of
-   * what is wrong and lets the update through.
+   * Validates an update, after prepareForUpdate. It includes the checks of validate() where upstream does. `warn` receives problems that do
+   * not reject the update.
    */
-  readonly validateUpdate?: (
-    object: KubeObject,
-    old: KubeObject,
-    warn: ((text: string) => void) | undefined,
-    context: StrategyContext,
-  ) => FieldError[]
-  readonly validateStatusUpdate?: (
-    object: KubeObject,
-    old: KubeObject,
-    warn: ((text: string) => void) | undefined,
-    context: StrategyContext,
-  ) => FieldError[]
+  readonly validateUpdate?: (object: T, old: T, warn: ((text: string) => void) | undefined, context: StrategyContext) => FieldError[]
+  readonly validateStatusUpdate?: (object: T, old: T, warn: ((text: string) => void) | undefined, context: StrategyContext) => FieldError[]
   /**
-   * What an update judges of metadata once more, after what is common to all kinds: its change, as upstream's rules for most kinds
-   * do (default), all of it as a create would, both, or neither.
+   * The metadata validation that an update repeats after the checks common to all kinds: the change ('change', the default, as upstream
+   * does for most kinds), the whole metadata as in a create ('all'), both, or none.
    */
-  readonly rejudgesMetadata?: 'change' | 'all' | 'both' | 'never'
-  /** What the writer of a new object, or with `old` of a status, may not write; said before all else. */
-  readonly judgeWriter?: (object: KubeObject, old: KubeObject | undefined, rights: WriterRights) => FieldError[]
-  /** Warning texts for create and, with `old`, for update. */
-  readonly warnings?: (object: KubeObject, old?: KubeObject) => string[]
-  /** How the name is judged, `prefix` when it is a generateName; default: DNS subdomain. */
+  readonly revalidatesMetadata?: 'change' | 'all' | 'both' | 'never'
+  /**
+   * Returns errors for fields that this user may not set, in a create or (with `old`) a status update. Runs before all other validation.
+   */
+  readonly authorizeWrite?: (object: T, old: T | undefined, authorizer: WriteAuthorizer) => FieldError[]
+  /** Returns the warnings for a create or, with `old`, an update. */
+  readonly warnings?: (object: T, old?: T) => string[]
+  /** Validates the name. `prefix` is true for a generateName. Default: 'dns-subdomain'. */
   readonly nameRule?:
     | 'dns-subdomain'
     | 'dns-label'
     | 'dns-1035-label'
     | 'path-segment'
-    | ((name: string, prefix: boolean, object: KubeObject) => string[])
-  /** Its name, labels and the rest of its metadata are judged only where nothing else is wrong with a new one. */
-  readonly judgesMetadataLast?: boolean
-  /** PUT to an absent name creates it. */
+    | ((name: string, prefix: boolean, object: T) => string[])
+  /** On create, validates the metadata (name, labels and so on) only if there are no other errors. */
+  readonly validatesMetadataLast?: boolean
+  /** Whether a PUT creates an object that does not exist. */
   readonly allowCreateOnUpdate?: boolean
-  /** PUT without resourceVersion is allowed; default true. */
+  /** Whether a PUT without a resourceVersion is allowed. Default: true. */
   readonly allowUnconditionalUpdate?: boolean
-  /** metadata.generation is kept: 1 at creation, one more with each change of anything but metadata and status, unless 'uncounted'. */
+  /**
+   * Whether metadata.generation is maintained. It starts at 1 and, unless 'uncounted', increases with each change outside metadata and
+   * status.
+   */
   readonly hasGeneration?: boolean | 'uncounted'
-  /** Field selectors beyond metadata.name and metadata.namespace. */
-  readonly selectableFields?: Readonly<Record<string, (object: KubeObject) => string>>
-  /** Fields that server-side apply takes away from the managers of the main resource ('status') and of /status ('spec', ...). */
+  /** Supported field selectors in addition to metadata.name and metadata.namespace. */
+  readonly selectableFields?: Readonly<Record<string, (object: T) => string>>
+  /**
+   * Fields that server-side apply excludes from the managed fields: `main` for writes to the main resource (usually 'status'), and `status`
+   * for writes to /status (usually 'spec').
+   */
   readonly resetFields?: { readonly main?: readonly string[]; readonly status?: readonly string[] }
-  /** Columns of the Table beyond which `row` gives cells in the same order. Absent: Name and Created At. */
+  /** The Table's columns. `row` returns the cells in the same order. Default: Name and Created At. */
   readonly columns?: readonly TableColumn[]
-  readonly row?: (object: KubeObject, now: number) => unknown[]
-  /** Grace period of a delete in seconds; absent or 0: the object goes at once. See registry/rest RESTGracefulDeleteStrategy. */
-  readonly gracePeriodSeconds?: (object: KubeObject, requested: number | bigint | undefined) => number | bigint
+  readonly row?: (object: T, now: number) => unknown[]
+  /**
+   * Returns the grace period of a delete in seconds. If absent or 0, the object is deleted immediately. See RESTGracefulDeleteStrategy in
+   * registry/rest.
+   */
+  readonly gracePeriodSeconds?: (object: T, requested: number | bigint | undefined) => number | bigint
 }

@@ -1,9 +1,6 @@
 /**
- * Which kinds there are: by kind, by resource, by group-version, in the order in which Kubernetes tells them. A Registry
- * is a value that an API server owns: the built-in kinds come from the tables of the published API joined with the
- * strategies of kinds/catalog.ts, custom resources are added and removed at run time.
- *
- * Next: kind.ts, schema/table.ts, discovery/, openapi/.
+ * The registry of served kinds, indexed by kind, resource and group-version, in discovery order. Each API server owns one. Built-in kinds
+ * combine the generated tables with the strategies in kinds/catalog.ts. Custom resources are added and removed at run time.
  */
 import { defined } from '../base/assert.js'
 import type { CustomVersions } from './custom/versions.js'
@@ -11,8 +8,8 @@ import { disabledResources, disabledTables, order } from './generated/disabled.j
 import { groupVersions } from './generated/group-versions.js'
 import { resources } from './generated/resources.js'
 import { tables } from './generated/tables.js'
-import type { Kind, Strategy, Subresource } from './kind.js'
-import { strategies } from './kinds/catalog.js'
+import type { Kind, Subresource } from './kind.js'
+import { builtInStrategy } from './kinds/catalog.js'
 import { deprecationOf } from './kinds/deprecations.js'
 import type { GroupVersionKind, GroupVersionResource } from './meta/object.js'
 import { SchemaTable } from './schema/table.js'
@@ -32,82 +29,85 @@ export interface GroupVersions {
 const keyOf = (group: string, version: string, name: string): string => `${group}/${version}/${name}`
 
 export class Registry {
-  /** All types of the published API by name; kinds added at run time are not among them. */
+  /** The schemas of all built-in types. Kinds added at run time are not included. */
   readonly schemas: SchemaTable
-  /** The versions of custom resources by where they are stored (Kind.storage); also of those whose storage version is not served. */
+  /** The versions of each custom resource, keyed by Kind.storage. Includes resources whose storage version is not served. */
   readonly customVersions = new Map<string, CustomVersions>()
   readonly #byKind = new Map<string, Kind>()
   readonly #byResource = new Map<string, Kind>()
   readonly #groups = new Map<string, { versions: string[] }>()
 
-  /** A registry with these kinds, whose group-versions keep the order in which they first appear. */
+  /** Group-versions keep the order in which they first appear in `kinds`. */
   constructor(schemas: SchemaTable, kinds: Iterable<Kind> = []) {
     this.schemas = schemas
     for (const kind of kinds) this.#put(kind, undefined)
   }
 
-  /** The kind of stored or created resources with this name; undefined for lists, options and the like (see schemaOf). */
+  /** Looks up a kind that has its own resource. For lists, options and similar kinds, use schemaOf(). */
   findKind({ group, version, kind }: GroupVersionKind): Kind | undefined {
     return this.#byKind.get(keyOf(group, version, kind))
   }
 
-  /** The kind served at this resource: {group: 'apps', version: 'v1', resource: 'deployments'}. */
+  /** Looks up a kind by resource, such as {group: 'apps', version: 'v1', resource: 'deployments'}. */
   findResource({ group, version, resource }: GroupVersionResource): Kind | undefined {
     return this.#byResource.get(keyOf(group, version, resource))
   }
 
-  /** The schema of any kind a body may have: resources, lists, reviews, Binding, Eviction, Scale, TokenRequest, DeleteOptions. */
+  /**
+   * Returns the schema of any kind that a body may have: resources, lists, reviews, Binding, Eviction, Scale, TokenRequest and
+   * DeleteOptions.
+   */
   schemaOf(gvk: GroupVersionKind): ObjectSchema | undefined {
     return this.findKind(gvk)?.schema ?? this.schemas.findKind(gvk)
   }
 
-  /** All kinds, group by group in the order of groups(), within a group-version as discovery lists them. */
+  /** Yields all kinds in discovery order. */
   *kinds(): IterableIterator<Kind> {
     for (const { group, version } of this.groupVersions()) yield* this.kindsOf(group, version)
   }
 
-  /** The kinds of one group-version, in discovery's order (by resource name). */
+  /** Returns the kinds of one group-version in discovery order (by resource name). */
   kindsOf(group: string, version: string): readonly Kind[] {
     return [...this.#byResource.values()].filter((kind) => kind.group === group && kind.version === version)
   }
 
-  /** The groups in discovery's order: core (''), then by priority; each with its versions, the preferred one first. */
+  /** Returns the groups in discovery order: core ('') first, then by priority. */
   groups(): readonly GroupVersions[] {
     return [...this.#groups].map(([group, { versions }]) => ({ group, versions })).filter(({ versions }) => versions.length > 0)
   }
 
-  /** All group-versions in discovery's order. */
+  /** Returns all group-versions in discovery order. */
   groupVersions(): readonly GroupVersion[] {
     return this.groups().flatMap(({ group, versions }) => versions.map((version) => ({ group, version })))
   }
 
-  /** Whether anything is served under this group-version. */
+  /** Reports whether the group-version has any kind. */
   serves({ group, version }: GroupVersion): boolean {
     return this.#groups.get(group)?.versions.includes(version) ?? false
   }
 
-  /** Whether a group has kinds of the server's own. */
+  /** Reports whether the group has a built-in kind. */
   hasBuiltIn(group: string): boolean {
     return (this.#groups.get(group)?.versions ?? []).some((version) =>
       this.kindsOf(group, version).some(({ versions }) => versions === undefined),
     )
   }
 
-  /** The version clients are to use unless they ask for one; undefined for an unknown group. */
+  /** Returns a group's preferred version, or undefined for an unknown group. */
   preferredVersion(group: string): string | undefined {
     return this.#groups.get(group)?.versions[0]
   }
 
   /**
-   * Adds a kind or replaces the one of the same name. `order` compares versions of its group (custom resources: the
-   * kube-aware order of compareVersions()); without it a new version goes last, as does a new group.
+   * Adds or replaces a kind. `order` sorts the versions of its group, and custom resources pass compareVersions(). Without it a new version
+   * goes last. A new group always goes last.
    */
   add(kind: Kind, order?: (a: string, b: string) => number): void {
     this.remove(kind)
     this.#put(kind, order)
   }
 
-  /** Takes a kind out; a group-version without kinds is gone with it. */
+  /** Removes a kind, and its group-version if that becomes empty. */
   remove({ group, version, kind }: GroupVersionKind): void {
     const old = this.#byKind.get(keyOf(group, version, kind))
     if (!old) return
@@ -129,7 +129,7 @@ export class Registry {
   }
 }
 
-/** Orders versions as apimachinery's version.CompareKubeAwareVersionStrings, best first: v2, v1, v2beta1, v1alpha1, foo. */
+/** Sorts versions by priority, like apimachinery's version.CompareKubeAwareVersionStrings: v2, v1, v2beta1, v1alpha1, foo. */
 export function compareVersions(a: string, b: string): number {
   const [x, y] = [rankOf(a), rankOf(b)]
   for (let i = 0; i < 3; i++) if (x[i] !== y[i]) return (y[i] ?? 0) - (x[i] ?? 0)
@@ -142,13 +142,13 @@ function rankOf(version: string): readonly number[] {
   return [m[2] === undefined ? 3 : m[2] === 'beta' ? 2 : 1, Number(m[1]), Number(m[3] ?? 0)]
 }
 
-/** Group-versions that are served otherwise than by default: 'resource.k8s.io/v1beta1' on, 'policy/v1' off. */
+/** Group-versions to enable (such as 'resource.k8s.io/v1beta1') or disable (such as 'policy/v1') relative to the default. */
 export interface ServedApis {
   readonly apisOn?: readonly string[] | undefined
   readonly apisOff?: readonly string[] | undefined
 }
 
-/** A registry of everything Kubernetes 1.36 serves by default, or as it is told. Each call makes a new one. */
+/** Creates a registry of the APIs that Kubernetes 1.36 serves by default, adjusted by `apisOn` and `apisOff`. */
 export function builtinRegistry({ apisOn = [], apisOff = [] }: ServedApis = {}): Registry {
   const schemas = new SchemaTable([...tables, ...tablesFor(apisOn)], groupVersions)
   const registry = new Registry(schemas, builtinKinds(schemas, apisOn.length === 0 ? resources : resourcesWith(apisOn)))
@@ -159,13 +159,15 @@ export function builtinRegistry({ apisOn = [], apisOff = [] }: ServedApis = {}):
   return registry
 }
 
-/** What their groups define besides v1: an object may be stored in a version that is not served. */
+/**
+ * Returns the tables of all non-default versions in the enabled groups, because an object may be stored in a version that is not served.
+ */
 function tablesFor(apisOn: readonly string[]): readonly string[] {
   const groups = new Set(apisOn.map((name) => name.split('/')[0]))
   return Object.entries(disabledTables).flatMap(([name, table]) => (groups.has(name.split('/')[0]) ? [table] : []))
 }
 
-/** The resources that are always there and those of these group-versions, each where discovery has it. */
+/** Returns the resource table for the default and the enabled group-versions, in discovery order. */
 function resourcesWith(apisOn: readonly string[]): string {
   const sections = new Map(
     `${resources}\n${disabledResources}`.split(/\n(?=# )/).map((section) => [section.slice(2, section.indexOf('\n')), section]),
@@ -177,7 +179,10 @@ function resourcesWith(apisOn: readonly string[]): string {
     .join('\n')
 }
 
-/** Names of stored collections that are not the resource's (upstream's SpecialDefaultResourcePrefixes and the two side servers'). */
+/**
+ * Storage prefixes that differ from the resource name (upstream's SpecialDefaultResourcePrefixes, the aggregator and the apiextensions
+ * server).
+ */
 const storages: Readonly<Record<string, string>> = {
   '/replicationcontrollers': 'controllers',
   '/endpoints': 'services/endpoints',
@@ -188,14 +193,17 @@ const storages: Readonly<Record<string, string>> = {
   'apiextensions.k8s.io/customresourcedefinitions': 'apiextensions.k8s.io/customresourcedefinitions',
 }
 
-/** Versions that kinds are stored in which have no v1, where they have several (default_storage_factory_builder.go). */
+/** Storage versions of kinds that have several versions but no v1 (default_storage_factory_builder.go). */
 const storageVersions: Readonly<Record<string, string>> = {
   ClusterTrustBundle: 'v1beta1',
   DeviceTaintRule: 'v1alpha3',
   LeaseCandidate: 'v1beta1',
 }
 
-/** Kinds that are stored as another's: both Events in the core form, every version of the autoscaler as v2, all others as v1. */
+/**
+ * Returns a kind's storage version. Both Event kinds are stored as core/v1, HorizontalPodAutoscaler as v2, and other kinds as v1 if that
+ * exists.
+ */
 function storedAsOf({ group, version, kind }: GroupVersionKind, schemas: SchemaTable): GroupVersion {
   if (group === 'events.k8s.io') return { group: '', version: 'v1' }
   if (kind === 'HorizontalPodAutoscaler') return { group, version: 'v2' }
@@ -251,15 +259,10 @@ function kindOf(gvk: GroupVersionKind, line: string, subresources: readonly Subr
     verbs: listed(verbs),
     subresources,
     schema,
-    strategy: strategyOf(gvk),
+    strategy: builtInStrategy(gvk),
     storage: storages[`${gvk.group}/${plural}`] ?? plural,
     storedAs: storedAsOf(gvk, schemas),
     ...(hash === '-' ? {} : { storageVersionHash: hash }),
     ...(deprecation ? { deprecation } : {}),
   }
-}
-
-function strategyOf({ group, version, kind }: GroupVersionKind): Strategy {
-  const prefix = group === '' ? 'core' : group
-  return strategies[`${prefix}/${version}/${kind}`] ?? strategies[`${prefix}/${kind}`] ?? {}
 }

@@ -1,7 +1,7 @@
 /**
- * The API server as an actor: the half that stores objects behind the half that judges requests, at two doors: HTTPS for
- * the world (the Listener port) and messages for the cast. It listens as soon as it has started; requests for objects
- * wait until the watch cache of the store is filled.
+ * The API server actor. It wraps the resource handler (resource/resources.ts) in the handler chain (pipeline/handler-chain.ts), and serves
+ * both HTTPS requests, through the Listener port, and messages from other actors. It listens as soon as it starts. Requests wait until the
+ * watch cache has synced.
  */
 
 import { type CompiledOpenApi, compileOpenApi } from '../api/openapi/compile.js'
@@ -14,36 +14,38 @@ import { networkPolicyWarning } from './admission/network-policy-warning.js'
 import { authenticationConfig, frontProxyOf } from './aggregation/authentication-config.js'
 import { createAudit } from './audit/audit.js'
 import { createSecretTokens } from './authn/secret-tokens.js'
+import { userOfSender } from './authn/sender.js'
 import { bootstrapPolicy, dnsPolicy, podNetworkPolicy } from './authz/bootstrap-policy.js'
 import { escalationPlugin } from './authz/escalation-plugin.js'
 import { defaultStorageClass } from './bootstrap/default-storage-class.js'
+import { dnsConfigMap } from './bootstrap/objects.js'
 import type { ApiServerConfig } from './config.js'
 import { flowControlObjects } from './flowcontrol/bootstrap-objects.js'
 import { type ProcessUsage, storedBytes } from './metrics/gauges.js'
-import { accessWebhooks, type ExtraPorts, shownSettings, storeInTheClear, tokenAuthenticators } from './optional-features.js'
-import { answerCall, answerStream } from './pipeline/actor-requests.js'
+import { accessWebhooks, type OptionalPorts, shownSettings, tokenAuthenticators, withEncryption } from './optional-features.js'
+import { serveCall, serveStream } from './pipeline/actor-requests.js'
 import { withBrowserHeaders } from './pipeline/cors.js'
-import { createFront, createIdentity, type Identity } from './pipeline/front.js'
+import { createHandlerChain, createIdentity, type Identity } from './pipeline/handler-chain.js'
 import type { Pipeline } from './pipeline/pipeline.js'
 import type { CreateCrypto } from './ports/crypto.js'
 import type { ApiServerProtocol } from './protocol.js'
-import type { AccessQuestion } from './resource/resources.js'
+import type { AccessCheck } from './resource/resources.js'
 import { createResources, type ResourceSettings } from './resource/resources.js'
 
-export interface ApiServerPorts extends ExtraPorts {
+export interface ApiServerPorts extends OptionalPorts {
   readonly createCrypto: CreateCrypto
   /** Replacements for the ports that connect to pods. */
-  readonly throughPodNetwork?: (network: NonNullable<ApiServerConfig['podNetwork']>) => Pick<ExtraPorts, 'outbound' | 'forwarding'>
-  /** Absent on a stage without sockets: then only the cast is served. */
+  readonly throughPodNetwork?: (network: NonNullable<ApiServerConfig['podNetwork']>) => Pick<OptionalPorts, 'outbound' | 'forwarding'>
+  /** Absent in the simulator, where only actors are served. */
   readonly listener?: Listener
   readonly compression: CreateHeaderCompression
-  /** Absent: the documents are made here, without descriptions. */
+  /** If absent, the OpenAPI documents are built on this thread, without field descriptions. */
   readonly compileOpenApi?: (apis: ServedApis) => Promise<CompiledOpenApi>
-  /** Absent on a stage without a process. */
+  /** Absent in the simulator. */
   readonly usage?: () => ProcessUsage
 }
 
-/** How long whole answers may go on when the server stops. */
+/** The grace period for responses in flight at shutdown. */
 const drainMs = 2_000
 
 export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiServerPorts> = {
@@ -59,12 +61,12 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const building = new Promise<Pipeline>((resolve) => (onBuilt = resolve))
     const serve: Pipeline['serve'] = (incoming) => pipeline?.serve(incoming) ?? building.then((built) => built.serve(incoming))
     const { goawayChance = 0 } = config
-    const chance = context.random.fork('goaway')
+    const goawayRandom = context.random.fork('goaway')
     const listening = await ports.listener?.listen({
       ...config,
       serve: withBrowserHeaders(serve, config, context.ids),
       onUnsent: (error) => context.log.error('Cannot send a response', { error: messageOf(error) }),
-      ...(goawayChance > 0 ? { dismisses: () => chance.chance(goawayChance) } : {}),
+      ...(goawayChance > 0 ? { shouldGoAway: () => goawayRandom.chance(goawayChance) } : {}),
     })
     if (listening) address = { host: listening.host, port: listening.port }
 
@@ -72,12 +74,12 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const resources = createResources({
       context,
       registry,
-      store: storeInTheClear(createStoreClient(context, config.replicas), config, ports, registry),
+      store: withEncryption(createStoreClient(context, config.replicas), config, ports, registry),
       storeNames: config.replicas,
       settings: resourceSettings(config, address),
       verify: crypto.verifySignature,
       signToken: (claims) => (identity as Identity).signToken(claims),
-      authorize: (question) => allows(identity as Identity, question),
+      authorize: (check) => allows(identity as Identity, check),
       decide: (attributes) => (identity as Identity).authorizer.authorize(attributes),
       outbound: ports.outbound,
       dynamicAdmission: [
@@ -96,7 +98,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     let isLeaving = false
     const synced = resources.start()
     synced.catch((error: unknown) => context.crash(error))
-    pipeline = createFront({
+    pipeline = createHandlerChain({
       context,
       registry,
       crypto,
@@ -132,19 +134,20 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const leave = (): void => {
       isLeaving = true
     }
-    return instance(pipeline, resources.withdraw, { terminate, inspect: () => ({ ...address }), casts: { leave } })
+    return instance(pipeline, config, resources.withdraw, { terminate, inspect: () => ({ ...address }), casts: { leave } })
   },
 }
 
 function instance(
   pipeline: Pipeline,
+  { controllers = [] }: ApiServerConfig,
   withdraw: () => Promise<void>,
   more: Pick<Instance<ApiServerProtocol>, 'terminate' | 'inspect' | 'casts'>,
 ): Instance<ApiServerProtocol> {
   return {
     ...more,
     calls: {
-      request: (request, received) => answerCall(pipeline, request, received),
+      request: (request, received) => serveCall(pipeline, userOfSender(received.from, controllers), request, received),
       withdraw: () =>
         withdraw().then(
           () => true,
@@ -152,13 +155,13 @@ function instance(
         ),
     },
     streams: {
-      open: (request, stream, received) => answerStream(pipeline, request, stream, received),
+      open: (request, stream, received) => serveStream(pipeline, userOfSender(received.from, controllers), request, stream, received),
     },
   }
 }
 
 function resourceSettings(
-  { serviceCidr, nodePorts, advertiseAddress, clientCa, frontProxy, proxyClient, mutants, ...config }: ApiServerConfig,
+  { serviceCidr, nodePorts, advertiseAddress, clientCa, frontProxy, proxyClient, ...config }: ApiServerConfig,
   address: { host: string; port: number },
 ): ResourceSettings {
   return {
@@ -177,19 +180,18 @@ function resourceSettings(
     ...(config.podSecurity ? { podSecurity: config.podSecurity } : {}),
     ...(config.tolerationSeconds ? { tolerationSeconds: config.tolerationSeconds } : {}),
     bootstrapObjects: [
-      ...bootstrapPolicy([...(config.apisOn ?? []), ...(config.gatesOn ?? [])]),
-      ...(config.nameServer ? dnsPolicy() : []),
+      ...bootstrapPolicy([...(config.apisOn ?? []), ...(config.gatesOn ?? [])], config.controllers),
+      ...(config.nameServer ? [...dnsPolicy(), dnsConfigMap(config.clusterDomain)] : []),
       ...(config.podNetwork && 'socket' in config.podNetwork ? podNetworkPolicy() : []),
       ...flowControlObjects,
       ...(config.providesVolumes ? [defaultStorageClass(config.nodeLocalVolumes ?? false)] : []),
     ],
-    ...(mutants ? { mutants } : {}),
   }
 }
 
 function allows(
   { authorizer }: Identity,
-  { user, verb, group, resource, subresource = '', namespace = '', name = '' }: AccessQuestion,
+  { user, verb, group, resource, subresource = '', namespace = '', name = '' }: AccessCheck,
 ): boolean {
   return authorizer.authorize({ user, verb, resource: { group, version: '*', resource, subresource, namespace, name } }).allowed
 }

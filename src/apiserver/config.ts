@@ -1,37 +1,38 @@
-/** The settings of an API server: plain data, as they travel from the supervisor to its thread. */
+/** The API server actor's config: plain data that the supervisor passes to its thread. */
 import type { PodRoute } from '../base/pod-route.js'
 import type { AddonApi } from './aggregation/protocol.js'
 import type { KubeletClientPki } from './kubelets/protocol.js'
-import type { ApiServerMutant } from './mutants.js'
-import type { ApiServerSettings } from './protocol.js'
+import type { ApiServerSettings, ControllerAccount } from './protocol.js'
 export interface ApiServerConfig extends ApiServerSettings {
-  /** Address to listen on. */
+  /** The address to listen on. */
   readonly host: string
-  /** 0: any free port. */
+  /** 0 picks a free port. */
   readonly port: number
-  /** Names of the store's actors. */
+  /** The names of the store's actors. */
   readonly replicas: readonly string[]
-  /** PEM. */
+  /** The serving certificate and key (PEM). */
   readonly certificate: string
   readonly key: string
-  /** PEM of the CAs whose client certificates are users. */
+  /** The CA bundle (PEM) that verifies client certificates. */
   readonly clientCa: string
-  /** PEM of the private key that signs service-account tokens. */
+  /** The private key (PEM) that signs service account tokens. */
   readonly serviceAccountKey: string
   readonly kubeletPki?: KubeletClientPki
-  /** Default 10.96.0.0/16. */
+  /** Default: 10.96.0.0/16. */
   readonly serviceCidr?: string
   /** Set where the host cannot reach pods directly. */
   readonly podNetwork?: PodRoute
   /** Sent to clients that create a NetworkPolicy. */
   readonly networkPolicyWarning?: string
-  /** Where the cluster's DNS listens: the Service kube-system/kube-dns leads there. Absent: there is none. */
+  /** The cluster DNS address, published as the endpoint of kube-system/kube-dns. Absent if the cluster has no DNS. */
   readonly nameServer?: { readonly ip: string; readonly port: number }
-  /** Whether the cluster makes volumes for claims: then it has a StorageClass for them. Default false. */
+  /** For the stock Corefile. Default cluster.local. */
+  readonly clusterDomain?: string
+  /** Whether the cluster provisions volumes, in which case it gets a default StorageClass. Default: false. */
   readonly providesVolumes?: boolean
-  /** Whether nodes can be on different machines, so that such a volume belongs to one node. Default false. */
+  /** Whether nodes can be on different machines, which ties a provisioned volume to one node. Default: false. */
   readonly nodeLocalVolumes?: boolean
+  /** The accounts of the built-in controllers, including those that are disabled. */
+  readonly controllers?: readonly ControllerAccount[]
   readonly addonApis?: readonly AddonApi[]
-  /** Bugs to have on purpose (mutants.ts), for tests and simulations. Default none. */
-  readonly mutants?: readonly ApiServerMutant[]
 }

@@ -1,4 +1,4 @@
-/** What only an API server has that was told so: further ways to tell who asks, and values that are encrypted in the store. */
+/** Sets up the features that are off unless configured: OIDC and webhook authentication, webhook authorization and encryption at rest. */
 import type { Registry } from '../api/registry.js'
 import { CodedError } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
@@ -17,40 +17,40 @@ import type { Crypto } from './ports/crypto.js'
 import type { Forwarding } from './ports/forwarding.js'
 import type { ApiServerSettings } from './protocol.js'
 
-/** Absent on a stage that has no such thing. */
-export interface ExtraPorts extends AuditPorts {
+/** These ports are absent in the simulator. */
+export interface OptionalPorts extends AuditPorts {
   readonly ciphers?: Ciphers
   readonly forwarding?: Forwarding
 }
 
-/** Those who know tokens from elsewhere, in the order in which they are asked. Throws code 'NoSuchPort'. */
+/** Returns the configured OIDC and webhook authenticators, in the order to try them. Throws a CodedError 'NoSuchPort'. */
 export function tokenAuthenticators(
   { clock, log }: Pick<Context, 'clock' | 'log'>,
   crypto: Crypto,
   { jwtAuthenticators = [], tokenWebhook }: ApiServerSettings,
-  { outbound }: ExtraPorts,
+  { outbound }: OptionalPorts,
 ): readonly TokenAuthenticator[] {
   if (jwtAuthenticators.length === 0 && !tokenWebhook) return []
-  if (!outbound) throw missing('ask others about tokens')
+  if (!outbound) throw missing('use an OIDC issuer or a token webhook')
   return [
     ...jwtAuthenticators.map((settings) => createOidc({ settings, clock, log, crypto, outbound })),
     ...(tokenWebhook ? [createTokenWebhook({ settings: tokenWebhook, clock, log, crypto, outbound })] : []),
   ]
 }
 
-/** Authorizers that ask another server. What it gives throws code 'NoSuchPort'. */
-export function accessWebhooks({ clock, log }: Pick<Context, 'clock' | 'log'>, { outbound }: ExtraPorts) {
+/** Returns a factory for webhook authorizers. The factory throws a CodedError 'NoSuchPort'. */
+export function accessWebhooks({ clock, log }: Pick<Context, 'clock' | 'log'>, { outbound }: OptionalPorts) {
   return (settings: AccessWebhookSettings): Authorizer => {
-    if (!outbound) throw missing('ask others what users may')
+    if (!outbound) throw missing('use an authorization webhook')
     return createAccessWebhook({ settings, clock, log, outbound })
   }
 }
 
-/** The store as the server sees it. Throws code 'NoSuchPort'. */
-export function storeInTheClear(
+/** Wraps the store with encryption at rest, if it is configured. Throws a CodedError 'NoSuchPort'. */
+export function withEncryption(
   store: StoreClient,
   { encryption }: ApiServerSettings,
-  { ciphers }: ExtraPorts,
+  { ciphers }: OptionalPorts,
   registry: Registry,
 ): ClearStore {
   if (!encryption) return store
@@ -58,7 +58,7 @@ export function storeInTheClear(
   return encryptStore(store, encryption, ciphers, registry)
 }
 
-/** The settings as anybody who may read them may see them: numbers, words and switches, no keys or tokens. */
+/** The settings to publish at /configz. They contain no keys or tokens. */
 export function shownSettings(settings: ApiServerSettings): Readonly<Record<string, unknown>> {
   const {
     anonymous = true,

@@ -1,6 +1,6 @@
 /**
- * What the API server can be asked by the cast: the same requests that come over HTTPS, as messages. Both doors lead to
- * the same request function; an actor is authenticated as its Kubernetes user by its address.
+ * The API server's actor protocol and settings. Actors send the same requests as HTTPS clients, as messages, and both take the same request
+ * path. An actor's address determines its Kubernetes user.
  */
 
 import type { PodSecurityConfiguration } from '../api/pod-security/policy.js'
@@ -14,7 +14,7 @@ import type { EncryptionSettings } from './encryption/protocol.js'
 import type { FlowControlSettings } from './flowcontrol/protocol.js'
 import type { KubeletClientSettings } from './kubelets/protocol.js'
 
-/** One request in HTTP's terms. Header names are lower case. */
+/** An HTTP request. Header names are lower-case. */
 export interface ApiRequest {
   readonly method: string
   /** Path and query: '/api/v1/namespaces/default/pods?limit=500'. */
@@ -29,105 +29,122 @@ export interface ApiResponse {
   readonly body: Uint8Array
 }
 
-/** One frame of a streaming answer: first the head, then bytes. A watch sends whole events unless they exceed a frame. */
+/** One frame of a streamed response: first the head, then bytes. A watch event is split only if it exceeds a frame. */
 export type ApiFrame =
   | { readonly head: { readonly status: number; readonly headers: Readonly<Record<string, string>> } }
   | { readonly bytes: Uint8Array }
 
 export interface ApiServerProtocol extends Protocol {
   calls: {
-    /** A request with a whole answer. HTTP errors are responses. Fails with 'ResponseTooLarge' if it does not fit a message: use `open`. */
+    /**
+     * A request with a buffered response. HTTP errors are responses. Fails with 'ResponseTooLarge' if the response does not fit in a
+     * message: use `open` then.
+     */
     request: { params: ApiRequest; result: ApiResponse }
-    /** Takes the server out of the endpoints of default/kubernetes before its host stops. False if the store refused. */
+    /** Removes the server from the endpoints of default/kubernetes before its host stops. Returns false if the store write failed. */
     withdraw: { params: Record<never, never>; result: boolean }
   }
   casts: {
-    /** The server is to be stopped soon: /readyz says so from now on, and everything else is served as before. */
+    /** Announces a shutdown: /readyz fails from now on, and all other requests are still served. */
     leave: Record<never, never>
   }
   streams: {
-    /** A watch or a followed log: the head, then bytes until either end closes. */
+    /** A request with a streamed response, such as a watch or a followed log. It lasts until either end closes it. */
     open: { params: ApiRequest; down: ApiFrame; up: { readonly bytes: Uint8Array } }
   }
 }
 
-/** How long pods stay on a node in trouble, in seconds; default 300. */
+/** The default tolerationSeconds of Pods for not-ready and unreachable nodes. Default: 300. */
 export interface TolerationSeconds {
   readonly notReady?: number
   readonly unreachable?: number
 }
 
-/** What kube-apiserver's flags can change of an API server (src/cluster/arguments/). Plain data; all of it has a default. */
+/** The settings that kube-apiserver's flags control (src/flags/), as plain data. Each has a default. */
 export interface ApiServerSettings {
-  /** The flags themselves, by name, as they were given; to be shown. */
+  /** The raw flags by name, for /flagz. */
   readonly flags?: Readonly<Record<string, unknown>>
   readonly staticTokens?: readonly StaticToken[]
-  /** Whether requests without credentials are system:anonymous, or for which paths alone; default true. */
+  /** Whether requests without credentials act as system:anonymous, or the paths on which they do. Default: true. */
   readonly anonymous?: boolean | readonly string[]
-  /** Whether bootstrap tokens count; default true. */
+  /** Whether to accept bootstrap tokens. Default: true. */
   readonly bootstrapTokens?: boolean
-  /** Each by another issuer. */
+  /** One per issuer. */
   readonly jwtAuthenticators?: readonly JwtAuthenticator[]
   readonly tokenWebhook?: TokenWebhookSettings
   readonly frontProxy?: FrontProxySettings
-  /** By what extension servers know this one. `ca` vouches for it where frontProxy does not say who does. PEM. */
+  /** The client certificate presented to extension servers (PEM). Without `frontProxy`, `ca` is published as its CA. */
   readonly proxyClient?: ProxyClient & { readonly ca?: string }
   readonly kubeletClient?: KubeletClientSettings
-  /** iss of service-account tokens; default https://kubernetes.default.svc.cluster.local. */
+  /** The `iss` claim of service account tokens. Default: https://kubernetes.default.svc.cluster.local. */
   readonly issuer?: string
-  /** Other issuers whose tokens the server's keys may have signed. */
+  /** Earlier issuers whose tokens are still accepted. */
   readonly formerIssuers?: readonly string[]
-  /** Audiences the server answers to; default the issuer. */
+  /** The server's own token audiences. Default: the issuer. */
   readonly audiences?: readonly string[]
-  /** PEM of public keys whose tokens count besides. */
+  /** Additional public keys (PEM) that verify service account tokens. */
   readonly serviceAccountPublicKeys?: readonly string[]
-  /** Whether a pod's default token lives a year; default true. */
+  /** Whether a Pod's default token is extended to one year. Default: true. */
   readonly extendsTokens?: boolean
-  /** Who decides what users may, in the order in which they are asked; default Node and RBAC. */
+  /** The authorizers, in order. Default: Node and RBAC. */
   readonly authorizers?: readonly AuthorizerSettings[]
   readonly audit?: AuditSettings
   readonly encryption?: EncryptionSettings
   /** Default: priority and fairness, with 600 seats. */
   readonly flowControl?: FlowControlSettings
-  /** Default one minute. */
+  /** Default: one minute. */
   readonly requestTimeoutMs?: number
-  /** A watch without timeoutSeconds ends after this long, up to twice as long at random. Default 1800. */
+  /** A watch without timeoutSeconds ends after a random time between this and twice this. Default: 1800. */
   readonly watchSecondsMin?: number
-  /** Default one hour. */
+  /** Default: one hour. */
   readonly eventTtlMs?: number
-  /** How often the store is compacted to what was current the time before; 0: never. Default five minutes. */
+  /** The interval at which the store is compacted to the previous round's revision. 0 disables it. Default: five minutes. */
   readonly compactionMs?: number
-  /** Group-versions that are served besides those that are by default: 'resource.k8s.io/v1beta1'. */
+  /** Group-versions to serve beyond the defaults, such as 'resource.k8s.io/v1beta1'. */
   readonly apisOn?: readonly string[]
-  /** Group-versions that are not served: 'policy/v1'. */
+  /** Group-versions not to serve, such as 'policy/v1'. */
   readonly apisOff?: readonly string[]
-  /** Feature gates that are on though they are off by default: 'DRAWorkloadResourceClaims'. */
+  /** Feature gates enabled beyond the defaults, such as 'DRAWorkloadResourceClaims'. */
   readonly gatesOn?: readonly string[]
   readonly admissionPluginsOff?: readonly string[]
-  /** Levels of namespaces that do not say, and who is exempt; default nothing and nobody. */
+  /** PodSecurity's default levels and exemptions. Default: none. */
   readonly podSecurity?: PodSecurityConfiguration
   readonly tolerationSeconds?: TolerationSeconds
   readonly nodePorts?: { readonly first: number; readonly last: number }
-  /** The address in the endpoints of default/kubernetes; default the one it listens on. */
+  /** The address in the endpoints of default/kubernetes. Default: the listen address. */
   readonly advertiseAddress?: string
-  /** Requests at the same time on one connection; default 100. */
+  /** The maximum number of concurrent HTTP/2 streams per connection. Default: 100. */
   readonly streamsMax?: number
   readonly tlsMinVersion?: 'TLSv1.2' | 'TLSv1.3'
-  /** OpenSSL's names. */
+  /** OpenSSL cipher names. */
   readonly ciphers?: readonly string[]
   readonly namedCertificates?: readonly NamedCertificate[]
-  /** Origins whose pages may read answers, and what browsers are told of HTTPS; default none and nothing. */
+  /** The allowed CORS origins, and the Strict-Transport-Security directives. Default: none. */
   readonly corsOrigins?: readonly string[]
   readonly strictTransport?: readonly string[]
-  /** How probable it is that a request of HTTP/2 is the last one of its connection; default 0. */
+  /** The probability of sending GOAWAY after an HTTP/2 request. Default: 0. */
   readonly goawayChance?: number
-  /** How long after its start /livez takes it for granted that what has begun will end well; default 0. */
+  /** For this long after startup, /livez treats unfinished startup checks as passing. Default: 0. */
   readonly livezGraceMs?: number
-  /** Seconds that a service-account token is good at most; default as long as is asked for. */
+  /** The maximum lifetime of a service account token. Default: unlimited. */
   readonly tokenSecondsMax?: number
 }
 
-/** The Kubernetes user an actor of this name acts as; the API server authenticates messages by it. */
+/** A controller's identity and extra permissions. controllers/framework/definition.ts documents the fields. */
+export interface ControllerAccount {
+  readonly name: string
+  readonly serviceAccount?: string
+  readonly user?: string
+  readonly rules?: readonly {
+    readonly apiGroups: readonly string[]
+    readonly resources: readonly string[]
+    readonly resourceNames?: readonly string[]
+    readonly verbs: readonly string[]
+  }[]
+  readonly requiresApi?: readonly string[]
+}
+
+/** The Kubernetes user that an actor's messages are authenticated as. */
 export function userOfActor(role: string, name: string): { name: string; groups: readonly string[] } {
   switch (role) {
     case 'scheduler':

@@ -1,6 +1,6 @@
 /**
- * The few globals of the platform that are plain computation and may be used anywhere: they read no clock, draw no
- * chance and reach nobody. tsconfig.pure.json compiles the pure folders against this file instead of Node's types.
+ * The platform globals that any code may use, because they involve no clock, randomness or I/O. tsconfig.pure.json compiles the pure
+ * folders against this file instead of Node's types.
  */
 
 interface AbortSignal {
@@ -42,5 +42,6 @@ interface URLSearchParams {
 declare var URLSearchParams: { new (init?: string | Record<string, string> | [string, string][]): URLSearchParams }
 interface URL {
   readonly href: string
+  readonly hostname: string
 }
 declare var URL: { canParse(url: string): boolean }

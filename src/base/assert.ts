@@ -1,9 +1,8 @@
 /**
- * Assertions that stay on in production. A broken invariant is a bug: the actor crashes and its supervisor decides
- * what happens next, so no caller is expected to catch what is thrown here.
+ * Assertions that stay enabled in production. A broken invariant is a bug that crashes the actor and is left to its supervisor, so callers
+ * should not catch these errors.
  */
 
-/** What a broken invariant throws. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError'
 }
@@ -13,13 +12,13 @@ export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new InvariantError(`Assertion failed: ${message}`)
 }
 
-/** The value, which must not be undefined or null. */
+/** Returns `value`, or throws InvariantError if it is undefined or null. */
 export function defined<T>(value: T | undefined | null, message: string): T {
   if (value === undefined || value === null) throw new InvariantError(`Assertion failed: ${message}`)
   return value
 }
 
-/** Closes an exhaustive switch: the compiler refuses a call with a case left over. */
+/** Marks the end of an exhaustive switch. The call fails to compile if a case is missing. */
 export function unreachable(value: never): never {
   throw new InvariantError(`Unreachable case: ${String(value)}`)
 }

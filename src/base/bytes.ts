@@ -1,6 +1,6 @@
-/** Byte strings, where every folder needs the same. */
+/** Helpers for byte arrays. */
 
-/** All parts in a buffer of its own, one behind the other. */
+/** Concatenates `parts` into a new buffer. */
 export function joinBytes(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   const all = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
   let at = 0
@@ -16,7 +16,7 @@ export const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => a.length ===
 /** Bytes per call of String.fromCharCode, well below the engines' limit of arguments. */
 const sliceBytes = 8192
 
-/** One character for each byte. */
+/** Decodes bytes as Latin-1, one character per byte. */
 export function latin1(bytes: Uint8Array): string {
   let text = ''
   // A spread would go through an iterator, which is several times slower.
@@ -25,7 +25,15 @@ export function latin1(bytes: Uint8Array): string {
   return text
 }
 
-/** What base64 stands for. */
+export const toBase64 = (bytes: Uint8Array): string => btoa(latin1(bytes))
+
+/** The URL-safe alphabet without padding (RFC 4648, section 5). */
+export const toBase64Url = (bytes: Uint8Array): string => toBase64(bytes).replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '')
+
+/** Converts the URL-safe alphabet to the standard one. */
+export const fromUrlAlphabet = (text: string): string => text.replaceAll('-', '+').replaceAll('_', '/')
+
+/** Throws on invalid base64. */
 export function bytesOfBase64(text: string): Uint8Array {
   const binary = atob(text)
   const bytes = new Uint8Array(binary.length)
@@ -33,5 +41,17 @@ export function bytesOfBase64(text: string): Uint8Array {
   return bytes
 }
 
-/** The text, in UTF-8, that base64 stands for. */
+/** Decodes base64 to UTF-8 text. */
 export const textOfBase64 = (text: string): string => new TextDecoder().decode(bytesOfBase64(text))
+
+/** Joins a stream's chunks. Returns undefined, and stops reading, once they exceed `bytesMax`. */
+export async function readAtMost(chunks: AsyncIterable<Uint8Array>, bytesMax: number): Promise<Uint8Array | undefined> {
+  const parts: Uint8Array[] = []
+  let size = 0
+  for await (const chunk of chunks) {
+    size += chunk.length
+    if (size > bytesMax) return undefined
+    parts.push(chunk)
+  }
+  return joinBytes(parts)
+}

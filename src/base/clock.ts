@@ -1,11 +1,11 @@
 /**
- * The Clock port: the only source of time. Behaviours get one from their context; on threads it is the machine's, in the
- * simulator it is virtual and moves only when nothing else can happen.
+ * The Clock port is a component's only source of time. On threads it is the machine's clock. In the simulator it is virtual, and advances
+ * only when no other event is pending.
  */
 
 /** A timer that was set with Clock.after or Clock.every. */
 export interface Timer {
-  /** Idempotent; after it the callback never runs. */
+  /** Idempotent. The callback never runs afterwards. */
   cancel(): void
 }
 
@@ -16,7 +16,7 @@ export interface Clock {
   monotonic(): number
   /** Runs `run` once, no sooner than `delayMs` from now. */
   after(delayMs: number, run: () => void): Timer
-  /** Runs `run` every `periodMs`, first after one period; a late tick is not made up for. */
+  /** Runs `run` every `periodMs`, starting after one period. Missed ticks are skipped. */
   every(periodMs: number, run: () => void): Timer
 }
 

@@ -1,9 +1,9 @@
 /**
- * Errors that cross threads. A class does not survive a hop between actors, a code does: every accident between actors
- * is a CodedError, sent with toWire() and rebuilt with fromWire().
+ * Errors that cross threads. An error's class is lost in a message between actors, so errors are identified by code. Every expected failure
+ * between actors is a CodedError, sent with toWire() and rebuilt with fromWire().
  */
 
-/** A CodedError as plain data, as it travels between actors. */
+/** The serialized form of a CodedError. */
 export interface WireError {
   readonly code: string
   readonly message: string
@@ -11,7 +11,7 @@ export interface WireError {
   readonly stack?: string
 }
 
-/** An error with a stable, documented `code`. `details` is plain data (what JSON can hold). */
+/** An error with a stable, documented `code`. `details` must be JSON-serializable. */
 export class CodedError extends Error {
   override readonly name: string = 'CodedError'
   readonly code: string
@@ -23,7 +23,7 @@ export class CodedError extends Error {
   }
 }
 
-/** Plain data for any thrown value; what is not a CodedError becomes code 'Internal'. */
+/** Serializes any thrown value. Anything but a CodedError gets code 'Internal'. */
 export function toWire(error: unknown): WireError {
   if (error instanceof CodedError)
     return { code: error.code, message: error.message, ...(error.details === undefined ? {} : { details: error.details }) }
@@ -31,7 +31,6 @@ export function toWire(error: unknown): WireError {
   return { code: 'Internal', message: String(error) }
 }
 
-/** The CodedError that toWire() described. */
 export function fromWire(wire: WireError): CodedError {
   return new CodedError(wire.code, wire.message, wire.details === undefined ? undefined : { details: wire.details })
 }

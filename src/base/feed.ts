@@ -1,15 +1,15 @@
 /**
- * What comes bit by bit and is taken without waiting where there is any: a change that a thousand watch costs each of them a call, not the
- * promises of an AsyncIterable, which a Feed is too.
+ * An asynchronous sequence that can also be polled synchronously. Delivering an event to a thousand watchers then costs one call each,
+ * without the promises of an AsyncIterable. A Feed is still usable as an AsyncIterable.
  */
 export abstract class Feed<T> implements AsyncIterable<T> {
   /**
-   * The next piece. `later`: there is none yet, and `wake` is called when it is worth asking again, not before this returns, and perhaps more than
-   * once. `over`: there are no more. Throws what breaks the feed.
+   * Returns the next value, `over` at the end of the feed, or `later` if no value is ready. After `later`, `wake` is called when it is
+   * worth polling again: never before take() returns, and possibly more than once. Throws if the feed has failed.
    */
   abstract take(wake: () => void): T | typeof later | typeof over
 
-  /** Nobody takes any more. Who takes says so in the end, however that came; a second time means nothing. */
+  /** Releases the feed. The consumer must call it when it is done, for whatever reason. Idempotent. */
   abstract close(): void
 
   async *[Symbol.asyncIterator](): AsyncGenerator<T, void, void> {

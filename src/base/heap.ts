@@ -1,4 +1,4 @@
-/** A binary min-heap over a comparison. Equal elements come out in no particular order: compare by something unique. */
+/** A binary min-heap. The order of equal elements is unspecified, so include a unique tie-breaker in the comparison. */
 export class Heap<T> {
   readonly #before: (a: T, b: T) => boolean
   readonly #items: T[] = []
@@ -28,7 +28,7 @@ export class Heap<T> {
     items[i] = item
   }
 
-  /** The least element, or undefined when the heap is empty. */
+  /** Removes and returns the smallest element, or undefined if the heap is empty. */
   pop(): T | undefined {
     const items = this.#items
     const top = items[0]

@@ -2,7 +2,7 @@
 import { customRandom } from 'nanoid'
 import type { Random } from './random.js'
 
-/** Letters and digits that make no words and no look-alikes, as Kubernetes' names use (apimachinery util/rand). */
+/** The alphabet of Kubernetes' generated names (apimachinery util/rand). It has no vowels and no easily confused characters. */
 const suffixAlphabet = 'bcdfghjklmnpqrstvwxz2456789'
 
 export interface Ids {
@@ -19,7 +19,7 @@ export function createIds(random: Random): Ids {
 
 const hexOfByte = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
 
-/** Takes 16 random bytes, and writes the version and the variant into them. */
+/** Formats 16 random bytes as a UUID, overwriting the version and variant bits. */
 function uuid(bytes: Uint8Array): string {
   bytes[6] = ((bytes[6] as number) & 0x0f) | 0x40
   bytes[8] = ((bytes[8] as number) & 0x3f) | 0x80

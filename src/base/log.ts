@@ -1,4 +1,4 @@
-/** The Logger port: structured fields, no console. Silent unless somebody listens. */
+/** The Logger port: structured log records. Nothing is written to the console, and records go nowhere unless the host has a listener. */
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
@@ -18,12 +18,11 @@ export interface Logger {
   error(message: string, fields?: Record<string, unknown>): void
 }
 
-/** A Logger that hands each record to `write`. */
+/** Creates a Logger that passes each record to `write`. */
 export function createLogger(actor: string, now: () => number, write: (record: LogRecord) => void): Logger {
   const at = (level: LogLevel) => (message: string, fields?: Record<string, unknown>) =>
     write({ at: now(), level, actor, message, ...(fields ? { fields } : {}) })
   return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
 }
 
-/** A Logger that says nothing. */
 export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {} }

@@ -1,6 +1,6 @@
 /**
- * A small fast seedable generator (sfc32, Chris Doty-Humphrey's PractRand): the only source of randomness. Not for
- * secrets: keys and tokens come from the Crypto ports.
+ * A small, fast, seeded random number generator (sfc32, from Chris Doty-Humphrey's PractRand), and a component's only source of randomness.
+ * It is not secure: keys and tokens come from the Crypto ports.
  */
 
 export interface Random {
@@ -14,17 +14,17 @@ export interface Random {
   between(low: number, high: number): number
   /** True with this probability. */
   chance(probability: number): boolean
-  /** One element of a list that is not empty. */
+  /** A random element of a non-empty list. */
   pick<T>(items: readonly T[]): T
   /** A shuffled copy. */
   shuffle<T>(items: readonly T[]): T[]
   /** `size` uniform bytes. */
   bytes(size: number): Uint8Array
-  /** A generator of its own, decided by this one's seed and the label, and independent of how much was drawn from either. */
+  /** Derives a generator from this one's seed and a label. The result does not depend on how many numbers have been drawn. */
   fork(label: string): Random
 }
 
-/** A generator whose whole future is decided by `seed`. */
+/** The same seed always yields the same sequence. */
 export function createRandom(seed: number | string): Random {
   const label = String(seed)
   let [a, b, c, d] = scramble(label)
@@ -64,7 +64,7 @@ export function createRandom(seed: number | string): Random {
   }
 }
 
-/** Four words from a string (cyrb128 by bryc, public domain algorithm). */
+/** Hashes a string to four 32-bit words (cyrb128 by bryc, a public domain algorithm). */
 function scramble(text: string): [number, number, number, number] {
   let [h1, h2, h3, h4] = [1779033703, 3144134277, 1013904242, 2773480762]
   for (let i = 0; i < text.length; i++) {

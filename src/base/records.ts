@@ -16,3 +16,7 @@ export function put<T>(record: Record<string, T>, key: string, value: NoInfer<T>
 export function putAll(record: Record<string, unknown>, from: object): void {
   for (const [key, value] of Object.entries(from)) put(record, key, value)
 }
+
+/** Whether the value is a JSON object: not null and not an array. */
+export const isRecord = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -1,4 +1,6 @@
-/** A first-in first-out queue on a ring that doubles when it is full: push and shift in constant time, no holes kept. */
+/**
+ * A FIFO queue on a ring buffer that doubles when full. push and shift take amortized constant time, and removed values are not retained.
+ */
 export class RingQueue<T> {
   #ring: (T | undefined)[] = new Array(16)
   #head = 0
@@ -14,7 +16,7 @@ export class RingQueue<T> {
     this.#size++
   }
 
-  /** The oldest value, or undefined when the queue is empty. */
+  /** Removes and returns the oldest value, or undefined if the queue is empty. */
   shift(): T | undefined {
     if (this.#size === 0) return undefined
     const value = this.#ring[this.#head]

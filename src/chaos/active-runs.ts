@@ -1,13 +1,14 @@
 /** The plans that have faults active or still to come, so that they can all be ended at once. */
+
+import type { FaultTarget } from './fault-target.js'
 import { type RunOptions, runPlan } from './nemesis.js'
-import type { Plan } from './plan.js'
+import type { Plan } from './plan/plan.js'
 import type { ChaosEvent, ChaosResult } from './result.js'
-import type { Stage } from './stage.js'
 
 export class ActiveRuns {
   readonly #runs = new Map<AbortController, { readonly name: string; readonly healed: Promise<void> }>()
 
-  run(stage: Stage, plan: Plan, options: RunOptions): Promise<ChaosResult> {
+  run(cluster: FaultTarget, plan: Plan, options: RunOptions): Promise<ChaosResult> {
     const cancel = new AbortController()
     let resolve = (): void => {}
     this.#runs.set(cancel, { name: plan.name, healed: new Promise((done) => (resolve = done)) })
@@ -20,7 +21,7 @@ export class ActiveRuns {
       options.onEvent?.(event)
     }
     const signal = options.signal ? AbortSignal.any([options.signal, cancel.signal]) : cancel.signal
-    return runPlan(stage, plan, { ...options, signal, onEvent }).finally(onHealed)
+    return runPlan(cluster, plan, { ...options, signal, onEvent }).finally(onHealed)
   }
 
   names(): string[] {

@@ -1,8 +1,8 @@
 /** States what a run's verdict covers and what it does not. */
-import { catalogue } from './catalogue.js'
-import { formatDuration } from './duration.js'
-import { kubernetesInvariants } from './invariants/kubernetes/catalogue.js'
+import { faultCatalog } from './catalog.js'
+import { kubernetesInvariants } from './invariants/kubernetes/catalog.js'
 import type { MonitorSummary } from './live-checks.js'
+import { formatDuration } from './plan/duration.js'
 import type { ChaosResult, ProbeResult } from './result.js'
 
 export interface Extent {
@@ -53,7 +53,7 @@ function describeProbe({ name, phase, looks, failures, inconclusive = 0, failedM
 
 /** The lasting faults that fell between two checks of a probe. */
 function unprobedSteps({ plan, events }: ChaosResult): string[] {
-  const lasting = plan.steps.filter(({ fault }) => catalogue[fault.type].lasts).map(({ name }) => name)
+  const lasting = plan.steps.filter(({ fault }) => faultCatalog[fault.type].lasts).map(({ name }) => name)
   return plan.probes.flatMap(({ name, phases }) => {
     const active = new Map<string, string>()
     const healedAtMs = new Map<string, number>()

@@ -1,82 +1,77 @@
 /**
- * What clients did and what they saw, as data: operations with the instants of call and return, and watches with all they
- * received. Checkers judge a history, never the system, so the same ones serve live threads and simulated runs, and a saved history
- * can be judged again. Everything here is what JSON can hold.
+ * A history records what clients did and saw: operations with their call and return times, and watches with everything they received.
+ * Checkers read only the history, so they work for live and simulated runs and on saved histories. A history is plain JSON.
  *
- * Terms: an *instant* is a time in milliseconds at which something happened at a client, on one clock for the whole history. A recorder
- * never gives the same instant twice, so that the order within one recorder is exact even when the clock stands still.
- *
- * Read next: invariants/linearizable.ts, invariants/store-history.ts.
+ * An instant is a time in milliseconds, on one clock for the whole history. A recorder never returns the same instant twice, so its events
+ * are totally ordered even if the clock does not advance.
  */
 
-/** How an operation ended: 'failed' is known to have done nothing; 'unknown' may have done its work, then or later, or never. */
-export type Outcome = 'ok' | 'failed' | 'unknown'
+/** 'failed' means that the operation had no effect. With 'unknown', it may take effect at any later time, or never. */
+type Outcome = 'ok' | 'failed' | 'unknown'
 
 /** One operation of one client. */
 export interface Operation<Input = unknown, Output = unknown> {
   readonly client: string
   readonly input: Input
   readonly outcome: Outcome
-  /** Instant of the call. */
+  /** The instant of the call. */
   readonly call: number
-  /** Instant of the answer; absent when the outcome is unknown. */
+  /** The instant of the response. Absent if the outcome is unknown. */
   readonly return?: number
-  /** The answer; absent unless the outcome is 'ok'. */
+  /** The response. Absent unless the outcome is 'ok'. */
   readonly output?: Output
 }
 
-/** One thing that a watch received: events, or none and progress up to `revision`. */
+/** One watch response: events, or a progress notification up to `revision` if there are none. */
 export interface WatchBatch<Event> {
   readonly instant: number
   readonly revision: number
   readonly events: readonly Event[]
 }
 
-/** One watch, from its opening to its end. A watch that is opened again where another one broke is another one. */
+/** One watch, from open to close. A watch that resumes a broken one gets its own record. */
 export interface WatchRecord<Request = unknown, Event = unknown> {
   readonly client: string
   readonly request: Request
   readonly opened: number
   readonly batches: readonly WatchBatch<Event>[]
-  /** Instant of its end; absent when it was open when the history ended. */
+  /** The instant it closed. Absent if it was still open at the end of the history. */
   readonly closed?: number
-  /** Why it ended, as an error's code; absent when its client ended it, or nobody did. */
+  /** The code of the error that ended it. Absent if its client closed it or it is still open. */
   readonly code?: string
 }
 
-/** A whole history. */
 export interface History<Input = unknown, Output = unknown, Request = unknown, Event = unknown> {
   readonly operations: readonly Operation<Input, Output>[]
   readonly watches: readonly WatchRecord<Request, Event>[]
 }
 
-/** An operation under way. Exactly one of the three is called, once; until then the outcome is unknown. */
-export interface OpenOperation<Output> {
+/** A pending operation. Call exactly one method, once. Until then the outcome is unknown. */
+interface OpenOperation<Output> {
   ok(output: Output): void
   failed(): void
   unknown(): void
 }
 
-/** A watch under way. */
-export interface OpenWatch<Event> {
+interface OpenWatch<Event> {
   received(batch: { readonly revision: number; readonly events: readonly Event[] }): void
-  /** `code` when it broke. */
+  /** Pass `code` if the watch failed. */
   closed(code?: string): void
 }
 
 export interface HistoryRecorder<Input, Output, Request, Event> {
   called(client: string, input: Input): OpenOperation<Output>
   watching(client: string, request: Request): OpenWatch<Event>
-  /** What was recorded so far; operations in the order of their calls. */
+  /** Returns a snapshot of the history, with operations in call order. */
   history(): History<Input, Output, Request, Event>
 }
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] }
 
-/** Two events of one recorder are at least this far apart, in milliseconds: a binary fraction, exact beside any wall-clock time. */
+/** The minimum gap between two instants, in milliseconds. It is a power of two, so adding it to a wall-clock time is exact. */
 const instantStepMs = 2 ** -10
 
-/** A recorder; `now` is a clock in milliseconds that never goes back. Recording costs one small object per operation or batch. */
+/** `now` must be a monotonic clock in milliseconds. Recording costs one small object per operation or batch. */
 export function createHistoryRecorder<Input, Output, Request = never, Event = never>(
   now: () => number,
 ): HistoryRecorder<Input, Output, Request, Event> {
@@ -116,8 +111,8 @@ export function createHistoryRecorder<Input, Output, Request = never, Event = ne
 }
 
 /**
- * One history of several recorders' parts, whose clocks differ by at most `clockErrorMs`. Operations are widened by that much, so that
- * no order is claimed that the clocks cannot show: a wider operation never turns a legal history into an illegal one.
+ * Merges the histories of recorders whose clocks differ by at most `clockErrorMs`. Each operation is widened by that much, so that the
+ * result implies no order that the clocks cannot prove. Widening never makes a linearizable history non-linearizable.
  */
 export function mergeHistories<Input, Output, Request, Event>(
   parts: readonly History<Input, Output, Request, Event>[],

@@ -1,18 +1,18 @@
-/** One fault in force on a stage: who was told what, how often it acted, and how it ends. */
+/** Injects one fault, counts how often it takes effect, and heals it. */
 
 import type { Random } from '../base/random.js'
-import { chooseActors, type Fault, ordersOf } from './catalogue.js'
+import { chooseActors, commandsOf, type Fault } from './catalog.js'
+import type { FaultTarget } from './fault-target.js'
 import { applyToTargets } from './pods/inject.js'
-import type { Stage } from './stage.js'
 
 export interface Injection {
   readonly id: string
   readonly fault: Fault
-  /** What it affects: actors, nodes, or pods as `namespace/name`. */
+  /** The affected actors, nodes, or pods as `namespace/name`. */
   readonly actors: readonly string[]
-  /** How often it has acted, as far as is known. */
+  /** Returns how often the fault is known to have taken effect. */
   hits(): number
-  /** Ends it; resolves with how often it acted. A fault that happens once has nothing to heal. Idempotent. */
+  /** Ends the fault and resolves with its hit count. A one-shot fault has nothing to undo. Idempotent. */
   heal(): Promise<number>
 }
 
@@ -24,19 +24,19 @@ export interface InjectOptions {
   readonly onHit?: (count: number) => void
 }
 
-/** Resolves when the fault is active. The plan has been checked. */
-export async function inject(stage: Stage, fault: Fault, options: InjectOptions): Promise<Injection> {
-  if (!('mode' in fault)) return injectIntoActors(stage, fault, options)
+/** Resolves when the fault is active. The caller must have validated it. */
+export async function inject(cluster: FaultTarget, fault: Fault, options: InjectOptions): Promise<Injection> {
+  if (!('mode' in fault)) return injectIntoActors(cluster, fault, options)
   const { id, random, onHit } = options
-  const { targets, undo } = await applyToTargets(stage, fault, id, random)
+  const { targets, undo } = await applyToTargets(cluster, fault, id, random)
   if (targets.length > 0) onHit?.(targets.length)
   let healed: Promise<number> | undefined
   return { id, fault, actors: targets, hits: () => targets.length, heal: () => (healed ??= undo().then(() => targets.length)) }
 }
 
-async function injectIntoActors(stage: Stage, fault: Fault, { id, random, signal, onHit }: InjectOptions): Promise<Injection> {
-  const actors = stage.actors()
-  const leader = 'pick' in fault && fault.pick === 'leader' ? await stage.leader() : undefined
+async function injectIntoActors(cluster: FaultTarget, fault: Fault, { id, random, signal, onHit }: InjectOptions): Promise<Injection> {
+  const actors = cluster.actors()
+  const leader = 'pick' in fault && fault.pick === 'leader' ? await cluster.leader() : undefined
   const chosen = 'actors' in fault ? chooseActors(fault, actors, { random, leader }) : []
   const counts = new Map<string, number>()
   const total = (): number => [...counts.values()].reduce((sum, count) => sum + count, 0)
@@ -46,10 +46,10 @@ async function injectIntoActors(stage: Stage, fault: Fault, { id, random, signal
   }
   if (fault.type === 'kill' || fault.type === 'restart-storm') {
     const kill = (actor: string): void => {
-      if (stage.kill(actor, `killed by the plan (${id})`) === false) return
+      if (cluster.kill(actor, `killed by the plan (${id})`) === false) return
       acted(actor, (counts.get(actor) ?? 0) + 1)
     }
-    const storms = chosen.map((actor) => (fault.type === 'kill' ? kill(actor) : storm(stage, { actor, ...fault, kill, signal })))
+    const storms = chosen.map((actor) => (fault.type === 'kill' ? kill(actor) : storm(cluster, { actor, ...fault, kill, signal })))
     return {
       id,
       fault,
@@ -61,26 +61,26 @@ async function injectIntoActors(stage: Stage, fault: Fault, { id, random, signal
       },
     }
   }
-  const orders = ordersOf(fault, id, actors, chosen)
-  const hits = stage.faults.onFaultHit((hit) => {
+  const commands = commandsOf(fault, id, actors, chosen)
+  const hits = cluster.faults.onFaultHit((hit) => {
     if (hit.id === id) acted(hit.actor, hit.count)
   })
   let healed: Promise<number> | undefined
   const heal = async (): Promise<number> => {
-    const last = await Promise.all(orders.map(async ({ actor }) => ({ actor, count: await stage.faults.heal(actor, id) })))
+    const last = await Promise.all(commands.map(async ({ actor }) => ({ actor, count: await cluster.faults.heal(actor, id) })))
     hits.cancel()
     for (const { actor, count } of last) counts.set(actor, Math.max(count, counts.get(actor) ?? 0))
     return total()
   }
-  await Promise.all(orders.map(({ actor, spec }) => stage.faults.fault(actor, spec))).catch(async (error: unknown) => {
-    // The other actors may have taken it.
+  await Promise.all(commands.map(({ actor, spec }) => cluster.faults.fault(actor, spec))).catch(async (error: unknown) => {
+    // Other actors may have accepted the fault.
     await heal().catch(() => {})
     throw error
   })
   return {
     id,
     fault,
-    actors: [...new Set(orders.map(({ actor }) => actor))],
+    actors: [...new Set(commands.map(({ actor }) => actor))],
     hits: total,
     heal: () => (healed ??= heal()),
   }
@@ -94,8 +94,8 @@ interface Storm {
   readonly signal: AbortSignal | undefined
 }
 
-/** Kills an actor again as soon as it runs again; resolves when that is done, or when the signal is aborted. */
-function storm(stage: Stage, { actor, kills, everyMs, kill, signal }: Storm): Promise<void> {
+/** Kills an actor each time it has restarted. Resolves after the last kill, or when the signal aborts. */
+function storm(cluster: FaultTarget, { actor, kills, everyMs, kill, signal }: Storm): Promise<void> {
   return new Promise((resolve) => {
     let left = kills
     const end = (): void => {
@@ -104,27 +104,27 @@ function storm(stage: Stage, { actor, kills, everyMs, kill, signal }: Storm): Pr
       signal?.removeEventListener('abort', end)
       resolve()
     }
-    const strike = (): void => {
-      // The death of the last stroke is not seen at once: until it is, there is nobody to kill.
-      if (struck || stage.actors().find(({ name }) => name === actor)?.running !== true) return
+    const killAgain = (): void => {
+      // The actor's state lags behind a kill, so wait for its next 'running' event.
+      if (killed || cluster.actors().find(({ name }) => name === actor)?.running !== true) return
       kill(actor)
-      struck = true
+      killed = true
       left--
       timer.cancel()
       if (left === 0) return end()
-      resting = true
-      timer = stage.clock.after(everyMs, () => {
-        resting = false
-        strike()
+      waiting = true
+      timer = cluster.clock.after(everyMs, () => {
+        waiting = false
+        killAgain()
       })
     }
-    let resting = false
-    let struck = false
-    let timer = stage.clock.after(0, strike)
-    const listening = stage.onEvent((event) => {
+    let waiting = false
+    let killed = false
+    let timer = cluster.clock.after(0, killAgain)
+    const listening = cluster.onEvent((event) => {
       if (event.type !== 'running' || event.actor !== actor) return
-      struck = false
-      if (!resting) strike()
+      killed = false
+      if (!waiting) killAgain()
     })
     signal?.addEventListener('abort', end, { once: true })
   })

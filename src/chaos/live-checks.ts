@@ -4,13 +4,13 @@ import { type Clock, sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { StoreClient } from '../store/client.js'
 import type { WatchItem } from '../store/protocol.js'
+import { groupKindOf } from './invariants/cluster-state.js'
 import { convergenceProblems } from './invariants/converged.js'
 import { defaultBounds } from './invariants/invariant.js'
 import { createMonitor, type Monitor } from './invariants/monitor.js'
 import { registryEvents, registryWatch } from './invariants/registry-events.js'
 import type { Violation } from './invariants/violation.js'
 import { type RecoveryLimits, WorkloadHealth } from './invariants/workload-health.js'
-import { groupKindOf } from './invariants/world.js'
 import { LoadMeter, type Slowdown } from './load.js'
 import { workloadLabel } from './vocabulary.js'
 
@@ -110,7 +110,7 @@ class LiveMonitor implements ClusterMonitor {
       now: () => clock.now(),
       reportDelayMs: () => Math.min(reportDelayMs.max, reportDelayMs.idle * meter.slowdown()),
     }
-    this.#health = new WorkloadHealth(this.#monitor.world, healthClock, limits)
+    this.#health = new WorkloadHealth(this.#monitor.cluster, healthClock, limits)
     this.#observe(snapshot, true)
     const problems = this.#problems()
     // A snapshot is no history: what the checkers make of its order means nothing.
@@ -152,7 +152,7 @@ class LiveMonitor implements ClusterMonitor {
   summary(): MonitorSummary {
     const health = this.#health
     return {
-      nodes: this.#monitor.world.all('Node').length,
+      nodes: this.#monitor.cluster.all('Node').length,
       workloads: health.count(),
       worse: health.worse(),
       targetedWhileBroken: health.targetedWhileBroken(),
@@ -166,7 +166,7 @@ class LiveMonitor implements ClusterMonitor {
   }
 
   objects(): KubeObject[] {
-    return this.#monitor.world.everything()
+    return this.#monitor.cluster.everything()
   }
 
   fault(id: string, phase: 'begin' | 'end'): void {
@@ -198,7 +198,7 @@ class LiveMonitor implements ClusterMonitor {
   }
 
   #problems(): Violation[] {
-    const all = [...convergenceProblems(this.#monitor.world), ...this.#monitor.pending(), ...this.#health.problems()]
+    const all = [...convergenceProblems(this.#monitor.cluster), ...this.#monitor.pending(), ...this.#health.problems()]
     if (!this.unchecked.has('pods') && !this.unchecked.has('replicasets')) return all
     return all.filter(({ invariant }) => invariant !== 'StatusMatchesPods' && invariant !== 'EndpointsOnlyReady')
   }
@@ -213,7 +213,7 @@ class LiveMonitor implements ClusterMonitor {
     for (const event of registryEvents(changes, this.#now())) {
       const { object } = event
       if (object.metadata.labels?.[workloadLabel]) continue
-      const previous = this.#monitor.world.get(groupKindOf(object), object.metadata.namespace, object.metadata.name)
+      const previous = this.#monitor.cluster.get(groupKindOf(object), object.metadata.namespace, object.metadata.name)
       this.#monitor.observe({ ...event, isInitial })
       this.#health.observe({ ...event, isInitial }, previous)
     }

@@ -1,48 +1,51 @@
 /**
- * The nemesis carries a plan out on a stage: probes before, then the writing client and the steps, each at its time or on
- * its trigger, probes meanwhile; everything healed; then the cluster must come back, the probes of `after` hold, and what
- * was acknowledged be there. It never rejects once it has begun: what goes wrong is in the verdict.
+ * The nemesis executes a chaos plan:
  *
- * Invariants: 1. when the run is over, however it ended, no fault of it is in force. 2. a step's fault is not put in force
- * again before it is healed.
+ * 1. It runs the `before` probes.
+ * 2. It starts the workload and the `during` probes, and injects each step at its time or on its trigger.
+ * 3. It heals every fault and waits for the cluster to recover.
+ * 4. It reads back the acknowledged writes and runs the `after` probes.
+ *
+ * Once started it never rejects, and reports problems in the verdict. However a run ends, it heals all its faults. A triggered step does
+ * not fire again while its fault is active.
  */
 
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import { createRandom, type Random } from '../base/random.js'
 import { type FaultSpec, matchesActor } from '../kernel/faults.js'
-import { catalogue } from './catalogue.js'
-import { checkPlan, type Judgement } from './check-plan.js'
+import { faultCatalog } from './catalog.js'
 import { coverageOf } from './coverage.js'
+import type { ActorEvent, FaultTarget } from './fault-target.js'
 import { Findings } from './findings.js'
 import { type Injection, inject } from './injection.js'
 import { LoadMeter } from './load.js'
-import type { Plan, ProbePhase, Step } from './plan.js'
+import { checkPlan, type PlanSafety } from './plan/check-plan.js'
+import type { Plan, ProbePhase, Step } from './plan/plan.js'
+import { resolvePlan, sampleActors } from './plan/resolve-plan.js'
+import { roundStarts, type StepSchedule } from './plan/schedule.js'
 import { ProbeRunner } from './probe-runner.js'
 import { RecoveryCheck } from './recovery.js'
-import { resolvePlan, sampleActors } from './resolve-plan.js'
 import type { ChaosEvent, ChaosResult, Recovery, Verdict } from './result.js'
-import { roundStarts, type StepSchedule } from './schedule.js'
-import type { Stage, StageEvent } from './stage.js'
 import { StepRecord } from './step-record.js'
 import { startWorkload, type Workload, type WorkloadOptions, type WorkloadResult } from './workload.js'
 
 export interface RunOptions {
-  /** Ends the plan early: everything is healed, the verdict is 'aborted'. */
+  /** Ends the plan early. All faults are healed, and the verdict is 'aborted'. */
   readonly signal?: AbortSignal
   readonly onEvent?: (event: ChaosEvent) => void
-  /** The writing client; false for none. */
+  /** Options of the client that writes during the plan, or false for no client. */
   readonly workload?: WorkloadOptions | false
-  /** Whether steps may have nothing to act on, as in a plan that was drawn; default false: such a run proves nothing. */
+  /** Whether a step may have no effect, as in a random plan. Default false, which makes such a run inconclusive. */
   readonly mayIdle?: boolean
   /** Whether to check the Kubernetes invariants and wait for convergence on a live cluster; default true. */
   readonly checks?: boolean
 }
 
-/** Carries the plan out. Rejects, before anything starts, with code 'InvalidPlan' for one that this stage cannot carry out. */
-export async function runPlan(stage: Stage, given: Plan, options: RunOptions = {}): Promise<ChaosResult> {
-  const plan = await resolvePlan(stage, given)
-  const judgement = checkPlan(plan, stage.name, stage.actors())
-  return new Run(stage, plan, judgement, options).play()
+/** Executes the plan. Rejects before anything starts, with code 'InvalidPlan', if the plan cannot run on this cluster. */
+export async function runPlan(cluster: FaultTarget, given: Plan, options: RunOptions = {}): Promise<ChaosResult> {
+  const plan = await resolvePlan(cluster, given)
+  const safety = checkPlan(plan, cluster.name, cluster.actors())
+  return new Run(cluster, plan, safety, options).execute()
 }
 
 /** Reading back the writes, and each `after` probe, gets at least this long. */
@@ -52,17 +55,17 @@ const probePhases: readonly ProbePhase[] = ['before', 'during', 'after']
 type Unstamped<E> = E extends unknown ? Omit<E, 'atMs'> : never
 
 class Run {
-  readonly #stage: Stage
+  readonly #cluster: FaultTarget
   readonly #plan: Plan
-  readonly #judgement: Judgement
+  readonly #safety: PlanSafety
   readonly #options: RunOptions
   readonly #random: Random
   readonly #began: number
   readonly #recovery: RecoveryCheck
   readonly #meter: LoadMeter
   readonly #findings = new Findings()
-  /** Aborted when the time for faults is over. */
-  readonly #over = new AbortController()
+  /** Aborted at the end of the fault phase. */
+  readonly #faultPhaseEnd = new AbortController()
   /** Aborted when the run is cancelled or the cluster stops. */
   readonly #cancelled = new AbortController()
   readonly #events: ChaosEvent[] = []
@@ -73,46 +76,46 @@ class Run {
   readonly #steps = new Map<string, StepRecord>()
   readonly #probes: readonly ProbeRunner[]
   readonly #recoveries: { actor: string; atMs: number; ms?: number; reason: string }[] = []
-  readonly #flows: Promise<void>[] = []
-  /** Who sleeps until the end of the plan's faults at most. */
-  readonly #resting = new Set<() => void>()
+  readonly #tasks: Promise<void>[] = []
+  /** The wake-up callbacks of pending sleeps, which are called at the end of the fault phase. */
+  readonly #sleepers = new Set<() => void>()
   /** Why the run was aborted. */
   readonly #aborted: string[] = []
   #endedEarly = false
   #isUnhealed = false
   #awaitedRecovery = false
-  /** When the time for faults began, by LoadMeter.awakeMs(). */
+  /** The start of the fault phase, on the scale of LoadMeter.awakeMs(). */
   #faultsBegan = 0
   #ids = 0
 
-  constructor(stage: Stage, plan: Plan, judgement: Judgement, options: RunOptions) {
-    this.#stage = stage
+  constructor(cluster: FaultTarget, plan: Plan, safety: PlanSafety, options: RunOptions) {
+    this.#cluster = cluster
     this.#plan = plan
-    this.#meter = new LoadMeter(stage.clock, stage.slowdown)
-    const context = { stage, meter: this.#meter, findings: this.#findings, signal: this.#cancelled.signal }
+    this.#meter = new LoadMeter(cluster.clock, cluster.slowdown)
+    const context = { cluster, meter: this.#meter, findings: this.#findings, signal: this.#cancelled.signal }
     this.#recovery = new RecoveryCheck(plan, context)
-    this.#probes = plan.probes.map((probe) => new ProbeRunner(probe, { ...context, emit: (event) => this.#tell(event) }))
-    this.#judgement = judgement
+    this.#probes = plan.probes.map((probe) => new ProbeRunner(probe, { ...context, emit: (event) => this.#emit(event) }))
+    this.#safety = safety
     this.#options = options
     this.#random = createRandom(`nemesis/${plan.seed}`)
-    this.#began = stage.clock.monotonic()
+    this.#began = cluster.clock.monotonic()
   }
 
-  async play(): Promise<ChaosResult> {
-    const startedAt = this.#stage.clock.now()
+  async execute(): Promise<ChaosResult> {
+    const startedAt = this.#cluster.clock.now()
     const { signal } = this.#options
     const stop = (): void => this.#cancel('the run was cancelled')
     signal?.addEventListener('abort', stop, { once: true })
     if (signal?.aborted) stop()
     const gone = (): void => this.#cancel('the cluster was stopped')
-    this.#stage.signal?.addEventListener('abort', gone, { once: true })
-    if (this.#stage.signal?.aborted) gone()
-    const listening = this.#stage.onEvent((event) => this.#happened(event))
-    const earlierCrashes = new Set(this.#stage.crashes?.())
-    this.#over.signal.addEventListener('abort', () => this.#wakeAll(), { once: true })
+    this.#cluster.signal?.addEventListener('abort', gone, { once: true })
+    if (this.#cluster.signal?.aborted) gone()
+    const listening = this.#cluster.onEvent((event) => this.#onActorEvent(event))
+    const earlierCrashes = new Set(this.#cluster.crashes?.())
+    this.#faultPhaseEnd.signal.addEventListener('abort', () => this.#wakeAll(), { once: true })
     let workload: WorkloadResult | undefined
     try {
-      this.#tell({ type: 'begun', plan: this.#plan.name, within: this.#judgement.within })
+      this.#emit({ type: 'begun', plan: this.#plan.name, within: this.#safety.within })
       if (await this.#prepare()) workload = await this.#injectAndCheck()
     } catch (error) {
       this.#findings.failures.push(messageOf(error))
@@ -122,9 +125,9 @@ class Run {
       this.#meter.stop()
       listening.cancel()
       signal?.removeEventListener('abort', stop)
-      this.#stage.signal?.removeEventListener('abort', gone)
+      this.#cluster.signal?.removeEventListener('abort', gone)
     }
-    for (const crash of this.#stage.crashes?.() ?? [])
+    for (const crash of this.#cluster.crashes?.() ?? [])
       if (!earlierCrashes.has(crash)) this.#findings.warnings.push(`"${crash.actor}" crashed, and no fault caused it: ${crash.message}`)
     return this.#result(startedAt, workload)
   }
@@ -137,10 +140,10 @@ class Run {
     if (!this.#options.mayIdle && !this.#endedEarly) doubts.push(...steps.flatMap((step) => step.doubt() ?? []))
     for (const name of summary?.targetedWhileBroken ?? []) doubts.push(`a fault acted on ${name}, which was already down before the plan`)
     const verdict = this.#verdict()
-    this.#tell({ type: 'ended', verdict })
+    this.#emit({ type: 'ended', verdict })
     const result: ChaosResult = {
       plan: this.#plan,
-      stage: this.#stage.name,
+      stage: this.#cluster.name,
       startedAt,
       lengthMs: this.#now(),
       events: this.#events,
@@ -162,7 +165,7 @@ class Run {
   }
 
   #verdict(): Verdict {
-    const { within } = this.#judgement
+    const { within } = this.#safety
     const { failures, doubts } = this.#findings
     if (failures.length > 0) return { outcome: 'failed', within, reasons: failures }
     if (this.#aborted.length > 0) return { outcome: 'aborted', within, reasons: this.#aborted }
@@ -172,54 +175,54 @@ class Run {
   /** Resolves with whether the faults may start. */
   async #prepare(): Promise<boolean> {
     const { doubts } = this.#findings
-    this.#tell({ type: 'phase', phase: 'before' })
+    this.#emit({ type: 'phase', phase: 'before' })
     const failures = await this.#checkProbes('before')
     if (failures.length > 0) this.#aborted.push('the cluster was not healthy before the plan started', ...failures)
-    if (this.#aborted.length + doubts.length === 0 && this.#stage.monitor && this.#options.checks !== false)
+    if (this.#aborted.length + doubts.length === 0 && this.#cluster.monitor && this.#options.checks !== false)
       await this.#recovery.start().catch((error: unknown) => doubts.push(`cannot read the store before the plan: ${messageOf(error)}`))
     return this.#aborted.length + doubts.length === 0
   }
 
   async #injectAndCheck(): Promise<WorkloadResult | undefined> {
-    const { clock, transport, https } = this.#stage
+    const { clock, transport, https } = this.#cluster
     const { durationMs } = this.#plan
     const run = `${Math.floor(clock.now() / 1000).toString(36)}-${this.#random.below(36 ** 4).toString(36)}`
     const { workload: wanted } = this.#options
     const workload =
       wanted === false ? undefined : startWorkload({ clock, transports: https ? [transport, https] : [transport] }, run, wanted)
-    this.#tell({ type: 'phase', phase: 'during' })
+    this.#emit({ type: 'phase', phase: 'during' })
     const startedAt = clock.now()
     this.#faultsBegan = this.#meter.awakeMs()
     for (const step of this.#plan.steps) {
       this.#steps.set(step.name, new StepRecord(step))
       const flow = step.when ? this.#onTrigger(step) : step.schedule ? this.#bySchedule(step, step.schedule, startedAt) : this.#byTime(step)
-      this.#flow(step, flow)
+      this.#track(step, flow)
     }
-    const phase = { durationMs, signal: this.#over.signal, rest: (ms: number) => this.#rest(ms), abort: () => this.#endEarly() }
+    const phase = { durationMs, signal: this.#faultPhaseEnd.signal, rest: (ms: number) => this.#sleep(ms), abort: () => this.#endEarly() }
     const probing = this.#probes.filter(({ probe }) => probe.phases.includes('during')).map((probe) => probe.keepChecking(phase))
-    await this.#rest(durationMs)
-    this.#over.abort()
-    await Promise.all([...this.#flows, ...probing])
+    await this.#sleep(durationMs)
+    this.#faultPhaseEnd.abort()
+    await Promise.all([...this.#tasks, ...probing])
     await this.#healAll()
-    this.#tell({ type: 'phase', phase: 'healed' })
+    this.#emit({ type: 'phase', phase: 'healed' })
     return this.#settle(workload)
   }
 
-  /** The cluster must come back, and what was acknowledged be there. The workload writes until then, to measure an outage to its end. */
+  /** Waits for recovery and verifies the acknowledged writes. The workload keeps writing until then, to measure the whole outage. */
   async #settle(workload: Workload | undefined): Promise<WorkloadResult | undefined> {
     const { failures } = this.#findings
-    const healedAt = this.#stage.clock.monotonic()
+    const healedAt = this.#cluster.clock.monotonic()
     const leftMs = await this.#awaitRecovery(() => workload?.acknowledgedSince(healedAt) !== false)
     await workload?.stop()
-    if (this.#stage.signal?.aborted) return undefined
+    if (this.#cluster.signal?.aborted) return undefined
     const result = await workload?.verify(leftMs * this.#meter.slowdown()).catch((error: unknown) => {
       this.#blame([`cannot read back the workload's writes: ${messageOf(error)}`])
       return undefined
     })
-    this.#tell({ type: 'phase', phase: 'after' })
+    this.#emit({ type: 'phase', phase: 'after' })
     this.#blame(await this.#checkProbes('after', leftMs))
     // A workload may have broken while the probes ran.
-    if (failures.length === 0 && this.#stage.monitor && this.#probes.some((probe) => probe.result('after')))
+    if (failures.length === 0 && this.#cluster.monitor && this.#probes.some((probe) => probe.result('after')))
       await this.#awaitRecovery(() => true)
     failures.push(...this.#recovery.violations(), ...(result?.lost ?? []).map((lost) => `lost: ${lost}`))
     if (result?.acknowledged === 0) this.#blame(['no write was acknowledged'])
@@ -253,14 +256,12 @@ class Run {
     return failures
   }
 
-  // Steps.
-
   async #byTime(step: Step): Promise<void> {
-    await this.#rest(step.atMs)
+    await this.#sleep(step.atMs)
     const times = step.times ?? (step.everyMs === undefined ? 1 : Number.POSITIVE_INFINITY)
     for (let n = 0; n < times && !this.#ended; n++) {
-      if (n > 0) await this.#rest(step.everyMs ?? 0)
-      if (!this.#ended) this.#flow(step, this.#once(step))
+      if (n > 0) await this.#sleep(step.everyMs ?? 0)
+      if (!this.#ended) this.#track(step, this.#injectOnce(step))
     }
   }
 
@@ -268,15 +269,15 @@ class Run {
     const { offsetMs = 0, untilMs = this.#plan.durationMs, exclusiveMs } = schedule
     const end = startedAt + untilMs
     for (const start of roundStarts(schedule, startedAt + step.atMs, end - offsetMs)) {
-      await this.#rest(Math.max(0, start + offsetMs - this.#stage.clock.now()))
+      await this.#sleep(Math.max(0, start + offsetMs - this.#cluster.clock.now()))
       if (this.#ended) return
-      const round = this.#once({ ...step, forMs: Math.min(step.forMs ?? untilMs, end - start - offsetMs) })
+      const round = this.#injectOnce({ ...step, forMs: Math.min(step.forMs ?? untilMs, end - start - offsetMs) })
       if (exclusiveMs) await round
-      else this.#flow(step, round)
+      else this.#track(step, round)
     }
   }
 
-  /** Waits for the step's trigger, `times` over. */
+  /** Injects the step's fault each time its trigger fires, up to `times` times. */
   async #onTrigger(step: Step): Promise<void> {
     const { when } = step
     if (!when) return
@@ -287,57 +288,57 @@ class Run {
       seen++
       if (seen % when.count !== 0 || fired >= (step.times ?? 1) || busy || this.#ended) return
       fired++
-      busy = catalogue[step.fault.type].lasts
+      busy = faultCatalog[step.fault.type].lasts
       const once = async (): Promise<void> => {
-        if (step.atMs > 0) await this.#rest(step.atMs)
-        if (!this.#ended) await this.#once(step)
+        if (step.atMs > 0) await this.#sleep(step.atMs)
+        if (!this.#ended) await this.#injectOnce(step)
         busy = false
       }
-      this.#flow(step, once())
+      this.#track(step, once())
     }
     if (when.type === 'actor') {
-      const isMeant = (name: string) => this.#stage.actors().some((actor) => actor.name === name && matchesActor(when.actors, actor))
-      const listening = this.#stage.onEvent(({ type, actor }) => {
-        if (type === when.event && isMeant(actor)) fire()
+      const isMatch = (name: string) => this.#cluster.actors().some((actor) => actor.name === name && matchesActor(when.actors, actor))
+      const listening = this.#cluster.onEvent(({ type, actor }) => {
+        if (type === when.event && isMatch(actor)) fire()
       })
-      await this.#rest(Number.POSITIVE_INFINITY)
+      await this.#sleep(Number.POSITIVE_INFINITY)
       return listening.cancel()
     }
     const { requests, count, moment, holdMs } = when
     const id = `${this.#plan.name}/${step.name}/trigger`
     const observer = { id, layer: 'api', type: 'observe', requests, count, moment, holdMs } as FaultSpec
-    const servers = this.#stage.actors().filter(({ role }) => role === 'apiserver')
-    const hits = this.#stage.faults.onFaultHit((hit) => {
+    const servers = this.#cluster.actors().filter(({ role }) => role === 'apiserver')
+    const hits = this.#cluster.faults.onFaultHit((hit) => {
       if (hit.id === id) fire()
     })
-    await Promise.all(servers.map(({ name }) => this.#stage.faults.fault(name, observer)))
-    await this.#rest(Number.POSITIVE_INFINITY)
+    await Promise.all(servers.map(({ name }) => this.#cluster.faults.fault(name, observer)))
+    await this.#sleep(Number.POSITIVE_INFINITY)
     hits.cancel()
-    await Promise.all(servers.map(({ name }) => this.#stage.faults.heal(name, id)))
+    await Promise.all(servers.map(({ name }) => this.#cluster.faults.heal(name, id)))
   }
 
-  /** Puts a step's fault in force and heals it when its time is over. */
-  async #once(step: Step): Promise<void> {
+  /** Injects a step's fault, and heals it when its duration has passed. */
+  async #injectOnce(step: Step): Promise<void> {
     const id = `${this.#plan.name}/${step.name}/${++this.#ids}`
     let acted = false
     const onHit = (): void => {
-      if (!acted) this.#tell({ type: 'acted', step: step.name, id })
+      if (!acted) this.#emit({ type: 'acted', step: step.name, id })
       acted = true
     }
-    const { signal } = this.#over
+    const { signal } = this.#faultPhaseEnd
     const random = this.#random.fork(id)
-    const fault = sampleActors(step, this.#stage.actors(), random)
+    const fault = sampleActors(step, this.#cluster.actors(), random)
     const began = this.#now()
     const { durationMs } = this.#plan
     const leftMs = Math.min(durationMs - step.atMs, this.#faultsBegan + durationMs - this.#meter.awakeMs())
     const plannedMs = Math.min(step.forMs ?? leftMs, leftMs)
-    const injection = await inject(this.#stage, fault, { id, random, signal, onHit })
+    const injection = await inject(this.#cluster, fault, { id, random, signal, onHit })
     this.#live.set(id, { injection, step, plannedMs, sinceMs: this.#meter.awakeMs() })
-    this.#tell({ type: 'injected', step: step.name, id, fault, actors: injection.actors })
-    if (!catalogue[step.fault.type].lasts) return this.#heal(id)
+    this.#emit({ type: 'injected', step: step.name, id, fault, actors: injection.actors })
+    if (!faultCatalog[step.fault.type].lasts) return this.#heal(id)
     // A pod fault takes a while to apply, and must still end when the next step of a Workflow starts.
     const spentMs = 'selector' in fault ? this.#now() - began : 0
-    await this.#rest(Math.max(0, (step.forMs ?? Number.POSITIVE_INFINITY) - spentMs))
+    await this.#sleep(Math.max(0, (step.forMs ?? Number.POSITIVE_INFINITY) - spentMs))
     await this.#heal(id)
   }
 
@@ -353,27 +354,25 @@ class Run {
       return injection.hits()
     })
     this.#steps.get(step.name)?.add({ hits, plannedMs, activeMs })
-    this.#tell({ type: 'healed', step: step.name, id, hits })
+    this.#emit({ type: 'healed', step: step.name, id, hits })
   }
 
   async #healAll(): Promise<void> {
-    this.#over.abort()
+    this.#faultPhaseEnd.abort()
     await Promise.all([...this.#live.keys()].map((id) => this.#heal(id)))
   }
 
-  // Time and news.
-
   #now(): number {
-    return Math.round((this.#stage.clock.monotonic() - this.#began) * 10) / 10
+    return Math.round((this.#cluster.clock.monotonic() - this.#began) * 10) / 10
   }
 
   get #ended(): boolean {
-    return this.#over.signal.aborted
+    return this.#faultPhaseEnd.signal.aborted
   }
 
   #endEarly(): void {
     this.#endedEarly ||= !this.#ended
-    this.#over.abort()
+    this.#faultPhaseEnd.abort()
   }
 
   #cancel(reason: string): void {
@@ -383,27 +382,27 @@ class Run {
     this.#endEarly()
   }
 
-  /** Sleeps, but not past the end of the plan's faults. */
-  #rest(ms: number): Promise<void> {
+  /** Sleeps for `ms`, or until the fault phase ends. */
+  #sleep(ms: number): Promise<void> {
     return new Promise((resolve) => {
       if (this.#ended) return resolve()
-      const timer = Number.isFinite(ms) ? this.#stage.clock.after(ms, () => end()) : undefined
+      const timer = Number.isFinite(ms) ? this.#cluster.clock.after(ms, () => end()) : undefined
       const end = (): void => {
         timer?.cancel()
-        this.#resting.delete(end)
+        this.#sleepers.delete(end)
         resolve()
       }
-      this.#resting.add(end)
+      this.#sleepers.add(end)
     })
   }
 
   #wakeAll(): void {
-    for (const wake of [...this.#resting]) wake()
+    for (const wake of [...this.#sleepers]) wake()
   }
 
-  /** A step that cannot be injected ends the plan, and shows nothing about the cluster. */
-  #flow({ name }: Step, work: Promise<void>): void {
-    this.#flows.push(
+  /** Tracks a step's background work. If the step cannot be injected, the plan ends early and is inconclusive. */
+  #track({ name }: Step, work: Promise<void>): void {
+    this.#tasks.push(
       work.catch((error: unknown) => {
         const message = messageOf(error)
         this.#findings.doubts.push(
@@ -414,17 +413,17 @@ class Run {
     )
   }
 
-  #happened({ type, actor, reason }: StageEvent): void {
-    this.#tell({ type: 'actor', event: type, actor, ...(reason === undefined ? {} : { reason }) })
+  #onActorEvent({ type, actor, reason }: ActorEvent): void {
+    this.#emit({ type: 'actor', event: type, actor, ...(reason === undefined ? {} : { reason }) })
     if (type === 'degraded' && !this.#recovery.wasDown(actor))
       this.#findings.failures.push(`"${actor}" is degraded: ${reason ?? 'too many restarts'}`)
     const open = this.#recoveries.findLast((recovery) => recovery.actor === actor && recovery.ms === undefined)
-    // A start that failed is no second death: it is away all the time.
+    // A failed restart extends the open outage instead of starting a new one.
     if (type === 'ended' && !open) this.#recoveries.push({ actor, atMs: this.#now(), reason: reason ?? '' })
     if (type === 'running' && open) open.ms = Math.round((this.#now() - open.atMs) * 10) / 10
   }
 
-  #tell(event: Unstamped<ChaosEvent>): void {
+  #emit(event: Unstamped<ChaosEvent>): void {
     const stamped = { atMs: this.#now(), ...event } as ChaosEvent
     this.#events.push(stamped)
     this.#recovery.observe(stamped)
@@ -446,23 +445,23 @@ function planWarnings({ steps, probes }: Plan): string[] {
   return [...new Set(steps.flatMap(({ warnings = [] }) => warnings)), ...unused, ...absent]
 }
 
-/** Faults put in force one by one, outside any plan; for `cluster.chaos.inject` and scenarios. */
+/** Tracks individual faults that are injected outside a plan, as by `cluster.chaos.inject`. */
 export class Injections {
-  readonly #stage: Stage
+  readonly #cluster: FaultTarget
   readonly #random: Random
   readonly #live = new Map<string, Injection>()
   #count = 0
 
-  constructor(stage: Stage, random: Random) {
-    this.#stage = stage
+  constructor(cluster: FaultTarget, random: Random) {
+    this.#cluster = cluster
     this.#random = random
   }
 
   async add(fault: Injection['fault']): Promise<Injection> {
     const id = `fault-${++this.#count}`
-    const injection = await inject(this.#stage, fault, { id, random: this.#random.fork(id) })
-    if (catalogue[fault.type].lasts) this.#live.set(id, injection)
-    // What happens once has happened: the actor's next life must not begin with it. A storm, and a death, take their time.
+    const injection = await inject(this.#cluster, fault, { id, random: this.#random.fork(id) })
+    if (faultCatalog[fault.type].lasts) this.#live.set(id, injection)
+    // Remove a one-shot fault at once, so that the next incarnation does not get it. Do not wait, because a restart storm takes time.
     else injection.heal().catch(() => {})
     return injection
   }

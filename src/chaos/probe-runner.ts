@@ -1,16 +1,16 @@
 /** Schedules a probe's checks in each phase, counts them, and decides whether the probe passed. */
 import { sleep } from '../base/clock.js'
-import { formatDuration } from './duration.js'
+import type { FaultTarget } from './fault-target.js'
 import type { Findings } from './findings.js'
 import { Deadline, type LoadMeter } from './load.js'
-import type { Probe, ProbePhase } from './plan.js'
+import { formatDuration } from './plan/duration.js'
+import type { Probe, ProbePhase } from './plan/plan.js'
 import { type FaultPhase, ProbeTime } from './probe-time.js'
 import { type CheckResult, runCheck } from './probes.js'
 import type { ChaosEvent, ProbeResult } from './result.js'
-import type { Stage } from './stage.js'
 
 export interface ProbeContext {
-  readonly stage: Stage
+  readonly cluster: FaultTarget
   readonly meter: LoadMeter
   readonly findings: Findings
   /** Aborted when the run is cancelled. */
@@ -43,7 +43,7 @@ export class ProbeRunner {
 
   /** Checks until the probe passes, retrying for `limitMs`. Resolves with the reason if it failed. */
   async mustPass(phase: 'before' | 'after', limitMs: number): Promise<string | undefined> {
-    const { stage, meter, findings, signal } = this.#context
+    const { cluster, meter, findings, signal } = this.#context
     const { name, everyMs, strict, successThreshold = 1 } = this.probe
     const deadline = new Deadline(meter, limitMs)
     let isExtended = false
@@ -59,7 +59,7 @@ export class ProbeRunner {
       }
       isExtended ||= outcome === 'failed' && deadline.isLate()
       const pauseMs = passes > 0 ? everyMs : Math.min(retryMs, everyMs, Math.max(firstRetryMs, deadline.leftMs()))
-      await sleep(stage.clock, pauseMs, signal).catch(() => {})
+      await sleep(cluster.clock, pauseMs, signal).catch(() => {})
       retryMs *= 2
     }
     const { looks, failures, lastFound } = this.#countsOf(phase)
@@ -118,9 +118,9 @@ export class ProbeRunner {
   }
 
   async #check(phase: ProbePhase, signal: AbortSignal): Promise<CheckResult> {
-    const { stage, meter, emit } = this.#context
+    const { cluster, meter, emit } = this.#context
     // A signal of its own, because many checks can listen at once.
-    const result = await runCheck(stage, this.probe, { meter, signal: AbortSignal.any([signal]), usualMs: this.#usualMs })
+    const result = await runCheck(cluster, this.probe, { meter, signal: AbortSignal.any([signal]), usualMs: this.#usualMs })
     const { outcome, output, ...details } = result
     if (outcome === 'cancelled') return result
     const counts = this.#countsOf(phase)

@@ -1,7 +1,8 @@
 /** Adds up for how long a probe failed while faults were injected. Times leave out the stalls of this process. */
-import { formatDuration } from './duration.js'
+
 import type { LoadMeter } from './load.js'
-import type { Probe } from './plan.js'
+import { formatDuration } from './plan/duration.js'
+import type { Probe } from './plan/plan.js'
 import type { CheckResult } from './probes.js'
 
 /** The time in which faults are injected. */

@@ -1,16 +1,18 @@
-/** One check of a probe. */
+/** Runs a single check of a probe. */
 import { codeOf, messageOf } from '../base/errors.js'
 import { matchesActor } from '../kernel/faults.js'
+import type { CommandOptions, FaultTarget } from './fault-target.js'
 import { isSame } from './invariants/kubernetes/same.js'
 import type { LoadMeter } from './load.js'
-import type { Check, Probe } from './plan.js'
-import type { CommandOptions, Stage } from './stage.js'
+import type { Check, Probe } from './plan/plan.js'
 
 /** Undefined if the check passed, otherwise what is wrong. */
 type Finding = string | undefined
 
 export interface CheckResult {
-  /** 'overloaded': it passed after its timeout, on a machine so slow that this shows nothing. 'unusable': it could not start. */
+  /**
+   * 'overloaded' means that it passed after its timeout on a slow machine, which is inconclusive. 'unusable' means that it could not start.
+   */
   readonly outcome: 'passed' | 'failed' | 'overloaded' | 'unusable' | 'cancelled'
   readonly ms: number
   readonly found?: string
@@ -28,9 +30,13 @@ const outputMax = 2_000
 const dayMs = 86_400_000
 
 /** Never rejects. */
-export function runCheck(stage: Stage, { check, timeoutMs }: Probe, { meter, signal, usualMs }: CheckOptions): Promise<CheckResult> {
+export function runCheck(
+  cluster: FaultTarget,
+  { check, timeoutMs }: Probe,
+  { meter, signal, usualMs }: CheckOptions,
+): Promise<CheckResult> {
   return new Promise((resolve) => {
-    const { clock } = stage
+    const { clock } = cluster
     const [began, beganAwake] = [clock.monotonic(), meter.awakeMs()]
     const abandon = new AbortController()
     let output = ''
@@ -58,7 +64,7 @@ export function runCheck(stage: Stage, { check, timeoutMs }: Probe, { meter, sig
     if (signal.aborted) return cancel()
     signal.addEventListener('abort', cancel, { once: true })
     const onOutput = (text: string): void => void (output = (output + text).slice(-outputMax))
-    perform(stage, check, { signal: abandon.signal, onOutput }).then(
+    perform(cluster, check, { signal: abandon.signal, onOutput }).then(
       (found) => {
         if (found !== undefined) finish('failed', found)
         else if (isLate) finish('overloaded', `no response within ${timeoutMs} ms on an overloaded machine`)
@@ -69,30 +75,30 @@ export function runCheck(stage: Stage, { check, timeoutMs }: Probe, { meter, sig
   })
 }
 
-/** Without control characters, because it is printed to a terminal. */
+/** Returns the last line of output, without control characters because it is printed to a terminal. */
 function lastLineOf(output: string): string {
   const line = output.trim().split('\n').at(-1) ?? ''
   return line && `: ${line.replace(/\p{Cc}/gu, ' ').slice(-200)}`
 }
 
-async function perform(stage: Stage, check: Check, options: CommandOptions): Promise<Finding> {
+async function perform(cluster: FaultTarget, check: Check, options: CommandOptions): Promise<Finding> {
   switch (check.type) {
     case 'http': {
-      const status = await stage.http?.(check.url, options.signal)
+      const status = await cluster.http?.(check.url, options.signal)
       return status === check.status ? undefined : `${check.url} returned ${status}, expected ${check.status}`
     }
     case 'command': {
-      const code = await stage.command?.(check.command, options)
+      const code = await cluster.command?.(check.command, options)
       return code === check.exitCode ? undefined : `${check.command[0]} exited with ${code}, expected ${check.exitCode}`
     }
     case 'actor': {
-      const matching = stage.actors().filter((actor) => matchesActor(check.actors, actor))
+      const matching = cluster.actors().filter((actor) => matchesActor(check.actors, actor))
       if (check.running && matching.length === 0) return `no actor matches ${check.actors.join(', ')}`
       const wrong = matching.filter(({ running }) => running !== check.running)
       return wrong.length === 0 ? undefined : `${wrong.map(({ name }) => name).join(', ')} ${check.running ? 'not running' : 'running'}`
     }
     case 'object':
-      return checkObject(stage, check, options.signal)
+      return checkObject(cluster, check, options.signal)
   }
 }
 
@@ -100,7 +106,7 @@ interface Conditions {
   readonly status?: { readonly conditions?: readonly { readonly type?: string; readonly status?: string }[] }
 }
 
-async function checkObject({ transport }: Stage, check: Check & { type: 'object' }, signal: AbortSignal): Promise<Finding> {
+async function checkObject({ transport }: FaultTarget, check: Check & { type: 'object' }, signal: AbortSignal): Promise<Finding> {
   const { path, exists, field, equals, condition } = check
   const { status, body } = await transport.request(
     { method: 'GET', path, headers: { 'user-agent': userAgent } },
@@ -121,5 +127,5 @@ async function checkObject({ transport }: Stage, check: Check & { type: 'object'
   return undefined
 }
 
-/** Probes and the writing client; a plan's faults can leave them out by it, or mean only them. */
+/** The User-Agent of probes and the workload. A fault's request selector can use it to include or exclude them. */
 export const userAgent = 'troupe-chaos'

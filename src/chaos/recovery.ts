@@ -1,18 +1,18 @@
 /** Decides whether a cluster has recovered from a plan, and keeps apart what was broken before the plan. */
 import { sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
-import { catalogue, type Fault } from './catalogue.js'
-import { formatDuration } from './duration.js'
+import { type Fault, faultCatalog } from './catalog.js'
+import type { FaultTarget } from './fault-target.js'
 import type { Findings } from './findings.js'
 import { describeViolation, type Violation } from './invariants/violation.js'
 import type { ClusterMonitor, MonitorSummary } from './live-checks.js'
 import { Deadline, type LoadMeter } from './load.js'
-import type { Plan } from './plan.js'
+import { formatDuration } from './plan/duration.js'
+import type { Plan } from './plan/plan.js'
 import type { ChaosEvent } from './result.js'
-import type { Stage } from './stage.js'
 
 export interface RecoveryContext {
-  readonly stage: Stage
+  readonly cluster: FaultTarget
   readonly meter: LoadMeter
   readonly findings: Findings
   /** Aborted when the run is cancelled. */
@@ -49,9 +49,9 @@ export class RecoveryCheck {
 
   /** Records the state before the plan. Without this call, only the actors are checked. */
   async start(): Promise<void> {
-    const { stage } = this.#context
-    this.#monitor = await stage.monitor?.(this.#plan)
-    for (const { name, running } of stage.actors()) if (!running) this.#downBefore.add(name)
+    const { cluster } = this.#context
+    this.#monitor = await cluster.monitor?.(this.#plan)
+    for (const { name, running } of cluster.actors()) if (!running) this.#downBefore.add(name)
     for (const name of this.#downBefore) this.preexisting.push(`actor "${name}" was not running`)
     for (const problem of this.#monitor?.preexisting ?? []) this.preexisting.push(describeViolation(problem))
   }
@@ -80,12 +80,12 @@ export class RecoveryCheck {
    * wrong, and with how much of `settle` was left.
    */
   async awaitRecovery(canWrite: () => boolean): Promise<{ problems: string[]; leftMs: number }> {
-    const { stage, meter, findings, signal } = this.#context
+    const { cluster, meter, findings, signal } = this.#context
     const { settleMs } = this.#plan
     const [settle, firstWrite] = [new Deadline(meter, settleMs), new Deadline(meter, Math.max(settleMs, writeMsMin))]
     let leftMs: number | undefined
     let isExtended = false
-    for (let before = ''; !signal.aborted; await sleep(stage.clock, pollMs)) {
+    for (let before = ''; !signal.aborted; await sleep(cluster.clock, pollMs)) {
       // Taken first, so that a slow check cannot turn an old state into a missed deadline.
       const deadline = canWrite() ? settle : firstWrite
       const [isLate, isOver] = [deadline.isLate(), deadline.isOver()]
@@ -129,7 +129,7 @@ export class RecoveryCheck {
     this.#monitor?.fault(id, 'end')
     const injected = this.#injected.get(id)
     this.#injected.delete(id)
-    const kind = injected && { pod: 'Pod', node: 'Node' }[catalogue[injected.fault.type].layer as string]
+    const kind = injected && { pod: 'Pod', node: 'Node' }[faultCatalog[injected.fault.type].layer as string]
     if (kind) for (const name of injected.actors) this.#monitor?.disturb(`${kind} ${name}`, containerKillers.includes(injected.fault.type))
   }
 
@@ -158,9 +158,11 @@ export class RecoveryCheck {
 
   /** The actors that are not running, or that had a fault and do not respond. */
   async #missingActors(): Promise<string[]> {
-    const { stage } = this.#context
-    const actors = stage.actors().filter(({ name }) => !this.wasDown(name))
-    const responses = await Promise.all(actors.map(({ name, running }) => running && (!this.#faulted.has(name) || stage.responds?.(name))))
+    const { cluster } = this.#context
+    const actors = cluster.actors().filter(({ name }) => !this.wasDown(name))
+    const responses = await Promise.all(
+      actors.map(({ name, running }) => running && (!this.#faulted.has(name) || cluster.responds?.(name))),
+    )
     return actors.filter((_, i) => responses[i] === false).map(({ name }) => name)
   }
 }

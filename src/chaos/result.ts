@@ -1,13 +1,13 @@
-/** What a plan's run is told as, while it goes on and afterwards. Plain data: JSON holds all of it. Times are milliseconds since the run began. */
-import type { Fault } from './catalogue.js'
-import type { Plan, ProbePhase } from './plan.js'
-import type { StageName } from './vocabulary.js'
+/** The events and the result of a chaos run, as plain JSON. Times are in milliseconds since the start of the run. */
+import type { Fault } from './catalog.js'
+import type { Plan, ProbePhase } from './plan/plan.js'
+import type { ExecutionMode } from './vocabulary.js'
 import type { WorkloadResult } from './workload.js'
 
 export type ChaosEvent = { readonly atMs: number } & (
   | { readonly type: 'begun'; readonly plan: string; readonly within: 'safe' | 'unsafe' }
   | { readonly type: 'injected'; readonly step: string; readonly id: string; readonly fault: Fault; readonly actors: readonly string[] }
-  /** A fault has acted for the first time. */
+  /** A fault took effect for the first time. */
   | { readonly type: 'acted'; readonly step: string; readonly id: string }
   | { readonly type: 'healed'; readonly step: string; readonly id: string; readonly hits: number }
   | { readonly type: 'actor'; readonly event: 'running' | 'ended' | 'degraded'; readonly actor: string; readonly reason?: string }
@@ -29,12 +29,14 @@ export type ChaosEvent = { readonly atMs: number } & (
 )
 
 /**
- * passed: all held. failed: something acknowledged was lost, a probe did not hold, or the cluster did not come back.
- * inconclusive: nothing failed, but something could not be injected or observed. aborted: it was ended early.
+ * - passed: every check held.
+ * - failed: an acknowledged write was lost, a probe failed, or the cluster did not recover.
+ * - inconclusive: nothing failed, but something could not be injected or observed.
+ * - aborted: the run ended early.
  */
 export interface Verdict {
   readonly outcome: 'passed' | 'failed' | 'inconclusive' | 'aborted'
-  /** Whether the plan was within what the system promises; outside it a failure is no fault of the system's. */
+  /** Whether the system must tolerate the plan's faults. A failure under an 'unsafe' plan is not a bug. */
   readonly within: 'safe' | 'unsafe'
   readonly reasons: readonly string[]
 }
@@ -60,19 +62,19 @@ export interface ProbeResult {
   readonly observedMs?: number
 }
 
-/** From an actor's end to its next readiness. */
+/** An actor's outage, from its exit until it is ready again. */
 export interface Recovery {
   readonly actor: string
   readonly atMs: number
-  /** Absent: it had not come back when the run ended. */
+  /** Absent if the actor had not recovered by the end of the run. */
   readonly ms?: number
   readonly reason: string
 }
 
 export interface ChaosResult {
   readonly plan: Plan
-  readonly stage: StageName
-  /** Wall time, milliseconds since 1970. */
+  readonly stage: ExecutionMode
+  /** Wall-clock time, in milliseconds since 1970. */
   readonly startedAt: number
   readonly lengthMs: number
   readonly events: readonly ChaosEvent[]
@@ -83,7 +85,7 @@ export interface ChaosResult {
   readonly verdict: Verdict
   /** What was already broken before the plan. It does not affect the verdict. */
   readonly preexisting?: readonly string[]
-  /** Steps that took effect fewer times than asked, checks that passed only on a retry, and crashes that no fault caused. */
+  /** Steps that took effect fewer times than requested, checks that passed only on a retry, and crashes that no fault caused. */
   readonly warnings?: readonly string[]
   /** The workloads that ended worse than they began, whatever the verdict. */
   readonly worse?: readonly string[]

@@ -1,7 +1,7 @@
-/** What a step has done in a run, and where that is less than its plan asked for. */
-import { catalogue } from './catalogue.js'
-import { formatDuration } from './duration.js'
-import type { Step } from './plan.js'
+/** Records a step's injections and hits, and reports where they fall short of the plan. */
+import { faultCatalog } from './catalog.js'
+import { formatDuration } from './plan/duration.js'
+import type { Step } from './plan/plan.js'
 import type { StepResult } from './result.js'
 
 interface Round {
@@ -39,7 +39,7 @@ export class StepRecord {
     const [first] = acted
     if (!first) return `step "${name}" never took effect`
     // A node has lost its containers however soon it is back.
-    if (!catalogue[fault.type].lasts || fault.type === 'node-stop' || !acted.every(isCutShort)) return undefined
+    if (!faultCatalog[fault.type].lasts || fault.type === 'node-stop' || !acted.every(isCutShort)) return undefined
     const [active, planned] = [first.activeMs, first.plannedMs].map((ms) => formatDuration(Math.round(ms)))
     return `step "${name}" was active for only ${active} of ${planned}, because the machine or the injection was too slow`
   }
@@ -47,10 +47,10 @@ export class StepRecord {
   shortfall(): string | undefined {
     const { name, fault, times } = this.#step
     const acted = this.#rounds.filter(({ hits }) => hits > 0).length
-    const asked = times ?? Math.max(1, this.#rounds.length)
-    if (acted < asked) return `step "${name}" took effect ${acted} of ${asked} times`
+    const requested = times ?? Math.max(1, this.#rounds.length)
+    if (acted < requested) return `step "${name}" took effect ${acted} of ${requested} times`
     const each = fault.type === 'restart-storm' ? fault.kills : 'times' in fault ? (fault.times ?? 0) : 0
     const { hits } = this.result()
-    return hits < each * asked ? `step "${name}" had ${hits} of ${each * asked} hits` : undefined
+    return hits < each * requested ? `step "${name}" had ${hits} of ${each * requested} hits` : undefined
   }
 }

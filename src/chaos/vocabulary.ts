@@ -1,22 +1,22 @@
 /**
- * What can be said of a kind of fault, as data: its layer, the stages that can do it, whether the system promises to
- * bear it, and its parameters with their units. Plans are checked against it, `troupe chaos list-faults` and
- * docs/reference/faults.md show it. The kinds themselves are in faults/, one file a layer; catalogue.ts has them all.
+ * The schema of a fault type: its layer, execution modes, safety and parameters. Plans are validated against it, and `troupe chaos
+ * list-faults` and docs/reference/faults.md are generated from it. faults/ defines the types, and catalog.ts lists them.
  */
 
 import type { FaultLayer, FaultSpec } from '../kernel/faults.js'
-import type { PlanReader } from './plan-reader.js'
+import type { PlanReader } from './plan/plan-reader.js'
 
-export type StageName = 'threads' | 'sim'
+export type ExecutionMode = 'threads' | 'sim'
 
 /**
- * safe: nothing acknowledged is lost and the cluster converges when it is over. minority: that holds while fewer than
- * half of the store's replicas have it. unsafe: outside what the system promises; a plan with it may lose.
+ * - safe: no acknowledged write is lost, and the cluster converges afterwards.
+ * - minority: safe as long as it affects fewer than half of the store replicas.
+ * - unsafe: outside the system's guarantees, so data may be lost.
  */
-export type Within = 'safe' | 'minority' | 'unsafe'
+export type FaultSafety = 'safe' | 'minority' | 'unsafe'
 
 export interface Parameter {
-  /** `actors`: globs of actors' names or roles. `requests`: a selector of API requests. `pick`: how many of those meant. */
+  /** `actors` is a list of globs over actor names or roles, `requests` is a selector of API requests, and `pick` is a Pick. */
   readonly type:
     | 'actors'
     | 'requests'
@@ -34,7 +34,7 @@ export interface Parameter {
   /** Replaces the type's parser. */
   readonly parse?: (reader: PlanReader, name: string) => unknown
   readonly about: string
-  /** Absent: it may be left out. */
+  /** Default: false. */
   readonly required?: boolean
   readonly default?: unknown
   readonly min?: number
@@ -45,30 +45,33 @@ export interface Parameter {
 export interface FaultKind {
   readonly layer: FaultLayer | 'node'
   readonly about: string
-  readonly stages: readonly StageName[]
-  readonly within: Within
-  /** Whether it lasts until it is healed; else it happens once. */
+  readonly stages: readonly ExecutionMode[]
+  readonly within: FaultSafety
+  /** Whether the fault lasts until it is healed. Otherwise it is a one-shot fault. */
   readonly lasts: boolean
   readonly parameters: Readonly<Record<string, Parameter>>
 }
 
-/** How many of the actors that are meant: all, one drawn by chance, so many drawn by chance, or the store's leader. */
+/** Which of the matching actors to affect: all, a random one, the store leader, or this many at random. */
 export type Pick = 'all' | 'one' | 'leader' | number
 
-/** An actor as a stage knows it. */
-export interface StageActor {
+/** An actor, as listed by a FaultTarget. */
+export interface TargetActor {
   readonly name: string
   readonly role: string
   readonly running: boolean
 }
 
-/** What one actor is to be told. */
-export interface Order {
+/** A fault spec to send to one actor. */
+export interface FaultCommand {
   readonly actor: string
   readonly spec: FaultSpec
 }
 
-export const both: readonly StageName[] = ['threads', 'sim']
+/** Resolves `troupe:client`, the name of the plan's or scenario's own client. Its actor is called `cluster` in messages and traces. */
+export const canonicalActor = (name: string): string => (name === 'troupe:client' ? 'cluster' : name)
+
+export const bothModes: readonly ExecutionMode[] = ['threads', 'sim']
 
 export const actorsParameter: Parameter = { type: 'actors', about: 'Actor names or roles; `*` is a wildcard', required: true }
 export const pickParameter: Parameter = {

@@ -1,9 +1,9 @@
 /**
- * The writing client of a plan: small ConfigMaps, one write after the other on each of a few connections, each outcome
- * noted. In the end all is read back: what was acknowledged must be there. Then it is deleted.
+ * The client that writes during a chaos plan. Each of a few writers updates small ConfigMaps in sequence and records every outcome. At the
+ * end, the ConfigMaps are read back, checked for lost writes and deleted.
  *
- * Invariant: a key whose write had an unknown outcome is never written again, since that write may still come; so of each
- * key the value must be the last acknowledged one, or that of the one write after it.
+ * A key is never written again after a write with an unknown outcome, because that write may still be applied. The final value of each key
+ * must therefore come from its last acknowledged write or from the one unknown write after it.
  */
 import { type Clock, sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
@@ -12,20 +12,20 @@ import { userAgent } from './probes.js'
 import { workloadLabel } from './vocabulary.js'
 
 export interface WorkloadOptions {
-  /** Writes under way at a time; default 2. */
+  /** The number of concurrent writers. Default: 2. */
   readonly writers?: number
-  /** Pause between two writes of a writer; default 20 ms. */
+  /** The pause between a writer's writes. Default: 20 ms. */
   readonly everyMs?: number
-  /** Called when a write has its outcome. */
+  /** Called when a write finishes. */
   readonly onWrite?: (write: Write) => void
 }
 
-/** One write: when it was begun (since the workload began), how long it took, what came of it. */
+/** One write. `atMs` is its start, relative to the start of the workload, and `ms` is its latency. */
 export interface Write {
   readonly atMs: number
   readonly ms: number
   readonly outcome: 'acknowledged' | 'refused' | 'unknown'
-  /** HTTP status, or why there is none. */
+  /** The HTTP status code, or the error message if there was no response. */
   readonly answer: string
 }
 
@@ -34,7 +34,7 @@ export interface WorkloadResult {
   readonly acknowledged: number
   readonly refused: number
   readonly unknown: number
-  /** Acknowledged writes that are not there, in words. */
+  /** Describes each key whose final value is wrong. */
   readonly lost: readonly string[]
   /** The longest time without an acknowledged write. */
   readonly longestGapMs: number
@@ -43,9 +43,9 @@ export interface WorkloadResult {
 export interface Workload {
   /** Whether a write was acknowledged at or after this monotonic time. */
   acknowledgedSince(ms: number): boolean
-  /** Ends the writing; resolves when the last write has its outcome. */
+  /** Stops writing. Resolves when the last write has finished. */
   stop(): Promise<void>
-  /** Reads all back. Rejects when that cannot be done within `timeoutMs`. */
+  /** Reads back and checks all keys. Rejects if they cannot be read within `timeoutMs`. */
   verify(timeoutMs: number): Promise<WorkloadResult>
 }
 
@@ -58,11 +58,11 @@ interface Key {
   exists: boolean
   /** The last acknowledged value. */
   acknowledged: string | undefined
-  /** That of a later write whose outcome is unknown: the key is left alone from then on. */
+  /** The value of a later write with an unknown outcome. Once it is set, the key is not written again. */
   unknown: string | undefined
 }
 
-/** Begins to write; `run` names what is written. The writers share the transports by turns. */
+/** Starts the writers, which are assigned to the transports round-robin. `run` names and labels the ConfigMaps. */
 export function startWorkload(
   { clock, transports }: { readonly clock: Clock; readonly transports: readonly [Transport, ...Transport[]] },
   run: string,
@@ -75,7 +75,7 @@ export function startWorkload(
 
   const [transport] = transports
 
-  const write = async (door: Transport, key: Key, value: string): Promise<void> => {
+  const write = async (via: Transport, key: Key, value: string): Promise<void> => {
     const startedAt = clock.monotonic()
     const note = (outcome: Write['outcome'], answer: string): void => {
       const finished = { atMs: startedAt - began, ms: clock.monotonic() - startedAt, outcome, answer }
@@ -84,7 +84,7 @@ export function startWorkload(
     }
     let response: ApiResponse
     try {
-      response = await send(door, key, value, run)
+      response = await send(via, key, value, run)
     } catch (error) {
       key.unknown = value
       return note('unknown', messageOf(error))
@@ -95,7 +95,7 @@ export function startWorkload(
       key.acknowledged = value
       return note('acknowledged', String(status))
     }
-    // A create that finds itself already done, and a server that gave up half way: it may have been written.
+    // The write may have been applied if the server failed, or if a create found that the object already exists.
     const unsure = status >= 500 || (status === 409 && !key.exists)
     if (unsure) key.unknown = value
     note(unsure ? 'unknown' : 'refused', String(status))
@@ -103,7 +103,7 @@ export function startWorkload(
 
   const writer = async (number: number): Promise<void> => {
     const own: Key[] = []
-    const door = transports[number % transports.length] ?? transport
+    const via = transports[number % transports.length] ?? transport
     for (let n = 0; !stopped; n++) {
       const slot = n % keysPerWriter
       let key = own[slot]
@@ -112,7 +112,7 @@ export function startWorkload(
         own[slot] = key
         keys.push(key)
       }
-      await write(door, key, `${number}-${n}`)
+      await write(via, key, `${number}-${n}`)
       await sleep(clock, everyMs)
     }
   }
@@ -126,7 +126,7 @@ export function startWorkload(
     },
     async verify(timeoutMs) {
       const stored = await readBack({ clock, transport }, run, timeoutMs)
-      // What cannot be cleared away now is a plan's leaving, no loss.
+      // A failed cleanup leaves ConfigMaps behind, but does not affect the verdict.
       await transport.request({ method: 'DELETE', path: writtenBy(run), headers }, { timeoutMs: writeTimeoutMs }).catch(() => {})
       return summarize(writes, keys, stored)
     },

@@ -1,20 +1,16 @@
-/** Combines `--addons` and `--addon-option` with the configuration file. */
+/** Reads `--addon-option ADDON.OPTION=VALUE`. */
 import { CodedError } from '../base/errors.js'
-import type { ClusterOptions } from '../index.js'
+import type { ClusterOptions } from '../cluster/config/cluster-options.js'
 
-export interface AddonFlags {
-  readonly addons?: string
-  readonly addonOption?: readonly string[]
-}
+type AddonOptions = NonNullable<ClusterOptions['addonOptions']>
 
-type AddonOptions = Pick<ClusterOptions, 'addons' | 'addonOptions'>
-
-export function addonOptions({ addons, addonOption = [] }: AddonFlags, file: AddonOptions): AddonOptions {
-  const byAddon = new Map(Object.entries(file.addonOptions ?? {}))
-  for (const text of addonOption) {
+/** Overrides the file's add-on options one by one. Throws 'InvalidOption'. */
+export function mergeAddonOptions(texts: readonly string[], fromFile: AddonOptions = {}): AddonOptions {
+  const byAddon = new Map(Object.entries(fromFile))
+  for (const text of texts) {
     const [, addon, name = '', value = ''] = /^([^.=]+)\.([^=]+)=(.*)$/s.exec(text) ?? []
     if (!addon) throw new CodedError('InvalidOption', 'Cannot start a cluster: --addon-option must have the form ADDON.OPTION=VALUE')
     byAddon.set(addon, { ...byAddon.get(addon), [name]: value })
   }
-  return { ...(addons !== undefined && { addons }), ...(byAddon.size > 0 && { addonOptions: Object.fromEntries(byAddon) }) }
+  return Object.fromEntries(byAddon)
 }

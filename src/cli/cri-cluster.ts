@@ -1,7 +1,7 @@
 /** `troupe up --runtime cri`: a control plane for several hosts, and one containerd node on this host, in one process. */
 import { CodedError } from '../base/errors.js'
+import { type JoinedNode, joinCluster } from '../entry/join.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../index.js'
-import { type JoinedNode, joinCluster } from '../join/drivers/join.js'
 
 const tokenTtlMs = 600_000
 
@@ -55,7 +55,7 @@ async function withNode(cluster: Cluster, node: JoinedNode): Promise<Cluster> {
     },
     kill: (actor) => ownerOf(actor).kill(actor),
     journal: (query) => ownerOf(query?.actor).journal(query),
-    stop: () => node.stop().finally(cluster.stop),
+    stop: (options) => node.stop().finally(() => cluster.stop(options)),
   }
   const runtime = { name: 'cri', detail: `node ${node.name}, data in ${node.dataDir}`, lacks: [] }
   return Object.setPrototypeOf({ ...overrides, runtime }, cluster)

@@ -3,11 +3,11 @@ import { codeOf } from '../base/errors.js'
 
 export const exitCodes = {
   ok: 0,
-  /** Something went wrong that no other code names. */
+  /** Any failure without a code of its own. */
   failed: 1,
   /** The command line is wrong. */
   usage: 2,
-  /** No cluster of this name runs. */
+  /** No cluster of this name is running. */
   notRunning: 3,
   /** No actor or node of this name. */
   noSuchActor: 4,
@@ -17,9 +17,9 @@ export const exitCodes = {
   violated: 6,
   /** A chaos run, a hunt or a simulation did not fail, but could not test what was asked. */
   inconclusive: 7,
-  /** A file cannot be read or written, or is not what it should be. */
+  /** A file cannot be read or written, or has invalid content. */
   badFile: 8,
-  /** The store cannot do that now: it has no leader, a replica is not well, or its members do not allow it. */
+  /** The store refused: it has no leader, a replica is unhealthy, or the membership change is not allowed. */
   refused: 9,
   /** The node cannot join: its token, CA hash, name, clock or certificate is wrong, or the cluster cannot take it. */
   joinRefused: 10,
@@ -74,7 +74,6 @@ const byErrorCode: Readonly<Record<string, number>> = {
   TraceDamaged: exitCodes.badFile,
 }
 
-/** The exit code for a failure. */
 export function exitCodeOf(error: unknown): number {
   return byErrorCode[codeOf(error) ?? ''] ?? exitCodes.failed
 }

@@ -1,8 +1,10 @@
 /** Progress of pulls and imports: a bar for each active layer on a terminal, and a line for each finished step elsewhere. */
+
 import { basename } from 'node:path'
 import colors from 'picocolors'
 import type { ImageProgress } from '../images/types.js'
 import { megabytes } from './output.js'
+import { progressBar } from './progress.js'
 
 const verbs: Readonly<Record<ImageProgress['phase'], readonly [active: string, done: string]>> = {
   download: ['Downloading', 'Downloaded'],
@@ -18,7 +20,7 @@ export const shortId = (text: string): string => text.replace(/^sha\d+:(\w{12})\
 function barOf({ phase, item, bytes, total }: ImageProgress): string {
   const label = `${verbs[phase][0].padEnd(11)} ${shortId(basename(item))}`
   if (total === 0) return `${label} ${megabytes(bytes)}`
-  return `${label} ${'█'.repeat((barWidth * bytes) / total).padEnd(barWidth, '░')} ${megabytes(bytes)} / ${megabytes(total)}`
+  return `${label} ${progressBar(bytes / total, barWidth)} ${megabytes(bytes)} / ${megabytes(total)}`
 }
 
 export class ImageProgressView {

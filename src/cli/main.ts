@@ -6,9 +6,9 @@ import { exitCodeOf, exitCodes } from './exit-codes.js'
 import { buildProgram } from './program/program.js'
 
 async function main(): Promise<void> {
-  // libuv reads it when its pool is first used: three replicas' fsyncs should not wait for each other.
+  // libuv reads this when its pool is first used. With more threads, the replicas' fsyncs do not wait for each other.
   process.env['UV_THREADPOOL_SIZE'] ??= '12'
-  // `| head`: who reads has seen enough.
+  // The reader has closed the pipe, as `| head` does.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE') throw error
   })
@@ -25,7 +25,7 @@ async function main(): Promise<void> {
       code = exitCodeOf(error)
     }
   }
-  // Ending the process drops what a pipe's reader has not taken yet.
+  // Flush first, because exit() drops output that a pipe's reader has not consumed.
   await Promise.all([process.stdout, process.stderr].map((stream) => new Promise((resolve) => stream.write('', resolve))))
   process.exit(code)
 }

@@ -1,4 +1,4 @@
-/** What goes to stdout: data, as text or as one JSON value. */
+/** Prints a command's result on stdout, as text or as one JSON value. */
 
 /** Columns padded to their widest cell, as kubectl prints them. */
 export function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
@@ -11,12 +11,17 @@ export function table(header: readonly string[], rows: readonly (readonly string
   return [header, ...rows].map(line).join('\n')
 }
 
-/** 12.3 MB. */
+/** Breaks text at spaces into lines of at most `width` characters. A longer word is split. */
+export function wrap(text: string, width: number): string[] {
+  const most = Math.max(width, 2)
+  return text.match(new RegExp(`\\S(?:.{0,${most - 2}}\\S)?(?=\\s|$)|\\S{${most}}`, 'g')) ?? []
+}
+
+/** Formats a size such as "12.3 MB". */
 export function megabytes(bytes: number | undefined): string {
   return bytes === undefined ? '-' : `${(bytes / 1e6).toFixed(1)} MB`
 }
 
-/** Prints a value to stdout: `text` of it, or itself as JSON. */
 export function print<T>(value: T, json: boolean, text: (value: T) => string): void {
   process.stdout.write(`${json ? JSON.stringify(value) : text(value)}\n`)
 }

@@ -1,4 +1,4 @@
-/** Progress on stderr: a line that redraws itself on a terminal, a plain line a step elsewhere. */
+/** Shows start-up progress on stderr: one updating line on a terminal, and a line for each step elsewhere. */
 import colors from 'picocolors'
 import type { Progress } from '../index.js'
 
@@ -15,16 +15,19 @@ export interface ProgressView {
   show(progress: Progress): void
   /** Ends the display with a last line. */
   end(line: string): void
+  /** Ends the display after a failure. */
+  clear(): void
 }
 
-/** A display on `stream`; silent when `quiet`. */
 export function createProgressView(stream: NodeJS.WriteStream, quiet: boolean): ProgressView {
-  if (quiet) return { show() {}, end() {} }
+  if (quiet) return { show() {}, end() {}, clear() {} }
   const startedAt = performance.now()
   const reached = new Map<Progress['step'], Progress>()
   const live = stream.isTTY === true
   const elapsed = () => `${((performance.now() - startedAt) / 1000).toFixed(1)} s`
   const draw = () => {
+    // Before the first step, `up --in` may be printing the build of its image.
+    if (reached.size === 0) return
     const parts = order.map((step) => {
       const { done, of } = reached.get(step) ?? { done: 0, of: 0 }
       const text = of > 1 ? `${titles[step]} ${done}/${of}` : titles[step]
@@ -42,9 +45,16 @@ export function createProgressView(stream: NodeJS.WriteStream, quiet: boolean): 
       else if (progress.done >= progress.of && (before?.done ?? 0) < progress.of)
         stream.write(`${titles[progress.step]}: ready (${elapsed()})\n`)
     },
+    clear() {
+      clearInterval(ticker)
+      if (live) stream.write('\r\x1b[2K')
+    },
     end(line) {
       clearInterval(ticker)
       stream.write(live ? `\r\x1b[2K${line} (${elapsed()})\n` : `${line} (${elapsed()})\n`)
     },
   }
 }
+
+/** A bar of `width` characters, filled to a fraction between 0 and 1. */
+export const progressBar = (fraction: number, width: number): string => '█'.repeat(width * fraction).padEnd(width, '░')

@@ -1,42 +1,55 @@
 /**
- * Which clusters of this user run, by name: one small file each, so that every other command finds the process that
- * runs it. A file whose process is gone tells only that the process did not shut down.
+ * The registry of this user's running clusters: one small file for each name, through which other commands find the cluster's process. A
+ * file without a live process is left over from a crash or a kill.
  */
 
 import { randomBytes, randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { mkdir, readdir } from 'node:fs/promises'
-import { homedir, tmpdir, userInfo } from 'node:os'
+import { homedir, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '../base/errors.js'
 import { isHeldBy, isListening } from '../cluster/drivers/directory-lock.js'
 import { isAlive, isSuspended, pidScope, startOf } from '../cluster/drivers/process-identity.js'
 import type { ClusterRuntime } from '../index.js'
+import type { RunningContainer } from './container/record.js'
 
 export interface Registration {
   readonly name: string
   readonly pid: number
   readonly server: string
-  /** Path of the unix socket that its commands go to. */
+  /** Path of its command socket. */
   readonly socket: string
   readonly kubeconfig: string
   readonly dataDir: string
   /** Absent when an older version started the cluster. */
   readonly runtime?: ClusterRuntime
+  /** Present if the cluster runs in a container. The process and the paths are then those on this machine. */
+  readonly container?: RunningContainer
   readonly ephemeral: boolean
   /** Milliseconds since the epoch. */
   readonly startedAt: number
 }
 
-/** Where registrations lie: $TROUPE_STATE_DIR, else $XDG_STATE_HOME/troupe, else ~/.local/state/troupe. */
-function stateDir(): string {
-  return process.env['TROUPE_STATE_DIR'] ?? join(process.env['XDG_STATE_HOME'] ?? join(homedir(), '.local', 'state'), 'troupe')
+/** A user without a passwd entry has a home directory only if $HOME is set. */
+export function home(variable: string): string {
+  try {
+    return homedir()
+  } catch (cause) {
+    throw new CodedError('DataDirUnusable', `Cannot find this user's home directory. Set HOME or ${variable}`, { cause })
+  }
 }
 
-/** Where a cluster keeps its data unless it is told: $XDG_DATA_HOME/troupe/NAME, else ~/.local/share/troupe/NAME. */
+/** The registry's directory: $TROUPE_STATE_DIR, else $XDG_STATE_HOME/troupe, else ~/.local/state/troupe. */
+export function stateDir(): string {
+  const { TROUPE_STATE_DIR, XDG_STATE_HOME } = process.env
+  return TROUPE_STATE_DIR || join(XDG_STATE_HOME || join(home('TROUPE_STATE_DIR'), '.local', 'state'), 'troupe')
+}
+
+/** $XDG_DATA_HOME/troupe/NAME, else ~/.local/share/troupe/NAME. */
 export function defaultDataDir(name: string): string {
-  return join(process.env['XDG_DATA_HOME'] ?? join(homedir(), '.local', 'share'), 'troupe', name)
+  return join(process.env['XDG_DATA_HOME'] || join(home('XDG_DATA_HOME'), '.local', 'share'), 'troupe', name)
 }
 
 /** A path for a cluster's command socket, short enough for a unix socket whatever the home directory. */
@@ -44,7 +57,7 @@ export async function commandSocket(name: string): Promise<string> {
   // All users share the namespace of pipes, so the name must be unpredictable.
   if (process.platform === 'win32') return `\\\\.\\pipe\\troupe-${name}-${randomUUID()}`
   // Containers that share the directory can have the same pid.
-  const file = join(`troupe-${userInfo().uid}`, `${name}-${randomBytes(3).toString('hex')}.sock`)
+  const file = join(`troupe-${process.getuid?.()}`, `${name}-${randomBytes(3).toString('hex')}.sock`)
   const path = join(Buffer.byteLength(join(tmpdir(), file)) <= 103 ? tmpdir() : '/tmp', file)
   await mkdir(dirname(path), { recursive: true, mode: 0o700 })
   return path
@@ -69,7 +82,7 @@ const isOwn = ({ pid, processStart, scope }: Identity): boolean => isDeepStrictE
 /** Whether its pid, in this PID namespace, can be the recorded process. */
 const isHere = ({ pid, processStart = '', scope = pidScope() }: Identity): boolean => scope === pidScope() && isAlive(pid, processStart)
 
-/** A start time proves a pid. Without one, or from another PID namespace, the process must show itself by its socket or its lock. */
+/** A matching start time identifies the process. Without one, or from another PID namespace, check its socket or its lock instead. */
 async function isRunning(record: Registration & Identity): Promise<boolean> {
   const { pid, processStart, scope, socket, dataDir } = record
   if (processStart && isHere(record)) return true
@@ -109,7 +122,7 @@ export async function unregister(name: string): Promise<void> {
   if (recordOf(name)?.socket === record?.socket) rmSync(fileOf(name), { force: true })
 }
 
-/** The cluster of this name, when its process lives. */
+/** Returns undefined unless the cluster's process is running. */
 export async function find(name: string): Promise<Registration | undefined> {
   const record = recordOf(name)
   if (!record || !(await isRunning(record))) return undefined
@@ -137,9 +150,12 @@ interface Starting extends Identity {
   readonly step: string
 }
 
+/** The step of a process that has removed its record and is stopping its cluster. */
+export const stoppingStep = 'stopping'
+
 const startingFileOf = (name: string) => join(stateDir(), `${name}.starting`)
 
-function readRecord<T>(path: string): T | undefined {
+export function readRecord<T>(path: string): T | undefined {
   try {
     return JSON.parse(readFileSync(path, 'utf8')) as T
   } catch {
@@ -147,13 +163,13 @@ function readRecord<T>(path: string): T | undefined {
   }
 }
 
-/** The process that is starting a cluster or node of this name, if its pid can be proved: it may get a signal. */
+/** The process that is starting a cluster or node of this name. It is returned only if its start time matches, so it is safe to signal. */
 export function findStarting(name: string): Starting | undefined {
   const starting = readRecord<Starting>(startingFileOf(name))
   return starting?.processStart && isHere(starting) ? starting : undefined
 }
 
-/** Makes a start known to `troupe status` and `troupe down`. `undefined` ends that. */
+/** Records the current step of a start, for `troupe status` and `troupe down`. `undefined` removes the record. */
 export function noteStarting(name: string, step: string | undefined): void {
   const { pid } = process
   if ((findStarting(name)?.pid ?? pid) !== pid) return
@@ -166,14 +182,14 @@ export function noteStarting(name: string, step: string | undefined): void {
   }
 }
 
-/** Names of all clusters of this user that run. */
-export async function runningNames(): Promise<string[]> {
+/** This user's running clusters and joined nodes. */
+export async function runningClusters(): Promise<Registration[]> {
   const files = await readdir(stateDir()).catch(() => [] as string[])
   const found = await Promise.all(files.filter((file) => file.endsWith('.json')).map((file) => find(file.slice(0, -'.json'.length))))
-  return found.flatMap((registration) => (registration ? [registration.name] : []))
+  return found.flatMap((registration) => registration ?? [])
 }
 
-/** The cluster of this name. Throws code 'NotRunning', with the names of those that run, or with what else helps when none does. */
+/** Like find(), but throws code 'NotRunning'. The message lists the running clusters, or has the hint `otherwise` if there are none. */
 export async function registrationOf(name: string, otherwise?: string): Promise<Registration> {
   const registration = await find(name)
   if (registration && processOf(registration).localPid && isSuspended(registration.pid))
@@ -182,13 +198,14 @@ export async function registrationOf(name: string, otherwise?: string): Promise<
       `Cannot reach cluster "${name}": its process is stopped by a signal (SIGSTOP or Ctrl-Z). Resume it with "kill -CONT ${registration.pid}"`,
     )
   if (registration) return registration
-  const others = await runningNames()
+  const others = (await runningClusters()).map((other) => other.name)
   const hint = others.length ? `; running: ${others.join(', ')}` : otherwise ? `; ${otherwise}` : ''
   throw new CodedError('NotRunning', `Cannot find cluster "${name}": it is not running${whyNotRunning(name)}${hint}`)
 }
 
 function whyNotRunning(name: string): string {
   const starting = findStarting(name)
+  if (starting?.step === stoppingStep) return `. Process ${starting.pid} is stopping it`
   if (starting) return ` yet. Process ${starting.pid} is starting it: ${starting.step}`
   const left = readRecord<Registration>(fileOf(name))
   return left ? `. Its process ${left.pid} was killed or crashed, or the machine restarted` : ''

@@ -1,6 +1,6 @@
 /**
- * Exponential backoff with jitter from the context's Random, so that a crowd that lost one server does not come back as
- * one crowd, and so that the seed decides who comes first.
+ * Exponential backoff with jitter, so that clients that lost the same server do not all return at once. The jitter comes from the context's
+ * Random, and so follows the seed.
  */
 import type { Random } from '../base/random.js'
 
@@ -8,14 +8,14 @@ export interface BackoffOptions {
   readonly firstMs: number
   readonly maxMs: number
   readonly factor?: number
-  /** Each delay is stretched by up to this fraction of itself; default 1. */
+  /** The largest random addition to a delay, as a fraction of it. Default: 1. */
   readonly jitter?: number
 }
 
 export interface Backoff {
   /** The next delay in milliseconds. */
   next(): number
-  /** The next delay is the first one again. */
+  /** Returns to the first delay. */
   reset(): void
 }
 

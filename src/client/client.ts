@@ -1,12 +1,12 @@
 /**
- * A typed client of a Kubernetes API: JSON over a Transport, in which an integer that a double does not hold is a bigint. What the
- * server answers with a Status that is not success is thrown as ApiError; what has no answer is the Transport's CodedError. Read next:
- * reflector.ts.
+ * A typed Kubernetes API client that sends JSON over a Transport. Integers that a double cannot hold exactly are bigints. An error response
+ * is thrown as an ApiError. If there is no response, the Transport's CodedError is thrown.
  */
 
 import { exactJson, parseExact } from '../api/codec/exact-json.js'
 import { omitManagedFieldsHeader } from '../api/meta/headers.js'
 import { ApiError, type Status } from '../api/meta/status.js'
+import { joinBytes } from '../base/bytes.js'
 import { type Clock, sleep } from '../base/clock.js'
 import { type ApiObject, pathOf, type ResourceType } from './resources.js'
 import { apiErrorOf } from './status-error.js'
@@ -18,34 +18,34 @@ export interface CallOptions {
   readonly timeoutMs?: number
 }
 
-export interface ObjectOptions extends CallOptions {
-  /** '' or absent for what is in no namespace. */
+interface ObjectOptions extends CallOptions {
+  /** Empty or absent for a cluster-scoped object. */
   readonly namespace?: string
   /** 'status', 'scale', 'finalize', ... */
   readonly subresource?: string
 }
 
-export interface WriteOptions extends ObjectOptions {
+interface WriteOptions extends ObjectOptions {
   /** Default: the server derives it from the User-Agent. */
   readonly fieldManager?: string
   readonly dryRun?: boolean
 }
 
 export interface ListOptions extends CallOptions {
-  /** Absent: all namespaces. */
+  /** Default: all namespaces. */
   readonly namespace?: string
   readonly labelSelector?: string
   readonly fieldSelector?: string
-  /** Absent: the newest state, linearizable. */
+  /** Default: a linearizable read of the latest state. */
   readonly resourceVersion?: string
   readonly resourceVersionMatch?: 'Exact' | 'NotOlderThan'
   readonly limit?: number
   readonly continue?: string
-  /** Ask for PartialObjectMetadata: apiVersion, kind and metadata only. */
+  /** Request PartialObjectMetadata: only apiVersion, kind and metadata. */
   readonly metadataOnly?: boolean
 }
 
-export interface WatchOptions extends Omit<ListOptions, 'limit' | 'continue' | 'resourceVersionMatch'> {
+interface WatchOptions extends Omit<ListOptions, 'limit' | 'continue' | 'resourceVersionMatch'> {
   readonly allowWatchBookmarks?: boolean
   /** Lets the server leave managedFields out of events. */
   readonly omitManagedFields?: boolean
@@ -59,12 +59,12 @@ export interface DeleteOptions extends ObjectOptions {
   readonly dryRun?: boolean
 }
 
-export interface DeleteCollectionOptions extends DeleteOptions {
+interface DeleteCollectionOptions extends DeleteOptions {
   readonly labelSelector?: string
   readonly fieldSelector?: string
 }
 
-export type PatchType = 'merge' | 'strategic' | 'json' | 'apply'
+type PatchType = 'merge' | 'strategic' | 'json' | 'apply'
 
 export interface ListResult<T> {
   readonly items: T[]
@@ -79,9 +79,9 @@ export interface Client {
     options?: ObjectOptions & { readonly metadataOnly?: boolean },
   ): Promise<T>
   list<T extends ApiObject>(resource: ResourceType<T>, options?: ListOptions): Promise<ListResult<T>>
-  /** Opens a watch; resolves when the server has accepted it. The iterable throws as decodeWatch does. */
+  /** Opens a watch, and resolves when the server has accepted it. The iterable throws the errors of decodeWatch. */
   watch<T extends ApiObject>(resource: ResourceType<T>, options?: WatchOptions): Promise<AsyncIterable<WatchEvent<T>>>
-  /** Creates `object` in its metadata.namespace, or in options.namespace. Subresources of a named object: options.name. */
+  /** Creates `object` in options.namespace, or else in its own. To post to a subresource, name its object in options.name. */
   create<T extends ApiObject>(
     resource: ResourceType<T>,
     object: T | Creatable<T>,
@@ -102,15 +102,15 @@ export interface Client {
     object: T | Creatable<T>,
     options: WriteOptions & { readonly fieldManager: string; readonly force?: boolean },
   ): Promise<T>
-  /** The answer is the object while it is still there (finalizers, grace), else what the server sent: the object as it went, or a Status. */
+  /** Returns the object if it still exists because of finalizers or a grace period. Otherwise returns its final state or a Status. */
   delete<T extends ApiObject>(resource: ResourceType<T>, name: string, options?: DeleteOptions): Promise<T | Status>
   deleteCollection(resource: ResourceType, options?: DeleteCollectionOptions): Promise<void>
-  /** A request for any path: discovery, health, metrics. JSON is decoded, anything else is given as text. */
+  /** Requests any path, such as discovery, health or metrics. A JSON response is decoded, and any other is returned as text. */
   raw(request: ApiRequest, options?: CallOptions): Promise<unknown>
 }
 
-/** An object to be created: the server names it when only generateName is set. */
-export type Creatable<T extends ApiObject> = Omit<T, 'metadata'> & { metadata: Omit<T['metadata'], 'name'> & { name?: string } }
+/** An object to create. Its name may be omitted in favour of generateName. */
+type Creatable<T extends ApiObject> = Omit<T, 'metadata'> & { metadata: Omit<T['metadata'], 'name'> & { name?: string } }
 
 const patchTypes: Readonly<Record<PatchType, string>> = {
   merge: 'application/merge-patch+json',
@@ -122,7 +122,7 @@ const metadataOnlyAccept = {
   object: 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json',
   list: 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json',
 }
-/** Times a request is sent again because the server said Retry-After (client-go rest/request.go: 10). */
+/** The maximum number of retries after a Retry-After response, as in client-go's rest/request.go. */
 const retriesMax = 10
 
 const encoder = new TextEncoder()
@@ -131,39 +131,19 @@ const decoder = new TextDecoder()
 export interface ClientConfig {
   readonly transport: Transport
   readonly clock: Clock
-  /** The component's name: the server makes it the field manager of what the client writes. */
+  /** The component's name. The server uses it as the default field manager. */
   readonly userAgent: string
 }
 
 /**
- * Servers send a bookmark every minute. A watch that misses one is ended, so that its reader resumes it on another connection. This finds
- * what TCP keep-alive cannot: a dead server behind a proxy or load balancer that is still alive.
+ * Servers send a bookmark every minute. A watch that misses one is ended, so that its reader resumes it on another connection. This detects
+ * what TCP keep-alive cannot: a dead server behind a live proxy or load balancer.
  */
 const bookmarkSilenceMsMax = 70_000
 
-export function createClient({ transport, clock, userAgent }: ClientConfig): Client {
-  const headers = { accept: 'application/json', 'user-agent': userAgent }
-
-  /** Sends and, when the server asks for it, waits and sends again: it says by Retry-After that it did nothing. */
-  async function send(request: ApiRequest, options: CallOptions = {}): Promise<ApiResponse> {
-    for (let retries = 0; ; retries++) {
-      const response = await transport.request({ ...request, headers: { ...headers, ...request.headers } }, callOptions(options))
-      const wait = retryAfterMs(response)
-      if (wait === undefined || retries === retriesMax) return response
-      await sleep(clock, wait, options.signal)
-    }
-  }
-  async function json<R>(
-    method: string,
-    path: string,
-    options: CallOptions,
-    body?: unknown,
-    more: Record<string, string> = {},
-  ): Promise<R> {
-    const request: ApiRequest = { method, path, headers: body === undefined ? more : { 'content-type': 'application/json', ...more } }
-    return decodeAnswer(await send(body === undefined ? request : { ...request, body: encoder.encode(exactJson(body)) }, options)) as R
-  }
-
+export function createClient(config: ClientConfig): Client {
+  const requester = createRequester(config)
+  const { send, json } = requester
   return {
     get: (resource, name, options = {}) =>
       json(
@@ -173,41 +153,8 @@ export function createClient({ transport, clock, userAgent }: ClientConfig): Cli
         undefined,
         options.metadataOnly ? { accept: metadataOnlyAccept.object } : {},
       ),
-
-    async list<T extends ApiObject>(resource: ResourceType<T>, options: ListOptions = {}) {
-      const path = withQuery(pathOf(resource, options.namespace), listQuery(options))
-      const list = await json<{ metadata?: { resourceVersion?: string; continue?: string }; items?: T[] | null }>(
-        'GET',
-        path,
-        options,
-        undefined,
-        options.metadataOnly ? { accept: metadataOnlyAccept.list } : {},
-      )
-      const apiVersion = resource.group === '' ? resource.version : `${resource.group}/${resource.version}`
-      for (const item of list.items ?? []) {
-        item.apiVersion ??= apiVersion
-        item.kind ??= resource.kind
-      }
-      return { items: list.items ?? [], resourceVersion: list.metadata?.resourceVersion ?? '', continue: list.metadata?.continue ?? '' }
-    },
-
-    async watch<T extends ApiObject>(resource: ResourceType<T>, options: WatchOptions = {}) {
-      const query = {
-        ...listQuery(options),
-        watch: 'true',
-        ...(options.allowWatchBookmarks ? { allowWatchBookmarks: 'true' } : {}),
-        ...(options.timeoutSeconds === undefined ? {} : { timeoutSeconds: String(options.timeoutSeconds) }),
-      }
-      const accept = options.metadataOnly ? { accept: metadataOnlyAccept.object } : {}
-      const omit = options.omitManagedFields ? { [omitManagedFieldsHeader]: 'true' } : {}
-      const answer = await transport.open(
-        { method: 'GET', path: withQuery(pathOf(resource, options.namespace), query), headers: { ...headers, ...accept, ...omit } },
-        { ...(options.signal && { signal: options.signal }), ...(options.allowWatchBookmarks && { silenceMsMax: bookmarkSilenceMsMax }) },
-      )
-      if (answer.status !== 200) throw decodeError(answer.status, await collect(answer.chunks))
-      return decodeWatch<T>(answer.chunks)
-    },
-
+    list: (resource, options = {}) => listObjects(requester, resource, options),
+    watch: (resource, options = {}) => watchObjects(requester, resource, options),
     create: (resource, object, options = {}) =>
       json(
         'POST',
@@ -256,8 +203,84 @@ export function createClient({ transport, clock, userAgent }: ClientConfig): Cli
     async deleteCollection(resource, options = {}) {
       await json('DELETE', withQuery(pathOf(resource, options.namespace), listQuery(options)), options, deleteBody(options))
     },
-    raw: async (request, options = {}) => decodeAnswer(await send(request, options)),
+    raw: async (request, options = {}) => decodeResponse(await send(request, options)),
   }
+}
+
+async function listObjects<T extends ApiObject>(
+  { json }: Requester,
+  resource: ResourceType<T>,
+  options: ListOptions,
+): Promise<ListResult<T>> {
+  const path = withQuery(pathOf(resource, options.namespace), listQuery(options))
+  const list = await json<{ metadata?: { resourceVersion?: string; continue?: string }; items?: T[] | null }>(
+    'GET',
+    path,
+    options,
+    undefined,
+    options.metadataOnly ? { accept: metadataOnlyAccept.list } : {},
+  )
+  const apiVersion = resource.group === '' ? resource.version : `${resource.group}/${resource.version}`
+  for (const item of list.items ?? []) {
+    item.apiVersion ??= apiVersion
+    item.kind ??= resource.kind
+  }
+  return { items: list.items ?? [], resourceVersion: list.metadata?.resourceVersion ?? '', continue: list.metadata?.continue ?? '' }
+}
+
+async function watchObjects<T extends ApiObject>(
+  { open }: Requester,
+  resource: ResourceType<T>,
+  options: WatchOptions,
+): Promise<AsyncIterable<WatchEvent<T>>> {
+  const query = {
+    ...listQuery(options),
+    watch: 'true',
+    ...(options.allowWatchBookmarks ? { allowWatchBookmarks: 'true' } : {}),
+    ...(options.timeoutSeconds === undefined ? {} : { timeoutSeconds: String(options.timeoutSeconds) }),
+  }
+  const accept = options.metadataOnly ? { accept: metadataOnlyAccept.object } : {}
+  const omit = options.omitManagedFields ? { [omitManagedFieldsHeader]: 'true' } : {}
+  const response = await open(
+    { method: 'GET', path: withQuery(pathOf(resource, options.namespace), query), headers: { ...accept, ...omit } },
+    { ...(options.signal && { signal: options.signal }), ...(options.allowWatchBookmarks && { silenceMsMax: bookmarkSilenceMsMax }) },
+  )
+  if (response.status !== 200) throw decodeError(response.status, await collect(response.chunks))
+  return decodeWatch<T>(response.chunks)
+}
+
+/** A Transport with the client's default headers and retries. */
+interface Requester {
+  /** Sends a request, and retries after a Retry-After response, which means that the server did not act on it. */
+  send(request: ApiRequest, options?: CallOptions): Promise<ApiResponse>
+  /** Sends `body` as JSON, with `more` headers, and decodes the response. */
+  json<R>(method: string, path: string, options: CallOptions, body?: unknown, more?: Record<string, string>): Promise<R>
+  open: Transport['open']
+}
+
+function createRequester({ transport, clock, userAgent }: ClientConfig): Requester {
+  const headers = { accept: 'application/json', 'user-agent': userAgent }
+
+  async function send(request: ApiRequest, options: CallOptions = {}): Promise<ApiResponse> {
+    for (let retries = 0; ; retries++) {
+      const response = await transport.request({ ...request, headers: { ...headers, ...request.headers } }, callOptions(options))
+      const wait = retryAfterMs(response)
+      if (wait === undefined || retries === retriesMax) return response
+      await sleep(clock, wait, options.signal)
+    }
+  }
+  async function json<R>(
+    method: string,
+    path: string,
+    options: CallOptions,
+    body?: unknown,
+    more: Record<string, string> = {},
+  ): Promise<R> {
+    const request: ApiRequest = { method, path, headers: body === undefined ? more : { 'content-type': 'application/json', ...more } }
+    return decodeResponse(await send(body === undefined ? request : { ...request, body: encoder.encode(exactJson(body)) }, options)) as R
+  }
+
+  return { send, json, open: (request, options) => transport.open({ ...request, headers: { ...headers, ...request.headers } }, options) }
 }
 
 function callOptions({ signal, timeoutMs }: CallOptions): { signal?: AbortSignal; timeoutMs?: number } {
@@ -303,28 +326,28 @@ function deleteBody({ gracePeriodSeconds, propagationPolicy, preconditions, dryR
   }
 }
 
-/** Milliseconds to wait before sending again, or undefined when the answer is one. */
+/** Returns the delay that the response asks for before a retry, or undefined if the response is final. */
 function retryAfterMs({ status, headers }: ApiResponse): number | undefined {
   if (status !== 429 && status < 500) return undefined
   const seconds = Number(headers['retry-after'])
   return headers['retry-after'] !== undefined && Number.isInteger(seconds) && seconds >= 0 ? seconds * 1000 : undefined
 }
 
-function decodeAnswer({ status, headers, body }: ApiResponse): unknown {
+function decodeResponse({ status, headers, body }: ApiResponse): unknown {
   if (status < 200 || status > 299) throw decodeError(status, body)
   const text = decoder.decode(body)
   if (headers['content-type'] !== undefined && !headers['content-type'].includes('json')) return text
   return text === '' ? {} : parseExact(text)
 }
 
-/** The ApiError of an answer that is not success; one that carries no Status gets a generic one, as client-go makes it. */
+/** Converts an error response to an ApiError. A body that is not a Status gets a generic message, as in client-go. */
 function decodeError(code: number, body: Uint8Array): ApiError {
   const text = decoder.decode(body)
   try {
     const status = JSON.parse(text) as Status
     if (status.kind === 'Status') return apiErrorOf({ ...status, code: status.code ?? code })
   } catch {
-    // Not JSON: a proxy, or a server that is going down.
+    // The body is not JSON. It may come from a proxy, or from a server that is shutting down.
   }
   return new ApiError(
     code,
@@ -336,11 +359,5 @@ function decodeError(code: number, body: Uint8Array): ApiError {
 async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const parts: Uint8Array[] = []
   for await (const chunk of chunks) parts.push(chunk)
-  const whole = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.length
-  }
-  return whole
+  return joinBytes(parts)
 }

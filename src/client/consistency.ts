@@ -1,15 +1,15 @@
 /**
- * Read-your-own-writes, per object (KEP-5647): a controller never acts on a cache that is older than its own last write
- * for the object it acts on. Every write is noted under the key of that object together with the cache that has to show
- * it; fresh() tells whether they all do. This replaces the counted expectations of older controllers: it cannot be
- * satisfied by somebody else's event, does not expire, and holds for updates as for creations.
+ * Read-your-own-writes for controllers (KEP-5647). A controller must not reconcile an object from caches that are older than its own last
+ * writes for that object. Each write is recorded under the reconciled object's key, with the informer that must observe it, and fresh()
+ * reports whether all have been observed. Unlike the counted expectations of older controllers, this cannot be satisfied by someone else's
+ * event, never expires, and also covers updates.
  *
- * Three notes, by what is known of a write:
- *   wrote     answered: the cache must reach the answer's resourceVersion, or a list asked for afterwards
- *   deleted   answered: the cache must not show the object any more, or show it terminating
- *   unknown   not answered: only a list asked for from now on tells; it is asked for
+ * What the cache must show depends on the write:
+ * - wrote: the response's resourceVersion, or a list that started after the write.
+ * - deleted: that the object is gone or terminating.
+ * - unknown (no response): a list that starts after the write. One is requested immediately.
  */
-import { type Informer, shows } from './informer.js'
+import { hasObserved, type Informer } from './informer.js'
 import { type ApiObject, keyOf } from './resources.js'
 
 export interface ReadYourWrites {
@@ -20,53 +20,53 @@ export interface ReadYourWrites {
   ): void
   deleted(key: string, informer: Informer<ApiObject>, object: ApiObject): void
   unknown(key: string, informer: Informer<ApiObject>): void
-  /** Whether every cache shows every write noted under `key`. */
+  /** Whether the caches have observed every write recorded under `key`. */
   fresh(key: string): boolean
-  /** The object is gone for good. */
+  /** Drops the records of an object that has been deleted. */
   forget(key: string): void
 }
 
-/** True when the cache has what the note asks for. */
-type Note = () => boolean
+/** Returns true once the cache has observed a write. */
+type Expectation = () => boolean
 
 export function createReadYourWrites(): ReadYourWrites {
-  const notes = new Map<string, Note[]>()
-  const note = (key: string, one: Note) => {
-    const list = notes.get(key)
+  const expectations = new Map<string, Expectation[]>()
+  const expect = (key: string, one: Expectation) => {
+    const list = expectations.get(key)
     if (list) list.push(one)
-    else notes.set(key, [one])
+    else expectations.set(key, [one])
   }
   return {
     wrote(key, informer, { metadata }) {
       const written = metadata?.resourceVersion
       if (!written) return
-      const asked = informer.progress().listsAsked
-      note(key, () => shows(informer.progress(), written, asked))
+      const listsAtWrite = informer.progress().listsAsked
+      expect(key, () => hasObserved(informer.progress(), written, listsAtWrite))
     },
     deleted(key, informer, object) {
       const { uid } = object.metadata
       const cacheKey = keyOf(object)
-      note(key, () => {
+      expect(key, () => {
         const seen = informer.cache.get(cacheKey)
         return !seen || seen.metadata.uid !== uid || seen.metadata.deletionTimestamp !== undefined
       })
     },
     unknown(key, informer) {
-      const asked = informer.progress().listsAsked
+      const listsAtWrite = informer.progress().listsAsked
       informer.refresh()
-      note(key, () => informer.progress().listSeen > asked)
+      expect(key, () => informer.progress().listSeen > listsAtWrite)
     },
     fresh(key) {
-      const left = (notes.get(key) ?? []).filter((shown) => !shown())
-      if (left.length > 0) notes.set(key, left)
-      else notes.delete(key)
+      const left = (expectations.get(key) ?? []).filter((isObserved) => !isObserved())
+      if (left.length > 0) expectations.set(key, left)
+      else expectations.delete(key)
       return left.length === 0
     },
     forget(key) {
-      notes.delete(key)
+      expectations.delete(key)
     },
   }
 }
 
-/** Read-your-own-writes switched off: every cache passes as fresh. It exists so that tests can show what that costs. */
+/** Disables read-your-own-writes by treating every cache as fresh. Tests use it to show what goes wrong without it. */
 export const blindTrust: ReadYourWrites = { wrote() {}, deleted() {}, unknown() {}, fresh: () => true, forget() {} }

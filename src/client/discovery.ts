@@ -1,6 +1,6 @@
 /**
- * Which resources a server has, for those who must know all of them: the garbage collector and the namespace
- * controller. Aggregated discovery (two requests), or the older form group by group where the server has no other.
+ * Lists all resources that a server has, for the garbage collector and the namespace controller. It uses aggregated discovery (two
+ * requests), and falls back to one request per group version on older servers.
  */
 
 import { apiVersionOf } from '../api/meta/object.js'
@@ -13,9 +13,9 @@ export interface DiscoveredResource extends ResourceType {
 }
 
 export interface Discovery {
-  /** Each resource once, in its group's preferred version, in the order of the server. */
+  /** Each resource once, in its group's preferred version and in the server's order. */
   readonly resources: readonly DiscoveredResource[]
-  /** Group versions that could not be read, and why; what they serve is missing above. */
+  /** The group versions that could not be read. Their resources may be missing from `resources`. */
   readonly failures: readonly { readonly groupVersion: string; readonly message: string }[]
 }
 
@@ -52,7 +52,7 @@ export async function discover(client: Client): Promise<Discovery> {
     seen.add(`${resource}.${group}`)
     resources.push({ ...resourceType(apiVersionOf({ group, version }), resource, kind, namespaced), verbs })
   }
-  const readOld = async (group: string, version: string) => {
+  const readLegacy = async (group: string, version: string) => {
     const groupVersion = apiVersionOf({ group, version })
     try {
       const list = (await client.raw({ method: 'GET', path: group === '' ? `/api/${version}` : `/apis/${groupVersion}` })) as ResourceList
@@ -62,14 +62,14 @@ export async function discover(client: Client): Promise<Discovery> {
     }
   }
   for (const path of ['/api', '/apis']) {
-    const answer = (await client.raw({ method: 'GET', path, headers: { accept: aggregatedAccept } })) as {
+    const response = (await client.raw({ method: 'GET', path, headers: { accept: aggregatedAccept } })) as {
       readonly kind?: string
       readonly items?: readonly AggregatedGroup[]
       readonly versions?: readonly string[]
       readonly groups?: readonly { readonly name: string; readonly versions: readonly { readonly version: string }[] }[]
     }
-    if (answer.kind === 'APIGroupDiscoveryList') {
-      for (const { metadata, versions = [] } of answer.items ?? [])
+    if (response.kind === 'APIGroupDiscoveryList') {
+      for (const { metadata, versions = [] } of response.items ?? [])
         for (const { version, freshness, resources: served = [] } of versions) {
           const group = metadata?.name ?? ''
           if (freshness === 'Stale')
@@ -79,8 +79,8 @@ export async function discover(client: Client): Promise<Discovery> {
         }
       continue
     }
-    for (const version of answer.versions ?? []) await readOld('', version)
-    for (const { name, versions } of answer.groups ?? []) for (const { version } of versions) await readOld(name, version)
+    for (const version of response.versions ?? []) await readLegacy('', version)
+    for (const { name, versions } of response.groups ?? []) for (const { version } of versions) await readLegacy(name, version)
   }
   return { resources, failures }
 }

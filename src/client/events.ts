@@ -1,7 +1,6 @@
 /**
- * The Event recorder: core/v1 Events as client-go's record package makes them. Like events count instead of piling up,
- * many alike become one "combined from similar events", and an object that floods is muted. Recording never waits and
- * never fails its caller: events are advice, not state.
+ * Records core/v1 Events, like client-go's record package. Identical events increment a count, many similar ones are merged into "(combined
+ * from similar events)", and each object's events are rate limited. Recording never blocks or fails, because events are only informational.
  */
 import type { Event, ObjectReference } from '../api/types/core-v1.js'
 import { sleep } from '../base/clock.js'
@@ -12,20 +11,20 @@ import { type ApiObject, events } from './resources.js'
 import { isNamespaceTerminating, isNotFound, reasonOf } from './status-error.js'
 import { formatTime } from './time.js'
 
-/** client-go tools/record/events_cache.go: the defaults of its correlator. */
+/** The defaults of client-go's correlator (tools/record/events_cache.go). */
 const similarEventsMax = 10
 const similarWindowMs = 600_000
 const spamBurst = 25
 const spamRefillMs = 300_000
-/** Series and buckets remembered; the oldest go first. */
+/** The size of each of the correlator's LRU caches. */
 const rememberedMax = 4096
-/** Events that wait to be sent; beyond it new ones are dropped. */
+/** The maximum number of unsent events. Further ones are dropped. */
 const queueEventsMax = 1000
 const attemptsMax = 12
 const retryDelayMs = 10_000
 
 export interface EventRecorder {
-  /** Records that `reason` befell `object`; `type` is 'Normal' or 'Warning'. */
+  /** Records an event about `object`. */
   event(object: ApiObject | ObjectReference, type: 'Normal' | 'Warning', reason: string, message: string): void
 }
 
@@ -37,7 +36,7 @@ interface Series {
 }
 
 interface Correlator {
-  /** The event to be sent, and whether it is a patch of one sent before; undefined: muted. */
+  /** Returns the event's series and final message, or undefined if it is rate limited. */
   correlate(
     reference: ObjectReference,
     type: string,
@@ -50,9 +49,9 @@ interface Correlator {
 export interface RecorderOptions {
   readonly context: Context
   readonly client: Client
-  /** source.component of the events. */
+  /** The events' source.component. */
   readonly component: string
-  /** source.host; kubelets set it. */
+  /** The events' source.host, which kubelets set. */
   readonly host?: string
 }
 
@@ -77,7 +76,7 @@ export function createEventRecorder({ context, client, component, host }: Record
         return
       } catch (error) {
         if (signal.aborted) return
-        // A Status is the server's verdict on this event; no answer at all is worth another try.
+        // A Status means that the server rejected the event. Retry only if there was no response.
         if (reasonOf(error) !== undefined) {
           if (!isNamespaceTerminating(error)) log.debug('event refused', { event: event.metadata.name, error: messageOf(error) })
           return
@@ -125,7 +124,7 @@ export function createEventRecorder({ context, client, component, host }: Record
   }
 }
 
-/** An ObjectReference to `object`, as events and targetRefs carry it. */
+/** Returns an ObjectReference to `object`, for events and targetRefs. */
 export function referenceTo({ apiVersion, kind, metadata }: ApiObject): ObjectReference {
   return {
     kind,
@@ -168,7 +167,7 @@ function createCorrelator(): Correlator {
       const key = combined ? alike : `${alike}/${message}`
       const known = series.get(key)
       const one: Series = known ?? {
-        // As client-go: the name of the object and the time in hexadecimal nanoseconds; the ordinal keeps them apart.
+        // As in client-go: the object's name and the time in hexadecimal nanoseconds. The ordinal keeps names unique.
         name: `${reference.name}.${(BigInt(now) * 1_000_000n + BigInt(ordinal++ % 1_000_000)).toString(16)}`,
         namespace: reference.namespace || 'default',
         count: 0,
@@ -181,7 +180,7 @@ function createCorrelator(): Correlator {
   }
 }
 
-/** Files `value` as the newest; forgets the oldest beyond the bound. */
+/** Inserts `value` as the most recent entry, and evicts the oldest beyond the limit. */
 function remember<V>(map: Map<string, V>, key: string, value: V): void {
   map.delete(key)
   map.set(key, value)

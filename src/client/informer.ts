@@ -1,9 +1,8 @@
 /**
- * An informer keeps a cache of one collection through a reflector and tells its handlers what changed. Handlers run
- * after the cache holds the change, in the order of the changes, and must not throw.
+ * An informer uses a reflector to maintain a cache of one collection, and notifies handlers of changes. Handlers run in order, after the
+ * cache has been updated, and must not throw.
  *
- * An informer also knows how far it has come, as resourceVersion and as count of lists, so that a controller can wait
- * until it sees its own writes: see consistency.ts.
+ * It also reports its progress, so that a controller can wait until it has observed its own writes (consistency.ts).
  */
 import type { Context } from '../kernel/context.js'
 import type { Client, ListOptions } from './client.js'
@@ -14,42 +13,41 @@ import { type ApiObject, compareResourceVersions, keyOf, type ResourceType } fro
 export interface InformerHandler<T extends ApiObject> {
   add?(object: T): void
   update?(old: T, object: T): void
-  /** `object` as it was last seen; its deletion may have been noticed by a list only. */
+  /** `object` is the last known state. It may be stale if a relist revealed the deletion. */
   delete?(object: T): void
 }
 
-/** What anyone may ask of an informer; its owner also has run(). */
 export interface Informer<T extends ApiObject> {
   readonly resource: ResourceType<T>
   readonly cache: Lister<T>
-  /** Also told of all that is in the cache already, as additions. */
+  /** The handler's `add` is also called for every object that is already cached. */
   addHandler(handler: InformerHandler<T>): void
   hasSynced(): boolean
   /** Resolves when the first list is in the cache. */
   synced(): Promise<void>
   progress(): Progress
-  /** Asks for a new list. */
+  /** Requests a relist. */
   refresh(): void
-  /** Follows the collection until the context's signal is aborted. */
+  /** Lists and watches until the context's signal is aborted. */
   run(): Promise<void>
 }
 
-/** How far a cache has come. */
+/** How up to date a cache is. */
 export interface Progress {
-  /** The cache shows everything up to this resourceVersion; '' before the first list. */
+  /** The cache reflects every change up to this resourceVersion. Empty before the first list. */
   readonly resourceVersion: string
-  /** Lists asked for so far. */
+  /** The number of lists started so far. */
   readonly listsAsked: number
-  /** The ordinal of the newest list that is in the cache; 0: none. */
+  /** The number of the latest list that is in the cache, or 0 for none. */
   readonly listSeen: number
 }
 
 export interface InformerOptions<T extends ApiObject> {
   readonly select?: Pick<ListOptions, 'namespace' | 'labelSelector' | 'fieldSelector' | 'metadataOnly'>
   readonly indexes?: Readonly<Record<string, IndexFunction<T>>>
-  /** Trims what nobody reads before it is kept; managedFields are dropped in any case. */
+  /** Removes unneeded fields before an object is cached. managedFields are always removed. */
   readonly trim?: (object: T) => void
-  /** Ends this informer before its actor ends. */
+  /** Stops this informer before its actor stops. */
   readonly signal?: AbortSignal
 }
 
@@ -70,7 +68,7 @@ export function createInformer<T extends ApiObject>(
     delete object.metadata.managedFields
     options.trim?.(object)
     const old = cache.get(keyOf(object))
-    // Deleted and made again while we did not look: two objects, told as two.
+    // The object was deleted and recreated between two observations, so report a delete and an add.
     if (old && old.metadata.uid !== object.metadata.uid) remove(keyOf(object))
     cache.set(object)
     for (const handler of handlers)
@@ -101,7 +99,7 @@ export function createInformer<T extends ApiObject>(
         for (const object of cache.list()) if (!kept.has(keyOf(object))) remove(keyOf(object))
         for (const object of items) {
           const known = cache.get(keyOf(object))?.metadata
-          // A restored store reuses resourceVersions.
+          // Compare the uid too, because a restored store reuses resourceVersions.
           if (known?.resourceVersion !== object.metadata.resourceVersion || known?.uid !== object.metadata.uid) put(object)
         }
         for (const resolve of waiting.splice(0)) resolve()
@@ -133,8 +131,8 @@ export function createInformer<T extends ApiObject>(
   }
 }
 
-/** Whether the cache shows a write that was answered with `written`, when `asked` lists had been asked for. */
-export function shows({ resourceVersion, listSeen }: Progress, written: string, asked: number): boolean {
-  // A list asked for after the write shows it whatever the numbers say: they start again when a store is restored.
-  return listSeen > asked || compareResourceVersions(resourceVersion, written) >= 0
+/** Whether the cache has observed a write with resourceVersion `written`, made when `listsAtWrite` lists had been started. */
+export function hasObserved({ resourceVersion, listSeen }: Progress, written: string, listsAtWrite: number): boolean {
+  // A list started after the write always counts, because resourceVersions go backwards when a store is restored.
+  return listSeen > listsAtWrite || compareResourceVersions(resourceVersion, written) >= 0
 }

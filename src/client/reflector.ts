@@ -1,19 +1,15 @@
 /**
- * A reflector makes a sink follow a collection: list, then watch from the list's resourceVersion, for ever.
+ * A reflector keeps a sink in sync with a collection: it lists, then watches from the list's resourceVersion, indefinitely. Modelled on
+ * client-go's tools/cache/reflector.go. Its position is the resourceVersion up to which the sink is complete.
  *
- * Terms: the *position* is the resourceVersion up to which the sink has everything.
- * Invariants (checkReflector): 1. the position only grows between two lists. 2. every list is linearizable, so it shows
- * all that was written before it was asked for. 3. nothing is applied before the first list.
+ * Invariants:
+ * 1. Between two lists, the position never decreases (checkReflector).
+ * 2. Every list is linearizable, so it includes all writes that completed before it started.
+ * 3. No event is applied before the first list.
  *
- * States and what moves them:
- *   listing   --whole list-->      watching    sink.replace
- *   watching  --event-->           watching    sink.apply, position = the event's
- *   watching  --bookmark-->        watching    position = the bookmark's
- *   watching  --end or break-->    watching    again from the position: the server has kept what follows it
- *   watching  --410 Gone-->        listing     it has not; backoff with jitter, since the whole crowd is told at once
- *   any       --other failure-->   same        backoff with jitter
- *
- * client-go tools/cache/reflector.go. Read next: informer.ts.
+ * Events and bookmarks advance the position. A watch that ends or breaks is resumed from the position. 410 Gone means that the server has
+ * discarded the changes after it, and causes a relist. Every failure is followed by a jittered backoff, because many clients fail at the
+ * same moment.
  */
 
 import { assert } from '../base/assert.js'
@@ -27,15 +23,15 @@ import { type ApiObject, compareResourceVersions, type ResourceType } from './re
 import { isExpired } from './status-error.js'
 import { createStuckReport } from './stuck-report.js'
 
-/** Objects in one page of a list. For actors the server also bounds a page in bytes. */
+/** The page size of a list. For actors, the server also limits a page's bytes. */
 const pageItems = 500
-/** Seconds after which the server ends a watch: this plus up to as much again (reflector.go minWatchTimeout). */
+/** A watch's timeout is between this many seconds and twice as many (minWatchTimeout in reflector.go). */
 const watchSecondsMin = 300
 
 export interface ReflectorSink<T extends ApiObject> {
-  /** A list is about to be asked for. */
+  /** Called before each list request. */
   listing(): void
-  /** The whole collection at `resourceVersion`. */
+  /** Replaces the contents with the complete collection at `resourceVersion`. */
   replace(items: readonly T[], resourceVersion: string): void
   apply(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T, resourceVersion: string): void
   bookmark(resourceVersion: string): void
@@ -51,16 +47,16 @@ export interface ReflectorOptions<T extends ApiObject> {
   readonly log: Logger
   /** Context.problem: called while listing or watching keeps failing, and with undefined afterwards. */
   readonly problem?: ((key: string, message: string | undefined) => void) | undefined
-  /** Ends the reflector. */
+  /** Stops the reflector. */
   readonly signal: AbortSignal
 }
 
 export interface Reflector {
-  /** Follows the collection until the signal is aborted; then resolves. */
+  /** Lists and watches. Resolves after the signal is aborted. */
   run(): Promise<void>
-  /** List again, now; a list that is under way is not enough. */
+  /** Starts a new list, even if one is already in progress. */
   relist(): void
-  /** The position; '' before the first list. */
+  /** Returns the position, or '' before the first list. */
   position(): string
 }
 
@@ -98,7 +94,7 @@ export function createReflector<T extends ApiObject>(options: ReflectorOptions<T
       position = resourceVersion
       sink.replace(items, resourceVersion)
     } catch (error) {
-      // There is still nothing to watch from.
+      // The list failed, so there is no position to watch from.
       relistWanted = true
       throw error
     }
@@ -128,7 +124,7 @@ export function createReflector<T extends ApiObject>(options: ReflectorOptions<T
       stuck.clear()
     }
     if (watching.signal.aborted) return
-    // A server that accepts watches only to end them must not be hammered.
+    // Back off if the server ends watches immediately after accepting them.
     if (seen === 0 && clock.monotonic() - openedAt < 1000) await sleep(clock, backoff.next(), signal)
     else backoff.reset()
   }
@@ -160,6 +156,6 @@ export function createReflector<T extends ApiObject>(options: ReflectorOptions<T
 }
 
 /** Asserts invariant 1 for a step from one position to the next. */
-export function checkReflector(position: string, next: string): void {
+function checkReflector(position: string, next: string): void {
   assert(compareResourceVersions(position, next) <= 0, `a watch never goes back: from ${position} to ${next}`)
 }

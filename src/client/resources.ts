@@ -1,7 +1,9 @@
 /**
- * The resources that Troupe's own components speak of, as typed names: group, version, plural, kind and scope, and the
- * TypeScript type of the objects. No schemas: a controller's thread must stay small. Read next: client.ts.
+ * Typed descriptors of the resources that Troupe's components use: group, version, plural, kind, scope and TypeScript type. They hold no
+ * schemas, to keep controller threads small.
  */
+
+import type { ApiObject } from '../api/meta/object.js'
 import type { ValidatingAdmissionPolicy } from '../api/types/admissionregistration-v1.js'
 import type { CustomResourceDefinition } from '../api/types/apiextensions-v1.js'
 import type { ControllerRevision, DaemonSet, Deployment, ReplicaSet, StatefulSet } from '../api/types/apps-v1.js'
@@ -27,7 +29,6 @@ import type {
   ServiceAccount,
 } from '../api/types/core-v1.js'
 import type { EndpointSlice } from '../api/types/discovery-v1.js'
-import type { ObjectMeta } from '../api/types/meta-v1.js'
 import type { Ingress, IngressClass, IPAddress, ServiceCIDR } from '../api/types/networking-v1.js'
 import type { PodDisruptionBudget } from '../api/types/policy-v1.js'
 import type { ClusterRole } from '../api/types/rbac-v1.js'
@@ -37,18 +38,13 @@ import type { PodGroup } from '../api/types/scheduling-v1alpha2.js'
 import type { CSIDriver, CSINode, StorageClass, VolumeAttachment, VolumeAttributesClass } from '../api/types/storage-v1.js'
 import type { StorageVersionMigration } from '../api/types/storagemigration-v1beta1.js'
 
-/** What a client must know of any object: the fields all of them have. */
-export interface ApiObject {
-  apiVersion: string
-  kind: string
-  metadata: ObjectMeta
-}
+export type { ApiObject }
 
-/** A resource by name. `T` is the type of its objects and exists for the compiler only. */
+/** Identifies a resource. `T`, the type of its objects, exists only at compile time. */
 export interface ResourceType<T extends ApiObject = ApiObject> {
   readonly group: string
   readonly version: string
-  /** The plural, as paths have it. */
+  /** The plural name used in paths. */
   readonly resource: string
   readonly kind: string
   readonly namespaced: boolean
@@ -56,7 +52,7 @@ export interface ResourceType<T extends ApiObject = ApiObject> {
   readonly objectType?: T
 }
 
-/** A resource from its parts; `apiVersion` is 'v1' or 'group/version'. */
+/** `apiVersion` is 'v1' or 'group/version'. */
 export function resourceType<T extends ApiObject>(apiVersion: string, resource: string, kind: string, namespaced = true): ResourceType<T> {
   const slash = apiVersion.indexOf('/')
   return { group: slash < 0 ? '' : apiVersion.slice(0, slash), version: apiVersion.slice(slash + 1), resource, kind, namespaced }
@@ -137,7 +133,7 @@ export const customResourceDefinitions = resourceType<CustomResourceDefinition>(
   'CustomResourceDefinition',
   false,
 )
-/** Those that are served only where somebody has asked for it. */
+/** The resources from here on are served only if they are enabled. */
 export const clusterTrustBundles = resourceType<ClusterTrustBundle>(
   'certificates.k8s.io/v1beta1',
   'clustertrustbundles',
@@ -158,18 +154,18 @@ export const storageVersionMigrations = resourceType<StorageVersionMigration>(
   false,
 )
 
-/** `namespace/name`, or `name` for what is in no namespace: how caches and queues name an object. */
+/** Returns an object's key in caches and queues: `namespace/name`, or `name` if it is cluster-scoped. */
 export function keyOf({ metadata }: { readonly metadata: { readonly name: string; readonly namespace?: string | undefined } }): string {
   return metadata.namespace ? `${metadata.namespace}/${metadata.name}` : metadata.name
 }
 
-/** The parts of a key; namespace is '' for what is in none. */
+/** Splits a key. The namespace is '' for a cluster-scoped object. */
 export function splitKey(key: string): { namespace: string; name: string } {
   const slash = key.indexOf('/')
   return slash < 0 ? { namespace: '', name: key } : { namespace: key.slice(0, slash), name: key.slice(slash + 1) }
 }
 
-/** The path of a collection or, with `name`, of an object; without namespace: all namespaces. */
+/** Returns the path of a collection, or of an object if `name` is given. Without a namespace, it covers all namespaces. */
 export function pathOf({ group, version, resource }: ResourceType, namespace?: string, name?: string, subresource?: string): string {
   const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`
   const scope = namespace ? `/namespaces/${encodeURIComponent(namespace)}` : ''
@@ -177,8 +173,8 @@ export function pathOf({ group, version, resource }: ResourceType, namespace?: s
 }
 
 /**
- * Order of two resourceVersions: negative, 0 or positive. They are decimal numbers of any length (KEP-5504 makes them
- * comparable); '' is older than all.
+ * Compares two resourceVersions, returning a negative number, 0 or a positive number. They are decimal numbers of any length, which
+ * KEP-5504 makes comparable. '' sorts first.
  */
 export function compareResourceVersions(a: string, b: string): number {
   if (a.length !== b.length) return a.length - b.length

@@ -1,7 +1,6 @@
-/** From a Status on the wire back to the ApiError it was made of, and the questions callers ask of such errors. */
+/** Converts a Status response to an ApiError, and classifies such errors. */
 import { ApiError, type Status } from '../api/meta/status.js'
 
-/** The ApiError that `status` describes. */
 export function apiErrorOf(status: Status): ApiError {
   return new ApiError(status.code ?? 500, status.reason ?? '', status.message ?? '', status.details, status.metadata ?? {})
 }
@@ -14,7 +13,7 @@ export function reasonOf(error: unknown): string | undefined {
 export const isNotFound = (error: unknown): boolean => reasonOf(error) === 'NotFound'
 export const isAlreadyExists = (error: unknown): boolean => reasonOf(error) === 'AlreadyExists'
 export const isConflict = (error: unknown): boolean => reasonOf(error) === 'Conflict'
-/** The resourceVersion asked for is out of the server's window: list again. */
+/** Whether the requested resourceVersion is too old, so that the caller must relist. */
 export const isExpired = (error: unknown): boolean =>
   error instanceof ApiError && (error.status.code === 410 || error.status.reason === 'Expired')
 
@@ -23,7 +22,7 @@ export function ignoreNotFound(error: unknown): undefined {
   if (!isNotFound(error)) throw error
 }
 
-/** Whether the error says that the namespace is going away (causes: NamespaceTerminating): nothing can be created in it. */
+/** Whether a create was rejected because its namespace is being deleted. */
 export function isNamespaceTerminating(error: unknown): boolean {
   return error instanceof ApiError && (error.status.details?.causes ?? []).some(({ reason }) => reason === 'NamespaceTerminating')
 }

@@ -1,4 +1,4 @@
-/** The two forms in which the API writes time: Time (whole seconds) and MicroTime (microseconds). */
+/** The API's two time formats: Time (seconds) and MicroTime (microseconds). */
 
 /** RFC 3339 in UTC, whole seconds, as meta/v1 Time: '2026-01-02T03:04:05Z'. */
 export function formatTime(ms: number): string {
@@ -10,7 +10,7 @@ export function formatMicroTime(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 23)}000Z`
 }
 
-/** Milliseconds since the epoch; undefined for what is absent or not a time. */
+/** Returns milliseconds since the epoch, or undefined if the text is absent or invalid. */
 export function parseTime(text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   const ms = Date.parse(text)

@@ -1,8 +1,9 @@
 /**
- * The Transport of the cast: requests as messages to an API server. It stays with one, at first the actor 'apiserver', until
- * that is down and another runs. While none runs, requests wait for the next one: a request that was not sent can be sent again
- * whatever it does, one that was sent and lost its answer only when it changes nothing. The rest rejects with an unknown
- * outcome, which is the caller's to resolve.
+ * The Transport for the cluster's own components, which sends requests to an API server as actor messages. It starts with the actor
+ * 'apiserver', and switches only when that is down and another is running. While none is running, requests wait.
+ *
+ * A request that was not sent is always retried. One that was sent and lost its response is retried only if it is a read. Otherwise it
+ * rejects with an unknown outcome, which the caller must resolve.
  */
 
 import type { ApiFrame, ApiServerProtocol } from '../apiserver/protocol.js'
@@ -14,21 +15,20 @@ import type { Stream } from '../kernel/stream.js'
 import { createBackoff } from './backoff.js'
 import type { ApiRequest, ApiResponse, Transport } from './transport.js'
 
-/** Milliseconds a request may take, waiting for an API server included, unless the caller says otherwise (client-go: none; kubectl: none). */
+/** The default request timeout, including any wait for an API server. (client-go and kubectl have no default.) */
 const requestTimeoutMsDefault = 32_000
-/** The longest nap while waiting for an API server; the monitor normally ends it at once. */
+/** The maximum retry delay. The monitor normally cuts it short when a server comes up. */
 const retryDelayMsMax = 1_000
 const absentDelayMs = 250
 
-/** A Transport to whichever API server runs. */
 export function createActorTransport(context: Context): Transport {
   const { clock } = context
   let name = 'apiserver'
   const server = () => context.actor<ApiServerProtocol>(name)
-  /** Goes on to another server if the one that was asked is down; `error` is what it answered. */
-  const moveOn = (asked: string, error: unknown): void => {
+  /** Switches to another server if `error` shows that the one that was tried is down. */
+  const failOver = (tried: string, error: unknown): void => {
     const code = codeOf(error)
-    if (asked !== name || (code !== 'ActorNotRunning' && code !== 'ActorDown')) return
+    if (tried !== name || (code !== 'ActorNotRunning' && code !== 'ActorDown')) return
     const others = context.running().filter((one) => one.role === 'apiserver' && one.name !== name)
     name = others[0]?.name ?? name
   }
@@ -40,16 +40,16 @@ export function createActorTransport(context: Context): Transport {
     for (;;) {
       signal.throwIfAborted()
       const left = deadline - clock.monotonic()
-      const asked = name
+      const tried = name
       try {
         return await server().call('request', params, { timeoutMs: Math.max(1, left), signal })
       } catch (error) {
         if (codeOf(error) === 'ResponseTooLarge' && params.method === 'GET') return streamed(params, signal, deadline)
-        moveOn(asked, error)
+        failOver(tried, error)
         // The monitor reports a server that comes up, so there is no need to poll quickly for one.
         const delay = Math.max(backoff.next(), codeOf(error) === 'ActorNotRunning' ? Math.min(absentDelayMs, left / 2) : 0)
         if (!isRetryable(params, codeOf(error)) || clock.monotonic() + delay >= deadline) throw error
-        await (asked === name ? serverOrDelay(context, name, delay, signal) : sleep(clock, 1, signal))
+        await (tried === name ? serverOrDelay(context, name, delay, signal) : sleep(clock, 1, signal))
       }
     }
   }
@@ -73,13 +73,13 @@ export function createActorTransport(context: Context): Transport {
   }
 
   async function open(params: ApiRequest, options: { signal?: AbortSignal } = {}) {
-    const asked = name
+    const tried = name
     const stream = server().stream('open', params, { signal: options.signal ?? context.signal })
     stream.end()
     const frames = stream[Symbol.asyncIterator]()
     const next = (): Promise<IteratorResult<ApiFrame>> =>
       frames.next().catch((error: unknown) => {
-        moveOn(asked, error)
+        failOver(tried, error)
         throw error
       })
     const first = await next()
@@ -94,13 +94,13 @@ export function createActorTransport(context: Context): Transport {
   return { request, open }
 }
 
-/** Nothing was done (the first two), or doing it twice is the same as once. */
+/** A request can be retried if it had no effect, or if it is a read. */
 function isRetryable({ method }: ApiRequest, code: string | undefined): boolean {
   if (code === 'ActorNotRunning' || code === 'Overloaded') return true
   return code === 'ActorDown' && (method === 'GET' || method === 'HEAD')
 }
 
-/** Resolves when an actor of this name comes up or `delayMs` have passed. */
+/** Resolves when the named actor comes up, or after `delayMs`. */
 async function serverOrDelay(context: Context, name: string, delayMs: number, signal: AbortSignal): Promise<void> {
   const woken = new AbortController()
   const monitor = context.monitor(name, (event) => {
@@ -110,7 +110,7 @@ async function serverOrDelay(context: Context, name: string, delayMs: number, si
     await sleep(context.clock, delayMs, AbortSignal.any([signal, woken.signal]))
   } catch (reason) {
     if (reason !== woken) throw reason
-    // 'Up' may be told at once by a server that is merely full: a moment's pause keeps this from spinning.
+    // An overloaded server is reported as up immediately, so pause briefly to avoid spinning.
     await sleep(context.clock, 1, signal)
   } finally {
     monitor.cancel()

@@ -1,6 +1,6 @@
 /**
- * The Transport port: how a client reaches a Kubernetes API. To the cast it is messages to the API server's actor, to
- * the world HTTPS; a client cannot tell.
+ * The Transport port connects a client to a Kubernetes API. The cluster's own components use actor messages, and others use HTTPS. The
+ * client works the same over both.
  */
 import type { ApiRequest, ApiResponse } from '../apiserver/protocol.js'
 
@@ -8,14 +8,14 @@ export type { ApiRequest, ApiResponse } from '../apiserver/protocol.js'
 
 export interface Transport {
   /**
-   * A request with a whole answer, whatever its HTTP status. Rejects with a CodedError when there is no answer: an
-   * outcome that kernel/protocol's isOutcomeUnknown() tells.
+   * Sends a request and resolves with the complete response, whatever its HTTP status. Rejects with a CodedError if there is no response.
+   * isOutcomeUnknown() in kernel/protocol.ts then says whether the request may have taken effect.
    */
   request(request: ApiRequest, options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number }): Promise<ApiResponse>
   /**
-   * A request with a streaming answer (watch, log). Resolves with the head; `chunks` ends when the server ends the
-   * answer and throws a CodedError when the connection breaks. Over a network, `silenceMsMax` limits the wait for the headers,
-   * and ends `chunks` when nothing has arrived for that long. It is for streams that the reader can resume.
+   * Sends a request with a streaming response, such as a watch or a log, and resolves with its headers. `chunks` ends with the response,
+   * and throws a CodedError if the connection breaks. Over a network, `silenceMsMax` limits the wait for the headers, and ends `chunks`
+   * when nothing has arrived for that long. Use it only for streams that the reader can resume.
    */
   open(
     request: ApiRequest,

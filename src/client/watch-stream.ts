@@ -1,7 +1,6 @@
 /**
- * A watch's bytes as events: newline-delimited JSON, cut anywhere (apimachinery watch/streamwatcher). An
- * ERROR event is thrown as the ApiError it carries, so that a reader meets "too old" in one place whether it came as an
- * HTTP status or as an event.
+ * Decodes a watch response: newline-delimited JSON in arbitrary chunks (apimachinery's watch/streamwatcher). An ERROR event is thrown as
+ * its ApiError, so that a reader handles "too old" the same way whether it came as an HTTP status or as an event.
  */
 import { parseExact } from '../api/codec/exact-json.js'
 import type { Status } from '../api/meta/status.js'
@@ -14,7 +13,7 @@ export interface WatchEvent<T extends ApiObject = ApiObject> {
   readonly object: T
 }
 
-/** The events of a watch. Throws ApiError for an ERROR event and CodedError for a broken or garbled connection. */
+/** Throws an ApiError for an ERROR event, and a CodedError if the stream is broken or malformed. */
 export async function* decodeWatch<T extends ApiObject>(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<WatchEvent<T>> {
   const decoder = new TextDecoder()
   let rest = ''

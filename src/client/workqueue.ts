@@ -1,18 +1,17 @@
 /**
- * A queue of keys for level-triggered work (client-go util/workqueue). Invariants: a key waits at most once; a key is
- * with at most one worker; a key added while it is with a worker waits again when that worker is done.
- *
- * Bound: one entry a key, so the cache of objects bounds the queue.
+ * A queue of keys for level-triggered controllers, like client-go's util/workqueue. A key is queued at most once, and is processed by at
+ * most one worker at a time. A key that is added during processing is queued again when its worker is done. With one entry per key, the
+ * number of objects bounds the queue.
  */
 import { assert } from '../base/assert.js'
 import type { Clock, Timer } from '../base/clock.js'
 
 export interface WorkQueueOptions {
-  /** First delay of a failing key, doubled with each failure; upstream's default 5 ms. */
+  /** A key's first retry delay, which doubles with each failure. Default: 5 ms, as upstream. */
   readonly itemDelayMsMin?: number
-  /** Upstream's default 1000 s. */
+  /** The maximum retry delay. Default: 1000 s, as upstream. */
   readonly itemDelayMsMax?: number
-  /** Failing keys let through a second in all, and at once after a pause; upstream's defaults 10 and 100. */
+  /** The rate and burst of the token bucket shared by all retries. Defaults: 10 and 100, as upstream. */
   readonly overallPerSecond?: number
   readonly overallBurst?: number
 }
@@ -20,16 +19,16 @@ export interface WorkQueueOptions {
 export interface WorkQueue {
   add(key: string): void
   addAfter(key: string, delayMs: number): void
-  /** Adds a key that failed, after its own backoff and the queue's rate, whichever is longer. */
+  /** Requeues a failed key after its own backoff or the token bucket's delay, whichever is longer. */
   addRateLimited(key: string): void
-  /** The key did not fail: its next failure is its first. */
+  /** Resets the key's backoff. */
   forget(key: string): void
-  /** Failures of the key since it was last forgotten. */
+  /** The number of failures since the key was last forgotten. */
   failures(key: string): number
-  /** The next key, which the caller owns until done(key); undefined when the queue is shut down. */
+  /** Takes the next key, which the caller owns until done(key). Resolves with undefined after shutdown. */
   next(): Promise<string | undefined>
   done(key: string): void
-  /** Keys that wait now. */
+  /** The number of keys that are ready to be processed. */
   readonly size: number
   shutDown(): void
 }
@@ -40,19 +39,19 @@ const wallCheckMs = 30_000
 export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): WorkQueue {
   const { itemDelayMsMin = 5, itemDelayMsMax = 1_000_000, overallPerSecond = 10, overallBurst = 100 } = options
   const waiting = new Set<string>()
-  const working = new Set<string>()
-  const again = new Set<string>()
+  const processing = new Set<string>()
+  const dirty = new Set<string>()
   const failures = new Map<string, number>()
   const delayed = new Map<string, { at: number; timer: Timer }>()
   const takers: ((key: string | undefined) => void)[] = []
-  let down = false
+  let isShutDown = false
   let tokens = overallBurst
   let refilledAt = clock.monotonic()
 
   function add(key: string): void {
-    if (down || waiting.has(key)) return
-    if (working.has(key)) {
-      again.add(key)
+    if (isShutDown || waiting.has(key)) return
+    if (processing.has(key)) {
+      dirty.add(key)
       return
     }
     const taker = takers.shift()
@@ -60,11 +59,11 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
       waiting.add(key)
       return
     }
-    working.add(key)
+    processing.add(key)
     taker(key)
   }
   function addAfter(key: string, delayMs: number): void {
-    if (down) return
+    if (isShutDown) return
     if (delayMs <= 0) return add(key)
     const at = clock.monotonic() + delayMs
     const known = delayed.get(key)
@@ -82,7 +81,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     }
     wait(delayMs)
   }
-  /** Milliseconds until the bucket has a token for one more; the token is taken. */
+  /** Reserves a token, and returns the milliseconds until it becomes available. */
   function takeToken(): number {
     const now = clock.monotonic()
     tokens = Math.min(overallBurst, tokens + ((now - refilledAt) / 1000) * overallPerSecond)
@@ -101,25 +100,25 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     forget: (key) => void failures.delete(key),
     failures: (key) => failures.get(key) ?? 0,
     next() {
-      if (down) return Promise.resolve(undefined)
+      if (isShutDown) return Promise.resolve(undefined)
       for (const key of waiting) {
         waiting.delete(key)
-        working.add(key)
+        processing.add(key)
         return Promise.resolve(key)
       }
       return new Promise((resolve) => takers.push(resolve))
     },
     done(key) {
-      assert(working.delete(key), `the key "${key}" was with a worker`)
-      if (again.delete(key)) add(key)
+      assert(processing.delete(key), `the key "${key}" was with a worker`)
+      if (dirty.delete(key)) add(key)
     },
     get size() {
       return waiting.size
     },
     shutDown() {
-      down = true
+      isShutDown = true
       waiting.clear()
-      again.clear()
+      dirty.clear()
       for (const { timer } of delayed.values()) timer.cancel()
       delayed.clear()
       for (const taker of takers.splice(0)) taker(undefined)

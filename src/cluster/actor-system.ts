@@ -7,22 +7,22 @@ import { createHttpTransport } from '../client/drivers/http.js'
 import type { Transport } from '../client/transport.js'
 import { createActorTransport } from '../client/transport-actor.js'
 import type { Context } from '../kernel/context.js'
-import type { HostEvent } from '../kernel/host-insight.js'
+import type { HostEvent } from '../kernel/host-diagnostics.js'
 import type { NoProtocol } from '../kernel/protocol.js'
 import { activatingFaults, createSupervisor, type SupervisionEvent, type Supervisor } from '../kernel/supervision/supervisor.js'
 import { createThreadHost, type ThreadHost } from '../kernel/thread/host.js'
 import { createSystemClock, randomSeed } from '../kernel/thread/platform.js'
-import { type ClusterChaos, createClusterChaos, createThreadStage } from './chaos.js'
-import { openHealedFile } from './drivers/healed-file.js'
-import { httpStatus, runCommand } from './drivers/probes.js'
-import { entryOf } from './entries.js'
-import { Journal } from './journal.js'
-import { LiveNodes } from './node-control.js'
-import type { ClusterOptions, ClusterSettings } from './options.js'
-import { sparesOf, withPlacement } from './placement.js'
-import type { Prepared } from './surroundings.js'
-import { replicaNames, topology } from './topology.js'
-import { createTraceFeed, type TraceFeed } from './trace-feed.js'
+import type { ClusterOptions, ClusterSettings } from './config/options.js'
+import type { Prepared } from './environment.js'
+import { type ClusterChaos, createClusterChaos, createThreadTarget } from './handle/chaos.js'
+import { openHealedFile } from './handle/drivers/healed-file.js'
+import { httpStatus, runCommand } from './handle/drivers/probes.js'
+import { Journal } from './handle/journal.js'
+import { LiveNodes } from './handle/node-control.js'
+import { createTraceFeed, type TraceFeed } from './handle/trace-feed.js'
+import { entryOf } from './topology/entries.js'
+import { sparesOf, withPlacement } from './topology/placement.js'
+import { replicaNames, topology } from './topology/topology.js'
 
 export interface ActorSystem {
   readonly host: ThreadHost
@@ -51,12 +51,12 @@ export interface ActorSystemConfig extends Prepared {
 
 /** No actor runs until `supervisor.start()`. */
 export async function createActorSystem(config: ActorSystemConfig): Promise<ActorSystem> {
-  const { settings, options, surroundings, server, signal } = config
+  const { settings, options, environment, server, signal } = config
   const { onLog, hangMs, seed = randomSeed(), spares } = options
   const clock = createSystemClock()
-  const core = topology(settings, surroundings)
-  const addons = options.addons || options.addonOptions ? await import('./addons.js') : undefined
-  const tree = withPlacement(addons?.withAddons(core, settings, surroundings, options) ?? core, settings, options)
+  const core = topology(settings, environment)
+  const addons = options.addons || options.addonOptions ? await import('./topology/addons.js') : undefined
+  const tree = withPlacement(addons?.withAddons(core, settings, environment, options) ?? core, settings, options)
   const journal = new Journal()
   const host = createThreadHost({
     entryOf,
@@ -65,7 +65,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     heapMiBDefault: limits.heapMiBDefault,
     heapMiBMax: limits.heapMiBMax,
     spares: sparesOf(tree, spares),
-    oversight: {
+    actorMonitor: {
       onEvent(event) {
         journal.event(event)
         config.onHostEvent(event)
@@ -81,15 +81,15 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const onEvent = (event: SupervisionEvent): void => {
     journal.event(event)
     config.onSupervisionEvent(event)
-    stage.supervised(event)
+    faultTarget.supervised(event)
   }
   const supervisor = createSupervisor(tree, { host, clock, random: createRandom(`${seed}/supervisor`), onEvent })
   const transport = createActorTransport(context)
-  const { caCertificate: ca, adminCertificate: cert, adminKey: key } = surroundings.pki
+  const { caCertificate: ca, adminCertificate: cert, adminKey: key } = environment.pki
   const https = createHttpTransport({ server, ca, cert, key })
-  const env = { ...process.env, KUBECONFIG: `${surroundings.directory}/kubeconfig` }
-  const nodeControl = new LiveNodes(context, settings.runtime, surroundings.runtimeSocket, signal)
-  const stage = createThreadStage({
+  const env = { ...process.env, KUBECONFIG: `${environment.directory}/kubeconfig` }
+  const nodeControl = new LiveNodes(context, settings.runtime, environment.runtimeSocket, signal)
+  const faultTarget = createThreadTarget({
     nodes: nodeControl,
     context,
     clock,
@@ -105,10 +105,10 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   })
   let isClosed = false
   const chaos = createClusterChaos(
-    () => (isClosed ? undefined : stage),
+    () => (isClosed ? undefined : faultTarget),
     () => context,
     createRandom(`${seed}/chaos`),
-    openHealedFile(surroundings.directory),
+    openHealedFile(environment.directory),
   )
   const close = async (): Promise<void> => {
     await supervisor.stop()

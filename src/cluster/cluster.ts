@@ -2,20 +2,20 @@
 
 import { onAbort } from '../base/abort.js'
 import { CodedError, messageOf } from '../base/errors.js'
+import { controllerNames } from '../controllers/catalog.js'
 import { requireRealTimers } from '../kernel/thread/real-time.js'
-import { describeActors, killActor } from './actor-info.js'
-import { readArgumentFile } from './drivers/argument-files.js'
-import { withCheckedCalls } from './drivers/check-calls.js'
-import { checkOptions } from './drivers/check-options.js'
-import { readManifests } from './drivers/manifests.js'
-import { chooseRuntime } from './drivers/runtime.js'
+import { readArgumentFile } from './config/drivers/argument-files.js'
+import { checkOptions } from './config/drivers/check-options.js'
+import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents } from './config/options.js'
+import { chooseRuntime, type RuntimeChoice, RuntimeStartError, type StartFailure } from './drivers/runtime.js'
 import { clusterFederation, withHubOptions } from './federation.js'
+import { describeActors, killActor } from './handle/actor-info.js'
+import { withCheckedCalls } from './handle/drivers/check-calls.js'
+import { readManifests } from './handle/drivers/manifests.js'
+import type { TestApi } from './handle/types.js'
 import { Lifecycle, type Started } from './lifecycle.js'
-import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents } from './options.js'
 import { statusOf } from './status/types.js'
-import { markStoreStarted } from './store-identity.js'
-import type { TestApi } from './testing/types.js'
-import { controllerNames } from './topology.js'
+import { markStoreStarted } from './store/store-identity.js'
 import type { Cluster, Progress } from './types.js'
 
 /** A registered symbol also works through useCluster()'s proxy and from Jest's sandbox. */
@@ -35,7 +35,20 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
   checkOptions(given)
   const options = withHubOptions(given)
   requireRealTimers()
-  const runtime = await chooseRuntime(options)
+  const failures: StartFailure[] = []
+  for (;;) {
+    const runtime = await chooseRuntime(options, failures)
+    try {
+      return await startCluster(options, runtime, onProgress)
+    } catch (error) {
+      // An external etcd has recorded the first attempt's keys and address ranges.
+      if (!(error instanceof RuntimeStartError) || !runtime.hasFallback || options.store) throw error
+      failures.push(error.failure)
+    }
+  }
+}
+
+async function startCluster(options: ClusterOptions, runtime: RuntimeChoice, onProgress: (progress: Progress) => void): Promise<Cluster> {
   const settings = await withArguments(resolveOptions({ ...options, runtime: runtime.name }), options)
   const manifests = await readManifests(options.manifests ?? [])
   const lifecycle = new Lifecycle(settings, runtime, options, onProgress)
@@ -44,7 +57,7 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
     signal?.throwIfAborted()
     onAbort(signal, () => void lifecycle.stop(), lifecycle.stopping)
     // The test API's code loads while the threads start.
-    const [started, { createTestApi }] = await Promise.all([lifecycle.start(), import('./testing/test-api.js')])
+    const [started, { createTestApi }] = await Promise.all([lifecycle.start(), import('./handle/test-api.js')])
     const cluster = withCheckedCalls(clusterOf(lifecycle, started, await createTestApi(started, manifests)))
     await lifecycle.mergeKubeconfig(started)
     await markStoreStarted(started.dataDir)
@@ -63,7 +76,7 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
 /** Applies upstream's component flags. The flag tables are loaded only when a flag is given. */
 async function withArguments(settings: ClusterSettings, options: ClusterOptions): Promise<ClusterSettings> {
   if (!saysComponents(options)) return settings
-  const { componentSettings } = await import('./arguments/settings.js')
+  const { componentSettings } = await import('./config/settings.js')
   const simulated = settings.runtime !== 'process' || settings.advertiseAddress !== undefined
   const around = { read: readArgumentFile, simulated, controllers: controllerNames }
   return withComponents(settings, componentSettings(options, around))
@@ -100,7 +113,7 @@ function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pi
       if (lifecycle.state === 'stopped') throw new CodedError('NotRunning', 'Cannot record the cluster: it is stopped')
       return started.traces.open(options)
     },
-    stop: () => lifecycle.stop(),
+    stop: (options) => lifecycle.stop(options?.graceMs),
     [Symbol.asyncDispose]: () => lifecycle.stop(),
   }
 }

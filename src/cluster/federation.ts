@@ -1,19 +1,17 @@
 /** Makes a cluster a federation hub. The federation's own code is loaded on first use. */
 import { CodedError } from '../base/errors.js'
+import { controllerCatalog } from '../controllers/catalog.js'
 import type { Federation } from '../federation/protocol.js'
-import { electionOf } from './leader-election.js'
+import { type ClusterOptions, federationOptions } from './config/cluster-options.js'
+import { withDefaults } from './config/option-table.js'
+import type { ManifestSource } from './handle/options.js'
 import type { Started } from './lifecycle.js'
-import type { ClusterOptions } from './options.js'
-import { withPlacement } from './placement.js'
-import type { ManifestSource } from './testing/options.js'
-import { controllerNames, supervisor, worker } from './topology.js'
-
-/** A hub's workloads are templates, so it runs only the controllers that maintain the API itself. */
-const hubControllers =
-  /^(namespace|garbage-collector|serviceaccount|root-ca|clusterrole|certificatesigning|resourcequota|validatingadmission|service-cidr|token-cleaner|storage-version)|-protection-/
+import { electionOf } from './topology/leader-election.js'
+import { withPlacement } from './topology/placement.js'
+import { supervisor, worker } from './topology/workers.js'
 
 const thresholdOf = ({ federation }: ClusterOptions): number =>
-  (typeof federation === 'object' ? federation.failureThresholdMs : undefined) ?? 30_000
+  withDefaults(federationOptions, typeof federation === 'object' ? federation : {}).failureThresholdMs
 
 /** The options that `federation` implies. Throws 'InvalidOption'. */
 export function withHubOptions(options: ClusterOptions): ClusterOptions {
@@ -23,7 +21,7 @@ export function withHubOptions(options: ClusterOptions): ClusterOptions {
   }
   if (options.nodes) refuse('nodes', 'it runs no pods, so nodes must be 0 or omitted')
   if (!(thresholdOf(options) >= 1000)) refuse('federation.failureThresholdMs', 'the failure threshold must be at least 1s')
-  const unused = controllerNames.filter((name) => !hubControllers.test(name))
+  const unused = controllerCatalog.filter(({ runsOnHub }) => !runsOnHub).map(({ name }) => name)
   return { ...options, nodes: 0, disable: [...(options.disable ?? []), 'scheduler', 'kubelet', 'dns', ...unused] }
 }
 
@@ -32,7 +30,7 @@ export async function startHub(cluster: Started, apply: (objects: ManifestSource
   const { settings, options } = cluster
   await apply((await import('../federation/definitions.js')).hubObjects)
   const config = { failureThresholdMs: thresholdOf(options), ...electionOf(settings, 'troupe-federation') }
-  const actors = ['cluster', 'binding', 'execution'].map((controller) =>
+  const actors = (['cluster', 'binding', 'execution'] as const).map((controller) =>
     worker('federation', `federation-${controller}`, { controller, ...config }),
   )
   await cluster.supervisor.startChild(

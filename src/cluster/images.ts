@@ -1,27 +1,17 @@
 /** The library's entry to the image store that a user's clusters share. */
+import { anyArray, anyObject, boolean, callback, number, oneOf, signal, string } from '../base/schema.js'
 import type { ImageStore, ImageStoreOptions } from '../images/types.js'
-import {
-  array,
-  boolean,
-  callback,
-  checkCall,
-  number,
-  object,
-  oneOf,
-  signal,
-  string,
-  withCheckedOptions,
-} from '../kernel/thread/option-types.js'
+import { checkCall, withCheckedOptions } from '../kernel/thread/check-options.js'
 
 const transfer = { signal, onProgress: callback }
 
 /** Opens the image store. Its code loads on the first call, so programs that only start clusters do not pay for it. */
 export async function openImageStore(options: ImageStoreOptions = {}): Promise<ImageStore> {
-  checkCall('openImageStore()', options, { dir: string, mirrors: string, maxImageBytes: number, env: object })
-  return withCheckedOptions('images', (await import('../images/drivers/store.js')).openImageStore(options), {
+  checkCall('openImageStore()', options, { dir: string, mirrors: string, maxImageBytes: number, env: anyObject })
+  return withCheckedOptions<ImageStore>('images', (await import('../images/drivers/store.js')).openImageStore(options), {
     get: ['rejects', 'value'],
     list: ['rejects'],
-    pull: ['rejects', 'value', { ...transfer, policy: oneOf('Always', 'IfNotPresent', 'Never'), credentials: array, unpack: boolean }],
+    pull: ['rejects', 'value', { ...transfer, policy: oneOf('Always', 'IfNotPresent', 'Never'), credentials: anyArray, unpack: boolean }],
     import: ['rejects', 'value', { ...transfer, tag: string }],
     acquire: ['rejects', 'value', transfer],
     remove: ['rejects', 'value'],

@@ -1,8 +1,8 @@
 /** The API objects that let nodes join. cluster-info and those named kubeadm:* are the ones that `kubeadm init` creates. */
-import type { ClusterSettings } from './options.js'
-import { nodeLocalDnsOf, podRangesOf } from './pod-network.js'
-import type { Unstructured } from './testing/kinds.js'
-import { namesFor, type Surroundings } from './topology.js'
+import type { ClusterSettings } from './config/options.js'
+import type { Unstructured } from './handle/kinds.js'
+import { nodeLocalDnsOf, podRangesOf } from './topology/pod-network.js'
+import { type ClusterEnvironment, namesFor } from './topology/topology.js'
 
 export const bootstrapGroup = 'system:bootstrappers:kubeadm:default-node-token'
 
@@ -17,17 +17,17 @@ export interface ClusterProfile {
   /** Whether the cluster runs the logs add-on. */
   readonly retainsLogs?: boolean | undefined
   /** The DNS part of the kubelet's configuration. */
-  readonly dns: { readonly clusterDomain: string; readonly clusterDns?: string | undefined; readonly nameServer?: string }
+  readonly dns: { readonly clusterDomain: string; readonly clusterDns?: string; readonly nameServer?: string }
   /** The endpoint of the kube-dns Service, if each node serves it for its own pods. */
   readonly nodeLocalDns?: { readonly ip: string; readonly port: number }
 }
 
-function profileOf(settings: ClusterSettings, around: Surroundings): ClusterProfile {
+function profileOf(settings: ClusterSettings, environment: ClusterEnvironment): ClusterProfile {
   const { advertiseAddress, runtime, portMap, serviceCidr, components } = settings
   const { allocate, clusterCidr } = podRangesOf(settings)
   const nodeLocalDns = nodeLocalDnsOf(settings)
   const { clusterDomain = 'cluster.local', clusterDns = nodeLocalDns?.service } = components?.kubelet ?? {}
-  const isLoopback = runtime === 'process' && around.runtimeSocket !== '' && !portMap
+  const isLoopback = runtime === 'process' && environment.runtimeSocket !== '' && !portMap
   return {
     network: advertiseAddress ? 'multi-host' : isLoopback ? 'loopback' : 'private',
     podSubnet: clusterCidr,
@@ -35,7 +35,7 @@ function profileOf(settings: ClusterSettings, around: Surroundings): ClusterProf
     allocatesPodRanges: allocate,
     approvesServingCertificates: true,
     retainsLogs: settings.retainsLogs,
-    dns: { clusterDomain, ...namesFor(settings, around), ...(clusterDns ? { clusterDns } : {}) },
+    dns: { clusterDomain, ...namesFor(settings, environment), ...(clusterDns ? { clusterDns } : {}) },
     ...(nodeLocalDns ? { nodeLocalDns: nodeLocalDns.endpoint } : {}),
   }
 }
@@ -71,7 +71,8 @@ function permissions({ network }: Pick<ClusterProfile, 'network'>): Unstructured
   const approval = `system:${certificates}:certificatesigningrequests`
   const anonymous = { apiGroup: rbac, kind: 'User', name: 'system:anonymous' }
   const approver = { kind: 'ServiceAccount', namespace: 'kube-system', name: 'certificate-controller' }
-  const policyAndDns = [follows('', 'pods', 'namespaces'), follows('networking.k8s.io', 'networkpolicies')]
+  const policyAndDns = [follows('', 'pods', 'namespaces'), follows('networking.k8s.io', 'networkpolicies', 'ingresses')]
+  const dnsConfig = [rule(['list', 'watch'], '', ['configmaps'], ['coredns', 'coredns-custom'])]
   return [
     binding('kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', [bootstrappers]),
     binding('kubeadm:node-autoapprove-bootstrap', `${approval}:nodeclient`, [bootstrappers]),
@@ -84,6 +85,7 @@ function permissions({ network }: Pick<ClusterProfile, 'network'>): Unstructured
     // A joined node's proxy and DNS use the node's certificate.
     binding('troupe:node-proxier', 'system:node-proxier', [nodes]),
     ...(network === 'multi-host' ? grant('troupe:node-network', [nodes], policyAndDns) : []),
+    ...(network === 'multi-host' ? grant('troupe:node-dns-config', [nodes], dnsConfig, 'kube-system') : []),
   ]
 }
 
@@ -91,9 +93,9 @@ function configMap(namespace: string, name: string, key: string, value: object):
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name }, data: { [key]: `${JSON.stringify(value, null, 2)}\n` } }
 }
 
-export function joinObjects(settings: ClusterSettings, around: Surroundings, server: string): Unstructured[] {
-  const profile = profileOf(settings, around)
-  const cluster = { server, 'certificate-authority-data': btoa(around.pki.caCertificate) }
+export function joinObjects(settings: ClusterSettings, environment: ClusterEnvironment, server: string): Unstructured[] {
+  const profile = profileOf(settings, environment)
+  const cluster = { server, 'certificate-authority-data': btoa(environment.pki.caCertificate) }
   return [
     ...permissions(profile),
     configMap('kube-system', 'troupe-config', 'profile', profile),

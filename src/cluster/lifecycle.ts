@@ -6,23 +6,24 @@ import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
 import { createSystemClock } from '../kernel/thread/platform.js'
 import type { RuntimeServer } from '../node/runtime/drivers/keep-server.js'
 import { type ActorSystem, createActorSystem } from './actor-system.js'
+import type { ClusterOptions, ClusterSettings } from './config/options.js'
+import type { ClusterRuntime } from './config/runtime-preference.js'
 import { type DataDir, openDataDir } from './drivers/data-dir.js'
-import type { UserKubeconfig } from './drivers/kubeconfig-file.js'
 import type { LoopbackShare } from './drivers/loopback.js'
 import { planAddresses } from './drivers/network.js'
-import { describeRuntime, type RuntimeChoice, startRuntime } from './drivers/runtime.js'
-import { createEventStream } from './event-stream.js'
-import { handOver } from './leader-election.js'
-import { watchForLoss } from './lost-store.js'
-import type { ClusterOptions, ClusterSettings } from './options.js'
-import { podNetworkConfig } from './pod-network.js'
+import { describeRuntime, type RuntimeChoice, RuntimeStartError, startRuntime } from './drivers/runtime.js'
+import { type Prepared, prepare } from './environment.js'
+import { createEventStream } from './handle/event-stream.js'
+import { type ClusterStore, createClusterStore } from './handle/store.js'
+import type { UserKubeconfig } from './pki/drivers/kubeconfig-file.js'
 import { leave, untilReady } from './readiness.js'
-import { withRestoredReplicas } from './restored.js'
-import type { ClusterRuntime } from './runtime-preference.js'
-import { type ScheduledBackups, startBackups } from './scheduled-backups.js'
-import { type ClusterStore, createClusterStore } from './store.js'
-import { type Prepared, prepare } from './surroundings.js'
-import { replicaNames } from './topology.js'
+import { shutDownNodes } from './shutdown.js'
+import { watchForLoss } from './store/lost-store.js'
+import { withRestoredReplicas } from './store/restored.js'
+import { type ScheduledBackups, startBackups } from './store/scheduled-backups.js'
+import { handOver } from './topology/leader-election.js'
+import { podNetworkConfig } from './topology/pod-network.js'
+import { replicaNames } from './topology/topology.js'
 import type { ClusterEvent, Progress } from './types.js'
 
 /** The parts of a cluster that has started. */
@@ -84,13 +85,17 @@ export class Lifecycle {
   }
 
   /** The last step of a start, so that a failed one leaves the user's file and its current context alone. */
-  async mergeKubeconfig({ kubeconfig }: Started): Promise<void> {
+  async mergeKubeconfig({ kubeconfig, dataDir }: Started): Promise<void> {
     this.#stopping.signal.throwIfAborted()
-    await this.#userKubeconfig?.merge(kubeconfig)
+    const file = this.#userKubeconfig
+    if (!file) return
+    await (await import('./pki/drivers/merged-kubeconfigs.js')).recordMerge(dataDir.path, file.path, kubeconfig)
+    await file.merge(kubeconfig)
   }
 
-  stop(): Promise<void> {
-    this.#stopped ??= this.#stop()
+  /** `graceMs` overrides the option `stopGraceMs`. */
+  stop(graceMs?: number): Promise<void> {
+    this.#stopped ??= this.#stop(graceMs)
     return this.#stopped
   }
 
@@ -98,7 +103,7 @@ export class Lifecycle {
     const options = this.#options
     const { signal } = this.#stopping
     if (options.kubeconfig) {
-      const { openKubeconfig } = await import('./drivers/kubeconfig-file.js')
+      const { openKubeconfig } = await import('./pki/drivers/kubeconfig-file.js')
       this.#userKubeconfig = await openKubeconfig(options.kubeconfig, this.#settings.name)
     }
     const dataDir = await openDataDir(options.dataDir)
@@ -108,11 +113,11 @@ export class Lifecycle {
     let settings = await withRestoredReplicas(this.#settings, options, dataDir)
     settings = await planAddresses(settings, dataDir, (share) => (this.#loopback = share), warn)
     if (settings.externalEtcd)
-      settings = await (await import('./drivers/shared-etcd.js')).admitHost({ settings, options, dataDir, warn, signal })
+      settings = await (await import('./store/drivers/shared-etcd.js')).admitHost({ settings, options, dataDir, warn, signal })
     this.#settings = settings
     signal.throwIfAborted()
     const prepared = await prepare(settings, options, dataDir, warn, signal)
-    this.#isFounding = prepared.surroundings.store?.founding === true
+    this.#isFounding = prepared.environment.store?.founding === true
     signal.throwIfAborted()
     this.#progress({ step: 'certificates', done: 1, of: 1 })
     const actors = await createActorSystem({
@@ -126,7 +131,8 @@ export class Lifecycle {
     this.#actors = actors
     await this.#startActors(actors, prepared)
     const store = createClusterStore(() => actors.context, replicaNames(settings.replicas))
-    if (options.addons || options.dataDir || options.store) await (await import('./addons.js')).installAddons(actors, options, signal)
+    if (options.addons || options.dataDir || options.store)
+      await (await import('./topology/addons.js')).installAddons(actors, options, signal)
     if (options.chaos) await actors.chaos.install()
     if (options.backup)
       this.#backups = startBackups(this.#clock, store, { ...options.backup, cluster: settings.name }, (message) =>
@@ -148,7 +154,7 @@ export class Lifecycle {
   /** Starts the actors and the runtime server together, and waits until the cluster is ready. */
   async #startActors(actors: ActorSystem, prepared: Prepared): Promise<void> {
     const { supervisor } = actors
-    const { directory, externalEtcd } = prepared.surroundings
+    const { directory, externalEtcd } = prepared.environment
     const fail = (error: unknown): void => this.#startFailed.abort(error)
     const signal = AbortSignal.any([this.#stopping.signal, this.#startFailed.signal])
     const finished = new AbortController()
@@ -165,10 +171,10 @@ export class Lifecycle {
     signal.throwIfAborted()
   }
 
-  async #startRuntime({ surroundings, runId: cluster }: Prepared, { journal }: ActorSystem): Promise<void> {
-    const { directory: dataDir, runtimeSocket: socket } = surroundings
+  async #startRuntime({ environment, runId: cluster }: Prepared, { journal }: ActorSystem): Promise<void> {
+    const { directory: dataDir, runtimeSocket: socket } = environment
     if (socket === '') return
-    const network = podNetworkConfig(this.#settings, surroundings)
+    const network = podNetworkConfig(this.#settings, environment)
     const onCrash = journal.crashes.add.bind(journal.crashes)
     this.#runtime = await startRuntime(this.#runtimeChoice, { dataDir, cluster, socket, network, onLog: this.#options.onLog, onCrash })
   }
@@ -185,7 +191,7 @@ export class Lifecycle {
         transport,
         client: createClient({ transport, clock, userAgent: 'troupe' }),
         clock,
-        nodes: components?.hasKubelets === false ? [] : nodes.map(({ name }) => name),
+        nodes: components?.hasKubelets === false ? [] : nodes.filter(({ isSkipped }) => !isSkipped).map(({ name }) => name),
         supervisor,
         accounts: !components?.controllersOff.includes('serviceaccount-controller'),
         signal,
@@ -214,11 +220,12 @@ export class Lifecycle {
     this.#options.onLog?.({ at: this.#clock.now(), level: 'warn', actor: 'cluster', message, ...(fields ? { fields } : {}) })
   }
 
-  async #stop(): Promise<void> {
+  async #stop(graceMs: number | undefined): Promise<void> {
     this.state = 'stopping'
     this.#stopping.abort(new CodedError('Aborted', 'the cluster was stopped'))
     // A start in progress must end first, or it would create things that are never stopped.
     const started = await this.#starting?.catch(() => undefined)
+    if (started) await shutDownNodes(started, graceMs)
     if (started) await handOver(started.settings, started.supervisor, started.context)
     if (started) await leave(started.context, this.#settings.components?.leaveMs)
     if (this.#dataDir?.ephemeral) await this.#userKubeconfig?.remove().catch((error: unknown) => this.#warn(messageOf(error)))
@@ -227,7 +234,8 @@ export class Lifecycle {
     await this.#runtime?.stop()
     this.#loopback?.release()
     // The options of a first start that failed must not bind the next one. An external etcd has recorded this directory's keys.
-    if (!this.#hasServed && !this.#settings.externalEtcd) await this.#dataDir?.discardIfNew().catch(() => {})
+    const isUnused = !this.#hasServed || this.#startFailed.signal.reason instanceof RuntimeStartError
+    if (isUnused && !this.#settings.externalEtcd) await this.#dataDir?.discardIfNew().catch(() => {})
     await this.#dataDir?.release()
     this.state = 'stopped'
     this.events.close()

@@ -19,7 +19,7 @@ export interface Readiness {
   readonly clock: Clock
   readonly supervisor: Supervisor
   readonly nodes: readonly string[]
-  /** Whether service accounts are made, so that they can be waited for. */
+  /** Whether the service account controller runs. If so, the default ServiceAccount is awaited. */
   readonly accounts: boolean
   readonly signal: AbortSignal
   readonly onProgress: (what: 'api' | 'nodes', done: number, of: number) => void
@@ -30,7 +30,7 @@ const pollMsMax = 500
 /** One round counts for at most this much of the timeout, so that a suspended machine does not fail its start on waking. */
 const roundMsMax = 10_000
 
-/** Resolves when all of it holds; rejects with 'StartFailed' after `timeoutMs`, or with the signal's reason. */
+/** Resolves when the cluster is ready. Rejects with 'StartFailed' after `timeoutMs`, or with the signal's reason. */
 export async function untilReady(readiness: Readiness, timeoutMs: number): Promise<void> {
   const { transport, client, clock, signal, onProgress } = readiness
   const workers = () => workersOf(readiness.supervisor.tree())
@@ -55,7 +55,7 @@ export async function untilReady(readiness: Readiness, timeoutMs: number): Promi
         last = messageOf(error)
       }
       if (waitedMs > timeoutMs) throw timedOut(`${what} within ${timeoutMs} ms: ${last}`, actors(), workers())
-      // A slow start is not slowed further by polling.
+      // Poll less often over time, so that polling does not slow a slow start further.
       await sleep(clock, Math.min(pollMsMax, pollMs + waitedMs / 50), signal)
       waitedMs += Math.min(clock.monotonic() - began, roundMsMax)
     }

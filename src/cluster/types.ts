@@ -1,18 +1,18 @@
 /** The public interface of a running cluster. */
 
 import type { Federation } from '../federation/protocol.js'
-import type { HostEvent } from '../kernel/host-insight.js'
+import type { HostEvent } from '../kernel/host-diagnostics.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
-import type { ActorInfo } from './actor-info.js'
-import type { ClusterChaos } from './chaos.js'
-import type { ActorCrash } from './crashes.js'
-import type { JournalEntry, JournalQuery } from './journal.js'
-import type { EtcdAccess } from './pki.js'
-import type { ClusterRuntime } from './runtime-preference.js'
+import type { ClusterRuntime } from './config/runtime-preference.js'
+import type { ActorInfo } from './handle/actor-info.js'
+import type { ClusterChaos } from './handle/chaos.js'
+import type { ActorCrash } from './handle/crashes.js'
+import type { JournalEntry, JournalQuery } from './handle/journal.js'
+import type { ClusterStore } from './handle/store.js'
+import type { TraceOptions, TraceRecording } from './handle/trace-feed.js'
+import type { TestApi } from './handle/types.js'
+import type { EtcdAccess } from './pki/pki.js'
 import type { Status } from './status/types.js'
-import type { ClusterStore } from './store.js'
-import type { TestApi } from './testing/types.js'
-import type { TraceOptions, TraceRecording } from './trace-feed.js'
 
 /** Progress of one step of a cluster's start. */
 export interface Progress {
@@ -64,6 +64,6 @@ export interface Cluster extends TestApi, AsyncDisposable {
   journal(query?: JournalQuery): AsyncIterable<JournalEntry>
   /** Records the messages between actors until the signal is aborted or the iteration ends. Throws 'NotRunning'. */
   trace(options?: TraceOptions): TraceRecording
-  /** Stops the cluster and removes its directory if it is ephemeral. Idempotent. */
-  stop(): Promise<void>
+  /** Stops the cluster and removes its directory if it is ephemeral. `graceMs` overrides the option `stopGraceMs`. Idempotent. */
+  stop(options?: { readonly graceMs?: number | undefined }): Promise<void>
 }

@@ -1,25 +1,21 @@
 /**
- * The behaviour of every controller's actor: config names the controller, the catalogue loads it and nothing else. Its
- * requests go to the API server as messages, under the actor's own Kubernetes user.
+ * The actor that runs a controller. Its config names the controller, and only that controller's code is loaded. It sends API requests as
+ * messages, authenticated as the actor's own Kubernetes user.
  */
+
 import { createClient } from '../client/client.js'
-import { type Election, whileLeading } from '../client/leadership.js'
+import { whileLeading } from '../client/leadership.js'
 import type { Behaviour, Instance } from '../kernel/behaviour.js'
 import type { Context } from '../kernel/context.js'
-import { type ControllerName, loadController, loadedController } from './catalog.js'
+import type { ControllerConfig } from './config.js'
 import { type ControllerProtocol, IdleTracker } from './framework/activation/idle.js'
 import { type Controller, type ControllerPorts, runController } from './framework/controller.js'
-import type { ControllerSettings } from './framework/settings.js'
-
-export interface ControllerConfig extends ControllerSettings {
-  readonly controller: ControllerName
-  readonly election?: Election
-}
+import { loadController, loadedController } from './loader.js'
 
 export const controllerActor: Behaviour<ControllerProtocol, ControllerConfig, ControllerPorts> = {
   role: 'controller',
   init(context, config, ports) {
-    // Loaded beforehand (the simulator's way: no turn of the real event loop may come in between) or on demand.
+    // The simulator preloads controllers, because it must not yield to the real event loop. Threads load them on demand.
     const loaded = loadedController(config.controller)
     return loaded
       ? begin(context, loaded, config, ports)

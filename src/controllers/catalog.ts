@@ -1,96 +1,104 @@
-/**
- * The controllers by name, each loaded when asked for, so that a thread holds the code of one. Names are upstream's
- * (cmd/kube-controller-manager/names), and so are the users they act as; README.md says which ClusterRole
- * belongs to which.
- */
-import { CodedError } from '../base/errors.js'
-import type { Controller } from './framework/controller.js'
+/** Every built-in controller, in the order in which they start. The main thread loads this, so the controllers' code is in loader.ts. */
 
-const loaders = {
-  'serviceaccount-token-controller': async () => (await import('./serviceaccount-token/controller.js')).serviceAccountTokenController,
-  'root-ca-certificate-publisher-controller': async () =>
-    (await import('./root-ca-certificate-publisher/controller.js')).rootCaCertificatePublisherController,
-  'serviceaccount-controller': async () => (await import('./serviceaccount/controller.js')).serviceAccountController,
-  'namespace-controller': async () => (await import('./namespace/controller.js')).namespaceController,
-  'garbage-collector-controller': async () => (await import('./garbage-collector/controller.js')).garbageCollectorController,
-  'node-ipam-controller': async () => (await import('./node-ipam/controller.js')).nodeIpamController,
-  'node-lifecycle-controller': async () => (await import('./node-lifecycle/controller.js')).nodeLifecycleController,
-  'taint-eviction-controller': async () => (await import('./taint-eviction/controller.js')).taintEvictionController,
-  'deployment-controller': async () => (await import('./deployment/controller.js')).deploymentController,
-  'replicaset-controller': async () => (await import('./replicaset/controller.js')).replicaSetController,
-  'statefulset-controller': async () => (await import('./statefulset/controller.js')).statefulSetController,
-  'daemonset-controller': async () => (await import('./daemonset/controller.js')).daemonSetController,
-  'replicationcontroller-controller': async () => (await import('./replicationcontroller/controller.js')).replicationControllerController,
-  'cronjob-controller': async () => (await import('./cronjob/controller.js')).cronJobController,
-  'ttl-after-finished-controller': async () => (await import('./ttl-after-finished/controller.js')).ttlAfterFinishedController,
-  'disruption-controller': async () => (await import('./disruption/controller.js')).disruptionController,
-  'horizontal-pod-autoscaler-controller': async () =>
-    (await import('./horizontal-pod-autoscaler/controller.js')).horizontalPodAutoscalerController,
-  'job-controller': async () => (await import('./job/controller.js')).jobController,
-  'endpoints-controller': async () => (await import('./endpoints/controller.js')).endpointsController,
-  'endpointslice-controller': async () => (await import('./endpointslice/controller.js')).endpointSliceController,
-  'resourcequota-controller': async () => (await import('./resourcequota/controller.js')).resourceQuotaController,
-  'pod-garbage-collector-controller': async () => (await import('./pod-garbage-collector/controller.js')).podGarbageCollectorController,
-  'clusterrole-aggregation-controller': async () =>
-    (await import('./clusterrole-aggregation/controller.js')).clusterRoleAggregationController,
-  'certificatesigningrequest-signing-controller': async () =>
-    (await import('./certificatesigningrequest-signing/controller.js')).certificateSigningController,
-  'certificatesigningrequest-approving-controller': async () =>
-    (await import('./certificatesigningrequest-approving/controller.js')).certificateApprovingController,
-  'certificatesigningrequest-cleaner-controller': async () =>
-    (await import('./certificatesigningrequest-cleaner/controller.js')).certificateCleanerController,
-  'endpointslice-mirroring-controller': async () =>
-    (await import('./endpointslice-mirroring/controller.js')).endpointSliceMirroringController,
-  'service-cidr-controller': async () => (await import('./service-cidr/controller.js')).serviceCidrController,
-  'token-cleaner-controller': async () => (await import('./token-cleaner/controller.js')).tokenCleanerController,
-  'bootstrap-signer-controller': async () => (await import('./bootstrap-signer/controller.js')).bootstrapSignerController,
-  'legacy-serviceaccount-token-cleaner-controller': async () =>
-    (await import('./legacy-serviceaccount-token-cleaner/controller.js')).legacyTokenCleanerController,
-  'persistentvolume-binder-controller': async () =>
-    (await import('./persistentvolume-binder/controller.js')).persistentVolumeBinderController,
-  'persistentvolumeclaim-protection-controller': async () =>
-    (await import('./persistentvolumeclaim-protection/controller.js')).claimProtectionController,
-  'persistentvolume-protection-controller': async () =>
-    (await import('./persistentvolume-protection/controller.js')).volumeProtectionController,
-  'volumeattributesclass-protection-controller': async () =>
-    (await import('./volumeattributesclass-protection/controller.js')).volumeAttributesClassProtectionController,
-  'persistentvolume-attach-detach-controller': async () =>
-    (await import('./persistentvolume-attach-detach/controller.js')).attachDetachController,
-  'persistentvolume-expander-controller': async () => (await import('./persistentvolume-expander/controller.js')).volumeExpanderController,
-  'ephemeral-volume-controller': async () => (await import('./ephemeral-volume/controller.js')).ephemeralVolumeController,
-  'resourceclaim-controller': async () => (await import('./resourceclaim/controller.js')).resourceClaimController,
-  'device-taint-eviction-controller': async () => (await import('./device-taint-eviction/controller.js')).deviceTaintEvictionController,
-  'validatingadmissionpolicy-status-controller': async () =>
-    (await import('./validatingadmissionpolicy-status/controller.js')).policyStatusController,
-  'ttl-controller': async () => (await import('./ttl/controller.js')).ttlController,
-  'kube-apiserver-serving-clustertrustbundle-publisher-controller': async () =>
-    (await import('./clustertrustbundle-publisher/controller.js')).trustBundlePublisherController,
-  'podcertificaterequest-cleaner-controller': async () =>
-    (await import('./podcertificaterequest-cleaner/controller.js')).podCertificateCleanerController,
-  'podgroup-protection-controller': async () => (await import('./podgroup-protection/controller.js')).podGroupProtectionController,
-  'storage-version-migrator-controller': async () =>
-    (await import('./storage-version-migrator/controller.js')).storageVersionMigratorController,
-} satisfies Record<string, () => Promise<Controller>>
+import { bootstrapSignerDefinition } from './bootstrap-signer/definition.js'
+import { certificateApprovingDefinition } from './certificatesigningrequest-approving/definition.js'
+import { certificateCleanerDefinition } from './certificatesigningrequest-cleaner/definition.js'
+import { certificateSigningDefinition } from './certificatesigningrequest-signing/definition.js'
+import { clusterRoleAggregationDefinition } from './clusterrole-aggregation/definition.js'
+import { trustBundlePublisherDefinition } from './clustertrustbundle-publisher/definition.js'
+import { cronJobDefinition } from './cronjob/definition.js'
+import { daemonSetDefinition } from './daemonset/definition.js'
+import { deploymentDefinition } from './deployment/definition.js'
+import { deviceTaintEvictionDefinition } from './device-taint-eviction/definition.js'
+import { disruptionDefinition } from './disruption/definition.js'
+import { endpointsDefinition } from './endpoints/definition.js'
+import { endpointSliceDefinition } from './endpointslice/definition.js'
+import { endpointSliceMirroringDefinition } from './endpointslice-mirroring/definition.js'
+import { ephemeralVolumeDefinition } from './ephemeral-volume/definition.js'
+import type { ControllerDefinition } from './framework/definition.js'
+import { garbageCollectorDefinition } from './garbage-collector/definition.js'
+import { horizontalPodAutoscalerDefinition } from './horizontal-pod-autoscaler/definition.js'
+import { jobDefinition } from './job/definition.js'
+import { legacyTokenCleanerDefinition } from './legacy-serviceaccount-token-cleaner/definition.js'
+import { namespaceDefinition } from './namespace/definition.js'
+import { nodeIpamDefinition } from './node-ipam/definition.js'
+import { nodeLifecycleDefinition } from './node-lifecycle/definition.js'
+import { attachDetachDefinition } from './persistentvolume-attach-detach/definition.js'
+import { persistentVolumeBinderDefinition } from './persistentvolume-binder/definition.js'
+import { volumeExpanderDefinition } from './persistentvolume-expander/definition.js'
+import { volumeProtectionDefinition } from './persistentvolume-protection/definition.js'
+import { claimProtectionDefinition } from './persistentvolumeclaim-protection/definition.js'
+import { podGarbageCollectorDefinition } from './pod-garbage-collector/definition.js'
+import { podCertificateCleanerDefinition } from './podcertificaterequest-cleaner/definition.js'
+import { podGroupProtectionDefinition } from './podgroup-protection/definition.js'
+import { replicaSetDefinition } from './replicaset/definition.js'
+import { replicationControllerDefinition } from './replicationcontroller/definition.js'
+import { resourceClaimDefinition } from './resourceclaim/definition.js'
+import { resourceQuotaDefinition } from './resourcequota/definition.js'
+import { rootCaCertificatePublisherDefinition } from './root-ca-certificate-publisher/definition.js'
+import { serviceCidrDefinition } from './service-cidr/definition.js'
+import { serviceAccountDefinition } from './serviceaccount/definition.js'
+import { serviceAccountTokenDefinition } from './serviceaccount-token/definition.js'
+import { statefulSetDefinition } from './statefulset/definition.js'
+import { storageVersionMigratorDefinition } from './storage-version-migrator/definition.js'
+import { taintEvictionDefinition } from './taint-eviction/definition.js'
+import { tokenCleanerDefinition } from './token-cleaner/definition.js'
+import { ttlDefinition } from './ttl/definition.js'
+import { ttlAfterFinishedDefinition } from './ttl-after-finished/definition.js'
+import { policyStatusDefinition } from './validatingadmissionpolicy-status/definition.js'
+import { volumeAttributesClassProtectionDefinition } from './volumeattributesclass-protection/definition.js'
 
-/** For the simulator, which implements this port. */
-export type { ControllerCrypto } from './framework/crypto.js'
-export type ControllerName = keyof typeof loaders
+const definitions = [
+  serviceAccountTokenDefinition,
+  serviceAccountDefinition,
+  rootCaCertificatePublisherDefinition,
+  namespaceDefinition,
+  deploymentDefinition,
+  replicaSetDefinition,
+  jobDefinition,
+  endpointsDefinition,
+  endpointSliceDefinition,
+  garbageCollectorDefinition,
+  nodeLifecycleDefinition,
+  nodeIpamDefinition,
+  taintEvictionDefinition,
+  statefulSetDefinition,
+  daemonSetDefinition,
+  replicationControllerDefinition,
+  cronJobDefinition,
+  ttlAfterFinishedDefinition,
+  disruptionDefinition,
+  horizontalPodAutoscalerDefinition,
+  resourceQuotaDefinition,
+  podGarbageCollectorDefinition,
+  clusterRoleAggregationDefinition,
+  certificateSigningDefinition,
+  certificateApprovingDefinition,
+  certificateCleanerDefinition,
+  persistentVolumeBinderDefinition,
+  claimProtectionDefinition,
+  volumeProtectionDefinition,
+  volumeAttributesClassProtectionDefinition,
+  attachDetachDefinition,
+  volumeExpanderDefinition,
+  ephemeralVolumeDefinition,
+  resourceClaimDefinition,
+  deviceTaintEvictionDefinition,
+  ttlDefinition,
+  policyStatusDefinition,
+  endpointSliceMirroringDefinition,
+  serviceCidrDefinition,
+  tokenCleanerDefinition,
+  bootstrapSignerDefinition,
+  legacyTokenCleanerDefinition,
+  trustBundlePublisherDefinition,
+  podCertificateCleanerDefinition,
+  podGroupProtectionDefinition,
+  storageVersionMigratorDefinition,
+] as const
 
-/** All names, in the order in which they are best started. */
-export const controllerNames = Object.keys(loaders) as readonly ControllerName[]
+export type ControllerName = (typeof definitions)[number]['name']
 
-const loaded = new Map<ControllerName, Controller>()
+export const controllerCatalog: readonly ControllerDefinition<ControllerName>[] = definitions
 
-/** Loads a controller's module; from then on loadedController() has it. */
-export async function loadController(name: ControllerName): Promise<Controller> {
-  const load = loaders[name] as (() => Promise<Controller>) | undefined
-  if (!load) throw new CodedError('UnknownController', `Cannot start controller "${name}": no such controller`)
-  const controller = await load()
-  loaded.set(name, controller)
-  return controller
-}
-
-/** A controller whose module is here already; the simulator loads all before its clock starts. */
-export function loadedController(name: ControllerName): Controller | undefined {
-  return loaded.get(name)
-}
+export const controllerNames: readonly ControllerName[] = definitions.map(({ name }) => name)

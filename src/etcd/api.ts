@@ -1,4 +1,4 @@
-/** etcd's v3 API over one replica, without anything that carries it. Next: drivers/grpc.ts, which does. */
+/** Assembles etcd's v3 API on top of one replica, independently of the transport. drivers/grpc.ts serves it over gRPC. */
 import type { Context } from '../kernel/context.js'
 import type { EtcdListener } from '../store/config.js'
 import type { StoreService } from '../store/service.js'
@@ -13,7 +13,6 @@ import { createMaintenance } from './maintenance.js'
 import { createAccess, type EtcdServer, type Secrets } from './server-context.js'
 import { createWatch } from './watch.js'
 
-/** Makes the API of a replica out of what it does. */
 export function createEtcdApi(
   context: Context,
   store: StoreService,
@@ -32,11 +31,11 @@ export function createEtcdApi(
       raft_term: store.term,
     }),
     members: () =>
-      store.members().map(({ id, place, name, peerUrls, isLearner }) => ({
+      store.members().map(({ id, ordinal, name, peerUrls, isLearner }) => ({
         ID: id,
         name,
         peerURLs: peerUrls,
-        clientURLs: clientUrls[place] ?? [],
+        clientURLs: clientUrls[ordinal] ?? [],
         isLearner,
       })),
   }
@@ -52,7 +51,7 @@ export function createEtcdApi(
   }
 }
 
-/** A number for the cluster: the same on all replicas and at all times. */
+/** Derives the cluster id from the replicas' names, so that it is stable and the same on all of them. */
 function clusterIdOf(peers: StoreService['peers']): number {
   let [a, b] = [0x811c9dc5, 0x01000193]
   for (const { id, name } of peers)

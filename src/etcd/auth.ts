@@ -1,6 +1,7 @@
 /**
- * Users, roles, permissions and tokens. Passwords are checked and hashed here, at the replica that was asked, and never written down; what
- * they open is decided by store/auth. A token names its user on every replica, until the user changes or the replica starts anew.
+ * etcd's Auth service: users, roles, permissions and tokens. The replica that receives a password hashes or verifies it, and never stores
+ * it. store/auth holds the replicated state and makes the authorization decisions. A token is valid on every replica until its user
+ * changes, but is not kept in snapshots and so may be lost when a replica restarts.
  */
 
 import type { AuthChange, Permission as StorePermission } from '../store/auth/auth.js'
@@ -10,7 +11,7 @@ import { EtcdError, etcdError, status } from './errors.js'
 import type { AuthUserAddRequest } from './generated/messages.js'
 import { type EtcdServer, rangeOf } from './server-context.js'
 
-/** By etcd's number. */
+/** Indexed by etcd's enum value. */
 const permissionTypes = ['read', 'write', 'readwrite'] as const
 
 export function createAuth(server: EtcdServer): ServiceApi<'etcdserverpb.Auth'> {
@@ -23,8 +24,8 @@ async function requireAdmin({ store, access }: EtcdServer, call: EtcdCall): Prom
   access.checkAdmin(call)
 }
 
-/** What an administrator may change. */
-function changing(server: EtcdServer) {
+/** Returns a function that applies an auth change after checking that the caller is an administrator. */
+function adminChanger(server: EtcdServer) {
   const { store, header } = server
   return async (call: EtcdCall, change: AuthChange) => {
     await requireAdmin(server, call)
@@ -40,7 +41,7 @@ type Methods<P extends string> = Pick<
 
 function authentication(server: EtcdServer): Methods<`Auth${string}`> {
   const { store, secrets, header } = server
-  const change = changing(server)
+  const change = adminChanger(server)
   return {
     'etcdserverpb.Auth/AuthEnable': (_request, call) => change(call, { op: 'enable' }),
     'etcdserverpb.Auth/AuthDisable': (_request, call) => change(call, { op: 'disable' }),
@@ -55,7 +56,7 @@ function authentication(server: EtcdServer): Methods<`Auth${string}`> {
         if (!auth.enabled) throw etcdError('etcdserver: authentication is not enabled')
         const { revision } = auth
         const hash = auth.findUser(name)?.passwordHash ?? ''
-        // A user that is not there takes as long to refuse as a wrong password.
+        // Verify even for an unknown user, so that timing does not reveal which users exist.
         const isRight = await secrets.verify(password, hash)
         if (!isRight || hash === '') throw etcdError('etcdserver: authentication failed, invalid user ID or password')
         try {
@@ -73,7 +74,7 @@ function authentication(server: EtcdServer): Methods<`Auth${string}`> {
 
 function users(server: EtcdServer): Methods<`User${string}`> {
   const { store, secrets, access, header } = server
-  const change = changing(server)
+  const change = adminChanger(server)
   const hashOf = ({ password, options }: Pick<AuthUserAddRequest, 'password' | 'options'>) =>
     options?.no_password ? '' : secrets.hash(password)
   return {
@@ -90,7 +91,7 @@ function users(server: EtcdServer): Methods<`User${string}`> {
     'etcdserverpb.Auth/UserRevokeRole': ({ name, role }, call) => change(call, { op: 'userRevokeRole', name, role }),
     async 'etcdserverpb.Auth/UserGet'({ name }, call) {
       await store.readBarrier()
-      // Everybody may see themselves.
+      // Users may read their own record.
       if (store.auth.enabled && access.user(call).name !== name) access.checkAdmin(call)
       return { header: header(), roles: store.auth.user(name).roles }
     },
@@ -103,7 +104,7 @@ function users(server: EtcdServer): Methods<`User${string}`> {
 
 function roles(server: EtcdServer): Methods<`Role${string}`> {
   const { store, access, header } = server
-  const change = changing(server)
+  const change = adminChanger(server)
   return {
     'etcdserverpb.Auth/RoleAdd': ({ name }, call) => change(call, { op: 'roleAdd', role: name }),
     'etcdserverpb.Auth/RoleDelete': ({ role }, call) => change(call, { op: 'roleDelete', role }),

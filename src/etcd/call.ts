@@ -1,6 +1,6 @@
 /**
- * What a method of the API is to whoever carries it: a function of the request and of who calls. drivers/grpc.ts carries it on threads,
- * nothing at all in a test or a simulation.
+ * The types of the API's methods. Each is a function of the request and the caller. drivers/grpc.ts serves them over gRPC, and tests and
+ * simulations call them directly.
  */
 import type { Sent } from './codec.js'
 import type { Messages, methods } from './generated/messages.js'
@@ -9,21 +9,21 @@ export type MethodName = keyof typeof methods
 type RequestOf<M extends MethodName> = Messages[(typeof methods)[M]['request']]
 type ResponseOf<M extends MethodName> = Sent<Messages[(typeof methods)[M]['response']]>
 
-/** Who calls, and how. */
+/** The caller's identity and options. */
 export interface EtcdCall {
-  /** What authenticate() gave the user. */
+  /** The token that Authenticate returned. */
   readonly token: string | undefined
   /** The common name of the client's certificate. */
   readonly commonName: string | undefined
-  /** The client wants no answer from a replica without a leader (metadata `hasleader`). */
+  /** The client wants an error if the replica has no leader (metadata `hasleader`). */
   readonly requireLeader: boolean
-  /** Aborted when the client is gone or does not wait any more. */
+  /** Aborted when the client disconnects or cancels. */
   readonly signal: AbortSignal
 }
 
-/** Where the messages of a stream go. */
+/** The response side of a streaming call. */
 export interface Responses<T> {
-  /** Resolves when there is room for another. */
+  /** Resolves when the stream can take another message. */
   send(message: T): Promise<void>
 }
 
@@ -33,8 +33,8 @@ type Handler<M extends MethodName> = (typeof methods)[M]['streams'] extends 'bot
     ? (request: RequestOf<M>, responses: Responses<ResponseOf<M>>, call: EtcdCall) => Promise<void>
     : (request: RequestOf<M>, call: EtcdCall) => Promise<ResponseOf<M>>
 
-/** Every method by its name. */
+/** The handlers of all methods, by full name. */
 export type EtcdApi = { readonly [M in MethodName]: Handler<M> }
 
-/** The methods of one service. */
+/** The handlers of one service. */
 export type ServiceApi<S extends string> = { readonly [M in Extract<MethodName, `${S}/${string}`>]: Handler<M> }

@@ -1,6 +1,7 @@
 /**
- * The members. A cluster has as many places for them as replicas were asked for when it was made; a member is added at a place where there is
- * none, which its peer URL names: http://NAME:2380, the port being no more than a form. It begins as a learner and is given a vote once it has all there is.
+ * etcd's Cluster service. The set of replicas is fixed when the cluster is created, so a member can be added only for a replica that has
+ * none. The peer URL, http://NAME:2380, names that replica, and its port is ignored. A new member starts as a learner and is promoted once
+ * it has caught up.
  */
 import type { ServiceApi } from './call.js'
 import { EtcdError, status } from './errors.js'
@@ -8,7 +9,7 @@ import type { EtcdServer } from './server-context.js'
 
 const refusal = (text: string) => new EtcdError(status.failedPrecondition, `etcdserver: ${text}`)
 
-/** What is refused of a change, by the store's reason. */
+/** etcd's errors for the reasons in the store's 'MemberRefused'. */
 const refusals: Readonly<Record<string, EtcdError>> = {
   NotFound: new EtcdError(status.notFound, 'etcdserver: member not found'),
   Exists: refusal('Peer URLs already exists'),

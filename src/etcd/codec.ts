@@ -5,7 +5,7 @@
 import protobuf from 'protobufjs/light.js'
 import { type Messages, messages } from './generated/messages.js'
 
-/** A message to be encoded: what is absent has its default. */
+/** A message to be encoded. Omitted fields take their defaults. */
 export type Sent<T> = T extends Uint8Array
   ? T
   : T extends readonly (infer U)[]

@@ -1,4 +1,4 @@
-/** Elections, kept by the server for clients that have no library for them (etcd v3election). */
+/** The Election service: server-side leader election, for clients without a concurrency library (etcd's v3election). */
 import { sameBytes } from '../base/bytes.js'
 import { bytesOfKey, keyOfBytes } from '../store/mvcc/key-order.js'
 import type { KeyValue } from '../store/protocol.js'
@@ -12,7 +12,7 @@ import { type EtcdServer, keyValueOf } from './server-context.js'
 export function createElection(server: EtcdServer): ServiceApi<'v3electionpb.Election'> {
   const { header } = server
 
-  /** Gives the leader another value, as long as it leads. */
+  /** Updates the leader's value. Fails if it is no longer the leader. */
   async function proclaim(call: EtcdCall, leader: LeaderKey, value: Uint8Array): Promise<number> {
     const key = keyOfBytes(leader.key)
     const { succeeded, revision } = await write(server, call, {
@@ -41,7 +41,7 @@ export function createElection(server: EtcdServer): ServiceApi<'v3electionpb.Ele
         }
       }),
     async 'v3electionpb.Election/Proclaim'({ leader, value }, call) {
-      return { header: header(await proclaim(call, given(leader), value)) }
+      return { header: header(await proclaim(call, requireLeaderKey(leader), value)) }
     },
     async 'v3electionpb.Election/Leader'({ name }, call) {
       const { item, revision } = await first(server, call, `${keyOfBytes(name)}/`)
@@ -49,11 +49,11 @@ export function createElection(server: EtcdServer): ServiceApi<'v3electionpb.Ele
       return { header: header(revision), kv: keyValueOf(item) }
     },
     async 'v3electionpb.Election/Observe'({ name }, responses, call) {
-      const tell = (item: KeyValue, revision: number) => responses.send({ header: header(revision), kv: keyValueOf(item) })
-      await observe(server, call, `${keyOfBytes(name)}/`, tell)
+      const send = (item: KeyValue, revision: number) => responses.send({ header: header(revision), kv: keyValueOf(item) })
+      await observe(server, call, `${keyOfBytes(name)}/`, send)
     },
     async 'v3electionpb.Election/Resign'({ leader }, call) {
-      const { key, rev } = given(leader)
+      const { key, rev } = requireLeaderKey(leader)
       const { revision } = await write(server, call, {
         compare: [{ key: keyOfBytes(key), target: 'createRevision', is: '=', value: rev }],
         success: [{ type: 'delete', key: keyOfBytes(key) }],
@@ -64,19 +64,19 @@ export function createElection(server: EtcdServer): ServiceApi<'v3electionpb.Ele
   }
 }
 
-/** Tells every leader and every value it proclaims, until the caller is gone. */
+/** Streams each new leader and each value that it proclaims, until the caller disconnects. */
 async function observe(
   server: EtcdServer,
   call: EtcdCall,
   prefix: string,
-  tell: (item: KeyValue, revision: number) => Promise<void>,
+  send: (item: KeyValue, revision: number) => Promise<void>,
 ): Promise<void> {
-  let told: string | undefined
+  let lastSent: string | undefined
   while (!call.signal.aborted) {
     const { item, revision } = await first(server, call, prefix)
     const now = item && `${item.createRevision}/${item.modRevision}`
-    if (item && now !== told) await tell(item, revision)
-    told = now
+    if (item && now !== lastSent) await send(item, revision)
+    lastSent = now
     try {
       await changed(server, call, below(prefix), revision + 1)
     } catch (error) {
@@ -86,7 +86,7 @@ async function observe(
   }
 }
 
-function given(leader: LeaderKey | undefined): LeaderKey {
+function requireLeaderKey(leader: LeaderKey | undefined): LeaderKey {
   if (!leader) throw new EtcdError(status.unknown, '"leader" field must be provided')
   return leader
 }

@@ -1,9 +1,6 @@
-/**
- * What is refused, as etcd's clients know it: a status of gRPC and etcd's own text (api/v3rpc/rpctypes/error.go), from which clients tell one
- * error from another. Next: call.ts.
- */
+/** etcd's errors: a gRPC status and etcd's exact message (api/v3rpc/rpctypes/error.go). Clients identify an error by its message. */
 
-/** Status codes of gRPC. */
+/** gRPC status codes. */
 export const status = {
   cancelled: 1,
   unknown: 2,
@@ -20,7 +17,7 @@ export const status = {
   unauthenticated: 16,
 } as const
 
-/** An answer that is an error. */
+/** An error response. */
 export class EtcdError extends Error {
   override readonly name = 'EtcdError'
   readonly status: number
@@ -31,7 +28,7 @@ export class EtcdError extends Error {
   }
 }
 
-/** etcd's texts that are not of status InvalidArgument. */
+/** The statuses of etcd's messages, where they are not InvalidArgument. */
 const statusOfText: Readonly<Record<string, number>> = {
   'etcdserver: too large lease TTL': status.outOfRange,
   'etcdserver: root user does not exist': status.failedPrecondition,
@@ -47,7 +44,7 @@ const statusOfText: Readonly<Record<string, number>> = {
   'etcdserver: invalid auth token': status.unauthenticated,
 }
 
-/** What etcd says for a code of the store's, with its status; no text: the error's own. */
+/** etcd's status and message for each store error code. Without a message, the error's own is used. */
 const ofCode: Readonly<Record<string, readonly [number, string?]>> = {
   Compacted: [status.outOfRange, 'etcdserver: mvcc: required revision has been compacted'],
   FutureRevision: [status.outOfRange, 'etcdserver: mvcc: required revision is a future revision'],
@@ -62,12 +59,12 @@ const ofCode: Readonly<Record<string, readonly [number, string?]>> = {
   DeadlineExceeded: [status.unavailable, 'etcdserver: request timed out'],
 }
 
-/** An error of this text, with the status that etcd gives it. */
+/** Creates an error with this message and the status that etcd uses for it. */
 export function etcdError(text: string): EtcdError {
   return new EtcdError(statusOfText[text] ?? status.invalidArgument, text)
 }
 
-/** Any error as an answer. By its code and not by its class: the store may be of another copy of the modules. */
+/** Converts any error to a response. It checks `code` and not the class, because the store's modules may be in another bundle. */
 export function toEtcdError(error: unknown): EtcdError {
   if (error instanceof EtcdError) return error
   const { code, message } = error as { readonly code?: unknown; readonly message?: string }
@@ -77,7 +74,7 @@ export function toEtcdError(error: unknown): EtcdError {
   return new EtcdError(status.unknown, message ?? String(error))
 }
 
-/** The code of an error of the store's. */
+/** Returns a store error's code, without relying on its class. */
 export function storeCode(error: unknown): string | undefined {
   const { code } = error as { readonly code?: unknown }
   return typeof code === 'string' ? code : undefined

@@ -1,4 +1,4 @@
-/** Keys and values: Range, Put, DeleteRange, Txn and Compact as requests to the store, and its answers as etcd's. */
+/** etcd's KV service. Translates Range, Put, DeleteRange, Txn and Compact to store requests, and the results back. */
 import { keyOfBytes } from '../store/mvcc/key-order.js'
 import type {
   NestedOperation,
@@ -30,17 +30,17 @@ import type {
 import { type EtcdServer, keyValueOf, rangeOf } from './server-context.js'
 
 const unbounded = Number.POSITIVE_INFINITY
-/** No revision, version or lease is as large. */
+/** Greater than any real revision, version or lease id. */
 const beyondAll = Number.MAX_SAFE_INTEGER
 
 export function createKv(server: EtcdServer): ServiceApi<'etcdserverpb.KV'> {
   const { store, access, header } = server
   return {
     async 'etcdserverpb.KV/Range'(request, call) {
-      // It waits here already.
+      // Read as serializable, because the read barrier is awaited on the next line.
       const params = rangeParams(request, true)
-      await settled(server, call, request.serializable)
-      return settle(call, () => {
+      await awaitReadable(server, call, request.serializable)
+      return retryOnAuthChange(call, () => {
         access.check(call, [params], [])
         return store.range(params, unbounded)
       }).then((result) => rangeResponse(header(result.revision), result))
@@ -64,8 +64,8 @@ export function createKv(server: EtcdServer): ServiceApi<'etcdserverpb.KV'> {
     async 'etcdserverpb.KV/Txn'(request, call) {
       const txn = txnParams(request)
       if (!isReadOnly(txn)) return txnResponse(header, await write(server, call, txn))
-      await settled(server, call, isSerializable(txn))
-      const result = await settle(call, async () => {
+      await awaitReadable(server, call, isSerializable(txn))
+      const result = await retryOnAuthChange(call, async () => {
         access.check(call, ...touched(txn))
         return store.read(txn, unbounded)
       })
@@ -78,14 +78,14 @@ export function createKv(server: EtcdServer): ServiceApi<'etcdserverpb.KV'> {
   }
 }
 
-/** Waits until this replica may answer: not at all for a serializable read. */
-async function settled({ store }: EtcdServer, { requireLeader }: EtcdCall, serializable: boolean): Promise<void> {
+/** Waits until this replica may serve a read. A serializable read does not wait. */
+async function awaitReadable({ store }: EtcdServer, { requireLeader }: EtcdCall, serializable: boolean): Promise<void> {
   if (requireLeader && store.leader === 0) throw new EtcdError(status.unavailable, 'etcdserver: no leader')
   if (!serializable) await store.readBarrier()
 }
 
-/** Runs what depends on users and roles again when they change meanwhile, a few times. */
-async function settle<T>(call: EtcdCall, run: () => Promise<T>): Promise<T> {
+/** Runs `run`, retrying a few times if users or roles changed in the meantime. */
+async function retryOnAuthChange<T>(call: EtcdCall, run: () => Promise<T>): Promise<T> {
   for (let left = 8; ; left--) {
     try {
       return await run()
@@ -98,7 +98,7 @@ async function settle<T>(call: EtcdCall, run: () => Promise<T>): Promise<T> {
 
 /** Submits a write if `check` permits it. This replica may lag: the guard corrects a stale permission, and a barrier a stale refusal. */
 export function submitChecked<T>(server: EtcdServer, call: EtcdCall, check: () => Guard, submit: (guard: Guard) => Promise<T>): Promise<T> {
-  return settle(call, () => {
+  return retryOnAuthChange(call, () => {
     let guard: Guard
     try {
       guard = check()
@@ -109,21 +109,21 @@ export function submitChecked<T>(server: EtcdServer, call: EtcdCall, check: () =
   })
 }
 
-/** A transaction through the log, by a caller who may. */
+/** Authorizes a transaction and commits it through the log. */
 export function write(server: EtcdServer, call: EtcdCall, txn: NestedTxn): Promise<NestedTxnResult> {
   if (call.requireLeader && server.store.leader === 0) throw new EtcdError(status.unavailable, 'etcdserver: no leader')
   const check = (): Guard => {
-    // What it touches is nobody's business where everybody may do everything.
+    // Skip collecting the ranges when authentication is disabled.
     if (!server.store.auth.enabled) return server.access.check(call, [], [])
     const [reads, writes] = touched(txn)
-    // Who attaches a key to a lease must be able to lose the others that it has.
+    // Attaching a key to a lease requires write access to the lease's other keys.
     const attached = leasesOf(txn).flatMap((lease) => server.store.leaseKeys(lease).map((key) => ({ key })))
     return server.access.check(call, reads, [...writes, ...attached])
   }
   return submitChecked(server, call, check, (guard) => server.store.txn(txn, guard))
 }
 
-/** Ranges that a transaction reads and writes, whatever its compares say. */
+/** Returns the ranges that a transaction may read and write, in either branch. */
 function touched({ compare, success, failure }: NestedTxn): [Range[], Range[]] {
   const reads: Range[] = [...compare]
   const writes: Range[] = []
@@ -161,14 +161,14 @@ function isSerializable({ success, failure }: NestedTxn): boolean {
 
 const sortTargets = ['key', 'version', 'createRevision', 'modRevision', 'value'] as const
 
-/** Limits and revisions below zero are as zero; a bound above that is below zero is one that nothing is within. */
-export function rangeParams(request: RangeRequest, serializable = request.serializable): RangeParams {
+/** Negative limits and revisions count as zero, except that a negative upper bound matches nothing. */
+function rangeParams(request: RangeRequest, serializable = request.serializable): RangeParams {
   if (request.key.length === 0) throw etcdError('etcdserver: key is not provided')
   const by = sortTargets[request.sort_target]
   if (!by || ![0, 1, 2].includes(request.sort_order)) throw etcdError('etcdserver: invalid sort option')
   const isSorted = by !== 'key' || request.sort_order === 2
   const impossible = request.max_mod_revision < 0 || request.max_create_revision < 0
-  // Written out whole: to put an object together out of others costs more than the read.
+  // One object literal, because object spread would cost more than the read.
   return {
     key: keyOfBytes(request.key),
     end: request.range_end.length === 0 ? undefined : keyOfBytes(request.range_end),
@@ -205,11 +205,11 @@ function deleteParams(request: DeleteRangeRequest): NestedOperation {
   return { type: 'delete', key, end, previous: request.prev_kv }
 }
 
-export function txnParams({ compare, success, failure }: TxnRequest): NestedTxn {
+function txnParams({ compare, success, failure }: TxnRequest): NestedTxn {
   return { compare: compare.map(compareOf), success: success.flatMap(operationOf), failure: failure.flatMap(operationOf) }
 }
 
-/** None for an operation that is empty: etcd passes over it. */
+/** An empty operation is skipped, as in etcd. */
 function operationOf({ request_range, request_put, request_delete_range, request_txn }: RequestOp): NestedOperation[] {
   if (request_range) return [{ type: 'range', ...rangeParams(request_range) }]
   if (request_put) return [{ type: 'put', ...putParams(request_put) }]
@@ -229,11 +229,11 @@ function compareOf(compare: Compare): RangeCompare {
   if (name === 'value') return { key, end, target: name, is, value }
   const number = [version, create_revision, mod_revision, 0, lease][target] ?? 0
   if (number >= 0) return { key, end, target: name, is, value: number }
-  // Everything is above a number below zero.
+  // Every value is greater than a negative number, so substitute a comparison that is always true or always false.
   return { key, end, target: name, is: is === '>' || is === '!=' ? '!=' : '=', value: beyondAll }
 }
 
-export function rangeResponse(header: Sent<ResponseHeader>, { items, more, count }: RangeResult): Sent<RangeResponse> {
+function rangeResponse(header: Sent<ResponseHeader>, { items, more, count }: RangeResult): Sent<RangeResponse> {
   return { header, kvs: items.map(keyValueOf), more, count }
 }
 
@@ -243,14 +243,17 @@ function txnResponse(header: (revision: number) => Sent<ResponseHeader>, result:
   return { header: header(result.revision), succeeded: result.succeeded, responses: responses(result.results, seen) }
 }
 
-/** Whether a transaction with these results has changed anything. */
+/** Whether these results include a change. */
 function writes(results: readonly NestedResult[]): boolean {
   return results.some(
     (one) => one.type === 'put' || (one.type === 'delete' && one.deleted > 0) || (one.type === 'txn' && writes(one.results)),
   )
 }
 
-/** Headers within a transaction have a revision only, which is the new one from the first change on; those of inner transactions have none. */
+/**
+ * As in etcd, an operation's header holds only a revision, which is the new one from the first write on. A nested transaction's header is
+ * empty.
+ */
 function responses(
   results: readonly NestedResult[],
   seen: { readonly before: number; readonly after: number; wrote: boolean },

@@ -1,4 +1,4 @@
-/** Leases. The leader keeps their time, whichever replica is asked. */
+/** etcd's Lease service. The leader tracks expiry, whichever replica receives the request. */
 import { bytesOfKey } from '../store/mvcc/key-order.js'
 import type { ServiceApi } from './call.js'
 import { EtcdError, etcdError, status, storeCode } from './errors.js'
@@ -23,7 +23,7 @@ export function createLease(server: EtcdServer): ServiceApi<'etcdserverpb.Lease'
     async 'etcdserverpb.Lease/LeaseKeepAlive'(requests, responses) {
       for await (const { ID } of requests) {
         const ttl = await store.leaseKeepAlive(ID).catch((error: unknown) => {
-          // A lease that is gone is an answer; the stream goes on for the others.
+          // Report an unknown lease as TTL 0, and keep the stream open for the others.
           if (storeCode(error) === 'LeaseNotFound') return 0
           throw error
         })

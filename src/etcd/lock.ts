@@ -1,4 +1,4 @@
-/** Locks, kept by the server for clients that have no library for them (etcd v3lock). */
+/** The Lock service: server-side locks, for clients without a concurrency library (etcd's v3lock). */
 import { bytesOfKey, keyOfBytes } from '../store/mvcc/key-order.js'
 import type { ServiceApi } from './call.js'
 import { EtcdError, etcdError, status } from './errors.js'

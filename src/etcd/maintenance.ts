@@ -1,16 +1,16 @@
-/** Maintenance of one replica, and the alarms of all. */
+/** etcd's Maintenance service. Alarms are cluster-wide, and the rest concerns this replica. */
 import type { Alarm } from '../store/protocol.js'
 import type { ServiceApi } from './call.js'
 import { EtcdError, status } from './errors.js'
 import type { EtcdServer } from './server-context.js'
 
-/** The release of etcd whose behaviour this is: clients tell from it what they can ask for. */
-export const etcdVersion = '3.5.13'
+/** The etcd release that this API emulates. Clients use it to detect features. */
+const etcdVersion = '3.5.13'
 
-/** By etcd's number. */
+/** Indexed by etcd's enum value. */
 const alarmTypes: readonly (Alarm['type'] | undefined)[] = [undefined, 'noSpace', 'corrupt']
 
-/** Bytes of one message of a snapshot. */
+/** The maximum size of one Snapshot response's blob. */
 const chunkBytes = 32 * 1024
 
 export function createMaintenance(server: EtcdServer): ServiceApi<'etcdserverpb.Maintenance'> {
@@ -43,7 +43,7 @@ export function createMaintenance(server: EtcdServer): ServiceApi<'etcdserverpb.
     },
     async 'etcdserverpb.Maintenance/Defragment'(_request, call) {
       access.checkAdmin(call)
-      // Memory that is not used any more is let go by itself.
+      // Nothing to do: unused memory is freed automatically.
       return { header: header() }
     },
     async 'etcdserverpb.Maintenance/Hash'(_request, call) {
@@ -73,7 +73,9 @@ export function createMaintenance(server: EtcdServer): ServiceApi<'etcdserverpb.
   }
 }
 
-/** The state's blocks, filled up to a multiple of 512 bytes, and their SHA-256: clients check that it is there (etcd's snapshot save). */
+/**
+ * Sends the state's blocks, padded to a multiple of 512 bytes and followed by their SHA-256. etcd's `snapshot save` expects that trailer.
+ */
 async function sendSnapshot({ store, secrets }: EtcdServer, send: (blob: Uint8Array, remaining: number) => Promise<void>): Promise<void> {
   const { blocks, release } = store.snapshot()
   const hash = secrets.sha256()

@@ -1,6 +1,6 @@
 /**
- * What locks and elections are made of (etcd's client/v3/concurrency): whoever wants something puts a key below its name, alive as long as a
- * lease is, and waits until all keys that were there before are gone. The order of creation is the order of turns.
+ * The wait queue behind locks and elections (etcd's client/v3/concurrency). A contender creates a key under the name, attached to a lease,
+ * and waits until all older keys are gone. Turns follow creation order.
  */
 import type { KeyValue } from '../store/protocol.js'
 import type { EtcdCall } from './call.js'
@@ -8,15 +8,15 @@ import { EtcdError, status, storeCode, toEtcdError } from './errors.js'
 import { write } from './kv.js'
 import type { EtcdServer } from './server-context.js'
 
-/** Seconds of the lease of who brings none. */
+/** The ttl of the lease granted to a caller that supplies none. */
 const ownLeaseSeconds = 60
 
-/** All keys below a name. The name ends in '/', of which the next byte is '0'. */
+/** Returns the range of all keys with this prefix. The prefix ends in '/', and the next byte is '0'. */
 export function below(prefix: string): { readonly key: string; readonly end: string } {
   return { key: prefix, end: `${prefix.slice(0, -1)}0` }
 }
 
-/** The lease that was brought, or one of its own, which is kept alive as long as `run` runs. */
+/** Calls `run` with the caller's lease. If that is 0, grants a lease and keeps it alive until `run` finishes. */
 export async function withLease<T>({ store, context }: EtcdServer, lease: number, run: (lease: number) => Promise<T>): Promise<T> {
   if (lease !== 0) return run(lease)
   const { id } = await store.leaseGrant({ id: 0, ttl: ownLeaseSeconds })
@@ -28,14 +28,14 @@ export async function withLease<T>({ store, context }: EtcdServer, lease: number
   }
 }
 
-/** Puts the key in the queue unless it is there. Returns it as it is then. */
+/** Creates a queue key unless it exists. Returns its creation revision and current value. */
 export async function enter(server: EtcdServer, call: EtcdCall, { key, value, lease }: { key: string; value: Uint8Array; lease: number }) {
   const { revision, succeeded, results } = await write(server, call, {
     compare: [{ key, target: 'createRevision', is: '=', value: 0 }],
     success: [{ type: 'put', key, value, lease }],
     failure: [{ type: 'range', key }],
   }).catch((error: unknown) => {
-    // etcd asks itself as a client does, and loses the status on the way.
+    // etcd implements this service through its own client, and loses the status on the way.
     throw storeCode(error) === 'LeaseNotFound' ? new EtcdError(status.unknown, toEtcdError(error).message) : error
   })
   const [found] = results
@@ -43,7 +43,7 @@ export async function enter(server: EtcdServer, call: EtcdCall, { key, value, le
   return { created, succeeded, value: !succeeded && found?.type === 'range' ? found.items[0]?.value : value }
 }
 
-/** The first in the queue. */
+/** Returns the oldest key in the queue. */
 export async function first(server: EtcdServer, call: EtcdCall, prefix: string): Promise<{ item: KeyValue | undefined; revision: number }> {
   const params = { ...below(prefix), sort: { by: 'createRevision' }, limit: 1 } as const
   server.access.check(call, [params], [])
@@ -51,7 +51,7 @@ export async function first(server: EtcdServer, call: EtcdCall, prefix: string):
   return { item: items[0], revision }
 }
 
-/** Resolves when no key is left below the prefix that was created at or before a revision. Rejects when the caller is gone. */
+/** Waits until all keys under the prefix that were created at or before `createRevision` are deleted. Rejects if the caller disconnects. */
 export async function waitDeleted(server: EtcdServer, call: EtcdCall, prefix: string, createRevision: number): Promise<void> {
   for (;;) {
     const params = {
@@ -68,7 +68,7 @@ export async function waitDeleted(server: EtcdServer, call: EtcdCall, prefix: st
   }
 }
 
-/** Resolves with a revision at or after `start` in which a key was put or deleted (of any key below it, with an `end`). */
+/** Waits for a change to a key or range at or after revision `start`, and returns that revision. */
 export function changed(
   server: EtcdServer,
   { signal }: EtcdCall,
@@ -105,17 +105,17 @@ export function changed(
       .watch({ ...params, startRevision: start, ...(only ? { without: ['put'] as const } : {}) }, stream, 'etcd-queue')
       .catch((error: unknown) => {
         settle()
-        // What was compacted has happened: the caller looks again.
+        // The change may have been compacted, so let the caller check again.
         if ((error as { code?: string }).code === 'Compacted') resolve(start)
         else reject(error)
       })
   })
 }
 
-/** Gives a key up, whatever has become of the caller. */
+/** Deletes a queue key, even if the caller has disconnected. Errors are ignored. */
 export async function leave(server: EtcdServer, call: EtcdCall, key: string): Promise<void> {
   await write(server, call, { compare: [], success: [{ type: 'delete', key }], failure: [] }).catch(() => {})
 }
 
-/** The key of a lease below a prefix. */
+/** Returns the queue key for a lease. */
 export const keyOfLease = (prefix: string, lease: number): string => `${prefix}${lease.toString(16)}`

@@ -1,4 +1,4 @@
-/** What every service of the API needs: the replica, who may do what, and the header of answers. */
+/** The dependencies shared by the API's services: the replica, authorization and response headers. */
 import type { Context } from '../kernel/context.js'
 import { bytesOfKey, keyOfBytes } from '../store/mvcc/key-order.js'
 import type { KeyValue, Range } from '../store/protocol.js'
@@ -8,12 +8,12 @@ import type { Sent } from './codec.js'
 import { etcdError } from './errors.js'
 import type { KeyValue as KeyValueMessage, Member, ResponseHeader } from './generated/messages.js'
 
-/** What needs cryptography. */
+/** The port for cryptography. */
 export interface Secrets {
-  /** A form of the password that is safe to keep. */
+  /** Returns a password hash that is safe to store. */
   hash(password: string): Promise<string>
   verify(password: string, hash: string): Promise<boolean>
-  /** A text that nobody can guess. */
+  /** Returns an unguessable token. */
   token(): string
   sha256(): { update(bytes: Uint8Array): void; digest(): Uint8Array }
 }
@@ -23,19 +23,19 @@ export interface EtcdServer {
   readonly store: StoreService
   readonly secrets: Secrets
   readonly clusterId: number
-  /** The members as the API tells them. */
+  /** The members, in etcd's format. */
   members(): readonly Sent<Member>[]
   header(revision?: number): Sent<ResponseHeader>
   readonly access: Access
 }
 
-/** Who may do what, when users and roles count at all. */
+/** Authorization checks. Both checks pass if authentication is disabled. */
 export interface Access {
-  /** The user who calls, and the state of the users at which that was found. Throws when it cannot be told. */
+  /** Returns the calling user and the current auth revision. Throws if the caller is not authenticated. */
   user(call: EtcdCall): { readonly name: string } & Required<Guard>
-  /** Throws unless the caller may read, or write, every key of all these ranges. Returns what a write must be guarded with. */
+  /** Throws unless the caller may read all of `reads` and write all of `writes`. Returns the guard for the write. */
   check(call: EtcdCall, reads: readonly Range[], writes: readonly Range[]): Guard
-  /** Throws unless the caller may do everything. */
+  /** Throws unless the caller has the root role. */
   checkAdmin(call: EtcdCall): void
 }
 
@@ -47,7 +47,7 @@ export function createAccess(store: StoreService): Access {
       if (name === undefined) throw etcdError('etcdserver: invalid auth token')
       return { name, authRevision: auth.revision }
     }
-    // A certificate of the cluster's is enough to connect; it speaks for a user only where there is one of its name.
+    // Any certificate from the cluster's CA can connect, but it authenticates only if a user has its common name.
     if (commonName !== undefined && auth.findUser(commonName)) return { name: commonName, authRevision: auth.revision }
     throw etcdError('etcdserver: user name is empty')
   }
@@ -69,7 +69,7 @@ export function createAccess(store: StoreService): Access {
   }
 }
 
-/** etcd's key and range_end as a range: an empty end is one key, a zero byte is to the last key. */
+/** Converts etcd's key and range_end. An empty end selects one key, and a zero byte means no upper bound. */
 export function rangeOf({ key, range_end }: { readonly key: Uint8Array; readonly range_end: Uint8Array }): Range {
   return { key: keyOfBytes(key), end: range_end.length === 0 ? undefined : keyOfBytes(range_end) }
 }

@@ -1,9 +1,9 @@
 /**
- * Watch: many watches over one stream. Each is a watch of the store's, whose items become responses in the order in which they come; a
- * stream that nobody reads stops them all, and each goes on from its own place later.
+ * etcd's Watch service, which multiplexes many watches over one gRPC stream. Each is backed by a store watch, whose items are sent in
+ * order. If the client stops reading, all its watches pause, and each later resumes from its own position.
  *
- * A progress request is answered once every watch of the stream has reached the revision of the moment it came: what the answer says
- * is true of all of them (etcd before 3.4.25 and 3.5.8 told it too early).
+ * A progress request is answered only when every watch on the stream has reached the revision that was current when it arrived. (Before
+ * 3.4.25 and 3.5.8, etcd answered too early.)
  */
 import type { CodedError } from '../base/errors.js'
 import { keyOfBytes } from '../store/mvcc/key-order.js'
@@ -14,11 +14,11 @@ import { status, storeCode, toEtcdError } from './errors.js'
 import type { Event, WatchCreateRequest, WatchRequest, WatchResponse } from './generated/messages.js'
 import { type EtcdServer, keyValueOf } from './server-context.js'
 
-/** A response with more bytes of events is sent in fragments to who can take them (etcd: its largest request and some overhead). */
+/** Larger responses are fragmented if the client allows it. (etcd uses its maximum request size plus some overhead.) */
 const fragmentBytes = 1024 * 1024
 
 interface OpenWatch {
-  /** Everything up to here was sent. */
+  /** The revision up to which all events have been sent. */
   reached: number
   readonly notify: boolean
   close(): void
@@ -48,8 +48,8 @@ class WatchSession {
   readonly #call: EtcdCall
   readonly #watches = new Map<number, OpenWatch>()
   readonly #owner = `etcd-watch-${++sessions}`
-  /** Revisions that progress was asked for. */
-  #asked: number[] = []
+  /** The revisions of unanswered progress requests. */
+  #progressRequests: number[] = []
   #nextId = 0
   #fail: (error: unknown) => void = () => {}
   /** Rejects when a watch has failed in a way that ends the whole stream. */
@@ -69,9 +69,9 @@ class WatchSession {
     if (create_request) this.#create(create_request)
     else if (cancel_request) this.#cancel(cancel_request.watch_id)
     else if (progress_request) {
-      this.#asked.push(this.#server.store.revision)
+      this.#progressRequests.push(this.#server.store.revision)
       this.#server.store.progress(this.#owner)
-      this.#tellProgress()
+      this.#sendProgress()
     }
   }
 
@@ -84,14 +84,14 @@ class WatchSession {
     return this.#responses.send(response)
   }
 
-  /** Says that there is no such watch: what is wrong with it is told, as of a watch that was there. */
-  #refuse(reason: string): void {
+  /** Rejects a create request as etcd does, with a response that is both `created` and `canceled`. */
+  #reject(reason: string): void {
     const header = this.#server.header()
     void this.#send({ header, watch_id: -1, created: true, canceled: true, cancel_reason: reason })
   }
 
   #create(request: WatchCreateRequest): void {
-    // No key is the first there can be, with no end to what follows it.
+    // An empty key means the smallest possible key.
     const key = request.key.length === 0 ? '\0' : keyOfBytes(request.key)
     const params: WatchParams = {
       key,
@@ -105,14 +105,14 @@ class WatchSession {
       const { message, status: code } = toEtcdError(error)
       const name =
         code === status.permissionDenied ? 'PermissionDenied' : code === status.unauthenticated ? 'Unauthenticated' : 'InvalidArgument'
-      return this.#refuse(`rpc error: code = ${name} desc = ${message}`)
+      return this.#reject(`rpc error: code = ${name} desc = ${message}`)
     }
-    if (request.range_end.length > 1 && compare(request.key, request.range_end) >= 0) return this.#refuse('mvcc: watcher range is empty')
+    if (request.range_end.length > 1 && compare(request.key, request.range_end) >= 0) return this.#reject('mvcc: watcher range is empty')
     let id = request.watch_id
     if (id === 0) {
       while (this.#watches.has(this.#nextId)) this.#nextId++
       id = this.#nextId++
-    } else if (this.#watches.has(id)) return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream')
+    } else if (this.#watches.has(id)) return this.#reject('mvcc: duplicate watch ID provided on the WatchStream')
     const start = request.start_revision > 0 ? request.start_revision : this.#server.store.revision + 1
     void this.#send({ header: this.#server.header(), watch_id: id, created: true })
     this.#open(id, { ...params, startRevision: start }, request)
@@ -139,17 +139,17 @@ class WatchSession {
         if (closed) return
         await this.#deliver(id, item, request.fragment)
         watch.reached = Math.max(watch.reached, item.revision)
-        this.#tellProgress()
+        this.#sendProgress()
       },
       trySend: (item: WatchItem): boolean => {
         if (closed) return false
         watch.reached = Math.max(watch.reached, item.revision)
         if (watch.notify && item.revision >= params.startRevision)
           void this.#send({ header: this.#server.header(item.revision), watch_id: id })
-        this.#tellProgress()
+        this.#sendProgress()
         return true
       },
-      // Without a leader only who cannot do without one is told; the others' watches go on when there is one again.
+      // The store calls this when it has no leader. Only watches that require one fail, and the others resume later.
       close: (error?: unknown): void => {
         if (this.#call.requireLeader) this.#ended(id, watch, error)
       },
@@ -158,7 +158,7 @@ class WatchSession {
   }
 
   async #deliver(id: number, { revision, events }: WatchItem, fragment: boolean): Promise<void> {
-    // The first item says that the watch is open, which was told already.
+    // Skip the store's initial empty item, because `created` was already sent.
     if (events.length === 0) return
     const header = this.#server.header(revision)
     const all = events.map(
@@ -179,10 +179,10 @@ class WatchSession {
     this.#watches.delete(id)
     watch.close()
     void this.#send({ header: this.#server.header(), watch_id: id, canceled: true })
-    this.#tellProgress()
+    this.#sendProgress()
   }
 
-  /** A watch has ended by itself: its place is gone, or there is no leader. */
+  /** Handles a failed store watch. Compaction cancels only that watch, and any other error ends the stream. */
   #ended(id: number, watch: OpenWatch, error: unknown): void {
     if (this.#watches.get(id) !== watch) return
     if (storeCode(error) === 'Compacted') {
@@ -194,12 +194,12 @@ class WatchSession {
     this.#fail(toEtcdError(error))
   }
 
-  #tellProgress(): void {
-    if (this.#asked.length === 0) return
+  #sendProgress(): void {
+    if (this.#progressRequests.length === 0) return
     const reached = Math.min(...[...this.#watches.values()].map((watch) => watch.reached))
-    const due = this.#asked.filter((revision) => revision <= reached)
+    const due = this.#progressRequests.filter((revision) => revision <= reached)
     if (due.length === 0) return
-    this.#asked = this.#asked.filter((revision) => revision > reached)
+    this.#progressRequests = this.#progressRequests.filter((revision) => revision > reached)
     for (const revision of due) void this.#send({ header: this.#server.header(revision), watch_id: -1 })
   }
 }

@@ -1,19 +1,15 @@
 /** The behaviour of a hub's three federation actors. */
+
 import { createClient } from '../client/client.js'
-import { type Election, whileLeading } from '../client/leadership.js'
+import { whileLeading } from '../client/leadership.js'
 import { type ControllerKit, type Reconcile, runController } from '../controllers/framework/controller.js'
 import type { Behaviour } from '../kernel/behaviour.js'
 import type { NoProtocol } from '../kernel/protocol.js'
 import { BindingController } from './binding-controller.js'
 import { ClusterController } from './cluster-controller.js'
+import type { FederationConfig } from './config.js'
 import type { Connect } from './connections.js'
 import { ExecutionController } from './execution-controller.js'
-
-export interface FederationConfig {
-  readonly controller: 'cluster' | 'binding' | 'execution'
-  readonly failureThresholdMs: number
-  readonly election?: Election
-}
 
 /** Enough that requests to a member that has just fallen silent do not hold up the others. */
 const workers = 32

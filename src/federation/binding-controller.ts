@@ -8,7 +8,7 @@ import { CodedError, messageOf } from '../base/errors.js'
 import type { Informer } from '../client/informer.js'
 import { type ApiObject, keyOf, type ResourceType, splitKey } from '../client/resources.js'
 import { formatTime } from '../client/time.js'
-import { type ControllerKit, enqueueSelf, type Settled } from '../controllers/framework/controller.js'
+import { type ControllerKit, enqueueSelf, type ReconcileResult } from '../controllers/framework/controller.js'
 import { aggregateStatus, groupKindOf, isExpiringJob, isReservedNamespace, replicasOf } from './interpreter.js'
 import { executionSpaceOf, memberOf, policyAnnotation, workFinalizer } from './names.js'
 import { ignoreNotFound, isReady, onAnyChange, writeStatus } from './objects.js'
@@ -90,11 +90,11 @@ export class BindingController {
     )
   }
 
-  async reconcile(key: string): Promise<Settled | undefined> {
+  async reconcile(key: string): Promise<ReconcileResult | undefined> {
     if (key === kindsKey) return this.#watchKinds()
     for (const work of this.#liveWorks(key)) {
       if (this.#templates.get(key).some(({ metadata }) => metadata.uid === work.spec.template.uid)) continue
-      if (!(await this.#templates.isDeleted(work))) return { againAfterMs: recheckMs }
+      if (!(await this.#templates.isDeleted(work))) return { requeueAfterMs: recheckMs }
       await this.#delete(key, work)
     }
     const binding = this.#bindings.cache.get(key)
@@ -109,7 +109,7 @@ export class BindingController {
     return undefined
   }
 
-  async #watchKinds(): Promise<Settled | undefined> {
+  async #watchKinds(): Promise<ReconcileResult | undefined> {
     const policies = [...this.#policies.cache.list(), ...this.#overrides.cache.list()]
     const selectors = policies.flatMap(({ spec }) => spec.resourceSelectors ?? [])
     const problems = await this.#templates.watch([...selectors, ...this.#works.cache.list().map(manifestOf)])
@@ -124,10 +124,10 @@ export class BindingController {
           warn(`A policy cannot select objects in ${selector.namespace}, only in its own namespace`)
       }
     }
-    return problems.size > 0 ? { againAfterMs: recheckMs } : undefined
+    return problems.size > 0 ? { requeueAfterMs: recheckMs } : undefined
   }
 
-  async #propagate(subject: Selected, before: ResourceBinding | undefined): Promise<Settled | undefined> {
+  async #propagate(subject: Selected, before: ResourceBinding | undefined): Promise<ReconcileResult | undefined> {
     const { template, policy } = subject
     const { placement = {} } = policy.spec
     if (!before && isExpiringJob(template)) this.#kit.events.event(template, 'Warning', 'FieldNotPropagated', jobExpiryWarning)
@@ -152,7 +152,7 @@ export class BindingController {
     )
     if (hasMoved) binding = await this.#bind(subject, binding, { ...next, gracefulEvictionTasks: [] })
     await this.#report(subject, binding, 'Success', members)
-    return tasks.length > 0 || members.some(({ applied }) => !applied) ? { againAfterMs: recheckMs } : undefined
+    return tasks.length > 0 || members.some(({ applied }) => !applied) ? { requeueAfterMs: recheckMs } : undefined
   }
 
   /** A member that is only down keeps its Work, so that it finds its objects and their data in place when it returns. */

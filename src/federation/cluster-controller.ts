@@ -3,7 +3,7 @@ import { setCondition } from '../api/meta/conditions.js'
 import { messageOf } from '../base/errors.js'
 import { namespaces } from '../client/resources.js'
 import { formatTime } from '../client/time.js'
-import type { ControllerKit, Settled } from '../controllers/framework/controller.js'
+import type { ControllerKit, ReconcileResult } from '../controllers/framework/controller.js'
 import { addFinalizer, removeFinalizer } from '../controllers/framework/finalizers.js'
 import { type Connect, type Connection, Connections } from './connections.js'
 import { clusterFinalizer, executionSpaceOf } from './names.js'
@@ -27,7 +27,7 @@ export class ClusterController {
     this.#connections = new Connections(kit, connect, ({ metadata }) => kit.queue.add(metadata.name))
   }
 
-  async reconcile(name: string): Promise<Settled | undefined> {
+  async reconcile(name: string): Promise<ReconcileResult | undefined> {
     const kit = this.#kit
     const cluster = this.#connections.clusters.cache.get(name)
     if (!cluster) return void this.#contradictedAt.delete(name)
@@ -41,7 +41,7 @@ export class ClusterController {
     } else if (finalizers?.includes(clusterFinalizer)) await ensureNamespace(kit.client, spaceName)
     else return void (await addFinalizer(kit, clusters, cluster, clusterFinalizer))
     await this.#updateStatus(cluster)
-    return { againAfterMs: Math.min(deletionTimestamp ? removalPollMs : probeIntervalMsMax, this.#thresholdMs / 3) }
+    return { requeueAfterMs: Math.min(deletionTimestamp ? removalPollMs : probeIntervalMsMax, this.#thresholdMs / 3) }
   }
 
   /** The condition changes only after the threshold, in both directions, so a flapping member does not move replicas back and forth. */

@@ -6,7 +6,7 @@ import type { Client } from '../client/client.js'
 import { createInformer, type Informer } from '../client/informer.js'
 import { keyOf, pathOf } from '../client/resources.js'
 import { formatTime } from '../client/time.js'
-import { type ControllerKit, enqueueSelf, type Settled } from '../controllers/framework/controller.js'
+import { type ControllerKit, enqueueSelf, type ReconcileResult } from '../controllers/framework/controller.js'
 import { removeFinalizer } from '../controllers/framework/finalizers.js'
 import { type Connect, type Connection, Connections } from './connections.js'
 import { healthOf } from './interpreter.js'
@@ -38,7 +38,7 @@ export class ExecutionController {
     })
   }
 
-  async reconcile(key: string): Promise<Settled | undefined> {
+  async reconcile(key: string): Promise<ReconcileResult | undefined> {
     const work = this.#works.cache.get(key)
     if (!work) return void this.#applied.delete(key)
     const cluster = this.#connections.clusters.cache.get(memberOf(work))
@@ -59,7 +59,7 @@ export class ExecutionController {
       else if (own) await withdraw(connection.client, work, own)
     } catch (error) {
       await this.#report(work, codeOf(error) === 'Conflict' ? 'Conflict' : 'AppliedFailed', messageOf(error).slice(0, 1024), own)
-      return { againAfterMs: retryMs }
+      return { requeueAfterMs: retryMs }
     }
     if (isDeleted) await removeFinalizer(this.#kit, works, work, workFinalizer)
     else await this.#report(work, 'AppliedSuccessful', 'The manifest is applied', own)

@@ -1,10 +1,5 @@
 /** The public interface of federation; see docs/guides/federation.md. */
 
-export interface FederationOptions {
-  /** Milliseconds for which a member must fail its probes before its replicas move away, and pass them before they return. Default 30,000. */
-  readonly failureThresholdMs?: number
-}
-
 export interface FederationMember {
   readonly name: string
   readonly server: string

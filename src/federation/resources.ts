@@ -53,7 +53,7 @@ export interface PropagationPolicy extends ApiObject {
   spec: DispatchOptions & { resourceSelectors: ResourceSelector[]; placement?: Placement; priority: number }
 }
 
-export type Operator = 'add' | 'remove' | 'replace'
+type Operator = 'add' | 'remove' | 'replace'
 
 export interface ImageOverrider {
   component: 'Registry' | 'Repository' | 'Tag'

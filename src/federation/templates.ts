@@ -54,7 +54,7 @@ export class Templates {
     return defined(this.#watches.get(kindKeyOf(template)), 'a cached template has a watch').informer.resource
   }
 
-  /** Asks the API server, because a cache may not be filled yet, and a wrong answer deletes objects in every member. */
+  /** Reads from the API server, because a cache may not be filled yet, and a wrong result deletes objects in every member. */
   async isDeleted(work: Work): Promise<boolean> {
     const { client } = this.#kit
     const resource = resourceOf(work)

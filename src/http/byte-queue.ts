@@ -1,6 +1,6 @@
-/** Bytes on their way to one reader, bounded: who puts more in than is read is made to wait. */
+/** A byte queue with one reader and backpressure: the writer waits while the buffer is full. */
 
-/** Bytes held for a reader before the writer waits. */
+/** The buffer size above which the writer waits. */
 const heldBytesMax = 1024 * 1024
 
 export class ByteQueue implements AsyncIterable<Uint8Array> {
@@ -11,7 +11,7 @@ export class ByteQueue implements AsyncIterable<Uint8Array> {
   #wakeReader: () => void = () => {}
   #wakeWriter: () => void = () => {}
 
-  /** Resolves when there is room for more; what comes after the end is dropped. */
+  /** Resolves when there is room for more. Bytes written after end() are dropped. */
   async put(bytes: Uint8Array): Promise<void> {
     if (this.#ended || bytes.length === 0) return
     this.#held.push(bytes)
@@ -20,7 +20,7 @@ export class ByteQueue implements AsyncIterable<Uint8Array> {
     if (this.#size > heldBytesMax) await new Promise<void>((resolve) => (this.#wakeWriter = resolve))
   }
 
-  /** No more comes; with an error the reader is told once it has read what is held. */
+  /** Ends the queue. If `error` is given, the reader gets it after the buffered bytes. */
   end(error?: unknown): void {
     if (this.#ended) return
     this.#ended = true
@@ -43,7 +43,7 @@ export class ByteQueue implements AsyncIterable<Uint8Array> {
         } else await new Promise<void>((resolve) => (this.#wakeReader = resolve))
       }
     } finally {
-      // Nobody reads any more: a writer must not wait for ever.
+      // The reader has stopped, so release a waiting writer.
       this.#held.length = 0
       this.end()
     }

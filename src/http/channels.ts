@@ -1,16 +1,17 @@
 /**
- * Numbered channels over one WebSocket: every message starts with its channel's number (remotecommand v4, v5 and their
- * forerunners). Also their form in text messages, where the number is a digit and the bytes are base64. v5 adds the
- * half-close: channel 255 names a channel that gets no more bytes.
+ * Kubernetes' channel protocol over a WebSocket (remotecommand v5, v4 and earlier). Each message starts with its channel number. In the
+ * base64 variants, the number is a digit and the payload is base64 text. v5 adds half-close: a message on channel 255 names a channel that
+ * has ended.
  */
+
 import { ApiError, badRequest } from '../api/meta/status.js'
-import { bytesOfBase64, latin1 } from '../base/bytes.js'
-import type { Incoming, MessageSocket, Reply } from './listener.js'
+import { bytesOfBase64, toBase64 } from '../base/bytes.js'
+import type { HttpRequest, HttpResponse, MessageSocket } from './listener.js'
 import { offeredProtocols } from './negotiate.js'
 
-/** A duplex byte session of the exec family, over numbered channels (remotecommand v5). */
+/** An exec, attach or port-forward session over numbered channels. */
 export interface ChannelSession {
-  /** Runs until the session is over. `receive` yields (channel, bytes) from the client, `close` marks its half-close (v5's 255). */
+  /** Runs until the session ends. `receive` yields the client's data by channel, and 'close' when the client half-closes a channel. */
   run(io: {
     readonly protocol: string
     send(channel: number, bytes: Uint8Array): Promise<void>
@@ -20,15 +21,15 @@ export interface ChannelSession {
   }): Promise<void>
 }
 
-/** v5's channel that closes others. */
+/** v5's half-close channel. */
 const closeChannel = 255
 
 type Received =
   | { readonly type: 'data'; readonly channel: number; readonly bytes: Uint8Array }
   | { readonly type: 'close'; readonly channel: number }
 
-/** Accepts a WebSocket for a session of channels. Throws ApiError 400 or 403. */
-export function channelsReply(session: ChannelSession, protocols: readonly string[], incoming: Incoming): Reply {
+/** Negotiates a subprotocol and accepts the WebSocket. Throws ApiError 400 or 403. */
+export function acceptChannels(session: ChannelSession, protocols: readonly string[], incoming: HttpRequest): HttpResponse {
   if (incoming.upgrade !== 'websocket') throw badRequest('Upgrade request required')
   const offered = offeredProtocols(incoming.headers)
   const protocol = offered.length === 0 ? '' : offered.find((one) => protocols.includes(one))
@@ -41,7 +42,6 @@ export function channelsReply(session: ChannelSession, protocols: readonly strin
   return { type: 'websocket', protocol, headers: {}, run: (socket) => runChannels(socket, session) }
 }
 
-/** Runs a session over the channels of a socket. */
 export async function runChannels(socket: MessageSocket, session: ChannelSession): Promise<void> {
   const text = socket.protocol.startsWith('base64.') || socket.protocol.includes('.base64.')
   const halfCloses = socket.protocol === 'v5.channel.k8s.io'
@@ -67,10 +67,6 @@ function withChannel(channel: number, bytes: Uint8Array): Uint8Array {
   message[0] = channel
   message.set(bytes, 1)
   return message
-}
-
-export function toBase64(bytes: Uint8Array): string {
-  return btoa(latin1(bytes))
 }
 
 function fromBase64(text: Uint8Array): Uint8Array {

@@ -1,25 +1,23 @@
 /**
- * The Listener port: the door to the world. A driver (drivers/http.ts) takes connections, hands each request to `serve`
- * as an Incoming and carries the Reply out; the behaviour sees no socket. Bytes of a Reply are written under
- * backpressure: the next chunk is asked for when the client has taken the last.
+ * The Listener port: an HTTPS server without sockets. A driver (drivers/http.ts) accepts connections, passes each request to `serve` as an
+ * HttpRequest and writes the HttpResponse. Streams have backpressure: the next chunk is requested only when the connection has room for it.
  */
 
-/** A client certificate that the cluster's CA vouches for. */
+/** A verified client certificate. */
 export interface ClientCertificate {
   /** Subject CN. */
   readonly commonName: string
   /** Subject O, in order. */
   readonly organizations: readonly string[]
-  /** SHA-256 of the DER, lower-case hex: the credential's id. */
+  /** The SHA-256 of the DER in lower-case hex, used as the credential ID. */
   readonly fingerprint: string
-  /** When it ends, in milliseconds since the epoch. */
+  /** Milliseconds since the epoch. */
   readonly expiresAt: number
-  /** Whose certificate it may be, when the CAs of front proxies are others than those of users; absent: a user's. */
-  readonly vouchedFor?: 'proxy' | 'both'
+  /** Set if the front-proxy CA signed it: 'both' if the client CA did too. Absent for an ordinary client certificate. */
+  readonly signedFor?: 'proxy' | 'both'
 }
 
-/** One request as it came. */
-export interface Incoming {
+export interface HttpRequest {
   readonly method: string
   /** Path and query. */
   readonly url: string
@@ -27,85 +25,85 @@ export interface Incoming {
   readonly headers: Readonly<Record<string, string>>
   /** Every value of a repeatable header, in order. */
   values(name: string): readonly string[]
-  /** The whole body. Rejects with an ApiError 413 when it is over limits.requestBodyBytesMax. */
+  /** The whole body. Rejects with ApiError 413 if it exceeds limits.requestBodyBytesMax. */
   body(): Promise<Uint8Array>
-  /** The body as it comes, unbounded: for proxies. Either this or body() is called, once. */
+  /** Streams the body without a size limit, for proxies. Call either this or body(), and only once. */
   bodyStream(): AsyncIterable<Uint8Array>
-  /** The client's certificate; 'untrusted' when it showed one that the CA does not vouch for, or that has expired. */
+  /** 'untrusted' if the client presented a certificate that failed verification or has expired. */
   readonly certificate?: ClientCertificate | 'untrusted'
   /** An unauthenticated client gets one request per HTTP/2 connection (gate UnauthenticatedHTTP2DOSMitigation). */
   readonly isHttp2?: boolean
-  /** Where it came from: 'ip:port'. */
+  /** The client's address, as 'ip:port'. */
   readonly remote: string
-  /** The actor that sent it, when it came as a message. */
+  /** The sender, if the request is an actor message. */
   readonly actor?: { readonly name: string; readonly role: string }
-  /** The host and port the client called: 'ip:port'. */
+  /** The server address that the client connected to, as 'ip:port'. */
   readonly local: string
-  /** Aborted when the client is gone, or by abort(). */
+  /** Aborted when the client disconnects, or by abort(). */
   readonly signal: AbortSignal
-  /** Whoever works on the request is to stop: its time is over. */
+  /** Aborts `signal`, for example when the request times out. */
   abort(): void
-  /** Set when the client asks to take the connection over. */
+  /** Set if the client requests a protocol upgrade. */
   readonly upgrade?: 'websocket' | 'other' | undefined
 }
 
-/** Both directions of a byte stream, as they are on the wire. */
+/** A raw, bidirectional byte stream. */
 export interface ByteDuplex {
   /** Resolves when there is room for more. Rejects when the peer is gone. */
   write(bytes: Uint8Array): Promise<void>
   /** Throws if the connection breaks before the peer has ended its direction. */
   readonly received: AsyncIterable<Uint8Array>
-  /** Ends this side's direction. */
+  /** Half-closes the connection: no more writes. */
   end(): void
-  /** Ends both at once. */
+  /** Closes both directions immediately. */
   destroy(): void
 }
 
 /** A WebSocket (RFC 6455) after its handshake. */
 export interface MessageSocket {
-  /** The subprotocol that was chosen; '' for none. */
+  /** The negotiated subprotocol, or ''. */
   readonly protocol: string
-  /** A string goes as a text message, bytes as a binary one. Resolves when there is room for more; rejects when the peer is gone. */
+  /** Sends a string as a text message and bytes as a binary one. Resolves when there is room for more. Rejects if the peer is gone. */
   send(message: string | Uint8Array): Promise<void>
-  /** Messages of either kind, as bytes; ends when the peer closes normally, and throws otherwise. */
+  /** Text and binary messages, as bytes. It ends when the peer closes normally, and throws otherwise. */
   readonly received: AsyncIterable<Uint8Array>
   close(code?: number, reason?: string): void
 }
 
-export type Reply =
+export type HttpResponse =
   | {
       readonly type: 'whole'
       readonly status: number
       readonly headers: Record<string, string | readonly string[]>
       readonly body: string | Uint8Array
     }
-  /** The head is sent before the first chunk is asked for. A thrown error cuts the connection (a watch says what is wrong in-band). */
+  /** The head is sent before the first chunk is read. A thrown error breaks the connection, so a watch reports errors in-band. */
   | {
       readonly type: 'stream'
       readonly status: number
       readonly headers: Record<string, string | readonly string[]>
       readonly chunks: AsyncIterable<string | Uint8Array>
-      /** Complete after any chunk, like a watch. A closing server ends such a stream normally, and cuts any other. */
+      /** True if the stream may end after any chunk, like a watch. At shutdown, such a stream ends normally and any other is aborted. */
       readonly isResumable?: boolean
     }
-  /** No answer at all: the connection breaks. */
+  /** Breaks the connection without a response. */
   | { readonly type: 'cut' }
-  /** Accepts the WebSocket with this subprotocol; only for upgrade 'websocket'. */
+  /** Accepts a WebSocket upgrade with this subprotocol. */
   | {
       readonly type: 'websocket'
       readonly protocol: string
       readonly headers: Record<string, string | readonly string[]>
       readonly run: (socket: MessageSocket) => Promise<void>
     }
-  /** Answers 101 with these headers and hands the bare connection over. */
+  /** Responds with 101 and these headers, and passes the raw connection to `run`. */
   | {
       readonly type: 'raw'
       readonly headers: Record<string, string | readonly string[]>
       readonly run: (duplex: ByteDuplex) => Promise<void>
     }
 
-/** Answers every request; never rejects. */
-export type Serve = (incoming: Incoming) => Promise<Reply>
+/** The request handler. It must never reject. */
+export type Serve = (incoming: HttpRequest) => Promise<HttpResponse>
 
 export interface NamedCertificate {
   /** `example.com`, `*.example.com`. */
@@ -117,29 +115,29 @@ export interface NamedCertificate {
 
 export interface ListenOptions {
   readonly host: string
-  /** 0: any free port. */
+  /** 0 picks a free port. */
   readonly port: number
   /** PEM. */
   readonly certificate: string
   readonly key: string
   /** Called for each new connection. Returns a valid pair if the certificate has changed. */
   readonly renewedCertificate?: () => Pick<ListenOptions, 'certificate' | 'key'> | undefined
-  /** PEM of the CAs whose client certificates count. */
+  /** The CA bundle (PEM) that verifies client certificates. */
   readonly clientCa: string
   readonly frontProxy?: { readonly ca: string }
-  /** Requests at the same time on one connection; default 100. */
+  /** The maximum number of concurrent HTTP/2 streams per connection. Default: 100. */
   readonly streamsMax?: number
-  /** A connection without requests is closed after this long; default 90 seconds. */
+  /** An idle connection is closed after this long. Default: 90 seconds. */
   readonly idleTimeoutMs?: number
-  /** Default TLS 1.2. */
+  /** Default: TLS 1.2. */
   readonly tlsMinVersion?: 'TLSv1.2' | 'TLSv1.3'
-  /** OpenSSL's names; default Node's choice. */
+  /** OpenSSL cipher names. Default: Node's. */
   readonly ciphers?: readonly string[]
-  /** Shown to who calls the server by one of these names. */
+  /** Certificates selected by SNI. */
   readonly namedCertificates?: readonly NamedCertificate[]
-  /** Asked with each request of HTTP/2: whether its connection takes no more of them. */
-  readonly dismisses?: () => boolean
-  /** Hears why Cannot send a response, as when its head is none that HTTP has; the client's request is cut off then. */
+  /** Called for each HTTP/2 request. If it returns true, the connection gets a GOAWAY. */
+  readonly shouldGoAway?: () => boolean
+  /** Called if a response cannot be sent, for example because of an invalid header. The request is then aborted. */
   readonly onUnsent?: (error: unknown) => void
   readonly serve: Serve
 }
@@ -147,20 +145,21 @@ export interface ListenOptions {
 export interface Listening {
   readonly host: string
   readonly port: number
-  /** Takes no new connections, ends streams, lets whole answers finish for up to `graceMs`, cuts the rest. */
+  /** Stops accepting connections and ends streams. Other responses get `graceMs` to finish before their connections are closed. */
   close(graceMs: number): Promise<void>
 }
 
 export interface Listener {
-  /** Rejects with a CodedError 'ListenFailed' when the address cannot be had. */
+  /** Rejects with a CodedError 'ListenFailed' if the address cannot be bound. */
   listen(options: ListenOptions): Promise<Listening>
 }
 
-/** Both directions of zlib (RFC 1950) with a preset dictionary and a state that lives as long as the connection (SPDY/3.1 headers). */
+/** zlib (RFC 1950) compression of SPDY/3.1 headers. It uses a preset dictionary and keeps its state for the whole connection. */
 export interface HeaderCompression {
-  /** Flushed so far that the peer can read all of it. */
+  /** The output is flushed, so the peer can decode all of it. */
   compress(bytes: Uint8Array): Promise<Uint8Array>
-  decompress(bytes: Uint8Array): Promise<Uint8Array>
+  /** Rejects as soon as the output exceeds `bytesMax`. The connection cannot be used after that. */
+  decompress(bytes: Uint8Array, bytesMax: number): Promise<Uint8Array>
   close(): void
 }
 

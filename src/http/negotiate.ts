@@ -1,11 +1,11 @@
-/** Which protocols a client offers for a connection that is taken over. */
+/** Parses the protocol lists in upgrade requests. */
 
-/** The subprotocols of a WebSocket request in the client's order, without the one that only carries a token. */
+/** The offered WebSocket subprotocols in the client's order, except the one that carries a bearer token. */
 export function offeredProtocols(headers: Readonly<Record<string, string>>): string[] {
   return splitList(headers['sec-websocket-protocol']).filter((one) => !one.startsWith('base64url.bearer.authorization.k8s.io.'))
 }
 
-/** The values of a header that lists, or was repeated. */
+/** Splits a comma-separated or repeated header. */
 export function splitList(value: string | undefined): string[] {
   return (value ?? '')
     .split(',')

@@ -1,10 +1,10 @@
-/** A session of channels over SPDY/3.1: each channel is a stream that the client opens, named by its header streamType. */
+/** Runs a ChannelSession over SPDY/3.1. The client opens one stream per channel and names it in the streamType header. */
 
 import { ByteQueue } from './byte-queue.js'
 import type { ChannelSession } from './channels.js'
-import type { CreateHeaderCompression, Incoming, Reply } from './listener.js'
+import type { CreateHeaderCompression, HttpRequest, HttpResponse } from './listener.js'
 import { type SpdyStream, serveSpdy } from './spdy.js'
-import { spdyReply } from './upgrade.js'
+import { acceptSpdy } from './upgrade.js'
 
 /** v5 is for WebSockets only. */
 const protocols = ['v4.channel.k8s.io', 'v3.channel.k8s.io', 'v2.channel.k8s.io', 'channel.k8s.io']
@@ -15,14 +15,14 @@ type Received =
   | { readonly type: 'close'; readonly channel: number }
 
 /** The session starts when the client has opened a stream of each of `streamTypes`. */
-export function spdyChannelsReply(
+export function acceptSpdyChannels(
   session: ChannelSession,
   streamTypes: readonly string[],
-  incoming: Incoming,
+  incoming: HttpRequest,
   compression: CreateHeaderCompression,
-): Reply {
-  return spdyReply(incoming, protocols, async (duplex, protocol) => {
-    // The first protocol has neither resize nor, before v3, is it sent.
+): HttpResponse {
+  return acceptSpdy(incoming, protocols, async (duplex, protocol) => {
+    // Protocols before v3 have no resize stream.
     const expected = streamTypes.filter((name) => name !== 'resize' || protocol === 'v4.channel.k8s.io' || protocol === 'v3.channel.k8s.io')
     const streams = new Map<string, SpdyStream>()
     let started = false
@@ -44,7 +44,7 @@ async function runSession(session: ChannelSession, streams: ReadonlyMap<string, 
     const stream = streams.get(name)
     if (stream) void merged.take(channels.indexOf(name), stream.received)
   }
-  // The client's going shows as the end of the stream that it never writes to.
+  // The client never writes to the error stream, so a read error there means that the client is gone.
   void untilEnd(streams.get('error')?.received).then(
     () => {},
     () => merged.end(),
@@ -63,7 +63,7 @@ async function untilEnd(received: AsyncIterable<Uint8Array> | undefined): Promis
   for await (const _bytes of received ?? []);
 }
 
-/** What comes on several channels, in the order it came. */
+/** Merges the input of several channels in arrival order. */
 class Merged implements AsyncIterable<Received> {
   readonly #order: Received[] = []
   readonly #bell = new ByteQueue()

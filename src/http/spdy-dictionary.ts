@@ -1,4 +1,4 @@
-/** The dictionary that SPDY/3.1 compresses headers with (draft-mbelshe-httpbis-spdy-00 section 2.6.10.1), 1423 bytes. */
+/** The 1423-byte zlib dictionary for SPDY/3.1 headers (draft-mbelshe-httpbis-spdy-00 section 2.6.10.1). */
 
 const words = [
   ...'options head post put delete trace accept accept-charset accept-encoding accept-language accept-ranges age allow'.split(' '),
@@ -19,7 +19,7 @@ const tail = [
   'privatemax-age=gzip,deflate,sdchcharset=utf-8charset=iso-8859-1,utf-,*,enq=0.',
 ]
 
-/** Each word behind its length in four bytes, then the tail. */
+/** Each word is prefixed with its length in four bytes. The tail follows. */
 export const spdyDictionary: Uint8Array = new TextEncoder().encode(
   [...words.map((word) => `\0\0\0${String.fromCharCode(word.length)}${word}`), ...tail].join(''),
 )

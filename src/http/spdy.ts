@@ -1,7 +1,7 @@
 /**
- * The server's side of SPDY/3.1, as far as Kubernetes speaks it: clients open streams, both sides send bytes, either ends
- * its direction. No flow control of streams: the clients (moby/spdystream) have none, so a reader that does not read
- * holds up its connection. draft-mbelshe-httpbis-spdy-00; versions in frames are 3.
+ * The server side of SPDY/3.1 (draft-mbelshe-httpbis-spdy-00; frames carry version 3), limited to what Kubernetes uses: the client opens
+ * streams, both sides send data, and either can half-close. There is no per-stream flow control, because the clients (moby/spdystream) have
+ * none, so one stalled reader blocks its whole connection.
  */
 import { joinBytes } from '../base/bytes.js'
 import { ByteQueue } from './byte-queue.js'
@@ -12,21 +12,21 @@ export interface SpdyStream {
   readonly id: number
   /** Lower-case names. */
   readonly headers: ReadonlyMap<string, string>
-  /** Bytes from the client, until it ends its direction; throws when the stream or the connection breaks. */
+  /** The client's data, until it half-closes. Throws if the stream is reset or the connection breaks. */
   readonly received: AsyncIterable<Uint8Array>
   send(bytes: Uint8Array): Promise<void>
-  /** No more bytes from here. */
+  /** Half-closes the stream. */
   end(): Promise<void>
 }
 
 const type = { synStream: 1, synReply: 2, rstStream: 3, ping: 6, goAway: 7 } as const
 const flagFin = 1
 const frameBytesMax = 16 * 1024 * 1024 - 1
-/** A longer block of headers is no Kubernetes client's. */
+/** No Kubernetes client sends a larger header block. */
 const headerBytesMax = 64 * 1024
 const decoder = new TextDecoder()
 
-/** Serves a connection until it ends; `accept` is called for each stream that the client opens. */
+/** Serves a connection until it ends, and calls `accept` for each stream that the client opens. */
 export async function serveSpdy(
   duplex: ByteDuplex,
   createCompression: CreateHeaderCompression,
@@ -87,7 +87,7 @@ class Connection {
       case type.goAway:
         return undefined
       default:
-        // Settings, headers and window updates say nothing that is needed here.
+        // SETTINGS, HEADERS and WINDOW_UPDATE frames are not needed.
         return undefined
     }
   }
@@ -104,8 +104,8 @@ class Connection {
 
   async #synStream(flags: number, payload: Uint8Array): Promise<void> {
     const id = viewOf(payload).getUint32(0) & 0x7fffffff
-    // Two ids and two bytes of priority and slot come before the headers.
-    const headers = readHeaders(await this.#compression.decompress(payload.subarray(10)))
+    // The headers follow two stream IDs and two bytes for priority and slot.
+    const headers = readHeaders(await this.#compression.decompress(payload.subarray(10), headerBytesMax))
     const queue = new ByteQueue()
     this.#queues.set(id, queue)
     const empty = await this.#compression.compress(new Uint8Array(4))
@@ -131,7 +131,7 @@ class Connection {
     return this.#write(joinBytes([uint32((0x80030000 | kind) >>> 0), frameLength(flags, payload.length), payload]))
   }
 
-  /** Whole frames, one after the other. */
+  /** Serializes writes, so that frames never interleave. */
   #write(frame: Uint8Array): Promise<void> {
     const written = this.#writing.then(() => this.#duplex.write(frame))
     this.#writing = written.catch(() => {})
@@ -140,7 +140,6 @@ class Connection {
 }
 
 function readHeaders(block: Uint8Array): Map<string, string> {
-  if (block.length > headerBytesMax) throw new Error('Cannot read SPDY headers: they are too long')
   const view = viewOf(block)
   let at = 4
   const text = (): string => {

@@ -1,19 +1,19 @@
-/** The handshakes of connections that are taken over other than as a plain WebSocket: SPDY/3.1, bare or inside one. */
+/** Helpers for upgraded connections: the SPDY/3.1 handshake, SPDY tunneled in a WebSocket, and proxying. */
 import { ApiError, badRequest } from '../api/meta/status.js'
-import type { ByteDuplex, Incoming, MessageSocket, Reply } from './listener.js'
+import type { ByteDuplex, HttpRequest, HttpResponse, MessageSocket } from './listener.js'
 import { splitList } from './negotiate.js'
 
-/** Whether the client asks for SPDY/3.1 itself. */
-export function asksForSpdy({ upgrade, headers }: Incoming): boolean {
+/** Whether the client requests a direct SPDY/3.1 upgrade. */
+export function requestsSpdy({ upgrade, headers }: HttpRequest): boolean {
   return upgrade === 'other' && headers.upgrade?.toLowerCase() === 'spdy/3.1'
 }
 
-/** The 101 to SPDY with the first protocol of the client's that is spoken here, or the 403 that says which are (httpstream.Handshake). */
-export function spdyReply(
-  incoming: Incoming,
+/** Responds with 101 and the client's first supported protocol, or with a 403 that lists the supported ones (httpstream.Handshake). */
+export function acceptSpdy(
+  incoming: HttpRequest,
   protocols: readonly string[],
   run: (duplex: ByteDuplex, protocol: string) => Promise<void>,
-): Reply {
+): HttpResponse {
   const offered = incoming.values('x-stream-protocol-version').flatMap(splitList)
   if (offered.length === 0) throw badRequest('unable to upgrade: X-Stream-Protocol-Version is required')
   const protocol = offered.find((one) => protocols.includes(one))
@@ -37,7 +37,7 @@ export function spdyReply(
   }
 }
 
-/** A WebSocket whose binary messages are a byte stream, cut anywhere (KEP-4006). */
+/** Treats a WebSocket's binary messages as one byte stream, ignoring message boundaries (KEP-4006). */
 export function tunnel(socket: MessageSocket): ByteDuplex {
   return { write: (bytes) => socket.send(bytes), received: socket.received, end: () => socket.close(), destroy: () => socket.close(1011) }
 }
@@ -50,7 +50,7 @@ export function ignoreInput(socket: MessageSocket): void {
   read().catch(() => {})
 }
 
-/** Copies both directions until the server's has ended. */
+/** Copies data in both directions until the server's side ends. */
 export async function splice(client: ByteDuplex, server: ByteDuplex): Promise<void> {
   void (async () => {
     try {

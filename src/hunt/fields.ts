@@ -1,8 +1,8 @@
 /** Reduces an object to the fields that two correct runs should agree on. */
 import type { KubeObject } from '../api/meta/object.js'
+import { groupKindOf } from '../chaos/invariants/cluster-state.js'
 import { withoutGenerated } from '../chaos/invariants/kubernetes/generated-values.js'
 import { defaultMask } from '../chaos/invariants/kubernetes/same-end-state.js'
-import { groupKindOf } from '../chaos/invariants/world.js'
 import { matchesGlob } from '../kernel/faults.js'
 import { isRecord } from './options.js'
 

@@ -1,7 +1,7 @@
-/** Carries out one point. A run calls these hooks and waits for them, so a fault lands at an exact place without timing. */
+/** Injects the fault of one point. A run calls these hooks and waits for them, so a fault lands at an exact place without timing. */
 import { CodedError } from '../base/errors.js'
 import type { RequestSelector } from '../chaos/faults/api.js'
-import type { Plan } from '../chaos/plan.js'
+import type { Plan } from '../chaos/plan/plan.js'
 import type { ChaosResult } from '../chaos/result.js'
 import { isOfResource } from './observer.js'
 import { type Recording, selects } from './points.js'

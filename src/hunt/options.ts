@@ -1,5 +1,20 @@
 /** Validates hunt()'s options and fills in defaults. */
 import { CodedError } from '../base/errors.js'
+import {
+  anyObject,
+  callback,
+  custom,
+  formatPath,
+  number,
+  object,
+  type Problem,
+  parse,
+  required,
+  type Schema,
+  string,
+  strings,
+  where,
+} from '../base/schema.js'
 import { type HuntOptions, huntFaults } from './types.js'
 
 const defaults = { faults: huntFaults, ignore: [], settleMs: 500, recoveryMs: 5_000, timeoutMs: 60_000, budgetMs: Number.POSITIVE_INFINITY }
@@ -11,45 +26,41 @@ const isText = (value: unknown): value is string => typeof value === 'string' &&
 const isTextList = (value: unknown): value is string[] => Array.isArray(value) && value.every(isText)
 export const isCommand = (value: unknown): value is string[] => isTextList(value) && Boolean(value[0])
 
-type Rule = readonly [expected: string, holds: (value: unknown) => boolean]
-const duration: Rule = ['a duration above 0 and up to 24 hours', (value) => typeof value === 'number' && value > 0 && value <= 86_400_000]
-const callback: Rule = ['a function', (value) => typeof value === 'function']
-const source: Rule = ['a path, an object or a list', (value) => isText(value) || (typeof value === 'object' && value !== null)]
+const duration = where(number, 'a duration above 0 and up to 24 hours', (ms) => ms > 0 && ms <= 86_400_000)
+const source = custom('a path, an object or a list', (value) => isText(value) || (typeof value === 'object' && value !== null))
+const isFault = (name: string): boolean => huntFaults.some((fault) => fault === name)
 
-const rules: Readonly<Record<keyof HuntOptions, Rule>> = {
-  command: ['a list with the program and its arguments', isCommand],
-  env: ['an object with string values', (value) => isRecord(value) && isTextList(Object.entries(value).flat())],
+const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
+  command: required(custom('a list with the program and its arguments', isCommand)),
+  workload: required(source),
+  env: where(anyObject, 'an object with string values', (env) => isTextList(Object.entries(env).flat())),
   manifests: source,
-  workload: source,
   plan: source,
-  serviceAccount: ['NAME or NAMESPACE/NAME', (value) => isText(value) && /^([\w-]+\/)?[\w.-]+$/.test(value)],
-  faults: [
-    `a list of ${huntFaults.join(', ')}`,
-    (value) => isCommand(value) && value.every((one) => huntFaults.some((fault) => fault === one)),
-  ],
-  ignore: ['a list of Kind or Kind:field.path', (value) => isTextList(value) && value.every((one) => /^[A-Z*][\w*]*(:.+)?$/.test(one))],
+  serviceAccount: where(string, 'NAME or NAMESPACE/NAME', (name) => /^([\w-]+\/)?[\w.-]+$/.test(name)),
+  faults: where(strings, `a list of ${huntFaults.join(', ')}`, (names) => names.length > 0 && names.every(isFault)),
+  ignore: custom(
+    'a list of Kind or Kind:field.path',
+    (value) => isTextList(value) && value.every((one) => /^[A-Z*][\w*]*(:.+)?$/.test(one)),
+  ),
   budgetMs: duration,
   settleMs: duration,
   recoveryMs: duration,
   timeoutMs: duration,
-  cluster: [
-    'cluster options other than manifests, signal, dataDir and store',
-    (value) => isRecord(value) && ['manifests', 'signal', 'dataDir', 'store'].every((name) => value[name] === undefined),
-  ],
-  signal: ['an AbortSignal', (value) => isRecord(value) && 'aborted' in value],
+  cluster: where(anyObject, 'cluster options other than manifests, signal, dataDir and store', (cluster) =>
+    ['manifests', 'signal', 'dataDir', 'store'].every((name) => cluster[name] === undefined),
+  ),
+  signal: where(anyObject, 'an AbortSignal', (signal) => 'aborted' in signal),
   setup: callback,
   onProgress: callback,
-}
+})
 
 const invalid = (problem: string): CodedError => new CodedError('InvalidOption', `Cannot start the hunt: ${problem}`)
+const errorFor = (problem: Problem): CodedError =>
+  invalid(problem.type === 'unknown-field' ? `unknown option "${problem.name}"` : `${formatPath(problem.path)} ${problem.message}`)
 
 export function resolveSettings(options: HuntOptions): Settings {
   const given = Object.fromEntries(Object.entries({ ...options }).filter(([, value]) => value !== undefined))
-  for (const name of new Set(['command', 'workload', ...Object.keys(given)])) {
-    if (!Object.hasOwn(rules, name)) throw invalid(`unknown option "${name}"`)
-    const [expected, holds] = rules[name as keyof HuntOptions]
-    if (!holds(given[name])) throw invalid(`${name} must be ${expected}`)
-  }
+  parse(schema, given, errorFor)
   if (options.plan && options.faults) throw invalid('plan and faults cannot be used together')
   if (process.platform === 'win32') throw invalid('it needs process groups, which Windows lacks; use WSL')
   return { ...defaults, ...given, command: options.command, workload: options.workload }

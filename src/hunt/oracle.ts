@@ -1,6 +1,6 @@
 /** Learns from fault-free runs what the cluster should hold at each stage of the workload, and compares other runs with that. */
 import type { KubeObject } from '../api/meta/object.js'
-import { describeObject } from '../chaos/invariants/world.js'
+import { describeObject } from '../chaos/invariants/cluster-state.js'
 import type { FieldReader, Fields } from './fields.js'
 import type { Difference } from './types.js'
 

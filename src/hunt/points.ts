@@ -1,9 +1,9 @@
 /** Derives the points to test from fault-free runs. The fault patterns are those of Sieve (OSDI 2022) and src/sim/directed. */
 
 import { CodedError } from '../base/errors.js'
-import { parsePlan } from '../chaos/parse-plan.js'
-import type { Plan } from '../chaos/plan.js'
-import { inPlanFile } from '../chaos/plan-reader.js'
+import { parsePlan } from '../chaos/plan/parse-plan.js'
+import type { Plan } from '../chaos/plan/plan.js'
+import { inPlanFile } from '../chaos/plan/plan-reader.js'
 import { byVariety } from '../sim/directed/variety.js'
 import { isRecord } from './options.js'
 import type { Files } from './ports.js'

@@ -1,8 +1,8 @@
 /** The files, processes and sockets that a hunt uses. drivers/hunt.ts supplies them. */
 import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
+import type { Unstructured } from '../cluster/handle/kinds.js'
+import type { ManifestSource } from '../cluster/handle/options.js'
 import type { Started } from '../cluster/lifecycle.js'
-import type { Unstructured } from '../cluster/testing/kinds.js'
-import type { ManifestSource } from '../cluster/testing/options.js'
 
 export interface Files {
   readDocument(path: string): Promise<unknown>

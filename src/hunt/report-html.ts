@@ -1,7 +1,7 @@
 /** A hunt's result as one HTML page without scripts or external files. */
 import { toYaml } from '../api/codec/yaml-text.js'
-import { table, text } from '../chaos/report-parts.js'
-import { style } from '../chaos/report-style.js'
+import { table, text } from '../chaos/report/parts.js'
+import { style } from '../chaos/report/style.js'
 import { diffLines, headline, summary } from './report-text.js'
 import type { Difference, Finding, HuntResult, PointResult } from './types.js'
 

@@ -1,5 +1,5 @@
 /** A hunt's result for a terminal or an assertion message. */
-import { formatDuration } from '../chaos/duration.js'
+import { formatDuration } from '../chaos/plan/duration.js'
 import type { Difference, Finding, HuntResult } from './types.js'
 
 const linesMax = 8

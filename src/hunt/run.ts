@@ -6,9 +6,9 @@ import { sleep } from '../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import type { RequestSelector } from '../chaos/faults/api.js'
 import type { Invariant } from '../chaos/invariants/invariant.js'
-import { kubernetesInvariants } from '../chaos/invariants/kubernetes/catalogue.js'
+import { kubernetesInvariants } from '../chaos/invariants/kubernetes/catalog.js'
 import { createMonitor } from '../chaos/invariants/monitor.js'
-import type { Plan } from '../chaos/plan.js'
+import type { Plan } from '../chaos/plan/plan.js'
 import { createInjector, type Injector, type RunControl } from './injectors.js'
 import { concerns } from './observer.js'
 import { type OperatorListener, operatorName } from './operator.js'
@@ -141,7 +141,7 @@ export class Run implements RunControl, OperatorListener {
         else this.#record('workload', step.description)
         await this.#runStep(step)
       }
-    // The expected state can be a passing one, so the end is judged only when the operator is idle.
+    // The expected state can be a passing one, so the end is checked only when the operator is idle.
     this.#isRecovering = true
     if (!(await this.#checkState()) || !this.#options.test) return
     await this.#injector.afterWorkload?.()

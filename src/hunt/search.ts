@@ -1,6 +1,6 @@
 /** Learns the fault-free behaviour, tests each point, and confirms what fails. */
 import { codeOf, messageOf } from '../base/errors.js'
-import type { Plan } from '../chaos/plan.js'
+import type { Plan } from '../chaos/plan/plan.js'
 import { orderKey } from './fields.js'
 import { viewOf } from './injectors.js'
 import { Oracle } from './oracle.js'

@@ -2,10 +2,10 @@
 
 import { type Clock, sleep } from '../base/clock.js'
 import { CodedError } from '../base/errors.js'
-import { formatDuration } from '../chaos/duration.js'
-import { describeObject } from '../chaos/invariants/world.js'
+import { describeObject } from '../chaos/invariants/cluster-state.js'
+import { formatDuration } from '../chaos/plan/duration.js'
+import type { Checkpoint } from '../cluster/handle/types.js'
 import type { Started } from '../cluster/lifecycle.js'
-import type { Checkpoint } from '../cluster/testing/types.js'
 import type { Cluster } from '../cluster/types.js'
 import type { FieldReader } from './fields.js'
 import type { Observer } from './observer.js'

@@ -1,6 +1,6 @@
 /** The public types of troupe/hunt; see docs/guides/hunt.md. */
-import type { ClusterOptions } from '../cluster/options.js'
-import type { ManifestSource } from '../cluster/testing/options.js'
+import type { ClusterOptions } from '../cluster/config/options.js'
+import type { ManifestSource } from '../cluster/handle/options.js'
 import type { Cluster } from '../cluster/types.js'
 
 export const writeFaults = ['crash-after', 'crash-before', 'lost-response', 'conflict'] as const

@@ -1,7 +1,7 @@
 /** Runs a workload command against an endpoint of its own, so that each of its writes counts as one change. */
 import { type ApiFrame, type ApiRequest, userOfActor } from '../apiserver/protocol.js'
 import { CodedError } from '../base/errors.js'
-import { formatDuration } from '../chaos/duration.js'
+import { formatDuration } from '../chaos/plan/duration.js'
 import { classify } from './requests.js'
 import type { Testbed } from './testbed.js'
 
@@ -33,7 +33,7 @@ export async function runWorkloadCommand(
     new CodedError('WorkloadFailed', [`The workload command ${problem}`, ...output].join('\n  '), { details })
   const child = launcher.startProcess(command, {
     // kubectl would otherwise leave a discovery cache in the home directory for each run's port.
-    env: { KUBECONFIG: gateway.kubeconfigPath, KUBECACHEDIR: `${system.surroundings.directory}/kubectl-cache` },
+    env: { KUBECONFIG: gateway.kubeconfigPath, KUBECACHEDIR: `${system.environment.directory}/kubectl-cache` },
     onOutput(lines) {
       output = [...output, ...lines].slice(-outputLinesMax)
     },

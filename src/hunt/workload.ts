@@ -1,10 +1,10 @@
 /** Reads and validates a workload. All its files are read once, before the cluster starts. */
 
 import { CodedError } from '../base/errors.js'
-import { parseDuration } from '../chaos/duration.js'
 import { isSame } from '../chaos/invariants/kubernetes/same.js'
-import type { Unstructured } from '../cluster/testing/kinds.js'
-import type { ManifestSource, NamespaceOptions } from '../cluster/testing/options.js'
+import { parseDuration } from '../chaos/plan/duration.js'
+import type { Unstructured } from '../cluster/handle/kinds.js'
+import type { ManifestSource, NamespaceOptions } from '../cluster/handle/options.js'
 import type { Cluster } from '../cluster/types.js'
 import { isCommand, isRecord } from './options.js'
 import type { Files } from './ports.js'

@@ -1,6 +1,7 @@
 /**
- * Applies the entries of an image's layers to a model of its root filesystem, and says what to change on disk.
- * Symbolic links are resolved in the model, so no path in a change passes through a link or leaves the root.
+ * A model of an image's root filesystem, to which the entries of its layers are applied as containerd applies them.
+ * Symbolic links are resolved in the model, so no path that it lists passes through a link or leaves the root.
+ * Names, link targets and extended attributes are byte strings: each character is one byte.
  */
 import { CodedError } from '../base/errors.js'
 import { invalidImage, limits } from './manifest.js'
@@ -10,135 +11,180 @@ export interface Attributes {
   readonly uid: number
   readonly gid: number
   readonly mtimeSeconds: number
+  readonly xattrs?: Readonly<Record<string, string>> | undefined
 }
 
 export interface LayerEntry extends Attributes {
   readonly name: string
   readonly type: 'file' | 'directory' | 'symlink' | 'link' | 'fifo' | 'device'
-  readonly linkname: string
+  readonly linkname?: string | undefined
 }
 
-/** Paths start with a slash and are relative to the root. Whatever a change creates does not exist yet. */
-export type Change =
-  | { readonly action: 'remove' | 'directory' | 'file' | 'fifo'; readonly path: string }
-  | { readonly action: 'symlink' | 'link'; readonly path: string; readonly target: string }
+/** Anything but a directory. Hard links share one. */
+export interface Inode {
+  readonly type: 'file' | 'symlink' | 'fifo' | 'device'
+  readonly target: string
+  attributes: Attributes
+  /** The last layer that wrote it or linked to it. That layer's changes hold all of its names. */
+  layer: number
+  /** Where that layer takes the content from: one of its own entries, by position, or a file of a lower layer. */
+  source: { readonly entry: number } | { readonly layer: number; readonly path: string }
+}
+
+/** Paths start with a slash, except for the root's, which is empty. */
+export type TreeItem =
+  | { readonly kind: 'directory'; readonly path: string; readonly attributes: Attributes }
+  | { readonly kind: 'inode'; readonly path: string; readonly inode: Inode }
+  | { readonly kind: 'whiteout'; readonly path: string }
 
 interface Directory {
-  readonly type: 'directory'
   readonly path: string
   readonly parent: Directory | undefined
   readonly children: Map<string, Directory | Leaf>
+  readonly createdIn: number
   attributes: Attributes
   /** The last layer that wrote it or anything below it. */
   layer: number
 }
 
 interface Leaf {
-  readonly type: 'file' | 'symlink' | 'fifo' | 'device'
-  readonly target: string
+  readonly inode: Inode
+  /** The layer that wrote this name. */
   readonly layer: number
 }
 
+/** The last directory of a path that exists, and the names below it. */
+interface Resolution {
+  readonly directory: Directory
+  readonly missing: readonly string[]
+  /** Why the missing directories cannot be created. */
+  readonly problem?: string
+}
+
+export const capabilityXattr = 'security.capability'
 const implicitDirectory: Attributes = { mode: 0o755, uid: 0, gid: 0, mtimeSeconds: 0 }
 const whiteoutPrefix = '.wh.'
 const opaqueWhiteout = '.wh..wh..opq'
-/** Linux's MAXSYMLINKS and PATH_MAX. */
-const [symlinksMax, pathLengthMax] = [40, 4096]
+const setgid = 0o2000
+/** containerd's limit on links in one path, and Linux's NAME_MAX and PATH_MAX. */
+const [symlinksMax, nameLengthMax, pathLengthMax] = [255, 255, 4096]
 
-/** The components of a path without `.` and `..`, or undefined when it climbs above its start. */
-export function pathComponents(path: string): string[] | undefined {
+const isDirectory = (node: Directory | Leaf | undefined): node is Directory => node !== undefined && 'children' in node
+
+/** A byte string as text, for messages. */
+export const readable = (bytes: string): string => new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)))
+
+/** The components of a path without `.` and `..`. The parent of the root is the root. */
+function componentsOf(path: string): string[] {
   const components: string[] = []
   for (const component of path.split('/')) {
-    if (component === '..') {
-      if (components.pop() === undefined) return undefined
-    } else if (component !== '' && component !== '.') components.push(component)
+    if (component === '..') components.pop()
+    else if (component !== '' && component !== '.') components.push(component)
   }
   return components
 }
 
 export class FileTree {
-  readonly #root: Directory = {
-    type: 'directory',
-    path: '',
-    parent: undefined,
-    children: new Map(),
-    attributes: implicitDirectory,
-    layer: 0,
-  }
-  #layer = 0
+  readonly #root: Directory = { path: '', parent: undefined, children: new Map(), createdIn: 0, attributes: implicitDirectory, layer: 0 }
+  #layer = -1
+  #position = 0
   #nodes = 0
-  /** State of the entry being applied. */
-  #entry = { name: '', symlinks: 0, changes: [] as Change[] }
+  #entryName = ''
+  /** The paths of lower layers that this layer has removed. It may have written some of them again. */
+  #removed = new Set<string>()
 
+  /** Layers are numbered from 0. */
   startLayer(): void {
     this.#layer++
+    this.#position = -1
+    this.#removed = new Set()
   }
 
-  /** Throws 'InvalidImage' for an entry or link that leaves the root. */
-  apply(entry: LayerEntry): Change[] {
-    this.#entry = { name: entry.name, symlinks: 0, changes: [] }
-    for (const path of [entry.name, entry.linkname])
-      if (path.length > pathLengthMax || path.includes('\0')) this.#reject('has an invalid or too long path')
-    const components = pathComponents(entry.name) ?? this.#reject('leaves the root filesystem')
+  /** Throws 'InvalidImage' for an entry that cannot be applied. */
+  apply(entry: LayerEntry): void {
+    this.#entryName = entry.name
+    this.#position++
+    for (const path of [entry.name, entry.linkname ?? ''])
+      if (path.length >= pathLengthMax || path.includes('\0')) this.#reject('has an invalid or too long path')
+    const components = componentsOf(entry.name)
     const name = components.pop()
-    if (name === undefined) {
-      if (entry.type !== 'directory') this.#reject('replaces the root directory')
-      this.#root.attributes = entry
-    } else if (name.startsWith(whiteoutPrefix)) this.#whiteout(components, name)
-    else this.#add(this.#makeParents(components), name, entry)
-    return this.#entry.changes
+    // An entry for the root itself has no effect.
+    if (name === undefined) return
+    const parent = this.#makeParents(components)
+    if (name === opaqueWhiteout) this.#hide(parent, parent.children.keys())
+    else if (!name.startsWith(whiteoutPrefix)) this.#add(parent, name, entry)
+    else if (/^[.]{0,2}$/.test(name.slice(whiteoutPrefix.length))) this.#reject('is a whiteout that leaves its directory')
+    else this.#hide(parent, [name.slice(whiteoutPrefix.length)])
   }
 
-  /** Every directory, children before their parent. */
-  directories(): { path: string; attributes: Attributes }[] {
-    const all = [this.#root]
-    for (const { children } of all) for (const child of children.values()) if (child.type === 'directory') all.push(child)
-    return all.reverse()
+  /** The whole tree, parents before their children. Device nodes are left out: the container runtime provides /dev. */
+  items(): TreeItem[] {
+    const items: TreeItem[] = []
+    const directories = [this.#root]
+    for (const { path, attributes, children } of directories) {
+      items.push({ kind: 'directory', path, attributes })
+      for (const [name, node] of children) {
+        if (isDirectory(node)) directories.push(node)
+        else if (node.inode.type !== 'device') items.push({ kind: 'inode', path: `${path}/${name}`, inode: node.inode })
+      }
+    }
+    return items
+  }
+
+  /** What the current layer changed, as an overlayfs layer. Each removed name has its own whiteout, so no directory is opaque. */
+  changes(): TreeItem[] {
+    const all = this.items()
+    const kinds = new Map(all.map(({ path, kind }) => [path, kind]))
+    const whiteouts = [...this.#removed].filter((path) => !kinds.has(path) && kinds.get(parentOf(path)) === 'directory')
+    const changed = new Set([''])
+    const mark = (path: string) => {
+      for (let next = path; !changed.has(next); next = parentOf(next)) changed.add(next)
+    }
+    for (const path of whiteouts) mark(path)
+    for (const item of all) if (item.kind === 'inode' && item.inode.layer === this.#layer) mark(item.path)
+    const touched = [this.#root]
+    for (const { path, children } of touched) {
+      mark(path)
+      for (const node of children.values()) if (isDirectory(node) && node.layer === this.#layer) touched.push(node)
+    }
+    return [...all.filter(({ path }) => changed.has(path)), ...whiteouts.map((path) => ({ kind: 'whiteout' as const, path }))]
   }
 
   #reject(reason: string): never {
-    throw invalidImage(`entry ${JSON.stringify(this.#entry.name.slice(0, 256))} ${reason}`)
+    throw invalidImage(`entry ${JSON.stringify(readable(this.#entryName.slice(0, 256)))} ${reason}`)
   }
 
   #add(parent: Directory, name: string, entry: LayerEntry): void {
-    const { type, linkname } = entry
-    const path = `${parent.path}/${name}`
+    const { type, linkname: target = '' } = entry
+    const layer = this.#layer
     const existing = parent.children.get(name)
-    if (type === 'directory' && existing?.type === 'directory') {
-      existing.attributes = entry
-      existing.layer = this.#layer
+    if (type === 'directory' && isDirectory(existing)) {
+      existing.attributes = { ...entry, xattrs: { ...existing.attributes.xattrs, ...entry.xattrs } }
+      existing.layer = layer
       return
     }
     if (existing !== undefined) this.#remove(parent, name)
+    if (type === 'symlink' && target === '') this.#reject('is a symbolic link without a target')
     if (type === 'directory') this.#makeDirectory(parent, name, entry)
-    else if (type === 'link') this.#link(parent, name, linkname)
-    else {
-      if (type === 'symlink' && !pathComponents(linkname.startsWith('/') ? linkname : `${parent.path}/${linkname}`))
-        this.#reject(`is a symbolic link to ${JSON.stringify(linkname)}, which leaves the root filesystem`)
-      this.#insert(parent, name, { type, target: linkname, layer: this.#layer })
-      // Device nodes are left out: the container runtime provides /dev.
-      if (type !== 'device')
-        this.#entry.changes.push(type === 'symlink' ? { action: type, path, target: linkname } : { action: type, path })
-    }
+    else if (type === 'link') this.#insert(parent, name, { layer, inode: this.#linkTo(target, entry) })
+    else this.#insert(parent, name, { layer, inode: { type, target, attributes: entry, layer, source: { entry: this.#position } } })
   }
 
-  #link(parent: Directory, name: string, linkname: string): void {
-    const what = `is a hard link to ${JSON.stringify(linkname)}`
-    const components = pathComponents(linkname) ?? this.#reject(`${what}, which leaves the root filesystem`)
-    const sourceName = components.pop() ?? ''
-    const directory = this.#resolve(this.#root, components)
-    const source = directory?.children.get(sourceName)
-    if (!directory || !source || source.type === 'directory') this.#reject(`${what}, which is not a file in the root filesystem`)
-    this.#insert(parent, name, { ...source, layer: this.#layer })
-    if (source.type !== 'device')
-      this.#entry.changes.push({ action: 'link', path: `${parent.path}/${name}`, target: `${directory.path}/${sourceName}` })
-  }
-
-  #whiteout(components: readonly string[], name: string): void {
-    const hidden = name.slice(whiteoutPrefix.length)
-    if (/^[.]{0,2}$/.test(hidden)) this.#reject('is a whiteout that leaves its directory')
-    const parent = name === opaqueWhiteout ? this.#makeParents(components) : this.#resolve(this.#root, components)
-    if (parent !== undefined) this.#hide(parent, name === opaqueWhiteout ? parent.children.keys() : [hidden])
+  /** A hard link's attributes replace the file's. A file of a lower layer is copied up first, since other images share that layer. */
+  #linkTo(target: string, entry: LayerEntry): Inode {
+    const components = componentsOf(target)
+    const name = components.pop() ?? ''
+    const { directory, missing } = this.#resolve(components, 'follow')
+    const node = missing.length === 0 ? directory.children.get(name) : undefined
+    if (node === undefined || isDirectory(node))
+      this.#reject(`is a hard link to ${JSON.stringify(readable(target))}, which is not a file in the root filesystem`)
+    const { inode } = node
+    if (inode.layer < this.#layer) inode.source = { layer: inode.layer, path: `${directory.path}/${name}` }
+    inode.layer = this.#layer
+    // Setting the owner clears the capabilities.
+    const { [capabilityXattr]: _, ...kept } = inode.attributes.xattrs ?? {}
+    inode.attributes = { ...entry, xattrs: { ...kept, ...entry.xattrs } }
+    return inode
   }
 
   /** A whiteout hides only what lower layers wrote, wherever it comes in its own layer. */
@@ -146,52 +192,69 @@ export class FileTree {
     for (const name of names) {
       const node = parent.children.get(name)
       if (node !== undefined && node.layer < this.#layer) this.#remove(parent, name)
-      else if (node?.type === 'directory') this.#hide(node, node.children.keys())
+      else if (isDirectory(node)) this.#hide(node, node.children.keys())
     }
   }
 
   #remove(parent: Directory, name: string): void {
+    const node = parent.children.get(name)
     parent.children.delete(name)
-    this.#entry.changes.push({ action: 'remove', path: `${parent.path}/${name}` })
+    if (node && (isDirectory(node) ? node.createdIn : node.layer) < this.#layer) this.#removed.add(`${parent.path}/${name}`)
+    if (isDirectory(node)) for (const child of node.children.keys()) this.#remove(node, child)
   }
 
   #insert(parent: Directory, name: string, node: Directory | Leaf): void {
     if (++this.#nodes > limits.entries) throw new CodedError('ImageTooLarge', `the image has more than ${limits.entries} files`)
-    if (parent.path.length + name.length >= pathLengthMax) this.#reject('has an invalid or too long path')
+    if (name.length > nameLengthMax || parent.path.length + name.length >= pathLengthMax) this.#reject('has an invalid or too long path')
     parent.children.set(name, node)
   }
 
-  #makeDirectory(parent: Directory, name: string, attributes: Attributes): void {
-    const path = `${parent.path}/${name}`
-    this.#insert(parent, name, { type: 'directory', path, parent, children: new Map(), attributes, layer: this.#layer })
-    this.#entry.changes.push({ action: 'directory', path })
+  #makeDirectory(parent: Directory, name: string, attributes: Attributes): Directory {
+    const directory = {
+      path: `${parent.path}/${name}`,
+      parent,
+      children: new Map(),
+      createdIn: this.#layer,
+      attributes,
+      layer: this.#layer,
+    }
+    this.#insert(parent, name, directory)
+    return directory
   }
 
   #makeParents(components: readonly string[]): Directory {
-    let directory = this.#root
-    for (const name of components) {
-      if (!directory.children.has(name)) this.#makeDirectory(directory, name, implicitDirectory)
-      directory =
-        this.#resolve(directory, [name]) ??
-        this.#reject(`is below ${JSON.stringify(name)}, which leads to no directory in the root filesystem`)
+    const followed = this.#resolve(components, 'follow')
+    // As with overlayfs, a layer may have files below a path where a lower layer has no directory.
+    let { directory, missing, problem } = followed.problem === undefined ? followed : this.#resolve(components, 'replace')
+    if (problem !== undefined) this.#reject(problem)
+    for (const name of missing) {
+      if (directory.children.has(name)) this.#remove(directory, name)
+      const { mode, gid } = directory.attributes
+      directory = this.#makeDirectory(directory, name, mode & setgid ? { ...implicitDirectory, gid } : implicitDirectory)
     }
     for (let ancestor: Directory | undefined = directory; ancestor; ancestor = ancestor.parent) ancestor.layer = this.#layer
     return directory
   }
 
-  /** Follows symbolic links as a process inside the container would. */
-  #resolve(start: Directory, components: readonly string[]): Directory | undefined {
-    let directory = start
-    for (const name of components) {
-      if (name === '' || name === '.') continue
-      let node = name === '..' ? (directory.parent ?? this.#reject('leaves the root filesystem')) : directory.children.get(name)
-      if (node?.type === 'symlink') {
-        if (++this.#entry.symlinks > symlinksMax) this.#reject('is below a loop of symbolic links')
-        node = this.#resolve(node.target.startsWith('/') ? this.#root : directory, node.target.split('/'))
+  /** Follows symbolic links inside the root. With 'replace', the files and links of lower layers count as missing. */
+  #resolve(components: readonly string[], lower: 'follow' | 'replace', symlinks = 0): Resolution {
+    let directory = this.#root
+    for (const [index, name] of components.entries()) {
+      const node = directory.children.get(name)
+      if (isDirectory(node)) {
+        directory = node
+        continue
       }
-      if (node?.type !== 'directory') return undefined
-      directory = node
+      const stop = { directory, missing: components.slice(index) }
+      if (node === undefined || (lower === 'replace' && node.layer < this.#layer)) return stop
+      const { type, target } = node.inode
+      if (type !== 'symlink') return { ...stop, problem: `leads through ${JSON.stringify(readable(name))}, which is not a directory` }
+      if (symlinks === symlinksMax) return { ...stop, problem: 'is below a loop of symbolic links' }
+      const start = componentsOf(target.startsWith('/') ? target : `${directory.path}/${target}`)
+      return this.#resolve([...start, ...components.slice(index + 1)], lower, symlinks + 1)
     }
-    return directory
+    return { directory, missing: [] }
   }
 }
+
+const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/'))

@@ -1,10 +1,18 @@
 /** Indexes, manifests and configurations of OCI and Docker (schema 2) images. */
 import { CodedError } from '../base/errors.js'
 import { asArray, asObject, asString, asStrings, type JsonObject, parseJson } from './json.js'
+import { bestMatch, declaredPlatform, preferredPlatform, wrongPlatform } from './platforms.js'
 import { isDigest } from './reference.js'
 import type { ImageConfig } from './types.js'
 
-export const limits = { documentBytes: 4 << 20, indexDepth: 4, layers: 256, entries: 2_000_000, imageBytes: 32 * 2 ** 30 } as const
+export const limits = {
+  documentBytes: 4 << 20,
+  indexDepth: 4,
+  layers: 256,
+  entries: 2_000_000,
+  listingBytes: 400 << 20,
+  imageBytes: 32 * 2 ** 30,
+} as const
 
 export const manifestMediaTypes = [
   'application/vnd.oci.image.index.v1+json',
@@ -56,7 +64,7 @@ export function parseDescriptor(value: unknown): Descriptor {
   return { digest, size }
 }
 
-/** Follows indexes down to the manifest for `platform`. `read` returns verified content. */
+/** Follows indexes down to the manifest for the best of `platform`, a comma-separated list. `read` returns verified content. */
 export async function resolveManifest(
   root: JsonObject,
   platform: string,
@@ -74,30 +82,21 @@ export async function resolveManifest(
   return { config: parseDescriptor(document['config']), layers: asArray(document['layers']).map(parseDescriptor) }
 }
 
-const platformOf = (value: JsonObject): string => `${asString(value['os'])}/${asString(value['architecture'])}`
-
-const wrongPlatform = (offered: readonly string[], platform: string): CodedError =>
-  new CodedError('UnsupportedPlatform', `the image is built for ${offered.join(', ') || 'no platform'}, but this machine needs ${platform}`)
-
-/** Prefers the lowest variant, which every processor of the architecture runs. */
 function selectPlatform(manifests: readonly unknown[], platform: string): Descriptor {
-  const entries = manifests.map((entry) => {
-    const declared = asObject(asObject(entry)['platform'])
-    return { entry, platform: platformOf(declared), variant: asString(declared['variant']) }
-  })
-  entries.sort((a, b) => a.variant.localeCompare(b.variant))
-  const chosen = entries.find((one) => one.platform === platform) ?? entries.find((one) => one.platform === '/')
+  const entries = manifests.map((entry) => ({ entry, platform: declaredPlatform(asObject(asObject(entry)['platform'])) }))
+  const chosen = bestMatch(entries, platform)
   if (chosen !== undefined) return parseDescriptor(chosen.entry)
-  const offered = new Set(entries.map((one) => one.platform))
+  const offered = new Set(entries.map((one) => one.platform?.name ?? ''))
   // Build attestations are listed under this platform.
   offered.delete('unknown/unknown')
   throw wrongPlatform([...offered], platform)
 }
 
-/** Joins a manifest with its configuration, and checks that the image runs on `platform`. */
+/** Joins a manifest with its configuration, and checks that the image runs on one of `platform`. */
 export function describeImage(manifest: Manifest, configBytes: Uint8Array, platform: string): ImageContent {
   const document = parseDocument(configBytes, 'the image configuration')
-  if (document['architecture'] && platformOf(document) !== platform) throw wrongPlatform([platformOf(document)], platform)
+  const declared = declaredPlatform(document)
+  if (declared && !bestMatch([{ platform: declared }], platform)) throw wrongPlatform([declared.name], platform)
   if (manifest.layers.length > limits.layers) throw new CodedError('ImageTooLarge', `the image has more than ${limits.layers} layers`)
   const diffIds = asArray(asObject(document['rootfs'])['diff_ids']).filter(isDigest)
   if (diffIds.length !== manifest.layers.length)
@@ -107,7 +106,7 @@ export function describeImage(manifest: Manifest, configBytes: Uint8Array, platf
     id: manifest.config.digest,
     layers: manifest.layers.map(({ digest, size }, i) => ({ digest, size, diffId: diffIds[i] ?? '' })),
     ...(created === '' ? {} : { created }),
-    platform,
+    platform: declared?.name ?? preferredPlatform(platform),
     config: parseConfig(asObject(document['config'])),
   }
 }

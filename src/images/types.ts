@@ -59,7 +59,7 @@ export interface PullOptions extends TransferOptions {
   readonly policy?: 'Always' | 'IfNotPresent' | 'Never' | undefined
   /** Tried in order, before those of Docker's config.json. */
   readonly credentials?: readonly RegistryCredential[] | undefined
-  /** Also unpack the root filesystem, so that acquire() returns at once. */
+  /** Also unpack the layers, so that a container or acquire() does not wait for that. */
   readonly unpack?: boolean | undefined
 }
 
@@ -75,9 +75,14 @@ export interface ImageLease {
   readonly rootfs: string
   /** False when this process cannot use some of the image's uids or gids. Those files belong to the current user. */
   readonly ownersPreserved: boolean
-  /** File capabilities that could not be restored. */
+  /** File capabilities and other extended attributes that could not be restored. */
   readonly warnings: readonly string[]
   release(): Promise<void>
+}
+
+export interface LayerLease extends Omit<ImageLease, 'rootfs'> {
+  /** Lower directories for overlayfs, the top one first. They have whiteouts, but no opaque directories. */
+  readonly layers: readonly string[]
 }
 
 export interface ImageRemoval {
@@ -106,7 +111,7 @@ export interface ImageStore {
   get(reference: string): Promise<Image | undefined>
   list(): Promise<Image[]>
   pull(reference: string, options?: PullOptions): Promise<Image>
-  /** Adds the images of a `docker save` or OCI archive, given as a path or a stream. It may be compressed with gzip or zstd. */
+  /** Adds the images of an OCI layout directory, or of a `docker save` or OCI archive, plain or compressed with gzip or zstd. */
   import(archive: string | AsyncIterable<Uint8Array>, options?: ImportOptions): Promise<Image[]>
   acquire(reference: string, options?: TransferOptions): Promise<ImageLease>
   /** Removes a tag, and the image with its last tag. Throws `ImageInUse` instead of deleting a leased image. */
@@ -115,4 +120,10 @@ export interface ImageStore {
   prune(options?: { readonly all?: boolean | undefined }): Promise<ImageRemoval>
   /** Aborts running operations and releases all leases. An open store does not keep the process alive. */
   close(): Promise<void>
+}
+
+/** The store as the container runtime uses it. */
+export interface LayeredImageStore extends ImageStore {
+  /** With `flattened`, the lease has exactly one layer, without whiteouts. */
+  acquireLayers(reference: string, options?: { readonly flattened?: boolean }): Promise<LayerLease>
 }

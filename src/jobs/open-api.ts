@@ -1,4 +1,4 @@
-/** The OpenAPI documents of the built-in kinds that are served, for an API server that must not stand still meanwhile. */
+/** Compiles the OpenAPI documents of the served built-in kinds in a job thread, so that the API server is not blocked. */
 import { compileOpenApi } from '../api/openapi/compile.js'
 import { builtinRegistry, type ServedApis } from '../api/registry.js'
 import { asJob } from './job.js'

@@ -1,18 +1,18 @@
-/** A user's scenario from a module of theirs: loaded once in each thread that plays it. */
+/** Loads a user's scenario module, once per thread. */
 import { resolve } from 'node:path'
 import { CodedError } from '../base/errors.js'
 import { rejectionScope } from '../kernel/thread/platform.js'
+import { importUserModule } from '../kernel/thread/user-module.js'
 import { ownScenario } from '../sim/own-scenario.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
 import { exportedSystem } from '../user-actors/definition.js'
 import { systemScenario } from '../user-actors/simulation.js'
-import { importUserModule } from './user-module.js'
 
 const loaded = new Map<string, Promise<Scenario>>()
 
 /**
- * The scenario that a module exports: as `scenario`, as its default, or as its exports themselves when `play` is one of them. Throws
- * 'FileUnusable' for what cannot be loaded, 'InvalidScenario' for what is no scenario.
+ * Returns the module's scenario: its `scenario` export, its default export, or the exports themselves if they include the workload
+ * function. Throws 'FileUnusable' if the module cannot be loaded, and 'InvalidScenario' if it has no valid scenario.
  */
 export function loadScenario(file: string): Promise<Scenario> {
   const path = resolve(file)
@@ -25,10 +25,10 @@ async function load(file: string): Promise<Scenario> {
   const exports = await importUserModule(file)
   const system = exportedSystem(exports)
   if (system) return systemScenario(system, rejectionScope)
-  const exported = exports['scenario'] ?? exports['default'] ?? ('play' in exports ? { ...exports } : undefined)
+  const exported = exports['scenario'] ?? exports['default'] ?? ('run' in exports || 'play' in exports ? { ...exports } : undefined)
   if (exported === undefined) {
     const names = Object.keys(exports).join(', ') || 'nothing'
-    throw new CodedError('InvalidScenario', `Cannot run ${file}: it must export \`scenario\` or \`play\`, but exports ${names}`)
+    throw new CodedError('InvalidScenario', `Cannot run ${file}: it must export \`scenario\` or \`run\`, but exports ${names}`)
   }
   return ownScenario(exported, file, rejectionScope)
 }

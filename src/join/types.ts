@@ -1,5 +1,5 @@
 /** The public types of `troupe/join`. */
-import type { ClusterOptions } from '../cluster/options.js'
+import type { ClusterOptions } from '../cluster/config/options.js'
 import type { Cluster } from '../cluster/types.js'
 
 /** Options that the data directory remembers, so that a restart needs none of them. */

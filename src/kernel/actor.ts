@@ -1,23 +1,22 @@
 /**
- * One incarnation of an actor at work: its behaviour's instance, its mailbox, its sessions with peers and the context
- * the behaviour sees. The stage (thread/ or sim/) gives it a Platform and feeds it links and directory events; what is
- * here is the same on both.
+ * Runs one incarnation of an actor: the behaviour's instance, its mailbox, its sessions with peers and its Context. The host (thread/ or
+ * sim/) supplies a Platform, incoming links and directory events. Everything in this file is the same on threads and in the simulator.
  *
- * Once `stopped`, nothing has an effect any more: no message is handled, timers do not fire, nothing is sent.
+ * A stopped actor has no effects: it handles no messages, fires no timers and sends nothing.
  */
 import type { Clock, Timer } from '../base/clock.js'
 import { CodedError, messageOf, type WireError } from '../base/errors.js'
 import { createIds } from '../base/ids.js'
 import { limits } from '../base/limits.js'
 import { createLogger } from '../base/log.js'
-import { createMetrics } from '../telemetry/metrics.js'
+import { createMetrics } from '../base/metrics.js'
 import { type Address, formatAddress } from './address.js'
 import type { Behaviour, Instance } from './behaviour.js'
 import type { ActorRef, Context, MonitorEvent } from './context.js'
 import { createDeadLetters, type DeadLetterReason, type DeadLetterReport } from './dead-letters.js'
 import { createDirectory } from './directory.js'
 import type { Envelope } from './envelope.js'
-import { createFaultBoard, type FaultSpec } from './faults.js'
+import { createFaultSet, type FaultSpec } from './faults.js'
 import { createFaultyClock, guardClock } from './faulty-clock.js'
 import { createFaultyLink } from './faulty-link.js'
 import { createHandlers } from './handlers.js'
@@ -25,75 +24,74 @@ import type { Link } from './link.js'
 import { createMailbox, laneOf } from './mailbox.js'
 import { type ClockOffset, OffsetClock } from './offset-clock.js'
 import type { Platform } from './platform.js'
-import { type Causing, createPoisonFilter, culpritOf, isCausing, type PoisonBrief } from './poison.js'
+import { createPoisonFilter, culpritOf, isRequest, type PoisonState, type RequestEnvelope } from './poison.js'
 import type { Protocol } from './protocol.js'
 import { Session, type SessionHost } from './session.js'
 import type { StreamHandle } from './stream-end.js'
 import { createTracer, type TraceEvent, type TraceObserver } from './tracer.js'
 import { createWaitReporter } from './wait-report.js'
 
-/** What health and inspection show of an actor. */
+/** An actor's response to a health check. */
 export interface ActorHealth {
   readonly mailbox: number
   readonly handled: number
-  /** The same count, by sender. */
+  /** `handled`, broken down by sender. */
   readonly handledFrom: Readonly<Record<string, number>>
   readonly deadLetters: Readonly<Record<string, number>>
-  /** Names of peers with calls that wait for an answer, and how many. */
+  /** Number of outstanding calls, by callee name. */
   readonly waitingFor: Readonly<Record<string, number>>
-  /** Heap in use; 0 where the stage cannot tell. */
+  /** Heap in use, or 0 if the host cannot measure it. */
   readonly heapBytes: number
-  /** What it reports through Context.problem(), and the faults that block it; absent when there is nothing. */
+  /** Problems reported through Context.problem(), and injected faults that block the actor. Absent if there are none. */
   readonly problems?: readonly string[]
   readonly paused?: boolean
 }
 
 export interface RunningActor {
-  /** A peer has connected. */
+  /** Accepts a link that a peer opened. */
   accept(link: Link): void
   directory(event: MonitorEvent): void
   health(): ActorHealth
   inspect(): unknown
   metrics(): string
   trace(): TraceEvent[]
-  /** Puts a fault in force (see faults.ts). */
+  /** Injects a fault (see faults.ts). */
   fault(spec: FaultSpec): void
-  /** Ends a fault; returns how often it acted. */
+  /** Removes a fault and returns its hit count. */
   heal(id: string): number
   setClockOffset(offset: ClockOffset): void
-  /** Tells `observer` of every message event from now on; of none with undefined. */
+  /** Reports every later message event to `observer`. Pass undefined to stop. */
   observe(observer: TraceObserver | undefined): void
   deadLetters(): DeadLetterReport
-  /** What is parked for this actor from now on. */
-  park(parked: PoisonBrief['parked']): void
-  /** Gives up on a call that waits, by its ReportedWait's id, as code 'Deadlock'. */
+  /** Replaces the list of parked messages, which the actor rejects. */
+  park(parked: PoisonState['parked']): void
+  /** Fails an outstanding call with code 'Deadlock'. `wait` is the id of its ReportedWait. */
   failCall(wait: string, message: string): void
-  /** Stops gracefully: aborts the context's signal, runs terminate, then is stopped. */
+  /** Stops gracefully: aborts the context's signal, awaits Instance.terminate, then halts. */
   stop(): Promise<void>
-  /** Is stopped at once. */
+  /** Stops immediately, without calling Instance.terminate. */
   halt(): void
 }
 
-/** How many messages are handled before timers and I/O get their turn. */
+/** Number of messages handled before the actor yields to timers and I/O. */
 const messagesPerTurn = 128
 
-/** How to start a behaviour. */
 export interface ActorStart<Config, Ports> {
   readonly address: Address
-  /** The actor's index in vector clocks; its name keeps it over restarts. */
+  /** The actor's index in vector clocks. All incarnations of a name use the same slot. */
   readonly slot: number
   readonly config: Config
   readonly ports: Ports
   readonly platform: Platform
-  /** What became of its predecessors; nothing is known when absent. */
-  readonly poison?: PoisonBrief
-  /** Called before init with the actor, which can already take links and directory events. */
+  /** What the host learned from the crashes of earlier incarnations. */
+  readonly poison?: PoisonState
+  /** Called before init. The actor can already accept links and directory events. */
   readonly started?: (actor: RunningActor) => void
-  /** Faults in force from the first moment on. */
+  /** Faults to inject before init runs. */
   readonly faults?: readonly FaultSpec[]
 }
 
-/** Starts a behaviour; resolves when its init is done. Messages that come before wait in the mailbox. */
+/** Starts a behaviour and resolves when its init is done. Messages that arrive earlier wait in the mailbox. */
 export async function startActor<Config, Ports>(
   behaviour: Behaviour<Protocol, Config, Ports>,
   { address, slot, config, ports, platform, poison, started, faults = [] }: ActorStart<Config, Ports>,
@@ -114,42 +112,42 @@ class Actor implements RunningActor, SessionHost {
   readonly #mailbox = createMailbox<{ session: Session; envelope: Envelope }>(limits.mailboxMessagesMax)
   readonly #deadLetters
   readonly #metrics = createMetrics()
-  /** For the kernel's own deadlines. */
+  /** The clock for the kernel's own deadlines. It is subject to clock faults, but not to clock advances. */
   readonly #clock: Clock
   readonly #offsetClock: OffsetClock
   readonly #problems = new Map<string, string>()
   readonly #stopping = new AbortController()
-  /** The live session with each peer; those of dead incarnations are gone from here before the next one starts. */
+  /** The session used to send to each peer, by name. A dead incarnation's session is replaced, never reused. */
   readonly #sessions = new Map<string, Session>()
-  /** All sessions that are not over, those the peers began included. */
+  /** All open sessions, including those that peers initiated. */
   readonly #open = new Set<Session>()
   #instance: Instance<Protocol> | undefined
   #stopped = false
-  #pumping = false
+  #turnScheduled = false
   #handled = 0
   readonly #handledFrom = new Map<string, number>()
   readonly #faults
   #links = 0
-  /** What would have run while the actor is paused. */
-  #frozen: (() => void)[] = []
+  /** Callbacks that came due while the actor was paused. They run when the pause is healed. */
+  #deferredByPause: (() => void)[] = []
   #sessionCount = 0
-  readonly #work
+  readonly #handlers
   readonly #poison
   readonly #waits
-  readonly #watched: boolean
+  readonly #reportsCurrentMessage: boolean
 
-  constructor(self: Address, slot: number, platform: Platform, watched: boolean) {
+  constructor(self: Address, slot: number, platform: Platform, reportsCurrentMessage: boolean) {
     this.#self = self
     this.#platform = platform
-    this.#faults = createFaultBoard((id, count) => platform.faultHit?.(id, count))
+    this.#faults = createFaultSet((id, count) => platform.faultHit?.(id, count))
     const faultyClock = createFaultyClock(platform.clock, this.#faults)
     this.#offsetClock = new OffsetClock(faultyClock)
     this.#clock = guardClock(faultyClock, (run) => this.#unlessPaused(run))
     this.#directory = createDirectory((run) => platform.defer(() => this.#unlessPaused(run)))
     this.tracer = createTracer(slot, self.incarnation, () => platform.clock.monotonic(), platform.tracing)
     this.#deadLetters = createDeadLetters(this.#metrics, () => platform.clock.now())
-    this.#watched = watched
-    this.#work = createHandlers({
+    this.#reportsCurrentMessage = reportsCurrentMessage
+    this.#handlers = createHandlers({
       name: self.name,
       instance: () => this.#instance,
       now: () => this.#offsetClock.monotonic(),
@@ -168,7 +166,7 @@ class Actor implements RunningActor, SessionHost {
   async start(init: (context: Context) => Promise<Instance<Protocol>> | Instance<Protocol>): Promise<void> {
     const instance = await init(this.#context())
     this.#instance = instance
-    this.#pump()
+    this.#scheduleTurn()
   }
 
   #context(): Context {
@@ -212,12 +210,12 @@ class Actor implements RunningActor, SessionHost {
     this.#offsetClock.set(offset)
   }
 
-  crash(error: unknown, cause?: { readonly session: Session; readonly envelope: Causing }): void {
+  crash(error: unknown, cause?: { readonly session: Session; readonly envelope: RequestEnvelope }): void {
     if (this.#stopped) return
     this.#platform.failed(error, cause && culpritOf(cause.envelope, formatAddress(cause.session.peer)))
   }
 
-  /** Runs code of the behaviour's; what it throws is a crash. */
+  /** Runs behaviour code unless the actor is stopped. An exception crashes the actor. */
   #guard(run: () => void): void {
     if (this.#stopped) return
     try {
@@ -227,20 +225,20 @@ class Actor implements RunningActor, SessionHost {
     }
   }
 
-  // Faults in force.
+  // Fault injection.
 
   fault(spec: FaultSpec): void {
     if (this.#stopped) return
     this.#faults.apply(spec)
     if (spec.layer === 'actor') this.#faults.hit(spec.id)
-    if (spec.layer === 'actor' && (spec.type === 'hang' || spec.type === 'out-of-memory')) this.#platform.hurt?.(spec as never)
+    if (spec.layer === 'actor' && (spec.type === 'hang' || spec.type === 'out-of-memory')) this.#platform.injectFatalFault?.(spec as never)
   }
 
   heal(id: string): number {
     const hits = this.#faults.heal(id)
     if (!this.#paused) {
-      for (const run of this.#frozen.splice(0)) this.#guard(run)
-      this.#pump()
+      for (const run of this.#deferredByPause.splice(0)) this.#guard(run)
+      this.#scheduleTurn()
     }
     return hits
   }
@@ -250,21 +248,21 @@ class Actor implements RunningActor, SessionHost {
   }
 
   #unlessPaused(run: () => void): void {
-    if (this.#paused) this.#frozen.push(run)
+    if (this.#paused) this.#deferredByPause.push(run)
     else this.#guard(run)
   }
 
-  /** Milliseconds that faults add to each message. */
+  /** The delay that 'slow' faults add to each message, in milliseconds. */
   get #slowMs(): number {
     return this.#faults.of('actor').reduce((sum, fault) => sum + (fault.type === 'slow' ? fault.perMessageMs : 0), 0)
   }
 
-  #faulty(link: Link): Link {
+  #withFaults(link: Link): Link {
     const { clock, random } = this.#platform
     return createFaultyLink(link, { faults: this.#faults, clock, random: random.fork(`faults/${link.peer.name}/${++this.#links}`) })
   }
 
-  // Out: references, sessions, links.
+  // Outgoing messages.
 
   #ref<P extends Protocol>(name: string): ActorRef<P> {
     const notRunning = () => new CodedError('ActorNotRunning', `Cannot reach "${name}": it is not running`)
@@ -286,7 +284,7 @@ class Actor implements RunningActor, SessionHost {
     }
   }
 
-  /** The session with the incarnation of this name that runs now; a new one is made when there is none. */
+  /** Returns the session with the running incarnation of `name`, connecting if needed. Undefined if that actor is not running. */
   #sessionWith(name: string): Session | undefined {
     if (this.#stopped) return undefined
     const address = this.#directory.lookup(name)
@@ -297,7 +295,7 @@ class Actor implements RunningActor, SessionHost {
     this.#sessions.set(name, session)
     this.#open.add(session)
     this.#platform.connect(address).then(
-      (link) => session.attach(this.#faulty(link)),
+      (link) => session.attach(this.#withFaults(link)),
       (error) => session.shut('ActorNotRunning', messageOf(error)),
     )
     return session
@@ -305,7 +303,7 @@ class Actor implements RunningActor, SessionHost {
 
   #deadSession(name: string): Session {
     const session = new Session(this, name, ++this.#sessionCount)
-    // In a later turn, so that the caller has its stream before the stream ends.
+    // Deferred, so that the caller receives its stream before the stream ends.
     this.#platform.defer(() => session.shut('ActorNotRunning', 'it is not running'))
     return session
   }
@@ -327,21 +325,21 @@ class Actor implements RunningActor, SessionHost {
     for (const session of this.#open) if (session.serial === serial) session.failCall(id ?? 0, 'Deadlock', message)
   }
 
-  // In: links, mailbox, handlers.
+  // Incoming messages.
 
   accept(link: Link): void {
     if (this.#stopped) return link.close()
-    // A link of the peer's own choosing; ours to it, if any, stays. Its answers go back the way they came.
+    // If both sides connected at once, both links stay open. A response returns on the link that carried its request.
     const session = new Session(this, link.peer.name, ++this.#sessionCount)
     this.#open.add(session)
-    session.attach(this.#faulty(link))
+    session.attach(this.#withFaults(link))
     const open = this.#sessions.get(link.peer.name)
     if (!open?.open) this.#sessions.set(link.peer.name, session)
   }
 
   closed(session: Session): void {
     this.#open.delete(session)
-    // Links close with their actor and never else: this is the first news of its death, ahead of the host's.
+    // A link closes only when one of its actors exits, so this reveals the peer's death before the host announces it.
     const peer = session.peerAddress
     if (peer && !this.#stopped) this.#directory.update({ type: 'down', address: peer, reason: 'its link closed' })
     if (this.#sessions.get(session.peerName) === session) this.#sessions.delete(session.peerName)
@@ -357,11 +355,11 @@ class Actor implements RunningActor, SessionHost {
 
   received(session: Session, envelope: Envelope): void {
     if (this.#stopped) return
-    if (isCausing(envelope) && this.#poison.blocks(envelope)) {
+    if (isRequest(envelope) && this.#poison.blocks(envelope)) {
       const message = `Message rejected: an identical ${envelope.method} message crashed "${this.#self.name}" and is parked`
       return this.#refuse(session, envelope, 'poison', { code: 'PoisonMessage', message })
     }
-    if (this.#mailbox.offer({ session, envelope }, laneOf(envelope))) return this.#pump()
+    if (this.#mailbox.offer({ session, envelope }, laneOf(envelope))) return this.#scheduleTurn()
     const message = `Message rejected: the mailbox of "${this.#self.name}" is full`
     this.#refuse(session, envelope, 'overloaded', { code: 'Overloaded', message })
   }
@@ -372,9 +370,9 @@ class Actor implements RunningActor, SessionHost {
     else if (envelope.type === 'open') session.refuse(envelope.id, error)
   }
 
-  #pump(): void {
-    if (this.#pumping || this.#stopped || !this.#instance) return
-    this.#pumping = true
+  #scheduleTurn(): void {
+    if (this.#turnScheduled || this.#stopped || !this.#instance) return
+    this.#turnScheduled = true
     const slowMs = this.#slowMs
     if (slowMs > 0) this.#platform.clock.after(slowMs, () => this.#turn(1))
     else this.#platform.defer(this.#fullTurn)
@@ -383,7 +381,7 @@ class Actor implements RunningActor, SessionHost {
   readonly #fullTurn = (): void => this.#turn(messagesPerTurn)
 
   #turn(messages: number): void {
-    this.#pumping = false
+    this.#turnScheduled = false
     for (let i = 0; i < messages && !this.#stopped && !this.#paused; i++) {
       const next = this.#mailbox.take()
       if (!next) return
@@ -394,36 +392,36 @@ class Actor implements RunningActor, SessionHost {
       this.tracer.record('received', session.peerName, envelope, session)
       this.#handle(session, envelope)
     }
-    if (this.#mailbox.size > 0 && !this.#paused) this.#pump()
+    if (this.#mailbox.size > 0 && !this.#paused) this.#scheduleTurn()
   }
 
   #handle(session: Session, envelope: Envelope): void {
-    const shown = this.#watched && this.#platform.inHand && isCausing(envelope)
-    if (shown) this.#platform.inHand?.(culpritOf(envelope, formatAddress(session.peer)))
+    const isReported = this.#reportsCurrentMessage && this.#platform.currentMessage && isRequest(envelope)
+    if (isReported) this.#platform.currentMessage?.(culpritOf(envelope, formatAddress(session.peer)))
     try {
       session.handle(envelope)
     } catch (error) {
-      this.crash(error, isCausing(envelope) ? { session, envelope } : undefined)
+      this.crash(error, isRequest(envelope) ? { session, envelope } : undefined)
     }
-    if (shown) this.#platform.inHand?.(undefined)
+    if (isReported) this.#platform.currentMessage?.(undefined)
   }
 
   call(session: Session, envelope: Envelope & { type: 'call' }): void {
-    this.#work.call(session, envelope)
+    this.#handlers.call(session, envelope)
   }
 
   cast(session: Session, envelope: Envelope & { type: 'cast' }): void {
-    this.#work.cast(session, envelope)
+    this.#handlers.cast(session, envelope)
   }
 
   open(session: Session, envelope: Envelope & { type: 'open' }, stream: StreamHandle): void {
-    this.#work.open(session, envelope, stream)
+    this.#handlers.open(session, envelope, stream)
   }
 
   directory(event: MonitorEvent): void {
     if (this.#stopped) return
     this.#directory.update(event)
-    // The link closes by itself, behind the last frame; this is for a session that is still connecting.
+    // An established link closes by itself after its last frame. The timer covers a session that is still connecting.
     if (event.type === 'down' && this.#sessions.has(event.address.name))
       this.#clock.after(linkCloseGraceMs, () => this.#drop(event.address))
   }
@@ -433,7 +431,7 @@ class Actor implements RunningActor, SessionHost {
     if (session?.open && session.isWith(address)) session.shut('ActorDown', 'it died')
   }
 
-  // Inspection and the end.
+  // Inspection and shutdown.
 
   health(): ActorHealth {
     const waiting = [...this.#open].filter((session) => session.pending > 0)
@@ -475,7 +473,7 @@ class Actor implements RunningActor, SessionHost {
     return this.#deadLetters.report()
   }
 
-  park(parked: PoisonBrief['parked']): void {
+  park(parked: PoisonState['parked']): void {
     this.#poison.replace(parked)
   }
 
@@ -492,10 +490,10 @@ class Actor implements RunningActor, SessionHost {
     this.#stopped = true
     this.#offsetClock.cancelAll()
     this.#waits.stop()
-    // Nothing it waits for comes any more, and nothing it does has an effect; but what waits must not be kept for ever.
+    // No response or timer will arrive any more. Abort pending waits so that they can be garbage collected.
     this.#stopping.abort(new CodedError('Cancelled', `"${this.#self.name}" stopped`))
   }
 }
 
-/** How long a dead peer's link may take to close by itself, so that its last answers are still read. */
+/** How long a dead peer's link is left open, so that the peer's last responses are still read. */
 export const linkCloseGraceMs = 40

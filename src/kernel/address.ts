@@ -1,18 +1,18 @@
 /**
- * Who an actor is: a role, a name that is unique in its cluster, and an incarnation that grows with every restart. A
- * message for a dead incarnation is a dead letter, never delivered to its successor.
+ * Identifies one incarnation of an actor. A message addressed to a dead incarnation becomes a dead letter and is never delivered to its
+ * successor.
  */
 
 export interface Address {
-  /** What kind of actor it is: 'store-replica', 'apiserver', 'controller', 'kubelet', ... */
+  /** The kind of actor: 'store-replica', 'apiserver', 'controller', 'kubelet', ... */
   readonly role: string
   /** Unique in the cluster: 'store-1', 'deployment-controller', 'kubelet-node-1', ... */
   readonly name: string
-  /** 1 for the first start, one more for every restart. */
+  /** Starts at 1 and increases with every restart. */
   readonly incarnation: number
 }
 
-/** `role/name#incarnation`. */
+/** Formats an address as `role/name#incarnation`. */
 export function formatAddress({ role, name, incarnation }: Address): string {
   return `${role}/${name}#${incarnation}`
 }

@@ -1,7 +1,7 @@
 /** The host's side of advancing the cluster's clock; offset-clock.ts is the actor's. */
 import { CodedError } from '../base/errors.js'
 import type { Address } from './address.js'
-import { unlessGone } from './fault-table.js'
+import { ignoreIfGone } from './fault-table.js'
 import type { ClockOffset } from './offset-clock.js'
 
 type Named = Pick<Address, 'name' | 'role'>
@@ -47,7 +47,7 @@ export function createClockOffsets(targets: () => Iterable<ClockTarget>): ClockO
       totals.set(policy, total)
       for (const part of ['wallMs', 'timersMs'] as const) {
         total[part] += ms
-        await Promise.all([...targets()].map((target) => target.setClockOffset(of(target.address)).catch(unlessGone)))
+        await Promise.all([...targets()].map((target) => target.setClockOffset(of(target.address)).catch(ignoreIfGone)))
       }
     },
   }

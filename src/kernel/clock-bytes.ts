@@ -1,12 +1,12 @@
 /**
- * Vector clocks as bytes: each entry as a variable-length integer of seven bits a byte, the lowest first (LEB128). Every message carries
- * one with an entry for each actor: as msgpack it would take longer than all the rest of a small message.
+ * Encodes vector clocks as LEB128 varints: seven bits per byte, least significant first. Every message carries a clock with an entry per
+ * actor, and encoding it with msgpack would take longer than the rest of a small message.
  */
 
-/** Entries below this are put together by bits, others by arithmetic. */
+/** Values below this limit use bitwise operators. Larger ones need arithmetic, because those operators are 32-bit. */
 const bitsEnd = 2 ** 28
 
-/** How many bytes the clock takes. */
+/** Returns the encoded size of a clock. */
 export function clockBytes(clock: readonly number[]): number {
   let bytes = 0
   for (let i = 0; i < clock.length; i++) bytes += entryBytes(clock[i] as number)
@@ -20,7 +20,7 @@ function entryBytes(entry: number): number {
   return entry < bitsEnd ? 4 : 4 + entryBytes(Math.floor(entry / bitsEnd))
 }
 
-/** Writes the clock into `target` from `start` on. */
+/** Encodes a clock into `target` at offset `start`. */
 export function writeClock(clock: readonly number[], target: Uint8Array, start: number): void {
   let at = start
   for (let i = 0; i < clock.length; i++) {
@@ -32,7 +32,7 @@ export function writeClock(clock: readonly number[], target: Uint8Array, start: 
   }
 }
 
-/** The clock whose entries are the bytes from `start` on. */
+/** Decodes the clock that runs from offset `start` to the end of `source`. */
 export function readClock(source: Uint8Array, start: number): readonly number[] {
   let length = 0
   // Only the last byte of an entry is below 128.

@@ -1,7 +1,8 @@
 /**
- * Envelopes to bytes and back: one self-contained msgpack value, and behind it the sender's vector clock (clock-bytes.ts). msgpackr's shared
- * structures are not used: they corrupt silently when the two ends disagree about them. The bundle without the native addon is
- * imported, because an addon can take the whole process down with one thread.
+ * Encodes and decodes frames. A frame is a header, one self-contained msgpack value and the sender's vector clock (clock-bytes.ts).
+ *
+ * msgpackr's shared structures are disabled, because they corrupt data silently when the two ends disagree. The build without the native
+ * addon is imported, because an addon that fails in one thread can crash the whole process.
  */
 import { Packr } from 'msgpackr/pack'
 import { CodedError, messageOf } from '../base/errors.js'
@@ -10,23 +11,24 @@ import { clockBytes, readClock, writeClock } from './clock-bytes.js'
 import type { Envelope } from './envelope.js'
 import { envelopeOf, fieldsOf } from './envelope-fields.js'
 
-/** First byte of every frame; changes with the meaning of the rest. */
+/** The first byte of every frame. Increment it when the format changes. */
 const frameVersion = 3
 
 /**
- * The version, and in four bytes where the msgpack value ends. The clock lies behind that: the library reads what is short more quickly.
+ * The header holds the version (1 byte) and the offset at which the msgpack value ends (4 bytes). The clock is kept outside that value
+ * because msgpackr decodes short input faster.
  */
 const headBytes = 5
 
 const packr = new Packr({ useRecords: false, moreTypes: false, int64AsType: 'number' })
 
 /**
- * Where values are packed, to be copied from: by itself the library takes new memory for each, which is garbage at once. Made by the library, so
- * that it is of the kind that it writes texts into fastest.
+ * A reusable encoding buffer. Without it, msgpackr allocates memory for each value, which becomes garbage at once. msgpackr creates the
+ * buffer, so that it has the type into which msgpackr writes strings fastest.
  */
 const scratch = packr.pack(new Uint8Array(64 * 1024))
 
-/** One frame in a buffer of its own, so that it can be transferred. Throws code 'BadMessage'. */
+/** Encodes an envelope into a new buffer, which can be transferred to another thread. Throws code 'BadMessage'. */
 export function encodeEnvelope(envelope: Envelope): Uint8Array<ArrayBuffer> {
   let packed: Uint8Array
   try {
@@ -47,10 +49,10 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array<ArrayBuffer> {
   return frame
 }
 
-/** Of the msgpack value: one object for all, as every message is read with it. */
+/** The position of the msgpack value in a frame. Reused to save an allocation per message. */
 const bounds = { start: headBytes, end: 0 }
 
-/** The envelope in a frame; byte arrays in it are views of the frame. Throws code 'BadMessage'. */
+/** Decodes a frame. Byte arrays in the result are views of the frame. Throws code 'BadMessage'. */
 export function decodeEnvelope(frame: Uint8Array): Envelope {
   if (frame[0] !== frameVersion) throw new CodedError('BadMessage', `Cannot decode a message: version ${frame[0]} is not ${frameVersion}`)
   const end = (frame[1] as number) | ((frame[2] as number) << 8) | ((frame[3] as number) << 16) | ((frame[4] as number) << 24)
@@ -66,12 +68,12 @@ export function decodeEnvelope(frame: Uint8Array): Envelope {
   return envelope
 }
 
-/** 16 hexadecimal digits over a value's encoding: the same data built in the same order has the same digest. Not for secrets. */
+/** Returns a non-cryptographic hash of a value's encoding, as 16 hex digits. The order of object keys affects it. */
 export function digestOf(value: unknown): string {
   const bytes = packr.pack(value)
   let a = 0x811c9dc5
   let b = 0x01000193
-  // FNV-1a in two lanes.
+  // Two 32-bit hashes: FNV-1a, and a variant with other constants.
   for (let i = 0; i < bytes.length; i++) {
     const byte = bytes[i] as number
     a = Math.imul(a ^ byte, 0x01000193)

@@ -1,12 +1,12 @@
 /**
- * The Context: all that a behaviour may touch of the world. It is the same interface on threads and in the simulator;
- * what else a component needs (a disk, a socket, a runtime) is a port that its entry hands it beside the context.
+ * Context is a behaviour's only access to time, randomness and other actors. It is the same on threads and in the simulator. Anything else
+ * that a component needs, such as a disk, a socket or a container runtime, is a port that its entry passes to init.
  */
 import type { Clock } from '../base/clock.js'
 import type { Ids } from '../base/ids.js'
 import type { Logger } from '../base/log.js'
+import type { Metrics } from '../base/metrics.js'
 import type { Random } from '../base/random.js'
-import type { Metrics } from '../telemetry/metrics.js'
 import type { Address } from './address.js'
 import type { Faults } from './faults.js'
 import type { Protocol } from './protocol.js'
@@ -15,7 +15,7 @@ import type { Stream } from './stream.js'
 export interface Context {
   readonly self: Address
   readonly clock: Clock
-  /** The clock without the host's advances (offset-clock.ts), for timeouts of I/O. */
+  /** A clock that ignores clock advances (offset-clock.ts). Use it for I/O timeouts. */
   readonly steadyClock?: Clock
   readonly random: Random
   readonly ids: Ids
@@ -23,32 +23,32 @@ export interface Context {
   readonly metrics: Metrics
   /** Aborted when the actor is asked to stop, before Instance.terminate is called. */
   readonly signal: AbortSignal
-  /** A handle on whoever bears this name; it follows restarts. Costs nothing, connects at the first use. */
+  /** Returns a reference to the actor with this name. The reference survives restarts and connects on first use. */
   actor<P extends Protocol>(name: string): ActorRef<P>
-  /** Names of the actors that run now, in order of name. */
+  /** Returns the addresses of the running actors, sorted by name. */
   running(): readonly Address[]
   /**
-   * Calls `listener` whenever an actor of this name starts ('up': its init is done) or dies ('down'). When one runs
-   * already, 'up' is called in a later turn.
+   * Calls `listener` whenever the named actor finishes its init ('up') or exits ('down'). If the actor is already running, 'up' is
+   * delivered asynchronously.
    */
   monitor(name: string, listener: (event: MonitorEvent) => void): { cancel(): void }
   /**
-   * Runs a loop of the actor's own beside its handlers. When it rejects for another reason than the actor's stop, the
-   * actor crashes: a background failure is never swallowed.
+   * Runs a background task. If the task rejects before the actor is asked to stop, the actor crashes, so a background failure is never
+   * swallowed.
    */
   spawn(label: string, run: () => Promise<void>): void
-  /** Crashes the actor: its supervisor decides what follows. For bugs and broken ports, not for bad input. */
+  /** Crashes the actor and leaves the rest to its supervisor. Use it for bugs and broken ports, not for bad input. */
   crash(error: unknown): void
   /**
-   * Asks to be stopped: its work is done. It ends as 'shutdown', after its terminate; a permanent child is started again.
-   * Absent where there is no stage.
+   * Asks the host to stop this actor because its work is done. Instance.terminate runs and the exit reason is 'shutdown'. A permanent child
+   * is restarted. Absent when there is no host.
    */
   finish?(): void
   /** Asks the supervisor to start or release the thread of an on-demand worker. Requests arrive in order. */
   supervise?(request: SupervisorRequest): void
   /** Reports a lasting problem, such as a stuck informer, in `troupe ps` and `status`. An undefined message clears the key. */
   problem?(key: string, message: string | undefined): void
-  /** The faults in force, for who carries those of its own layer out; absent where there is no stage. */
+  /** The injected faults, for components that implement a fault layer themselves. Absent when there is no host. */
   readonly faults?: Faults
 }
 
@@ -64,29 +64,29 @@ export interface MonitorEvent {
 }
 
 export interface CallOptions {
-  /** Milliseconds until the call settles as DeadlineExceeded; default limits.callTimeoutMsDefault. */
+  /** Milliseconds until the call fails with DeadlineExceeded. Default: limits.callTimeoutMsDefault. */
   readonly timeoutMs?: number
   readonly signal?: AbortSignal
 }
 
 export interface StreamOptions {
-  /** Items the peer may send ahead of what was read; default limits.streamCreditItemsDefault. */
+  /** How many unread items the peer may send. Default: limits.streamCreditItemsDefault. */
   readonly credit?: number
   readonly signal?: AbortSignal
 }
 
-/** A typed handle on an actor by name. */
+/** A typed reference to an actor, by name. */
 export interface ActorRef<P extends Protocol> {
   readonly name: string
-  /** Settles always. Rejects with a CodedError: the peer's code (failed), or a KernelErrorCode. */
+  /** Sends a request. The promise always settles. It rejects with a CodedError that has the peer's code or a KernelErrorCode. */
   call<M extends keyof P['calls'] & string>(
     method: M,
     params: P['calls'][M]['params'],
     options?: CallOptions,
   ): Promise<P['calls'][M]['result']>
-  /** Sends and forgets; a dead or full peer makes it a dead letter. */
+  /** Sends a one-way message. If the peer is dead or its mailbox is full, the message becomes a dead letter. */
   cast<M extends keyof P['casts'] & string>(method: M, params: P['casts'][M]): void
-  /** Opens a stream. Errors of opening arrive as the stream's end. */
+  /** Opens a stream. If opening fails, the stream closes with the error. */
   stream<M extends keyof P['streams'] & string>(
     method: M,
     params: P['streams'][M]['params'],

@@ -1,27 +1,26 @@
 /**
- * Messages that nobody will act on: counted by reason, and the last ones kept to be read. A dead letter is news of a
- * fault or of a race, never an error by itself: the sender of a call or stream was told, the sender of a cast asked not
- * to be. docs/internals/messages.md has the table of reasons.
+ * Counts undeliverable messages by reason and keeps the most recent ones. A dead letter points to a fault or a race, but is not an error in
+ * itself: a failed call or stream is reported to its sender, and a cast promises no delivery. docs/internals/messages.md lists the reasons.
  */
-import type { Metrics } from '../telemetry/metrics.js'
+import type { Metrics } from '../base/metrics.js'
 import type { Envelope } from './envelope.js'
 
 export type DeadLetterReason =
-  /** Nobody of that name runs, or whoever did was gone before the message left. Kept by the sender. */
+  /** The recipient is not running, or exited before the message was sent. Recorded by the sender. */
   | 'not-running'
   /** The mailbox was full. */
   | 'overloaded'
-  /** There is no handler of that name. */
+  /** The recipient has no handler for the method. */
   | 'no-such-method'
-  /** The frame was no envelope. */
+  /** The frame could not be decoded. */
   | 'bad-frame'
-  /** An answer came to a call that no longer waited: it was cancelled, or its deadline had passed. */
+  /** A response arrived after its call was cancelled or had timed out. */
   | 'late'
-  /** The same message crashed the actor before: it is parked (poison.ts). */
+  /** The message is parked because it crashed the recipient before (poison.ts). */
   | 'poison'
 
-/** One of them. `at` is the clock's wall time; names without an incarnation are those of actors never reached. */
-export interface DeadLetter {
+/** `at` is wall time. `from` and `to` are addresses, or bare names for actors that were never reached. */
+interface DeadLetter {
   readonly at: number
   readonly reason: DeadLetterReason
   readonly from: string
@@ -32,7 +31,7 @@ export interface DeadLetter {
 
 export interface DeadLetterReport {
   readonly counts: Readonly<Record<string, number>>
-  /** The last ones, oldest first. */
+  /** The most recent dead letters, oldest first. */
   readonly recent: readonly DeadLetter[]
 }
 

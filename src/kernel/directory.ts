@@ -1,33 +1,31 @@
-/**
- * Who runs now, as one actor knows it: kept up to date by its host, which tells every actor of every start and death.
- */
+/** One actor's view of which actors are running. The host updates it on every start and exit. */
 import type { Address } from './address.js'
 import type { MonitorEvent } from './context.js'
 
 export interface Directory {
   lookup(name: string): Address | undefined
-  /** In order of name. */
+  /** Sorted by name. */
   running(): readonly Address[]
-  /** A start or death that the host reports. A death of another incarnation than the one known is ignored. */
+  /** Applies a start or an exit. Stale events, such as the exit of an earlier incarnation, are ignored. */
   update(event: MonitorEvent): void
-  /** Listeners are called in later turns, in the order of events. */
+  /** Listeners are called asynchronously, in event order. */
   monitor(name: string, listener: (event: MonitorEvent) => void): { cancel(): void }
 }
 
 export function createDirectory(defer: (run: () => void) => void): Directory {
   const actors = new Map<string, Address>()
   const listeners = new Map<string, Set<(event: MonitorEvent) => void>>()
-  /** Made when it is asked for, and kept until somebody comes or goes. */
-  let inOrder: readonly Address[] | undefined
-  const tell = (listener: (event: MonitorEvent) => void, name: string, event: MonitorEvent) =>
+  /** The cached result of running(), cleared by every start or exit. */
+  let sorted: readonly Address[] | undefined
+  const notify = (listener: (event: MonitorEvent) => void, name: string, event: MonitorEvent) =>
     defer(() => {
       if (listeners.get(name)?.has(listener)) listener(event)
     })
   return {
     lookup: (name) => actors.get(name),
     running() {
-      inOrder ??= [...actors.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
-      return inOrder
+      sorted ??= [...actors.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+      return sorted
     },
     update(event) {
       const { name, incarnation } = event.address
@@ -39,16 +37,16 @@ export function createDirectory(defer: (run: () => void) => void): Directory {
         if (known?.incarnation !== incarnation) return
         actors.delete(name)
       }
-      inOrder = undefined
-      for (const listener of listeners.get(name) ?? []) tell(listener, name, event)
+      sorted = undefined
+      for (const listener of listeners.get(name) ?? []) notify(listener, name, event)
     },
     monitor(name, listener) {
-      const own = (event: MonitorEvent) => listener(event)
+      const subscription = (event: MonitorEvent) => listener(event)
       const set = listeners.get(name) ?? new Set()
-      listeners.set(name, set.add(own))
+      listeners.set(name, set.add(subscription))
       const address = actors.get(name)
-      if (address) tell(own, name, { type: 'up', address })
-      return { cancel: () => void set.delete(own) }
+      if (address) notify(subscription, name, { type: 'up', address })
+      return { cancel: () => void set.delete(subscription) }
     },
   }
 }

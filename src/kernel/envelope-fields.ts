@@ -1,6 +1,6 @@
 /**
- * Envelopes as they travel: their fields alone, in a fixed order, behind the number of their type. Writing and reading the names of fields
- * takes as long as all the rest of a small message.
+ * Converts envelopes to and from their wire form: an array of field values in a fixed order, led by a type number. Encoding field names
+ * would take as long as the rest of a small message.
  */
 import type { Envelope, Side, Trace } from './envelope.js'
 
@@ -17,7 +17,7 @@ const types: Readonly<Record<Envelope['type'], number>> = {
   close: 9,
 }
 
-/** `[type, slot, span, ...]`, without the clock, which travels beside them; what is absent is null. */
+/** Returns `[type, slot, span, ...]`, with null for absent fields. The vector clock is encoded separately. */
 export function fieldsOf(envelope: Envelope): readonly unknown[] {
   const { slot = null, span = null } = envelope.trace
   const type = types[envelope.type]
@@ -45,7 +45,7 @@ export function fieldsOf(envelope: Envelope): readonly unknown[] {
   }
 }
 
-/** The envelope of these fields and this clock; undefined when they are none's. */
+/** Rebuilds an envelope. Returns undefined if `fields` is not an array or its type is unknown. */
 export function envelopeOf(fields: unknown, clock: readonly number[]): Envelope | undefined {
   if (!Array.isArray(fields)) return undefined
   const trace = traceOf(fields, clock)

@@ -1,18 +1,18 @@
 /**
- * The only shapes that travel between actors. An envelope belongs to one link, that is to one pair of incarnations:
- * ids are the sender's counters and mean nothing elsewhere. docs/internals/messages.md has the table.
+ * The message types that actors exchange; docs/internals/messages.md has the table. An envelope belongs to one link, that is, to one pair
+ * of incarnations. Its id comes from the requester's counter and means nothing on other links.
  *
- * `side` names a stream's end: 'opener' or 'acceptor'. A stream's id is always the opener's.
+ * `side` says which end of a stream sent the envelope. Both ends use the id that the opener chose.
  */
 import type { WireError } from '../base/errors.js'
 
-/** What every envelope carries: the sender's vector clock and the span it belongs to. */
+/** Causality metadata, carried by every envelope. */
 export interface Trace {
-  /** Vector clock: entry i is the count of events of the actor in slot i that the sender knew of. */
+  /** Vector clock: entry i counts the events of the actor in slot i that the sender knew of. */
   readonly clock: readonly number[]
-  /** The sender's slot: with its entry of the clock it names the sending among all of a run. */
+  /** The sender's slot. Together with that slot's clock entry, it identifies the send event within a run. */
   readonly slot?: number
-  /** W3C trace-context span of the work that sent this, when there is one. */
+  /** The W3C trace-context span of the work that sent the message, if any. */
   readonly span?: string
 }
 
@@ -45,8 +45,8 @@ export type Envelope =
   | { readonly type: 'close'; readonly id: number; readonly side: Side; readonly error?: WireError; readonly trace: Trace }
 
 /**
- * Whether an envelope may overtake data: what only takes work away or lets work go on. 'end' and 'close' may not, they
- * stand behind their stream's items.
+ * Whether an envelope may overtake data messages. Control messages only cancel or unblock work. 'end' and 'close' are not control messages,
+ * because they must follow their stream's items.
  */
 export function isControl(envelope: Envelope): boolean {
   return envelope.type === 'cancel' || envelope.type === 'credit' || envelope.type === 'result' || envelope.type === 'failure'

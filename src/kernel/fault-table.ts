@@ -1,24 +1,24 @@
 /**
- * The faults a host keeps in force, by actor: an incarnation gets them before its first step, so that between a death
- * and the next life nothing slips through.
+ * The host's record of injected faults, by actor name. A new incarnation receives its faults before it runs any code, so a restart leaves
+ * no window without them.
  */
 import { CodedError, codeOf } from '../base/errors.js'
 import type { FaultSpec } from './faults.js'
 import type { FaultHit, FaultHost } from './host.js'
 
-/** One incarnation that can be hurt. */
+/** An incarnation into which faults can be injected. */
 export interface FaultTarget {
   fault(spec: FaultSpec): Promise<void>
   heal(id: string): Promise<number>
 }
 
 export interface FaultTable extends FaultHost {
-  /** What the next incarnation of this name begins with. */
+  /** Returns the faults that the next incarnation of this actor starts with. */
   of(name: string): readonly FaultSpec[]
   hit(hit: FaultHit): void
 }
 
-/** `target` is the incarnation of a name that runs or starts now. */
+/** `target` returns the running or starting incarnation of an actor. */
 export function createFaultTable(target: (name: string) => FaultTarget | undefined): FaultTable {
   const tables = new Map<string, Map<string, FaultSpec>>()
   const listeners = new Set<(hit: FaultHit) => void>()
@@ -32,11 +32,11 @@ export function createFaultTable(target: (name: string) => FaultTarget | undefin
         const table = tables.get(name) ?? new Map<string, FaultSpec>()
         tables.set(name, table.set(spec.id, spec))
       }
-      await target(name)?.fault(spec).catch(unlessGone)
+      await target(name)?.fault(spec).catch(ignoreIfGone)
     },
     async heal(name, id) {
       tables.get(name)?.delete(id)
-      return (await target(name)?.heal(id).catch(unlessGone)) ?? 0
+      return (await target(name)?.heal(id).catch(ignoreIfGone)) ?? 0
     },
     onFaultHit(listener) {
       listeners.add(listener)
@@ -49,8 +49,8 @@ function endsIncarnation({ layer, type }: FaultSpec): boolean {
   return layer === 'actor' && (type === 'hang' || type === 'out-of-memory')
 }
 
-/** A dead or hung incarnation needs no healing: its successor begins with what is in the table. */
-export function unlessGone(error: unknown): undefined {
+/** Ignores the errors of a dead or hung incarnation. Its successor gets its faults from the table. */
+export function ignoreIfGone(error: unknown): undefined {
   const code = codeOf(error)
   if (code !== 'ActorDown' && code !== 'DeadlineExceeded') throw error instanceof Error ? error : new CodedError('Internal', String(error))
   return undefined

@@ -1,56 +1,55 @@
 /**
- * Faults in force on one actor, as data. The actor's own machinery acts on those of the layers 'actor', 'message' and
- * 'clock'; what a component or its port does is asked for by it: the API server looks up 'api', a replica's disk 'disk'.
- * Nothing here costs a cluster without faults more than the look at an empty list. Read next: faulty-link.ts,
- * faulty-clock.ts, and src/chaos for what makes such specs of a plan.
+ * Fault specs, and the set of faults active on one actor. The kernel implements the layers 'actor', 'message' (faulty-link.ts) and 'clock'
+ * (faulty-clock.ts). Components implement the others: the API server reads 'api', a replica's disk 'disk' and the kubelet 'pod'. Without
+ * faults, the only cost is a check for an empty list. src/chaos turns a chaos plan into these specs.
  */
 import type { Address } from './address.js'
 
 export type FaultLayer = 'actor' | 'message' | 'api' | 'disk' | 'clock' | 'pod'
 
-/** What happens to the actor itself. */
+/** A fault of the actor itself. */
 export type ActorFault =
-  /** No message is handled and no timer fires; I/O that is under way still ends. */
+  /** No message is handled and no timer fires. I/O in progress still completes. */
   | { readonly layer: 'actor'; readonly type: 'pause' }
-  /** Every message takes this much longer. */
+  /** Adds a delay to the handling of every message. */
   | { readonly layer: 'actor'; readonly type: 'slow'; readonly perMessageMs: number }
-  /** The event loop stands still: for so long, or until somebody ends it. */
+  /** Blocks the event loop for `forMs`, or until the actor is killed. */
   | { readonly layer: 'actor'; readonly type: 'hang'; readonly forMs?: number }
-  /** Memory is taken until there is none. */
+  /** Allocates memory until the heap is exhausted. */
   | { readonly layer: 'actor'; readonly type: 'out-of-memory' }
 
-/** What happens to messages that the actor sends to peers of these names or roles (globs). */
+/** A fault of the messages that the actor sends. `peers` holds globs that match the recipients' names or roles. */
 export type MessageFault = { readonly layer: 'message'; readonly peers: readonly string[] } & (
   | { readonly type: 'delay'; readonly delayMs: number; readonly jitterMs: number; readonly probability: number }
-  /** Casts only: each is late by up to `windowMs` and may be overtaken. */
+  /** Casts only: delays each by up to `windowMs`, so that later messages may overtake it. */
   | { readonly type: 'reorder'; readonly windowMs: number; readonly probability: number }
   /** Casts only. */
   | { readonly type: 'drop'; readonly probability: number }
   /** Casts only. */
   | { readonly type: 'duplicate'; readonly probability: number }
-  /** Casts are lost; all else stands still until it is healed, as on a broken network under TCP. */
+  /** Drops casts and holds all other messages until healed, like TCP on a partitioned network. */
   | { readonly type: 'cut' }
-  /** Everything stands still until it is healed. */
+  /** Holds all messages until healed. */
   | { readonly type: 'clog' }
 )
 
-/** What the actor reads off its clock. */
-export type ClockFault =
-  /** Wall time is off by so much. */
+/** A fault of the actor's clock. */
+type ClockFault =
+  /** Shifts wall time. */
   | { readonly layer: 'clock'; readonly type: 'skew'; readonly offsetMs: number }
-  /** Both clocks leap ahead by so much at once, as after a machine's sleep. */
+  /** Moves wall time and monotonic time forward at once, as when a machine resumes from sleep. */
   | { readonly layer: 'clock'; readonly type: 'jump'; readonly byMs: number }
-  /** Both clocks and all timers run this many times as fast. */
+  /** Multiplies the speed of wall time, monotonic time and timers by `rate`. */
   | { readonly layer: 'clock'; readonly type: 'drift'; readonly rate: number }
 
-/** What a component or its port does; its own protocol says which types and parameters there are. */
-export interface PortFault {
+/** A fault that a component or its port implements. The component's protocol defines the types and parameters. */
+interface PortFault {
   readonly layer: 'api' | 'disk'
   readonly type: string
 }
 
 /** On a kubelet: the containers of this pod cannot run. */
-export interface PodFailure {
+interface PodFailure {
   readonly layer: 'pod'
   readonly type: 'failure'
   readonly uid: string
@@ -60,29 +59,29 @@ export type FaultSpec = { readonly id: string } & (ActorFault | MessageFault | C
 /** The specs of one layer. */
 export type FaultOf<L extends FaultLayer> = Extract<FaultSpec, { readonly layer: L }>
 
-/** What components see of the faults in force. */
+/** A component's view of the active faults. */
 export interface Faults {
-  /** Those of a layer, oldest first. */
+  /** Returns the active faults of a layer, oldest first. */
   of<L extends FaultLayer>(layer: L): readonly FaultOf<L>[]
-  /** Whether any fault is in force. */
+  /** Whether any fault is active. */
   any?(): boolean
   /** Calls `listener` after each change. */
   onChange(listener: () => void): { cancel(): void }
-  /** The fault has acted once more. */
+  /** Counts a hit: one occasion on which the fault took effect. */
   hit(id: string): void
 }
 
-export interface FaultBoard extends Faults {
-  /** Puts a fault in force, in place of one with the same id. */
+export interface FaultSet extends Faults {
+  /** Activates a fault, replacing any with the same id. */
   apply(spec: FaultSpec): void
-  /** Ends it; returns how often it acted. Nothing happens when there is none. */
+  /** Removes a fault, if it is active, and returns its hit count. */
   heal(id: string): number
 }
 
 const none: readonly never[] = []
 
-/** A board without faults. `onHit` is told of each fault's 1st, 2nd, 4th, 8th, ... action, and of every one of an observer's. */
-export function createFaultBoard(onHit: (id: string, count: number) => void = () => {}): FaultBoard {
+/** `onHit` is called on each fault's 1st, 2nd, 4th, 8th, ... hit, and on every hit of an 'observe' fault. */
+export function createFaultSet(onHit: (id: string, count: number) => void = () => {}): FaultSet {
   const specs = new Map<string, FaultSpec>()
   const hits = new Map<string, number>()
   const listeners = new Set<() => void>()
@@ -117,7 +116,7 @@ export function createFaultBoard(onHit: (id: string, count: number) => void = ()
   }
 }
 
-/** Whether a text is meant by a glob: `*` stands for any characters, everything else for itself. */
+/** Matches `text` against a glob in which `*` stands for any characters and nothing else is special. */
 export function matchesGlob(glob: string, text: string): boolean {
   if (!glob.includes('*')) return glob === text
   const parts = glob.split('*')
@@ -132,7 +131,7 @@ export function matchesGlob(glob: string, text: string): boolean {
   return true
 }
 
-/** Whether an actor is meant by one of these globs, by its name or its role. */
+/** Whether any of the globs matches the actor's name or role. */
 export function matchesActor(globs: readonly string[], { name, role }: Pick<Address, 'name' | 'role'>): boolean {
   return globs.some((glob) => matchesGlob(glob, name) || matchesGlob(glob, role))
 }

@@ -1,34 +1,34 @@
 /**
- * A Clock that is wrong as the faults in force say: off, ahead, too fast or too slow. Monotonic time never goes back,
- * also when a fault begins or is healed: a leap is kept, a drift goes on from where it got to. A timer that was set before an actor's first clock fault
- * keeps its time, a period takes the faulty clock's from its next tick on.
+ * A Clock that applies skew, jump and drift faults. Monotonic time never goes backwards, even when a fault starts or is healed: a jump is
+ * permanent, and time continues from wherever a drift left it. Timers set before the actor's first clock fault are unaffected. A periodic
+ * timer follows the faulty clock from its next tick.
  */
 import type { Clock, Timer } from '../base/clock.js'
 import type { Faults } from './faults.js'
 
-interface Pending {
+interface PendingTimer {
   readonly run: () => void
   /** On the faulty monotonic clock. */
   readonly dueAt: number
   timer: Timer
 }
 
-/** `clock` with the faults of layer 'clock'. Until there is the first one, all is handed through. */
+/** Wraps `clock` with the faults of the 'clock' layer. Until the first such fault, calls pass straight through. */
 export function createFaultyClock(clock: Clock, faults: Faults): Clock {
   /** Faulty monotonic time = own + (real - at) * rate. */
   let anchor = { at: 0, own: 0, rate: 1 }
   let wallOffset = 0
-  let touched = false
+  let wasFaulted = false
   const jumped = new Set<string>()
-  const pending = new Set<Pending>()
+  const pending = new Set<PendingTimer>()
 
-  const monotonic = (): number => (touched ? anchor.own + (clock.monotonic() - anchor.at) * anchor.rate : clock.monotonic())
+  const monotonic = (): number => (wasFaulted ? anchor.own + (clock.monotonic() - anchor.at) * anchor.rate : clock.monotonic())
 
   faults.onChange(() => {
     const active = faults.of('clock')
-    if (active.length === 0 && !touched) return
+    if (active.length === 0 && !wasFaulted) return
     const now = monotonic()
-    let leap = 0
+    let jumpMs = 0
     let rate = 1
     wallOffset = 0
     for (const fault of active) {
@@ -36,41 +36,41 @@ export function createFaultyClock(clock: Clock, faults: Faults): Clock {
       else if (fault.type === 'drift') rate *= fault.rate
       else if (!jumped.has(fault.id)) {
         jumped.add(fault.id)
-        leap += fault.byMs
+        jumpMs += fault.byMs
       }
       faults.hit(fault.id)
     }
-    touched = true
-    anchor = { at: clock.monotonic(), own: now + leap, rate }
-    // What was set before fires when the faulty clock says so.
-    for (const one of [...pending]) {
-      one.timer.cancel()
-      arm(one)
+    wasFaulted = true
+    anchor = { at: clock.monotonic(), own: now + jumpMs, rate }
+    // Reschedule pending timers for the new offset and rate.
+    for (const entry of [...pending]) {
+      entry.timer.cancel()
+      arm(entry)
     }
   })
 
-  function arm(one: Pending): void {
-    one.timer = clock.after(Math.max(0, (one.dueAt - monotonic()) / anchor.rate), () => {
-      pending.delete(one)
-      one.run()
+  function arm(entry: PendingTimer): void {
+    entry.timer = clock.after(Math.max(0, (entry.dueAt - monotonic()) / anchor.rate), () => {
+      pending.delete(entry)
+      entry.run()
     })
   }
 
   function after(delayMs: number, run: () => void): Timer {
-    if (!touched) return clock.after(delayMs, run)
-    const one: Pending = { run, dueAt: monotonic() + delayMs, timer: idle }
-    pending.add(one)
-    arm(one)
+    if (!wasFaulted) return clock.after(delayMs, run)
+    const entry: PendingTimer = { run, dueAt: monotonic() + delayMs, timer: noTimer }
+    pending.add(entry)
+    arm(entry)
     return {
       cancel() {
-        pending.delete(one)
-        one.timer.cancel()
+        pending.delete(entry)
+        entry.timer.cancel()
       },
     }
   }
 
   return {
-    now: () => (touched ? Math.floor(clock.now() + monotonic() - clock.monotonic() + wallOffset) : clock.now()),
+    now: () => (wasFaulted ? Math.floor(clock.now() + monotonic() - clock.monotonic() + wallOffset) : clock.now()),
     monotonic,
     after,
     every(periodMs, run) {
@@ -85,9 +85,12 @@ export function createFaultyClock(clock: Clock, faults: Faults): Clock {
   }
 }
 
-const idle: Timer = { cancel() {} }
+const noTimer: Timer = { cancel() {} }
 
-/** A clock whose timers run through `guard`, which holds them back while the actor is paused and drops them once it is dead. */
+/**
+ * Wraps a clock so that timer callbacks run through `guard`, which defers them while the actor is paused and drops them once it has
+ * stopped.
+ */
 export function guardClock(clock: Clock, guard: (run: () => void) => void): Clock {
   return {
     now: () => clock.now(),

@@ -1,10 +1,12 @@
 /**
- * A Link whose sending end loses, repeats, delays, reorders and holds frames as the faults in force say. It stands above
- * the codec and breaks no promise of the protocol: only casts, which may be lost, are dropped, repeated or overtaken;
- * calls, answers and streams are late or stand still, in order, as they would be under TCP on a broken network.
+ * A Link that drops, duplicates, delays, reorders or holds outgoing frames, according to the active faults. It handles whole frames and
+ * keeps the protocol's guarantees: only casts, which promise no delivery, are dropped, duplicated or reordered. Calls, responses and
+ * streams are delayed or held in order, like TCP on a bad network.
  *
- * Invariants: 1. what is no cast leaves in the order it was sent. 2. a frame that is held leaves once all that holds it is
- * healed. 3. after close() nothing leaves.
+ * Invariants:
+ * 1. Frames other than casts are delivered in the order in which they were sent.
+ * 2. A held frame is delivered once every fault that holds it is healed.
+ * 3. Nothing is delivered after close().
  */
 import type { Clock, Timer } from '../base/clock.js'
 import type { Random } from '../base/random.js'
@@ -12,13 +14,13 @@ import { decodeEnvelope } from './codec.js'
 import { type FaultOf, type Faults, matchesActor } from './faults.js'
 import type { Link } from './link.js'
 
-/** Frames one link holds at most; beyond it casts are lost. Calls and streams bound themselves by deadlines and credit. */
+/** Once a link holds this many frames, it drops casts. Calls and streams are already bounded by deadlines and credit. */
 const heldFramesMax = 10_000
 
-interface Held {
+interface HeldFrame {
   readonly frame: Uint8Array<ArrayBuffer>
   readonly dueAt: number
-  readonly by: Set<string>
+  readonly heldBy: Set<string>
 }
 
 export interface FaultyLinkOptions {
@@ -27,19 +29,19 @@ export interface FaultyLinkOptions {
   readonly random: Random
 }
 
-/** What the faults make of one frame. */
-interface Fate {
+/** The combined effect of the active faults on one frame. */
+interface FrameEffects {
   lost: boolean
   copies: number
   delayMs: number
-  /** Set for a cast that others may overtake. */
-  strayMs: number
-  readonly by: Set<string>
+  /** The reordering window of a cast, or 0 if the frame keeps its place. */
+  reorderWindowMs: number
+  readonly heldBy: Set<string>
 }
 
-/** `link` with the faults of layer 'message' that mean its peer, on what is sent into it. */
+/** Wraps `link` so that outgoing frames are subject to the 'message' faults that match its peer. */
 export function createFaultyLink(link: Link, { faults, clock, random }: FaultyLinkOptions): Link {
-  const queue: Held[] = []
+  const queue: HeldFrame[] = []
   let timer: Timer | undefined
   let closed = false
   const watching = faults.onChange(() => release())
@@ -55,30 +57,30 @@ export function createFaultyLink(link: Link, { faults, clock, random }: FaultyLi
     timer = undefined
     if (queue.length === 0) return
     const active = new Set(faults.of('message').map(({ id }) => id))
-    for (const held of queue) for (const id of held.by) if (!active.has(id)) held.by.delete(id)
+    for (const held of queue) for (const id of held.heldBy) if (!active.has(id)) held.heldBy.delete(id)
     const now = clock.monotonic()
     let head = queue[0]
-    while (head && head.by.size === 0 && head.dueAt <= now) {
+    while (head && head.heldBy.size === 0 && head.dueAt <= now) {
       queue.shift()
       link.send(head.frame)
       head = queue[0]
     }
-    if (head && head.by.size === 0) timer = clock.after(head.dueAt - now, release)
+    if (head && head.heldBy.size === 0) timer = clock.after(head.dueAt - now, release)
   }
 
-  function carry(frame: Uint8Array<ArrayBuffer>, active: readonly FaultOf<'message'>[]): void {
+  function sendWithFaults(frame: Uint8Array<ArrayBuffer>, active: readonly FaultOf<'message'>[]): void {
     const isCast = decodeEnvelope(frame).type === 'cast'
-    const fate: Fate = { lost: false, copies: 1, delayMs: 0, strayMs: 0, by: new Set() }
-    for (const fault of active) suffer(fault, fate, { isCast, random, hit: (id) => faults.hit(id) })
-    if (fate.lost || (isCast && queue.length >= heldFramesMax)) return
-    for (let copy = 1; copy <= fate.copies; copy++) {
-      const own = copy < fate.copies ? frame.slice() : frame
-      if (fate.strayMs > 0 && fate.by.size === 0)
-        clock.after(fate.delayMs + random.float() * fate.strayMs, () => {
-          if (!closed) link.send(own)
+    const effects: FrameEffects = { lost: false, copies: 1, delayMs: 0, reorderWindowMs: 0, heldBy: new Set() }
+    for (const fault of active) applyFault(fault, effects, { isCast, random, hit: (id) => faults.hit(id) })
+    if (effects.lost || (isCast && queue.length >= heldFramesMax)) return
+    for (let copy = 1; copy <= effects.copies; copy++) {
+      const bytes = copy < effects.copies ? frame.slice() : frame
+      if (effects.reorderWindowMs > 0 && effects.heldBy.size === 0)
+        clock.after(effects.delayMs + random.float() * effects.reorderWindowMs, () => {
+          if (!closed) link.send(bytes)
         })
-      else if (queue.length === 0 && fate.by.size === 0 && fate.delayMs === 0) link.send(own)
-      else queue.push({ frame: own, dueAt: clock.monotonic() + fate.delayMs, by: new Set(fate.by) })
+      else if (queue.length === 0 && effects.heldBy.size === 0 && effects.delayMs === 0) link.send(bytes)
+      else queue.push({ frame: bytes, dueAt: clock.monotonic() + effects.delayMs, heldBy: new Set(effects.heldBy) })
     }
     release()
   }
@@ -89,7 +91,7 @@ export function createFaultyLink(link: Link, { faults, clock, random }: FaultyLi
       if (closed) return
       const all = faults.of('message')
       if (all.length === 0 && queue.length === 0) return link.send(frame)
-      carry(
+      sendWithFaults(
         frame,
         all.filter(({ peers }) => matchesActor(peers, link.peer)),
       )
@@ -106,28 +108,28 @@ export function createFaultyLink(link: Link, { faults, clock, random }: FaultyLi
   }
 }
 
-function suffer(
+function applyFault(
   fault: FaultOf<'message'>,
-  fate: Fate,
+  effects: FrameEffects,
   { isCast, random, hit }: { readonly isCast: boolean; readonly random: Random; readonly hit: (id: string) => void },
 ): void {
   switch (fault.type) {
     case 'clog':
-      fate.by.add(fault.id)
+      effects.heldBy.add(fault.id)
       return hit(fault.id)
     case 'cut':
-      if (isCast) fate.lost = true
-      else fate.by.add(fault.id)
+      if (isCast) effects.lost = true
+      else effects.heldBy.add(fault.id)
       return hit(fault.id)
     case 'delay':
       if (!random.chance(fault.probability)) return
-      fate.delayMs += fault.delayMs + random.float() * fault.jitterMs
+      effects.delayMs += fault.delayMs + random.float() * fault.jitterMs
       return hit(fault.id)
     default:
       if (!isCast || !random.chance(fault.probability)) return
-      if (fault.type === 'drop') fate.lost = true
-      else if (fault.type === 'duplicate') fate.copies = 2
-      else fate.strayMs = Math.max(fate.strayMs, fault.windowMs)
+      if (fault.type === 'drop') effects.lost = true
+      else if (fault.type === 'duplicate') effects.copies = 2
+      else effects.reorderWindowMs = Math.max(effects.reorderWindowMs, fault.windowMs)
       return hit(fault.id)
   }
 }

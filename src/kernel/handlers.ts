@@ -1,19 +1,19 @@
 /**
- * Hands a message to its handler and the handler's outcome to the sender: an answer, an error with a code, which is an
- * answer too, or a bug, of which the sender is told before the actor crashes.
+ * Dispatches a message to its handler and sends the outcome to the caller. A result or a CodedError is a normal response. Any other
+ * exception is a bug: the caller gets an error, and then the actor crashes.
  */
 import { CodedError, toWire, type WireError } from '../base/errors.js'
 import type { Address } from './address.js'
 import type { Instance, Received } from './behaviour.js'
 import type { Envelope } from './envelope.js'
-import type { Causing } from './poison.js'
+import type { RequestEnvelope } from './poison.js'
 import type { Protocol } from './protocol.js'
 import type { Session } from './session.js'
 import type { StreamHandle } from './stream-end.js'
 
 export interface Handlers {
   call(session: Session, envelope: Envelope & { type: 'call' }): void
-  /** Throws what the handler throws. */
+  /** Rethrows the handler's exception. */
   cast(session: Session, envelope: Envelope & { type: 'cast' }): void
   open(session: Session, envelope: Envelope & { type: 'open' }, stream: StreamHandle): void
 }
@@ -23,12 +23,12 @@ export function createHandlers(actor: {
   instance(): Instance<Protocol> | undefined
   /** Clock.monotonic(). */
   now(): number
-  /** There is no handler for it. */
-  unknown(session: Session, envelope: Causing): void
-  /** The handler of this message failed with something that is no CodedError. */
-  crash(error: unknown, session: Session, envelope: Causing): void
+  /** Called when no handler exists for the message. */
+  unknown(session: Session, envelope: RequestEnvelope): void
+  /** Called when a handler fails with anything but a CodedError. */
+  crash(error: unknown, session: Session, envelope: RequestEnvelope): void
 }): Handlers {
-  const noSuchMethod = (what: string, session: Session, envelope: Causing): WireError => {
+  const noSuchMethod = (what: string, session: Session, envelope: RequestEnvelope): WireError => {
     actor.unknown(session, envelope)
     return { code: 'NoSuchMethod', message: `Cannot ${what} ${envelope.method} of "${actor.name}": it has no such method` }
   }
@@ -77,7 +77,7 @@ export function createHandlers(actor: {
   }
 }
 
-/** A Received whose AbortController is made only when somebody looks at the signal. */
+/** A Received that creates its AbortController only if the handler reads `signal`. */
 class LazyReceived implements Received {
   readonly from: Address
   readonly deadline?: number

@@ -1,7 +1,6 @@
 /**
- * The Host port: what starts and ends incarnations. thread/host.ts runs each in a worker thread, sim/host.ts all on one
- * thread. A host knows who runs, tells every actor, and makes links between them; whether somebody is started again is
- * its supervisor's decision.
+ * The Host port starts and stops incarnations. thread/host.ts runs them in worker threads, and sim/host.ts runs them all on one thread. A
+ * host tracks the running actors, announces starts and exits, and creates links. Restarts are the supervisor's job.
  */
 
 import type { Timer } from '../base/clock.js'
@@ -13,34 +12,41 @@ import type { FaultSpec } from './faults.js'
 import type { Culprit } from './poison.js'
 import type { TraceEvent } from './tracer.js'
 
-/** What to start. `entry` names a worker entry (see cluster/entries and sim/behaviours); `config` is plain data. */
+/**
+ * Describes an actor to start. `entry` names a worker entry (see cluster/topology/entries.ts and sim/behaviours.ts). `config` is plain
+ * data.
+ */
 export interface StartSpec {
   readonly role: string
   readonly name: string
   readonly entry: string
   readonly config: unknown
-  /** Heap limit of the actor in MiB; the host's default when absent. Of a shared thread the first actor's counts. */
+  /** Heap limit in MiB. Defaults to the host's. A shared thread uses the limit of its first actor. */
   readonly heapMiB?: number
-  /** So much of the heap may be filled before it is collected as a whole, for who must not stand still. Not in a shared thread. */
+  /** Heap size in MiB below which no full garbage collection runs, for actors that must not pause. Not for shared threads. */
   readonly heapFloorMiB?: number
-  /** Where it runs, where a stage has a choice; default a thread of its own. */
+  /** Where the actor runs, if the host offers a choice. Default: its own thread. */
   readonly placement?: Placement
   /** On threads, leaves are not announced to each other, so that thousands of them cost linear time and memory. */
   readonly leaf?: boolean
 }
 
 /**
- * 'thread': a worker thread of its own. 'shared': the worker thread of this name, together with all others that say so;
- * only for actors without drivers. 'process': a process of its own. Calls, streams, deaths and stops mean the same in
- * each; docs/internals/supervision.md has what a shared thread shares.
+ * - 'thread': a dedicated worker thread.
+ * - 'shared': the named worker thread, together with other actors. Only for actors without drivers.
+ * - 'process': a dedicated child process.
+ *
+ * Calls, streams, exits and stops behave the same in each. docs/internals/supervision.md lists what a shared thread shares.
  */
 export type Placement = { readonly type: 'thread' } | { readonly type: 'shared'; readonly thread: string } | { readonly type: 'process' }
 
-/** Why an incarnation is over. */
+/** Why an incarnation exited. */
 export interface ExitReason {
   /**
-   * 'shutdown': it was stopped and did stop. 'killed': it was ended from outside, by request or because it did not
-   * stop in time. 'crashed': it failed. 'hung' and 'out-of-memory': a watchdog ended it.
+   * - 'shutdown': it stopped on request.
+   * - 'killed': it was terminated, on request or because it did not stop in time.
+   * - 'crashed': it failed.
+   * - 'hung', 'out-of-memory': a watchdog terminated it.
    */
   readonly type: 'shutdown' | 'killed' | 'crashed' | 'hung' | 'out-of-memory'
   readonly message: string
@@ -49,15 +55,15 @@ export interface ExitReason {
   readonly stack?: string | undefined
   /** On threads: an injected hang, full heap or disk fault caused it. */
   readonly injected?: boolean
-  /** The class and place of the failed assertion or programming error that crashed it; see base/programming-error.ts. */
+  /** The class and source location of the failed assertion or programming error that crashed it; see base/programming-error.ts. */
   readonly programmingError?: string
   /** The last message events before a crash. */
   readonly trace?: readonly TraceEvent[]
-  /** The message it ended of, when that is known; see poison.ts. */
+  /** The message that caused the crash, if known; see poison.ts. */
   readonly culprit?: Culprit
 }
 
-/** How long an actor that has asked to be stopped may take to. */
+/** The shutdown timeout after Context.finish(). */
 export const finishMs = 5_000
 
 /** By default an injected hang is ended after this time, on threads and in the simulator. */
@@ -66,51 +72,50 @@ export const injectedHangMs = 500
 /** One started incarnation. */
 export interface Incarnation {
   readonly address: Address
-  /** Whether it runs now: its init is done and it has not ended. */
+  /** True from the end of its init until it exits. */
   readonly isReady: boolean
-  /** Resolves when its init is done; rejects with its ExitReason's message when it ends before. */
+  /** Resolves when its init is done. If it exits first, rejects with the ExitReason's message. */
   readonly ready: Promise<void>
-  /** Resolves when it is over, however that came about. Never rejects. */
+  /** Resolves when it exits, for any reason. Never rejects. */
   readonly exit: Promise<ExitReason>
-  /** Asks it to stop and ends it when it has not after `timeoutMs`; resolves when it is over. */
+  /** Requests a graceful stop, and kills it after `timeoutMs`. Resolves when it has exited. */
   stop(timeoutMs: number): Promise<ExitReason>
-  /** Ends it at once. Idempotent. */
+  /** Terminates it immediately. Idempotent. */
   kill(type: 'killed' | 'hung' | 'out-of-memory', message: string): void
   /** A timer that does not count the time for which the machine kept the actor from running. Absent in virtual time. */
   deadline?(ms: number, run: () => void): Timer
   health(): Promise<ActorHealth>
   inspect(): Promise<unknown>
-  /** Its dead letters: counts, and the last ones. */
   deadLetters(): Promise<DeadLetterReport>
   metrics(): Promise<string>
-  /** What the stage knows of its use of the machine; undefined where it knows nothing (simulator). */
+  /** Undefined if the host cannot measure resource usage, as in the simulator. */
   usage(): Usage | undefined
 }
 
-/** What an incarnation uses of the machine, seen from outside: true of a hung one too, as it was at its last beats. */
+/** An incarnation's resource usage, readable from outside its thread. For a hung one, the values are those of its last heartbeats. */
 export interface Usage {
-  /** Share of the last look's window that its event loop was busy, 0 to 1. */
+  /** The fraction of the last sampling window in which the event loop was busy, from 0 to 1. */
   readonly eventLoopUtilization: number
   readonly heapBytes: number
-  /** Memory it holds outside its heap: ArrayBuffers above all. */
+  /** Memory outside the heap, mostly ArrayBuffers. */
   readonly externalBytes: number
 }
 
 export interface Host {
-  /** Starts an incarnation; its number is one more than the last of this name. `onRequest` receives its Context.supervise() calls. */
+  /** Starts the next incarnation of `spec.name`. `onRequest` receives its Context.supervise() calls. */
   start(spec: StartSpec, onRequest?: (request: SupervisorRequest) => void): Incarnation
 }
 
-/** What a host can do to its actors. */
+/** A host's fault injection interface. */
 export interface FaultHost {
   /**
-   * Puts a fault in force on the actor of this name, on the incarnation that runs and on those to come; one that ends
-   * its incarnation (hang, out-of-memory) only on this one. Resolves when it acts.
+   * Injects a fault into the current and all later incarnations of an actor. A fatal fault (hang, out-of-memory) applies only to the
+   * current one. Resolves when the fault is active.
    */
   fault(name: string, spec: FaultSpec): Promise<void>
-  /** Ends it; resolves with how often it acted on the incarnation that runs. */
+  /** Removes a fault. Resolves with its hit count in the current incarnation. */
   heal(name: string, id: string): Promise<number>
-  /** Calls `listener` whenever a fault has acted for the 1st, 2nd, 4th, ... time, and on every action of an observer. */
+  /** Calls `listener` on each fault's 1st, 2nd, 4th, ... hit, and on every hit of an 'observe' fault. */
   onFaultHit(listener: (hit: FaultHit) => void): { cancel(): void }
 }
 

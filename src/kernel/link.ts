@@ -1,15 +1,15 @@
 /**
- * The Link port: a wire between two incarnations. Frames arrive in the order they were sent, each at most once, until
- * the link closes; after that nothing arrives. There is no order between different links. Faults are injected here,
- * above the codec, so that they break the system and not the encoding.
+ * The Link port is a connection between two incarnations. Frames arrive in order and at most once until the link closes, and never
+ * afterwards. Different links are not ordered relative to each other. Message faults are injected here, on whole frames, so that they test
+ * the system and not the codec.
  */
 import type { Address } from './address.js'
 
 export interface Link {
   readonly peer: Address
-  /** Sends a frame, whose buffer belongs to the link from then on. On a closed link it does nothing. */
+  /** Sends a frame and takes ownership of its buffer. Does nothing on a closed link. */
   send(frame: Uint8Array<ArrayBuffer>): void
-  /** Called once, before any frame is due. `onClose` runs once, after the last frame. */
+  /** Must be called once, before any frame arrives. `onClose` runs once, after the last frame. */
   listen(onFrame: (frame: Uint8Array) => void, onClose: () => void): void
   close(): void
 }

@@ -1,7 +1,7 @@
 /**
- * What has arrived at an actor and not been handled yet. The control lane is always served first. The response lane and the data lane take
- * turns, so that a backlog of requests does not delay the watches that the actor needs to serve them, and neither starves the other.
- * A full data lane refuses requests: the sender gets Overloaded, or the message is a dead letter. Credit bounds stream items instead.
+ * An actor's queue of unhandled messages. The control lane is always served first. The response lane and the data lane alternate, so that a
+ * backlog of requests does not delay the watches that the actor needs to serve them, and neither starves the other. A full data lane
+ * rejects requests: the sender gets Overloaded, or the message becomes a dead letter. Stream items are bounded by credit instead.
  */
 import { RingQueue } from '../base/ring-queue.js'
 import { type Envelope, isControl } from './envelope.js'
@@ -9,7 +9,7 @@ import { type Envelope, isControl } from './envelope.js'
 /** 'credited' is the data lane without its bound. */
 export type Lane = 'control' | 'response' | 'data' | 'credited'
 
-/** What the opener of a stream sends must stay behind its 'open'. */
+/** Messages from a stream's opener share the data queue, so that they cannot overtake the 'open'. */
 export function laneOf(envelope: Envelope): Lane {
   if (isControl(envelope)) return 'control'
   if (!('side' in envelope)) return 'data'
@@ -17,7 +17,7 @@ export function laneOf(envelope: Envelope): Lane {
 }
 
 export interface Mailbox<T> {
-  /** False when the message was refused. */
+  /** Returns false if the message was rejected. */
   offer(message: T, lane: Lane): boolean
   take(): T | undefined
   readonly size: number

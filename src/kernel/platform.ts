@@ -1,4 +1,7 @@
-/** The Platform: all that an actor needs of the stage it plays on. thread/entry.ts makes one of a thread, sim/host.ts of a seed. */
+/**
+ * Platform is everything that a running actor needs from its host. thread/entry.ts builds one from a worker thread, and sim/host.ts from a
+ * seed.
+ */
 import type { Clock } from '../base/clock.js'
 import type { LogRecord } from '../base/log.js'
 import type { Random } from '../base/random.js'
@@ -10,29 +13,30 @@ import type { Culprit } from './poison.js'
 import type { TracerLimits } from './tracer.js'
 import type { ReportedWait } from './wait-graph.js'
 
-/** What a stage gives an actor. */
 export interface Platform {
   readonly clock: Clock
   readonly random: Random
-  /** Runs in a later turn, after what has already been deferred. */
+  /** Runs a callback asynchronously, after those already deferred. */
   defer(run: () => void): void
-  /** A link to this incarnation; rejects when it does not run. */
+  /** Opens a link to an incarnation. Rejects if it is not running. */
   connect(address: Address): Promise<Link>
   log(record: LogRecord): void
-  /** Stands still or takes all memory; absent where an actor cannot do that to its stage. */
-  hurt?(fault: Extract<ActorFault, { type: 'hang' | 'out-of-memory' }>): void
-  /** A fault in force has acted so many times (see FaultBoard). */
+  /** Blocks the thread or exhausts its heap. Absent if the host cannot let an actor do that. */
+  injectFatalFault?(fault: Extract<ActorFault, { type: 'hang' | 'out-of-memory' }>): void
+  /** Reports a fault's hit count (see createFaultSet). */
   faultHit?(id: string, count: number): void
-  /** The actor has failed, of this message when it is known; the stage ends it. */
+  /** Reports a crash, with the message that caused it if known. The host terminates the actor. */
   failed(error: unknown, culprit?: Culprit): void
-  /** The actor has done its work; the stage stops it. */
+  /** Reports that the actor's work is done. The host stops the actor. */
   finished?(): void
   supervise?(request: SupervisorRequest): void
   readonly tracing?: TracerLimits
-  /** The actor's calls that have been outstanding for long; none any more when it is empty. */
+  /** Reports the actor's long-outstanding calls. An empty list clears the previous report. */
   waiting?(waits: readonly ReportedWait[]): void
-  /** The message whose handler's own code runs now, undefined when none does; told only to who watches for poison. */
-  inHand?(message: Culprit | undefined): void
-  /** The actor's stop signal: every call and stream of it may listen, which a stage that counts listeners is told here. */
+  /**
+   * Reports the message whose handler is running synchronously, then undefined when it returns. Called only if PoisonState.watch is set.
+   */
+  currentMessage?(message: Culprit | undefined): void
+  /** Lifts the listener limit of the actor's stop signal, to which each of its calls and streams may listen. */
   manyListeners?(signal: AbortSignal): void
 }

@@ -1,23 +1,23 @@
 /**
- * Poison messages: the same message (type, method and a digest of its params) that crashes an actor several times is
- * parked: the actor's next incarnations refuse it, its sender gets code 'PoisonMessage', a dead letter tells of it, and
- * the actor lives. A message is blamed for a crash when its handler threw or rejected, or when the actor hung, ran out
- * of memory or left while the handler's own code was running; never for what a timer, a background loop or
- * Context.crash() did.
+ * Poison message detection. A message, identified by its type, method and a digest of its params, is parked once it has crashed an actor
+ * several times. Later incarnations reject it with code 'PoisonMessage' and record a dead letter, so the actor stays up.
  *
- * Parking is for a time, doubled with every relapse: what looked like poison may have been a bad moment, and nobody has
- * to come and repair that. The register belongs to the host, because the actor's own memory dies with it.
+ * A message is blamed if its handler threw or rejected, or if the actor hung, ran out of memory or exited while the handler was running
+ * synchronously. It is never blamed for a crash in a timer, a background task or Context.crash().
+ *
+ * Parking expires, because the cause may have been transient and should need no manual repair. The duration doubles on each further crash.
+ * The host keeps the registry, because an actor's memory is lost when it crashes.
  */
 import { digestOf } from './codec.js'
 import type { Envelope } from './envelope.js'
 
-/** The message that an incarnation ended of. */
+/** The message that caused a crash. */
 export interface Culprit {
   readonly type: 'call' | 'cast' | 'open'
   readonly method: string
-  /** 16 hexadecimal digits over type, method and params. */
+  /** A hash of type, method and params, as 16 hex digits. */
   readonly digest: string
-  /** Who sent it: `role/name#incarnation`. */
+  /** The sender, as `role/name#incarnation`. */
   readonly from: string
   /** The beginning of its params as JSON. */
   readonly preview: string
@@ -26,39 +26,39 @@ export interface Culprit {
 /** A parked message. */
 export interface Parked extends Culprit {
   readonly actor: string
-  /** Crashes it has caused. */
+  /** The number of crashes it has caused. */
   readonly crashes: number
   /** Wall time of the last crash. */
   readonly at: number
-  /** How long it is parked from then on, in milliseconds. */
+  /** How long it stays parked after `at`, in milliseconds. */
   readonly forMs: number
 }
 
 export interface PoisonOptions {
-  /** Crashes of the same message after which it is parked; 0: never. */
+  /** The number of crashes after which a message is parked. 0 disables parking. */
   readonly crashes: number
   /** A message that has not crashed its actor for this long is forgotten. */
   readonly withinMs: number
-  /** How long it is parked at first, and at most. */
+  /** The initial and the maximum parking duration. */
   readonly parkMs: number
   readonly parkMsMax: number
 }
 
 export const poisonDefaults: PoisonOptions = { crashes: 3, withinMs: 60_000, parkMs: 60_000, parkMsMax: 3_600_000 }
 
-/** What an incarnation is told about its predecessors' ends. */
-export interface PoisonBrief {
+/** What a new incarnation needs to know about the crashes of its predecessors. */
+export interface PoisonState {
   readonly parked: readonly { readonly digest: string; readonly method: string; readonly forMs: number }[]
-  /** Its predecessor ended in a way that says nothing of its cause: this one shows each message before it handles it. */
+  /** Set after a crash with no known culprit. The incarnation then reports each message before handling it (Platform.currentMessage). */
   readonly watch: boolean
 }
 
-export interface PoisonRegister {
-  /** An incarnation of `actor` ended badly, of this message when it is known. The parked message when that was once too often. */
+export interface PoisonRegistry {
+  /** Records a crash, with its culprit if known. Returns the message if this crash parks it. */
   crashed(actor: string, culprit: Culprit | undefined): Parked | undefined
-  brief(actor: string): PoisonBrief
+  stateOf(actor: string): PoisonState
   parked(): readonly Parked[]
-  /** Lets a parked message through again, or all of an actor's. The number of those released. */
+  /** Releases the parked message with this digest, or all of the actor's. Returns the number released. */
   release(actor: string, digest?: string): number
 }
 
@@ -72,16 +72,16 @@ interface Suspect {
 
 const suspectsMax = 1_000
 
-/** `clock` is the host's. */
-export function createPoisonRegister(
+/** `clock` is the host's clock. */
+export function createPoisonRegistry(
   { crashes, withinMs, parkMs, parkMsMax }: PoisonOptions,
   clock: { now(): number; monotonic(): number },
-): PoisonRegister {
+): PoisonRegistry {
   const suspects = new Map<string, Map<string, Suspect>>()
   const unexplained = new Map<string, number>()
   const leftMs = (suspect: Suspect): number => (suspect.forMs === 0 ? 0 : suspect.atMonotonic + suspect.forMs - clock.monotonic())
   const parkedOf = (actor: string): Suspect[] => [...(suspects.get(actor)?.values() ?? [])].filter((suspect) => leftMs(suspect) > 0)
-  const show = (actor: string, { culprit, crashes: count, at, forMs }: Suspect): Parked => ({
+  const describe = (actor: string, { culprit, crashes: count, at, forMs }: Suspect): Parked => ({
     ...culprit,
     actor,
     crashes: count,
@@ -89,12 +89,13 @@ export function createPoisonRegister(
     forMs,
   })
 
-  function forget(actor: string): Map<string, Suspect> {
-    const own = suspects.get(actor) ?? new Map<string, Suspect>()
-    suspects.set(actor, own)
-    for (const [digest, suspect] of own)
-      if (clock.monotonic() - suspect.atMonotonic > Math.max(withinMs, 2 * suspect.forMs) || own.size > suspectsMax) own.delete(digest)
-    return own
+  function pruneSuspects(actor: string): Map<string, Suspect> {
+    const ofActor = suspects.get(actor) ?? new Map<string, Suspect>()
+    suspects.set(actor, ofActor)
+    for (const [digest, suspect] of ofActor)
+      if (clock.monotonic() - suspect.atMonotonic > Math.max(withinMs, 2 * suspect.forMs) || ofActor.size > suspectsMax)
+        ofActor.delete(digest)
+    return ofActor
   }
 
   return {
@@ -104,17 +105,17 @@ export function createPoisonRegister(
         unexplained.set(actor, clock.monotonic())
         return undefined
       }
-      const own = forget(actor)
-      const suspect = own.get(culprit.digest) ?? { culprit, crashes: 0, at: 0, atMonotonic: 0, forMs: 0 }
-      own.set(culprit.digest, suspect)
+      const ofActor = pruneSuspects(actor)
+      const suspect = ofActor.get(culprit.digest) ?? { culprit, crashes: 0, at: 0, atMonotonic: 0, forMs: 0 }
+      ofActor.set(culprit.digest, suspect)
       suspect.crashes++
       suspect.at = clock.now()
       suspect.atMonotonic = clock.monotonic()
       if (suspect.crashes < crashes) return undefined
       suspect.forMs = suspect.forMs === 0 ? parkMs : Math.min(parkMsMax, suspect.forMs * 2)
-      return show(actor, suspect)
+      return describe(actor, suspect)
     },
-    brief(actor) {
+    stateOf(actor) {
       const at = unexplained.get(actor)
       return {
         parked: parkedOf(actor).map((suspect) => ({
@@ -125,7 +126,7 @@ export function createPoisonRegister(
         watch: at !== undefined && clock.monotonic() - at <= withinMs,
       }
     },
-    parked: () => [...suspects.keys()].flatMap((actor) => parkedOf(actor).map((suspect) => show(actor, suspect))),
+    parked: () => [...suspects.keys()].flatMap((actor) => parkedOf(actor).map((suspect) => describe(actor, suspect))),
     release(actor, digest) {
       const released = parkedOf(actor).filter(({ culprit }) => digest === undefined || culprit.digest === digest)
       for (const { culprit } of released) suspects.get(actor)?.delete(culprit.digest)
@@ -134,17 +135,17 @@ export function createPoisonRegister(
   }
 }
 
-export type Causing = Envelope & { readonly type: 'call' | 'cast' | 'open' }
+export type RequestEnvelope = Envelope & { readonly type: 'call' | 'cast' | 'open' }
 
-/** Whether an envelope causes work, and so may be poison. */
-export function isCausing(envelope: Envelope): envelope is Causing {
+/** Whether an envelope starts a handler. Only such messages can be poison. */
+export function isRequest(envelope: Envelope): envelope is RequestEnvelope {
   return envelope.type === 'call' || envelope.type === 'cast' || envelope.type === 'open'
 }
 
 const previewCharsMax = 500
 
-/** The message as a culprit. Costs an encoding: only for messages under suspicion. */
-export function culpritOf(envelope: Causing, from: string): Culprit {
+/** Describes a message as a Culprit. This encodes its params, so call it only for suspect messages. */
+export function culpritOf(envelope: RequestEnvelope, from: string): Culprit {
   const { type, method, params } = envelope
   const text = JSON.stringify(params, (_, value) => (value instanceof Uint8Array ? `${value.length} bytes` : value)) ?? ''
   return {
@@ -156,14 +157,14 @@ export function culpritOf(envelope: Causing, from: string): Culprit {
   }
 }
 
-/** An incarnation's own view of what is parked for it. */
+/** An incarnation's copy of its parked messages. */
 export interface PoisonFilter {
-  replace(parked: PoisonBrief['parked']): void
-  blocks(envelope: Causing): boolean
+  replace(parked: PoisonState['parked']): void
+  blocks(envelope: RequestEnvelope): boolean
 }
 
 export function createPoisonFilter(monotonic: () => number): PoisonFilter {
-  /** Until when, by method and digest: most methods have no parked message and cost nothing. */
+  /** Expiry times by method, then by digest. Methods without a parked message skip the cost of hashing. */
   let until = new Map<string, Map<string, number>>()
   return {
     replace(parked) {

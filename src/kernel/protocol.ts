@@ -1,12 +1,12 @@
 /**
- * What an actor can be asked, as types. A component's protocol.ts declares one Protocol; its behaviour implements it and
- * its peers speak it through an ActorRef, so neither imports the other.
+ * Protocol describes an actor's messages as types. Each component declares one in its protocol.ts. The behaviour implements it and peers
+ * use it through an ActorRef, so neither imports the other.
  *
- *   calls    a question with one answer; always settles: ok, failed or unknown
- *   casts    a message without an answer; may be lost when the peer dies
- *   streams  a question with many answers, in both directions, under credit
+ * - calls: a request with one response. A call always settles as ok, failed or unknown.
+ * - casts: a one-way message, which may be lost if the peer dies.
+ * - streams: a bidirectional sequence of items, with credit-based flow control.
  *
- * Params, results and items are plain data: what JSON can hold, and Uint8Array. No Date, Map, class or function.
+ * Params, results and items are plain data: JSON values and Uint8Array. Dates, Maps, class instances and functions are not allowed.
  */
 
 export interface Protocol {
@@ -15,37 +15,40 @@ export interface Protocol {
   streams: Record<string, { params: unknown; down: unknown; up: unknown }>
 }
 
-/** The protocol of an actor that answers nothing. */
+/** The protocol of an actor that handles no messages. */
 export interface NoProtocol extends Protocol {
   calls: Record<never, never>
   casts: Record<never, never>
   streams: Record<never, never>
 }
 
-/** Codes of the errors the kernel itself raises; see docs/internals/messages.md. */
-export type KernelErrorCode =
-  /** failed: nobody of that name runs now; the message was not sent. */
+/**
+ * The error codes that the kernel raises. "Failed" means that the peer did not act on the message, and "unknown" that it may have. See
+ * docs/internals/messages.md.
+ */
+type KernelErrorCode =
+  /** Failed: the actor is not running, so the message was not sent. */
   | 'ActorNotRunning'
-  /** unknown: the peer died after the message was sent; it may or may not have acted on it. */
+  /** Unknown: the peer died after the message was sent. */
   | 'ActorDown'
-  /** unknown: no answer before the deadline. */
+  /** Unknown: no response arrived before the deadline. */
   | 'DeadlineExceeded'
-  /** unknown: the caller gave up. */
+  /** Unknown: the caller cancelled. */
   | 'Cancelled'
-  /** unknown: caller and peer waited for each other in a circle, and this call was given up to break it. */
+  /** Unknown: the call was aborted to break a deadlock. */
   | 'Deadlock'
-  /** failed: the same message crashed the peer several times; it is parked, and the peer did not act on it. */
+  /** Failed: the message is parked because it crashed the peer several times. */
   | 'PoisonMessage'
-  /** failed: the peer's mailbox is full; it did not act on the message. */
+  /** Failed: the peer's mailbox is full. */
   | 'Overloaded'
-  /** failed: the peer knows no such call, cast or stream. */
+  /** Failed: the peer has no such call, cast or stream. */
   | 'NoSuchMethod'
-  /** failed: the message could not be encoded or decoded, or is over the size bound. */
+  /** Failed: the message could not be encoded or decoded, or exceeds the size limit. */
   | 'BadMessage'
 
 const unknownOutcomes: ReadonlySet<string> = new Set<KernelErrorCode>(['ActorDown', 'DeadlineExceeded', 'Cancelled', 'Deadlock'])
 
-/** Whether after this error code the peer may have acted on the call all the same. */
+/** Whether the peer may have acted on a call that failed with this code. */
 export function isOutcomeUnknown(code: string | undefined): boolean {
   return code !== undefined && unknownOutcomes.has(code)
 }

@@ -1,9 +1,9 @@
 /**
- * What two incarnations have going on over one link: calls and streams of both, by id. Whatever happens to the link,
- * everything here settles: calls sent as 'ActorDown', streams closed with it, handlers of the peer's calls aborted.
+ * A Session tracks the calls and streams, in both directions, between two incarnations on one link. When the link closes, everything
+ * settles: outgoing calls fail with 'ActorDown', streams close with that error, and the handlers of incoming calls are aborted.
  *
- * A session begins before its link is there (connecting takes a turn); what is sent meanwhile waits, in order, and
- * fails as 'ActorNotRunning' when no link comes about: it is then certain that the peer never saw it.
+ * A session exists before its link does, because connecting is asynchronous. Messages sent in the meantime are queued in order. If
+ * connecting fails, they fail with 'ActorNotRunning', which guarantees that the peer never saw them.
  */
 import { defined } from '../base/assert.js'
 import type { Timer } from '../base/clock.js'
@@ -22,18 +22,18 @@ import type { ReportedWait } from './wait-graph.js'
 export interface SessionHost {
   after(delayMs: number, run: () => void): Timer
   readonly tracer: Tracer
-  /** An envelope came in; it is handled when the mailbox gives it its turn, by handing it to Session.handle. */
+  /** Enqueues an incoming envelope. The host passes it to Session.handle when it leaves the mailbox. */
   received(session: Session, envelope: Envelope): void
-  /** A message that nobody will act on: it came in and is no envelope, or came too late, or never left. */
+  /** Records an undecodable frame, a late response, or a cast that was never sent. */
   deadLetter(reason: 'bad-frame' | 'late' | 'not-running', session: Session, envelope?: Envelope): void
-  /** A call has been sent. */
+  /** Called for every outgoing call. */
   called(): void
   now(): number
-  /** The peer asks for work. */
+  /** `call`, `cast` and `open` start the handler of an incoming message. */
   call(session: Session, envelope: Envelope & { type: 'call' }): void
   cast(session: Session, envelope: Envelope & { type: 'cast' }): void
   open(session: Session, envelope: Envelope & { type: 'open' }, stream: StreamHandle): void
-  /** The link is gone. */
+  /** Called once, when the session ends. */
   closed(session: Session): void
 }
 
@@ -43,7 +43,7 @@ interface PendingCall {
   readonly timer: Timer
   readonly unlisten: () => void
   readonly method: string
-  /** Milliseconds on the host's now() when it was sent. */
+  /** When the call was sent, on SessionHost.now(). */
   readonly at: number
 }
 
@@ -59,12 +59,12 @@ export class Session {
   #outbox: { readonly frame: Uint8Array<ArrayBuffer>; readonly envelope: Envelope }[] = []
   #nextId = 1
   readonly #calls = new Map<number, PendingCall>()
-  /** Streams this side opened, and streams the peer opened, by id. */
+  /** Streams by id: `#opened` by this side, `#accepted` from the peer. */
   readonly #opened = new Map<number, StreamHandle>()
   readonly #accepted = new Map<number, StreamHandle>()
-  /** Abort functions of the peer's calls that are being handled. */
+  /** Abort callbacks of the incoming calls that are being handled. */
   readonly #aborts = new Map<number, (reason: CodedError) => void>()
-  /** A cancel may overtake its call in the mailbox: calls are started in order of id, so a higher id has not been. */
+  /** Cancels that overtook their call in the mailbox. Calls start in id order, so an id above `#lastStarted` is still queued. */
   readonly #cancelledEarly = new Set<number>()
   #lastStarted = 0
 
@@ -79,17 +79,17 @@ export class Session {
     return this.#state !== 'closed'
   }
 
-  /** The peer's address, once there is a link. */
+  /** The peer's address, or undefined while connecting. */
   get peerAddress(): Address | undefined {
     return this.#link?.peer
   }
 
-  /** The peer's address; only for a session that has a link. */
+  /** The peer's address. The session must have a link. */
   get peer(): Address {
-    return defined(this.#link?.peer, 'what came in came over a link')
+    return defined(this.#link?.peer, 'a session that receives messages has a link')
   }
 
-  /** Whether this is, or is about to be, a session with this incarnation. */
+  /** Whether this session is connected, or is connecting, to the given incarnation. */
   isWith({ name, incarnation }: Address): boolean {
     return this.peerName === name && (this.#link?.peer.incarnation ?? this.#dialled) === incarnation
   }
@@ -98,7 +98,7 @@ export class Session {
     return this.#calls.size
   }
 
-  /** The calls that wait for an answer; their ids are unique in the actor. */
+  /** Lists the outstanding calls, with ids that are unique within the actor. */
   waits(): ReportedWait[] {
     const now = this.#host.now()
     const waits = []
@@ -107,7 +107,7 @@ export class Session {
     return waits
   }
 
-  /** Gives up on a call that waits; false when it does not wait any more. */
+  /** Fails an outstanding call. Returns false if it has already settled. */
   failCall(id: number, code: 'Deadlock', message: string): boolean {
     const call = this.#calls.get(id)
     if (!call) return false
@@ -117,20 +117,20 @@ export class Session {
     return true
   }
 
-  /** The link has come about: what waited is sent. */
+  /** Completes the connection and sends the queued frames. */
   attach(link: Link): void {
     if (this.#state === 'closed') return link.close()
     this.#link = link
     this.#state = 'open'
     link.listen(
-      (frame) => this.#arrived(frame),
+      (frame) => this.#onFrame(frame),
       () => this.shut('ActorDown', `"${this.peerName}" died`),
     )
     for (const { frame } of this.#outbox) link.send(frame)
     this.#outbox = []
   }
 
-  #arrived(frame: Uint8Array): void {
+  #onFrame(frame: Uint8Array): void {
     let envelope: Envelope
     try {
       envelope = decodeEnvelope(frame)
@@ -140,18 +140,18 @@ export class Session {
     this.#host.received(this, envelope)
   }
 
-  /** Ends the session: everything under way settles with this code. Idempotent. */
+  /** Ends the session and fails its calls and streams with `code`. Idempotent. */
   shut(code: 'ActorNotRunning' | 'ActorDown', message: string): void {
     if (this.#state === 'closed') return
-    // What never left is known not to have happened.
+    // Without a link nothing was sent, so the outcome is a definite failure.
     const error = new CodedError(this.#state === 'connecting' ? 'ActorNotRunning' : code, `Cannot reach "${this.peerName}": ${message}`)
     this.#state = 'closed'
     for (const { envelope } of this.#outbox.splice(0)) if (envelope.type === 'cast') this.#host.deadLetter('not-running', this, envelope)
     this.#link?.close()
     for (const call of this.#calls.values()) settle(call, () => call.reject(error))
     this.#calls.clear()
-    const wired: WireError = { code: error.code, message: error.message }
-    for (const stream of [...this.#opened.values(), ...this.#accepted.values()]) stream.incoming.close(wired)
+    const wireError: WireError = { code: error.code, message: error.message }
+    for (const stream of [...this.#opened.values(), ...this.#accepted.values()]) stream.incoming.close(wireError)
     this.#opened.clear()
     this.#accepted.clear()
     for (const abort of this.#aborts.values()) abort(error)
@@ -159,23 +159,23 @@ export class Session {
     this.#host.closed(this)
   }
 
-  /** Asks the peer; settles always. */
+  /** Sends a call. The promise always settles. */
   call(method: string, params: unknown, { timeoutMs = limits.callTimeoutMsDefault, signal }: CallOptions): Promise<unknown> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(new CodedError('Cancelled', `Cannot call ${method} of "${this.peerName}": cancelled`))
       const id = this.#nextId++
-      const giveUp = (code: 'DeadlineExceeded' | 'Cancelled', why: string) => {
+      const abandon = (code: 'DeadlineExceeded' | 'Cancelled', why: string) => {
         const call = this.#calls.get(id)
         if (!call || !this.#calls.delete(id)) return
         this.#post({ type: 'cancel', id, trace: this.#host.tracer.send() })
         settle(call, () => call.reject(new CodedError(code, `Unknown outcome of the ${method} call to "${this.peerName}": ${why}`)))
       }
-      const onAbort = () => giveUp('Cancelled', 'cancelled')
+      const onAbort = () => abandon('Cancelled', 'cancelled')
       signal?.addEventListener('abort', onAbort, { once: true })
       this.#calls.set(id, {
         resolve,
         reject,
-        timer: this.#host.after(timeoutMs, () => giveUp('DeadlineExceeded', `no response within ${Math.round(timeoutMs)} ms`)),
+        timer: this.#host.after(timeoutMs, () => abandon('DeadlineExceeded', `no response within ${Math.round(timeoutMs)} ms`)),
         unlisten: () => signal?.removeEventListener('abort', onAbort),
         method,
         at: this.#host.now(),
@@ -214,7 +214,7 @@ export class Session {
     return stream
   }
 
-  /** Answers the peer's call. */
+  /** Responds to an incoming call. */
   reply(id: number, outcome: { readonly result: unknown } | { readonly error: WireError }): void {
     this.#aborts.delete(id)
     if (this.#state !== 'open') return
@@ -227,18 +227,18 @@ export class Session {
     }
   }
 
-  /** Tells the peer that the stream it opened was not taken. */
+  /** Rejects a stream that the peer opened. */
   refuse(id: number, error: WireError): void {
     this.#post({ type: 'close', id, side: 'acceptor', error, trace: this.#host.tracer.send() })
   }
 
-  /** Runs `abort` when the peer gives up on its call, or dies, before it was answered. */
+  /** Runs `abort` if the peer cancels its call or dies before the response is sent. */
   onAbort(id: number, abort: (reason: CodedError) => void): void {
     if (this.#state === 'closed') return abort(new CodedError('ActorDown', `"${this.peerName}" died`))
     this.#aborts.set(id, abort)
   }
 
-  /** Handles an envelope whose turn has come. */
+  /** Handles an envelope taken from the mailbox. */
   handle(envelope: Envelope): void {
     switch (envelope.type) {
       case 'call':

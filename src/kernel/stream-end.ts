@@ -1,20 +1,17 @@
 /**
- * One end of a Stream (see stream.ts for what it promises): the queue of what came in, the credit for what goes out,
- * and the two half-closes.
+ * Implements one end of a Stream (see stream.ts): the receive queue, the send credit and the half-close of each direction.
  *
- * Terms: `credit` = items this end may still send. `unread` = items received and not yet read.
- *
- * Invariants (checkStreamEnd):
- *   1. credit >= 0.
- *   2. unread + granted and not yet used credit of the peer <= window, so a queue here is bounded by the window.
- *   3. Once over, nothing is sent any more and every waiting promise has been settled.
+ * Invariants:
+ * 1. `credit`, the number of items that this end may still send, is never negative.
+ * 2. Unread items plus the peer's unused credit never exceed `window`, which bounds the receive queue.
+ * 3. Once the stream is closed, nothing more is sent and every pending promise is settled.
  */
 import { assert } from '../base/assert.js'
 import { CodedError, fromWire, toWire, type WireError } from '../base/errors.js'
 import { RingQueue } from '../base/ring-queue.js'
 import type { Stream, StreamEnd } from './stream.js'
 
-/** How an end talks to its peer. */
+/** Sends stream messages to the peer. */
 export interface StreamWire {
   item(item: unknown): void
   credit(items: number): void
@@ -23,7 +20,7 @@ export interface StreamWire {
 }
 
 export interface StreamHandle extends Stream<unknown, unknown> {
-  /** What the peer sent. */
+  /** Delivers the peer's stream messages to this end. */
   readonly incoming: {
     item(item: unknown): void
     credit(items: number): void
@@ -32,142 +29,187 @@ export interface StreamHandle extends Stream<unknown, unknown> {
   }
 }
 
-/** `credit`: items this end may send at first; `window`: items the peer was allowed to send at first. */
-export function createStreamEnd(wire: StreamWire, { credit: initialCredit, window }: { credit: number; window: number }): StreamHandle {
-  const unread = new RingQueue<unknown>()
-  let credit = initialCredit
-  let readSinceGrant = 0
-  let ended = false
-  let endSent = false
-  let peerEnded = false
-  let over: StreamEnd | undefined
-  let reader: { resolve: (result: IteratorResult<unknown>) => void; reject: (error: unknown) => void } | undefined
-  const senders = new RingQueue<{ item: unknown; resolve: () => void; reject: (error: unknown) => void }>()
-  let settleClosed: (end: StreamEnd) => void = () => {}
-  const closed = new Promise<StreamEnd>((resolve) => {
-    settleClosed = resolve
-  })
-
-  const failure = (): CodedError =>
-    over?.error ? fromWire(over.error) : new CodedError('Cancelled', 'Cannot use the stream: it is closed')
-
-  function finish(end: StreamEnd): void {
-    if (over) return
-    over = end
-    for (let waiting = senders.shift(); waiting; waiting = senders.shift()) waiting.reject(failure())
-    if (reader && unread.size === 0) {
-      const waiting = reader
-      reader = undefined
-      if (end.error) waiting.reject(failure())
-      else waiting.resolve({ done: true, value: undefined })
-    }
-    settleClosed(end)
-  }
-
-  function finishWhenBothEnded(): void {
-    if (endSent && peerEnded) finish({})
-  }
-
-  /** The end goes out behind the last item that waited for credit. */
-  function sendEndWhenDrained(): void {
-    if (!ended || endSent || over || senders.size > 0) return
-    endSent = true
-    wire.end()
-    finishWhenBothEnded()
-  }
-
-  function granted(): void {
-    readSinceGrant++
-    if (readSinceGrant * 2 < window || over || peerEnded) return
-    wire.credit(readSinceGrant)
-    readSinceGrant = 0
-  }
-
-  function next(): Promise<IteratorResult<unknown>> {
-    if (unread.size > 0) {
-      const value = unread.shift()
-      granted()
-      return Promise.resolve({ done: false, value })
-    }
-    if (over?.error) return Promise.reject(failure())
-    if (peerEnded || over) return Promise.resolve({ done: true, value: undefined })
-    assert(!reader, 'a stream is iterated once')
-    return new Promise((resolve, reject) => {
-      reader = { resolve, reject }
-    })
-  }
-
-  function close(error?: unknown): void {
-    if (over) return
-    const wired = error === undefined ? undefined : toWire(error)
-    wire.close(wired)
-    finish(wired ? { error: wired } : {})
-  }
-
+/** `credit` is this end's initial credit, and `window` is the peer's. */
+export function createStreamEnd(wire: StreamWire, { credit, window }: { credit: number; window: number }): StreamHandle {
+  const state = new StreamState(wire, credit, window)
   return {
-    send(item) {
-      if (over) return Promise.reject(failure())
-      if (ended) return Promise.reject(new CodedError('Cancelled', 'Cannot send: this end of the stream was ended'))
-      if (credit > 0) {
-        credit--
-        wire.item(item)
-        return Promise.resolve()
-      }
-      return new Promise((resolve, reject) => senders.push({ item, resolve, reject }))
-    },
-    trySend(item) {
-      if (over || ended || credit === 0 || senders.size > 0) return false
-      credit--
-      wire.item(item)
-      return true
-    },
-    end() {
-      if (over || ended) return
-      ended = true
-      sendEndWhenDrained()
-    },
-    close,
-    closed,
+    send: (item) => state.send(item),
+    trySend: (item) => state.trySend(item),
+    end: () => state.end(),
+    close: (error) => state.close(error),
+    closed: state.closed,
     [Symbol.asyncIterator]: () => ({
-      next,
+      next: () => state.read(),
       return: async () => {
-        close()
+        state.close()
         return { done: true, value: undefined }
       },
     }),
     incoming: {
-      item(item) {
-        if (over || peerEnded) return
-        if (!reader) return unread.push(item)
-        const waiting = reader
-        reader = undefined
-        granted()
-        waiting.resolve({ done: false, value: item })
-      },
-      credit(items) {
-        credit += items
-        while (credit > 0 && senders.size > 0) {
-          const waiting = senders.shift()
-          credit--
-          wire.item(waiting?.item)
-          waiting?.resolve()
-        }
-        sendEndWhenDrained()
-        assert(credit >= 0, 'a stream never owes credit')
-      },
-      end() {
-        if (over || peerEnded) return
-        peerEnded = true
-        if (reader) {
-          const waiting = reader
-          reader = undefined
-          waiting.resolve({ done: true, value: undefined })
-        }
-        finishWhenBothEnded()
-      },
-      close(error) {
-        finish(error ? { error } : {})
-      },
+      item: (item) => state.onItem(item),
+      credit: (items) => state.onCredit(items),
+      end: () => state.onEnd(),
+      close: (error) => state.finish(error ? { error } : {}),
     },
+  }
+}
+
+interface BlockedSend {
+  readonly item: unknown
+  readonly resolve: () => void
+  readonly reject: (error: unknown) => void
+}
+
+interface BlockedRead {
+  readonly resolve: (result: IteratorResult<unknown>) => void
+  readonly reject: (error: unknown) => void
+}
+
+class StreamState {
+  readonly closed: Promise<StreamEnd>
+  readonly #wire: StreamWire
+  #resolveClosed: (outcome: StreamEnd) => void = () => {}
+  /** Set once the stream is closed. */
+  #outcome: StreamEnd | undefined
+
+  #credit: number
+  readonly #blockedSends = new RingQueue<BlockedSend>()
+  /** 'ending': end() was called, but items are still waiting for credit. */
+  #sending: 'open' | 'ending' | 'ended' = 'open'
+
+  readonly #window: number
+  readonly #unread = new RingQueue<unknown>()
+  #blockedRead: BlockedRead | undefined
+  #readSinceGrant = 0
+  #peerEnded = false
+
+  constructor(wire: StreamWire, credit: number, window: number) {
+    this.#wire = wire
+    this.#credit = credit
+    this.#window = window
+    this.closed = new Promise((resolve) => {
+      this.#resolveClosed = resolve
+    })
+  }
+
+  // Sending.
+
+  send(item: unknown): Promise<void> {
+    if (this.#outcome) return Promise.reject(this.#closedError())
+    if (this.#sending !== 'open') return Promise.reject(new CodedError('Cancelled', 'Cannot send: this end of the stream was ended'))
+    if (this.#credit > 0) {
+      this.#transmit(item)
+      return Promise.resolve()
+    }
+    return new Promise((resolve, reject) => this.#blockedSends.push({ item, resolve, reject }))
+  }
+
+  trySend(item: unknown): boolean {
+    if (this.#outcome || this.#sending !== 'open' || this.#credit === 0 || this.#blockedSends.size > 0) return false
+    this.#transmit(item)
+    return true
+  }
+
+  end(): void {
+    if (this.#outcome || this.#sending !== 'open') return
+    this.#sending = 'ending'
+    this.#sendEndIfDrained()
+  }
+
+  onCredit(items: number): void {
+    this.#credit += items
+    while (this.#credit > 0 && this.#blockedSends.size > 0) {
+      const blocked = this.#blockedSends.shift()
+      this.#transmit(blocked?.item)
+      blocked?.resolve()
+    }
+    this.#sendEndIfDrained()
+    assert(this.#credit >= 0, 'a stream never owes credit')
+  }
+
+  #transmit(item: unknown): void {
+    this.#credit--
+    this.#wire.item(item)
+  }
+
+  #sendEndIfDrained(): void {
+    if (this.#sending !== 'ending' || this.#outcome || this.#blockedSends.size > 0) return
+    this.#sending = 'ended'
+    this.#wire.end()
+    this.#finishIfBothEnded()
+  }
+
+  // Receiving.
+
+  read(): Promise<IteratorResult<unknown>> {
+    if (this.#unread.size > 0) {
+      const value = this.#unread.shift()
+      this.#countRead()
+      return Promise.resolve({ done: false, value })
+    }
+    if (this.#outcome?.error) return Promise.reject(this.#closedError())
+    if (this.#peerEnded || this.#outcome) return Promise.resolve({ done: true, value: undefined })
+    assert(!this.#blockedRead, 'a stream is iterated once')
+    return new Promise((resolve, reject) => {
+      this.#blockedRead = { resolve, reject }
+    })
+  }
+
+  onItem(item: unknown): void {
+    if (this.#outcome || this.#peerEnded) return
+    const reader = this.#takeBlockedRead()
+    if (!reader) return this.#unread.push(item)
+    this.#countRead()
+    reader.resolve({ done: false, value: item })
+  }
+
+  onEnd(): void {
+    if (this.#outcome || this.#peerEnded) return
+    this.#peerEnded = true
+    this.#takeBlockedRead()?.resolve({ done: true, value: undefined })
+    this.#finishIfBothEnded()
+  }
+
+  /** Returns credit to the peer in batches, each time half of the window has been read. */
+  #countRead(): void {
+    this.#readSinceGrant++
+    if (this.#readSinceGrant * 2 < this.#window || this.#outcome || this.#peerEnded) return
+    this.#wire.credit(this.#readSinceGrant)
+    this.#readSinceGrant = 0
+  }
+
+  #takeBlockedRead(): BlockedRead | undefined {
+    const reader = this.#blockedRead
+    this.#blockedRead = undefined
+    return reader
+  }
+
+  // Closing.
+
+  close(error?: unknown): void {
+    if (this.#outcome) return
+    const wireError = error === undefined ? undefined : toWire(error)
+    this.#wire.close(wireError)
+    this.finish(wireError ? { error: wireError } : {})
+  }
+
+  /** Closes this end without telling the peer. Items that were already received can still be read. */
+  finish(outcome: StreamEnd): void {
+    if (this.#outcome) return
+    this.#outcome = outcome
+    for (let blocked = this.#blockedSends.shift(); blocked; blocked = this.#blockedSends.shift()) blocked.reject(this.#closedError())
+    const reader = this.#unread.size === 0 ? this.#takeBlockedRead() : undefined
+    if (outcome.error) reader?.reject(this.#closedError())
+    else reader?.resolve({ done: true, value: undefined })
+    this.#resolveClosed(outcome)
+  }
+
+  #finishIfBothEnded(): void {
+    if (this.#sending === 'ended' && this.#peerEnded) this.finish({})
+  }
+
+  #closedError(): CodedError {
+    const error = this.#outcome?.error
+    return error ? fromWire(error) : new CodedError('Cancelled', 'Cannot use the stream: it is closed')
   }
 }

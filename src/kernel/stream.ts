@@ -1,10 +1,10 @@
 /**
- * A Stream carries items between two actors, in order, in both directions, under credit: a sender may be ahead of its
- * reader by a bounded number of items, so a slow reader slows its sender and never fills a heap. It ends in one way
- * only, which both ends learn: see StreamEnd.
+ * A Stream carries ordered items between two actors, in both directions, with credit-based flow control. A sender can be only a bounded
+ * number of items ahead of its reader, so a slow reader slows the sender instead of filling the heap. A stream closes exactly once, and
+ * both ends learn the outcome (StreamEnd).
  */
 
-/** How a stream ended. `error` is set when it did not end well; its code is the peer's or a KernelErrorCode. */
+/** The outcome of a closed stream. On failure, `error.code` is the peer's code or a KernelErrorCode. */
 export interface StreamEnd {
   readonly error?: { readonly code: string; readonly message: string; readonly details?: unknown }
 }
@@ -12,21 +12,20 @@ export interface StreamEnd {
 /**
  * One end of a stream that receives `In` and sends `Out`.
  *
- * Reading: iterate it once. Iteration finishes when the peer has ended its direction and all items are read, and throws
- * a CodedError when the stream failed. Breaking out of the loop cancels the stream.
+ * Iterate it once to read. Iteration finishes when the peer has ended its direction and all items are read, and throws a CodedError if the
+ * stream failed. Breaking out of the loop closes the stream.
  */
 export interface Stream<In, Out> extends AsyncIterable<In> {
   /**
-   * Sends an item; resolves when the item is on its way, which is at once while there is credit. Rejects when the
-   * stream is over. Items are sent in the order of the calls.
+   * Sends an item, waiting for credit if necessary. Items are sent in call order. Rejects if the stream is closed or this end has ended.
    */
   send(item: Out): Promise<void>
-  /** Sends an item if there is credit for it right now; otherwise does nothing and returns false. */
+  /** Sends an item only if credit is available now. Returns whether it was sent. */
   trySend(item: Out): boolean
-  /** No more items from this end; the peer's direction stays open. Idempotent. */
+  /** Half-closes the stream: this end sends no more items, but the peer still may. Idempotent. */
   end(): void
-  /** Ends both directions at once; the peer sees `error`, or a clean end without one. Idempotent. */
+  /** Closes both directions immediately. The peer sees `error`, or a clean end if there is none. Idempotent. */
   close(error?: unknown): void
-  /** Resolves when both directions have ended, however that came about. Never rejects. */
+  /** Resolves when both directions have ended, for any reason. Never rejects. */
   readonly closed: Promise<StreamEnd>
 }

@@ -1,11 +1,10 @@
 /**
- * What an actor has sent and received of late: a vector clock that every envelope carries, and a ring of the last
- * events, always on, which a crash report includes. Vector clocks make happened-before visible across actors whose
- * messages take different links (Mattern 1988, Fidge 1988).
+ * Tracks an actor's message events. It maintains the vector clock that every envelope carries, and a ring buffer of recent events for crash
+ * reports. Vector clocks expose the happened-before relation between actors whose messages take different links (Mattern 1988, Fidge 1988).
  */
 import type { Envelope, Trace } from './envelope.js'
 
-/** One message event; `count` is the actor's own entry of its vector clock after it. */
+/** A send or receive event. `count` is the actor's own vector clock entry after it. */
 export interface TraceEvent {
   readonly at: number
   readonly direction: 'sent' | 'received'
@@ -16,27 +15,26 @@ export interface TraceEvent {
   readonly count: number
 }
 
-/** Sees each event as it is recorded; `clock` is the actor's own, to be copied. `session` tells links apart. */
+/** Called for each event. `clock` is live, so copy it to keep it. `session` identifies the link. */
 export type TraceObserver = (event: TraceEvent, envelope: Envelope, clock: readonly number[], session: object) => void
 
 export interface Tracer {
-  /** Counts a sending and gives what the envelope carries. Its clock is the actor's own, which goes on: it is to be encoded at once. */
+  /** Counts a send event and returns the envelope's Trace. Its clock is live, so encode it immediately. */
   send(): Trace
-  /** Counts a receiving and joins the sender's clock into the actor's own. */
+  /** Counts a receive event and merges the sender's clock into the actor's. */
   receive(trace: Trace): void
   record(direction: TraceEvent['direction'], peer: string, envelope: Envelope, session: object): void
-  /** From now on `observer` is told of every event; of none with undefined. */
+  /** Reports every later event to `observer`. Pass undefined to stop. */
   observe(observer: TraceObserver | undefined): void
-  /** The actor's vector clock now. */
   clock(): readonly number[]
   /** The last events, oldest first. */
   recent(): TraceEvent[]
 }
 
-/** Events an incarnation may count before its successor's numbers would overlap with its own. */
+/** The range of counts reserved for each incarnation. Beyond it, counts would overlap with the successor's. */
 const eventsPerIncarnation = 2 ** 32
 
-/** Written out, as it is made of every message: objects that are spread cost several times as much. */
+/** Runs for every message, so it avoids object spread, which is several times slower. */
 function eventOf(envelope: Envelope, { at, direction, peer, type, count }: Omit<TraceEvent, 'method' | 'id'>): TraceEvent {
   const method = 'method' in envelope ? envelope.method : undefined
   const id = 'id' in envelope ? envelope.id : undefined
@@ -55,7 +53,7 @@ export function createTracer(slot: number, incarnation: number, monotonic: () =>
   const { ringEvents = 512, unrecordedSlots = Number.POSITIVE_INFINITY } = limits
   const clock: number[] = []
   for (let i = 0; i <= slot; i++) clock.push(0)
-  // A successor's events come after its predecessor's, without having to know how far that one got.
+  // Start above any count that the predecessor can have reached, so that this incarnation's events are ordered after its events.
   clock[slot] = (incarnation - 1) * eventsPerIncarnation
   const ring: (TraceEvent | undefined)[] = new Array(ringEvents)
   let next = 0

@@ -1,15 +1,13 @@
 /**
- * Who waits for whom: every call that has been outstanding for a while is an edge (caller, callee, since), and a cycle of
- * such edges is a deadlock, or soon looks like one to a user. Actors report their own long waits (wait-report.ts), so the
- * graph costs nothing while calls are answered quickly.
+ * The wait-for graph, used to detect deadlocks. Each long-outstanding call is an edge from caller to callee, and a cycle is a likely
+ * deadlock. Actors report their own long calls (wait-report.ts), so the graph costs nothing while responses are quick.
  *
- * An actor handles several messages at a time, so a cycle of calls by itself proves nothing: it is told of only when
- * every edge of it has been reported again, the same call, after the cycle was first seen. What is told may still be two
- * long calls that have nothing to do with each other; therefore breaking a cycle is optional.
+ * An actor handles several messages concurrently, so a cycle alone proves nothing. It is reported only after each of its calls has been
+ * reported again since the cycle was found. Even then the calls may be unrelated, which is why breaking cycles is optional.
  */
 import type { Address } from './address.js'
 
-/** A call that an actor says it has been waiting for. `id` is unique in its caller. */
+/** An outstanding call, as its caller reports it. `id` is unique within the caller. */
 export interface ReportedWait {
   readonly id: string
   readonly callee: string
@@ -28,41 +26,41 @@ export interface Wait {
 }
 
 export interface WaitGraph {
-  /** The long waits of an actor now; they replace those it reported before. */
+  /** Replaces an actor's outgoing edges. */
   report(caller: Address, waits: readonly ReportedWait[]): void
-  /** The actor is gone, and with it all it waited for. */
+  /** Removes the outgoing edges of an incarnation that exited. */
   forget(caller: Address): void
   waits(): readonly Wait[]
-  /** The cycles that have been told and still stand. */
+  /** Returns the reported cycles that still exist. */
   cycles(): readonly (readonly Wait[])[]
 }
 
 interface Edge extends Omit<Wait, 'ageMs'> {
   /** On the graph's own clock. */
   readonly since: number
-  /** Counts reports; an edge is confirmed when it was reported after its cycle was found. */
+  /** The sequence number of the last report that included this edge. A report after its cycle was found confirms the edge. */
   readonly reportedAt: number
 }
 
 interface Cycle {
   readonly edges: readonly Edge[]
   readonly foundAt: number
-  told: boolean
+  isReported: boolean
 }
 
 export function createWaitGraph(
   monotonic: () => number,
   listener: {
-    /** A cycle, in the order of its edges, beginning with the actor whose name comes first. */
+    /** Reports a confirmed cycle. Its edges are in order, starting from the alphabetically first actor. */
     found(cycle: readonly Wait[]): void
-    /** A cycle that was told of is none any more. */
+    /** Reports that a confirmed cycle has dissolved. */
     gone(cycle: readonly Wait[]): void
   },
 ): WaitGraph {
   const edges = new Map<string, { readonly incarnation: number; readonly callees: ReadonlySet<string>; readonly waits: readonly Edge[] }>()
   const known = new Map<string, Cycle>()
   let reports = 0
-  const plain = ({ caller, callee, method, id, since }: Edge): Wait => ({ caller, callee, method, id, ageMs: monotonic() - since })
+  const toWait = ({ caller, callee, method, id, since }: Edge): Wait => ({ caller, callee, method, id, ageMs: monotonic() - since })
 
   function waitsForItself(name: string): boolean {
     const reached = new Set([name])
@@ -75,7 +73,7 @@ export function createWaitGraph(
   }
 
   /** Searches only if `changed` is or was on a cycle: a thousand kubelets may be waiting for a slow API server. */
-  function look(changed: string): void {
+  function updateCycles(changed: string): void {
     const wasOnCycle = [...known.values()].some((cycle) => cycle.edges.some(({ caller }) => caller === changed))
     if (!wasOnCycle && !waitsForItself(changed)) return
     const found = findCycles((name) => edges.get(name)?.waits ?? [], [...edges.keys()].sort())
@@ -83,16 +81,16 @@ export function createWaitGraph(
     for (const [key, cycle] of known)
       if (!keys.has(key)) {
         known.delete(key)
-        if (cycle.told) listener.gone(cycle.edges.map(plain))
+        if (cycle.isReported) listener.gone(cycle.edges.map(toWait))
       }
     for (const cycle of found) {
       const key = keyOf(cycle)
       const before = known.get(key)
-      const now: Cycle = { edges: cycle, foundAt: before?.foundAt ?? reports, told: before?.told ?? false }
+      const now: Cycle = { edges: cycle, foundAt: before?.foundAt ?? reports, isReported: before?.isReported ?? false }
       known.set(key, now)
-      if (now.told || cycle.some((edge) => edge.reportedAt <= now.foundAt)) continue
-      now.told = true
-      listener.found(cycle.map(plain))
+      if (now.isReported || cycle.some((edge) => edge.reportedAt <= now.foundAt)) continue
+      now.isReported = true
+      listener.found(cycle.map(toWait))
     }
   }
 
@@ -107,15 +105,15 @@ export function createWaitGraph(
           callees: new Set(waits.map(({ callee }) => callee)),
           waits: waits.map(({ ageMs, ...wait }) => ({ ...wait, caller: name, since: monotonic() - ageMs, reportedAt: reports })),
         })
-      look(name)
+      updateCycles(name)
     },
     forget({ name, incarnation }) {
       if (edges.get(name)?.incarnation !== incarnation) return
       edges.delete(name)
-      look(name)
+      updateCycles(name)
     },
-    waits: () => [...edges.values()].flatMap(({ waits }) => waits.map(plain)),
-    cycles: () => [...known.values()].filter(({ told }) => told).map((cycle) => cycle.edges.map(plain)),
+    waits: () => [...edges.values()].flatMap(({ waits }) => waits.map(toWait)),
+    cycles: () => [...known.values()].filter(({ isReported }) => isReported).map((cycle) => cycle.edges.map(toWait)),
   }
 }
 
@@ -123,11 +121,11 @@ function keyOf(cycle: readonly Edge[]): string {
   return cycle.map(({ caller, id }) => `${caller}/${id}`).join(' ')
 }
 
-/** Enough for a report; a graph of a hundred actors that all wait for each other has more cycles than anybody reads. */
+/** Bounds on the search. A large, dense graph has more cycles than a report can use. */
 const cyclesMax = 16
 const stepsMax = 10_000
 
-/** Elementary cycles, each once, beginning with its smallest name; of several calls between two actors the oldest counts. */
+/** Finds each elementary cycle once, starting from its smallest name. Only the oldest call between two actors is considered. */
 function findCycles(waitsOf: (name: string) => readonly Edge[], names: readonly string[]): (readonly Edge[])[] {
   const found: Edge[][] = []
   let steps = 0

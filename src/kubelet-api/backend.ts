@@ -4,11 +4,11 @@ import type { Clock } from '../base/clock.js'
 import { codeOf, messageOf } from '../base/errors.js'
 import type { CreateHeaderCompression } from '../http/listener.js'
 import type { ActorRef } from '../kernel/context.js'
-import type { KubeletApiProtocol, NodeAnswer } from './protocol.js'
+import type { KubeletApiProtocol, KubeletResponse } from './protocol.js'
 
 export interface Backend {
   readonly kubelet: Pick<ActorRef<KubeletApiProtocol>, 'stream'>
-  get(path: string, signal: AbortSignal): Promise<NodeAnswer>
+  get(path: string, signal: AbortSignal): Promise<KubeletResponse>
   readonly clock: Clock
   readonly compression: CreateHeaderCompression
 }

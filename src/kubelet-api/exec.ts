@@ -1,21 +1,21 @@
 /**
- * pods/exec and pods/attach: a command's stdin, stdout, stderr and end over numbered channels, between the client and
- * the pod's kubelet (kubelet/pkg/cri/streaming/remotecommand).
+ * Handles exec and attach: relays stdin, stdout, stderr and the exit status between the client's channels and the kubelet
+ * (kubelet/pkg/cri/streaming/remotecommand).
  */
 
 import { badRequest, internalError, type Status } from '../api/meta/status.js'
-import { type ChannelSession, channelsReply } from '../http/channels.js'
-import type { Incoming, Reply } from '../http/listener.js'
-import { spdyChannelsReply } from '../http/spdy-channels.js'
-import { asksForSpdy } from '../http/upgrade.js'
+import { acceptChannels, type ChannelSession } from '../http/channels.js'
+import type { HttpRequest, HttpResponse } from '../http/listener.js'
+import { acceptSpdyChannels } from '../http/spdy-channels.js'
+import { requestsSpdy } from '../http/upgrade.js'
 import type { Stream } from '../kernel/stream.js'
 import { type Backend, kubeletError } from './backend.js'
 import type { ExecDown, ExecParams, ExecUp } from './protocol.js'
 
-/** Channels of remote commands. */
+/** The remotecommand channel numbers. */
 const channel = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4 } as const
 
-/** Subprotocols in order of preference; those before v4 carry the error as text. */
+/** The supported subprotocols. Those before v4 send errors as plain text. */
 const execProtocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io', 'channel.k8s.io', 'base64.channel.k8s.io', '']
 
 type Channels = Parameters<ChannelSession['run']>[0]
@@ -28,22 +28,22 @@ export type ExecMethod = 'exec' | 'attach'
 export function validExecParams(method: ExecMethod, params: ExecParams): ExecParams {
   if (!params.stdin && !params.stdout && !params.stderr) throw badRequest('you must specify at least 1 of stdin, stdout, stderr')
   if (method === 'exec' && params.command.length === 0) throw badRequest('you must specify at least 1 command for the container')
-  // A terminal has one output.
+  // A TTY merges stderr into stdout.
   return { ...params, command: method === 'exec' ? params.command : [], stderr: params.stderr && !params.tty }
 }
 
-export function execReply({ kubelet, compression }: Backend, method: ExecMethod, params: ExecParams, incoming: Incoming): Reply {
+export function serveExec({ kubelet, compression }: Backend, method: ExecMethod, params: ExecParams, incoming: HttpRequest): HttpResponse {
   const session = execSession(params, () => kubelet.stream(method, params, { signal: incoming.signal }))
-  if (!asksForSpdy(incoming)) return channelsReply(session, execProtocols, incoming)
+  if (!requestsSpdy(incoming)) return acceptChannels(session, execProtocols, incoming)
   const streams = ['error', ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => params[name]), ...(params.tty ? ['resize'] : [])]
-  return spdyChannelsReply(session, streams, incoming, compression)
+  return acceptSpdyChannels(session, streams, incoming, compression)
 }
 
 function execSession(params: ExecParams, open: () => Stream<ExecDown, ExecUp>): ChannelSession {
   return {
     async run(io) {
       const stream = open()
-      // The empty message on the lowest channel that the server writes tells the client that the streams are there.
+      // An empty message on the lowest writable channel signals to the client that the streams are ready.
       await io.send(params.stdout ? channel.stdout : params.stderr ? channel.stderr : channel.error, new Uint8Array(0))
       void forward(io, stream, params)
       const status = await outputOf(io, stream, params)
@@ -54,7 +54,7 @@ function execSession(params: ExecParams, open: () => Stream<ExecDown, ExecUp>): 
   }
 }
 
-/** Client to kubelet, until either is gone. */
+/** Forwards stdin and resize events to the kubelet until either side ends. */
 async function forward(io: Channels, stream: Stream<ExecDown, ExecUp>, { stdin, tty }: ExecParams): Promise<void> {
   try {
     for await (const received of io.receive) {
@@ -63,14 +63,14 @@ async function forward(io: Channels, stream: Stream<ExecDown, ExecUp>, { stdin, 
       else if (received.channel === channel.resize && tty && received.type === 'data')
         for (const size of sizesIn(received.bytes)) await stream.send(size)
     }
-    // The client is gone or has ended its side: the command must not outlive it.
+    // The client has disconnected, and the command must not outlive it.
     stream.close()
   } catch {
     stream.close()
   }
 }
 
-/** Terminal sizes in a message: one JSON object a line. What is none is left out. */
+/** Parses terminal sizes, one JSON object per line. Malformed lines are ignored. */
 function sizesIn(bytes: Uint8Array): ExecUp[] {
   return decoder
     .decode(bytes)
@@ -85,7 +85,7 @@ function sizesIn(bytes: Uint8Array): ExecUp[] {
     })
 }
 
-/** Kubelet to client; the status that the session ends with. */
+/** Forwards the command's output to the client, and returns the final status. */
 async function outputOf(io: Channels, stream: Stream<ExecDown, ExecUp>, wanted: ExecParams): Promise<RemoteStatus> {
   try {
     for await (const item of stream) {
@@ -98,7 +98,7 @@ async function outputOf(io: Channels, stream: Stream<ExecDown, ExecUp>, wanted: 
   }
 }
 
-/** metav1.Status as remote commands write it: without kind and apiVersion. */
+/** metav1.Status as remotecommand sends it, without kind and apiVersion. */
 type RemoteStatus = Omit<Status, 'kind' | 'apiVersion'>
 
 const success: RemoteStatus = { metadata: {}, status: 'Success' }

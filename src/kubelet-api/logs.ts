@@ -1,4 +1,4 @@
-/** A container's log as bytes, and the options that select it. */
+/** Streams a container's log from the kubelet, and parses PodLogOptions. */
 import { type FieldError, field, invalid, invalidObject } from '../api/validation/field-path.js'
 import type { Clock } from '../base/clock.js'
 import { type Backend, kubeletError } from './backend.js'
@@ -8,10 +8,10 @@ type Options = Omit<LogsParams, keyof PodName | 'container'>
 type Chunks = AsyncIterator<{ readonly bytes: Uint8Array }>
 type First = { readonly done: false; readonly bytes: Uint8Array } | { readonly done: true } | { readonly error: unknown }
 
-/** How long the head of a followed log waits for the first bytes, so that a kubelet's refusal can still be a status. */
+/** For a followed log, the response head waits this long for the first bytes, so that a kubelet error can still set the status code. */
 const headDelayMs = 200
 
-/** Throws the kubelet's refusal as an ApiError. */
+/** Throws the kubelet's error as an ApiError. */
 export async function openLogs({ kubelet, clock }: Backend, params: LogsParams, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
   const chunks = kubelet.stream('logs', params, { signal })[Symbol.asyncIterator]()
   const first = readFirst(chunks)
@@ -29,7 +29,7 @@ async function readFirst(chunks: Chunks): Promise<First> {
   }
 }
 
-/** What the work gives, or undefined when that takes longer. */
+/** Resolves with the result of `work`, or with undefined after `ms`. */
 function orAfter<T>(clock: Clock, ms: number, work: Promise<T>): Promise<T | undefined> {
   return new Promise((resolve) => {
     const timer = clock.after(ms, () => resolve(undefined))

@@ -1,16 +1,16 @@
 /**
- * pods/portforward: TCP connections to a pod's ports, as pairs of streams (data and error) over SPDY/3.1, bare or inside a
- * WebSocket, or as numbered channels of a WebSocket (kubelet/pkg/cri/streaming/portforward).
+ * Handles port forwarding to a Pod (kubelet/pkg/cri/streaming/portforward). Each TCP connection uses a data stream and an error stream.
+ * They run over SPDY/3.1, directly or tunneled in a WebSocket, or over numbered WebSocket channels.
  */
 
 import { ApiError, badRequest } from '../api/meta/status.js'
 import { messageOf } from '../base/errors.js'
 import { ByteQueue } from '../http/byte-queue.js'
 import { runChannels } from '../http/channels.js'
-import type { Incoming, MessageSocket, Reply } from '../http/listener.js'
+import type { HttpRequest, HttpResponse, MessageSocket } from '../http/listener.js'
 import { offeredProtocols } from '../http/negotiate.js'
 import { type SpdyStream, serveSpdy } from '../http/spdy.js'
-import { asksForSpdy, spdyReply, tunnel } from '../http/upgrade.js'
+import { acceptSpdy, requestsSpdy, tunnel } from '../http/upgrade.js'
 import type { Backend } from './backend.js'
 import type { PodName } from './protocol.js'
 
@@ -18,22 +18,28 @@ export const spdyProtocol = 'portforward.k8s.io'
 export const tunnelProtocol = 'SPDY/3.1+portforward.k8s.io'
 const channelProtocols = ['v4.channel.k8s.io', 'v4.base64.channel.k8s.io', '']
 
-/** One direction to the client. */
-interface Outlet {
+/** One stream to the client. */
+interface Output {
   send(bytes: Uint8Array): Promise<void>
   end(): Promise<void>
 }
 
-/** One forwarded connection: the client's bytes, and where the pod's bytes and what goes wrong are told. */
-type Forward = (port: number, received: AsyncIterable<Uint8Array>, data: Outlet, error: Outlet) => Promise<void>
+/** Forwards one connection. `received` is the client's input, `data` gets the Pod's output, and `error` gets error messages. */
+type Forward = (port: number, received: AsyncIterable<Uint8Array>, data: Output, error: Output) => Promise<void>
 
 const encoder = new TextEncoder()
 
-/** `portLists` are comma-separated, and used only with numbered channels. Throws ApiError 400 and 403. */
-export function portForwardReply({ kubelet, compression }: Backend, pod: PodName, portLists: readonly string[], incoming: Incoming): Reply {
+/** Each of `portLists` is comma-separated. They are used only with numbered channels. Throws ApiError 400 or 403. */
+export function servePortForward(
+  { kubelet, compression }: Backend,
+  pod: PodName,
+  portLists: readonly string[],
+  incoming: HttpRequest,
+): HttpResponse {
   const whenGone = afterAbort(incoming.signal)
-  const forward: Forward = (port, received, data, error) => carry(kubelet, { ...pod, port }, { received, data, error }, whenGone)
-  if (asksForSpdy(incoming)) return spdyReply(incoming, [spdyProtocol], (duplex) => serveSpdy(duplex, compression, pairs(forward)))
+  const forward: Forward = (port, received, data, error) =>
+    forwardConnection(kubelet, { ...pod, port }, { received, data, error }, whenGone)
+  if (requestsSpdy(incoming)) return acceptSpdy(incoming, [spdyProtocol], (duplex) => serveSpdy(duplex, compression, pairs(forward)))
   if (incoming.upgrade !== 'websocket') throw badRequest('Upgrade request required')
   const offered = offeredProtocols(incoming.headers)
   if (offered.includes(tunnelProtocol))
@@ -50,10 +56,10 @@ export function portForwardReply({ kubelet, compression }: Backend, pod: PodName
   return { type: 'websocket', protocol, headers: {}, run: (socket) => runNumbered(socket, ports, forward) }
 }
 
-/** Calls `action` once the client is gone. The result cancels that. */
+/** Calls `action` when the client disconnects. Returns a function that cancels this. */
 type WhenGone = (action: () => void) => () => void
 
-/** Shares one listener, because a client forwards any number of connections. */
+/** Uses a single abort listener, because a client may forward any number of connections. */
 function afterAbort(signal: AbortSignal): WhenGone {
   const actions = new Set<() => void>()
   signal.addEventListener('abort', () => {
@@ -66,11 +72,11 @@ function afterAbort(signal: AbortSignal): WhenGone {
   }
 }
 
-/** Carries bytes between a client and a port of the pod until either has ended. */
-async function carry(
+/** Copies data between the client and a Pod's port until either side ends. */
+async function forwardConnection(
   kubelet: Backend['kubelet'],
   to: PodName & { readonly port: number },
-  { received, data, error }: { readonly received: AsyncIterable<Uint8Array>; readonly data: Outlet; readonly error: Outlet },
+  { received, data, error }: { readonly received: AsyncIterable<Uint8Array>; readonly data: Output; readonly error: Output },
   whenGone: WhenGone,
 ): Promise<void> {
   try {
@@ -79,10 +85,10 @@ async function carry(
       try {
         for await (const bytes of received) await stream.send({ bytes })
         stream.end()
-        // Not earlier, so that the pod gets everything that the client sent.
+        // Close on disconnect only from here on, so that the Pod first gets everything that the client sent.
         void stream.closed.then(whenGone(() => stream.close()))
       } catch {
-        // No error: kubectl stops forwarding altogether when one connection reports one.
+        // Report no error, because kubectl stops all forwarding when one connection reports one.
         stream.close()
       }
     })()
@@ -98,7 +104,7 @@ async function carry(
   await error.end().catch(() => {})
 }
 
-/** Joins a connection's two streams by their request id; the error stream comes first. */
+/** Pairs a connection's two streams by their request ID. The client opens the error stream first. */
 function pairs(forward: Forward): (stream: SpdyStream) => void {
   const waiting = new Map<string, SpdyStream>()
   return (stream) => {
@@ -122,13 +128,13 @@ export function portsOf(lists: readonly string[]): number[] {
   })
 }
 
-/** Two channels a port: 2i for data, 2i + 1 for its error; each begins with the port in two bytes, low one first. */
+/** Port i uses channel 2i for data and 2i + 1 for errors. Each channel starts with the port as a little-endian uint16. */
 async function runNumbered(socket: MessageSocket, ports: readonly number[], forward: Forward): Promise<void> {
   await runChannels(socket, {
     async run(io) {
       const queues = ports.map(() => new ByteQueue())
       // These channels have no half-close, so the end of the pod's side ends the connection.
-      const outlet = (channel: number): Outlet => ({
+      const output = (channel: number): Output => ({
         send: (bytes) => io.send(channel, bytes),
         end: async () => queues[channel >> 1]?.end(),
       })
@@ -141,7 +147,7 @@ async function runNumbered(socket: MessageSocket, ports: readonly number[], forw
       distribute().catch((error: unknown) => {
         for (const queue of queues) queue.end(error)
       })
-      await Promise.all(ports.map((port, i) => forward(port, queues[i] as ByteQueue, outlet(2 * i), outlet(2 * i + 1))))
+      await Promise.all(ports.map((port, i) => forward(port, queues[i] as ByteQueue, output(2 * i), output(2 * i + 1))))
     },
   })
 }

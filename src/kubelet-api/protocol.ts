@@ -41,7 +41,7 @@ export type ExecDown =
   | { readonly type: 'exit'; readonly code: number; readonly message?: string }
 
 /** The response to a GET. */
-export interface NodeAnswer {
+export interface KubeletResponse {
   readonly status: number
   readonly contentType: string
   readonly body: string
@@ -50,7 +50,7 @@ export interface NodeAnswer {
 export interface KubeletApiProtocol extends Protocol {
   calls: {
     /** GET of a path, with its query: '/healthz', '/pods', '/configz', '/metrics', '/metrics/resource', '/stats/summary'. */
-    http: { params: { readonly path: string }; result: NodeAnswer }
+    http: { params: { readonly path: string }; result: KubeletResponse }
   }
   casts: Record<never, never>
   streams: {

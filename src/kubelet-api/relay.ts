@@ -1,6 +1,6 @@
 /** Passes an upgraded connection to the next server as bytes: from the API server to a kubelet, or from a kubelet to a CRI runtime. */
 import { badRequest } from '../api/meta/status.js'
-import type { ByteDuplex, Incoming, Reply } from '../http/listener.js'
+import type { ByteDuplex, HttpRequest, HttpResponse } from '../http/listener.js'
 import { offeredProtocols, splitList } from '../http/negotiate.js'
 import { splice, tunnel } from '../http/upgrade.js'
 import { spdyProtocol, tunnelProtocol } from './port-forward.js'
@@ -27,7 +27,7 @@ export type Upgrade = (request: RelayedRequest) => Promise<Upgraded>
 const requestHeaders = ['accept', 'accept-encoding', 'content-type', 'range', 'user-agent', 'sec-websocket-key', 'sec-websocket-version']
 const [v4, v5] = ['v4.channel.k8s.io', 'v5.channel.k8s.io']
 
-export async function relayExec(upgrade: Upgrade, { stdin }: ExecParams, incoming: Incoming): Promise<Reply> {
+export async function relayExec(upgrade: Upgrade, { stdin }: ExecParams, incoming: HttpRequest): Promise<HttpResponse> {
   if (!incoming.upgrade) throw badRequest('Upgrade request required')
   // Many servers lack v5, which differs from v4 only in closing stdin. With stdin they refuse, and kubectl retries with SPDY.
   if (stdin || offeredProtocols(incoming.headers).join() !== v5) return passThrough(await upgrade(relayedRequest(incoming)))
@@ -35,7 +35,7 @@ export async function relayExec(upgrade: Upgrade, { stdin }: ExecParams, incomin
   return passThrough({ headers: { ...headers, 'sec-websocket-protocol': v5 }, connection })
 }
 
-export async function relayPortForward(upgrade: Upgrade, incoming: Incoming): Promise<Reply> {
+export async function relayPortForward(upgrade: Upgrade, incoming: HttpRequest): Promise<HttpResponse> {
   if (!incoming.upgrade) throw badRequest('Upgrade request required')
   if (incoming.upgrade !== 'websocket' || !offeredProtocols(incoming.headers).includes(tunnelProtocol))
     return passThrough(await upgrade(relayedRequest(incoming)))
@@ -45,7 +45,7 @@ export async function relayPortForward(upgrade: Upgrade, incoming: Incoming): Pr
   return { type: 'websocket', protocol: tunnelProtocol, headers: {}, run: (socket) => splice(tunnel(socket), connection) }
 }
 
-export function relayedRequest(incoming: Incoming, protocols = offeredProtocols(incoming.headers)): RelayedRequest {
+export function relayedRequest(incoming: HttpRequest, protocols = offeredProtocols(incoming.headers)): RelayedRequest {
   const headers = pickHeaders(incoming.headers, requestHeaders)
   if (incoming.upgrade) {
     headers['connection'] = 'Upgrade'
@@ -60,6 +60,6 @@ export function pickHeaders(headers: Headers, names: readonly string[]): Headers
   return Object.fromEntries(Object.entries(headers).filter(([name]) => names.includes(name)))
 }
 
-export function passThrough({ headers, connection }: Upgraded): Reply {
+export function passThrough({ headers, connection }: Upgraded): HttpResponse {
   return { type: 'raw', headers: { ...headers }, run: (client) => splice(client, connection) }
 }

@@ -1,11 +1,11 @@
 /** The kubelet's HTTP routes (upstream's pkg/kubelet/server). The caller has authorized the request. */
 
 import { badRequest } from '../api/meta/status.js'
-import type { Incoming, Reply } from '../http/listener.js'
+import type { HttpRequest, HttpResponse } from '../http/listener.js'
 import type { Backend } from './backend.js'
-import { type ExecMethod, execReply, validExecParams } from './exec.js'
+import { type ExecMethod, serveExec, validExecParams } from './exec.js'
 import { logOptionsOf, openLogs } from './logs.js'
-import { portForwardReply, portsOf } from './port-forward.js'
+import { portsOf, servePortForward } from './port-forward.js'
 import type { ExecParams, PodName, StreamTarget } from './protocol.js'
 import { relayExec, relayPortForward, type Upgrade } from './relay.js'
 
@@ -15,30 +15,30 @@ export interface RoutedBackend extends Backend {
 }
 
 /** Serves `target`, a path with its query. Throws ApiError. */
-export async function serveKubeletApi(backend: RoutedBackend, target: string, incoming: Incoming): Promise<Reply> {
+export async function serveKubeletApi(backend: RoutedBackend, target: string, incoming: HttpRequest): Promise<HttpResponse> {
   const [path = ''] = target.split('?', 1)
   const query = new URLSearchParams(target.slice(path.length + 1))
   const [, route, ...names] = path.split('/')
   const isUpgrade = route === 'exec' || route === 'attach' || route === 'portForward'
-  if (incoming.method !== 'GET' && incoming.method !== (isUpgrade ? 'POST' : 'HEAD')) return textReply(405, '405: Method Not Allowed')
+  if (incoming.method !== 'GET' && incoming.method !== (isUpgrade ? 'POST' : 'HEAD')) return textResponse(405, '405: Method Not Allowed')
   if (!isUpgrade && route !== 'containerLogs') {
     const { status, contentType, body } = await backend.get(target, incoming.signal)
     return { type: 'whole', status, headers: { 'content-type': contentType }, body }
   }
   const container = route === 'portForward' ? '' : (names.pop() ?? '')
   const pod = podNameOf(names)
-  if (!pod) return textReply(404, '404 page not found\n')
+  if (!pod) return textResponse(404, '404 page not found\n')
   const { streamingServer } = backend
   if (route === 'portForward') {
     const ports = query.getAll('port')
-    if (!streamingServer) return portForwardReply(backend, pod, ports, incoming)
+    if (!streamingServer) return servePortForward(backend, pod, ports, incoming)
     return relayPortForward(streamingServer({ type: route, ...pod, ports: ports.length > 0 ? portsOf(ports) : [] }), incoming)
   }
   if (route !== 'containerLogs') {
     const params = execParamsOf(route, { ...pod, container }, query)
     return streamingServer
       ? relayExec(streamingServer({ type: route, ...params }), params, incoming)
-      : execReply(backend, route, params, incoming)
+      : serveExec(backend, route, params, incoming)
   }
   const stream = query.get('stream') ?? 'All'
   if (stream !== 'All') throw badRequest(`unable to return the given log stream: ${JSON.stringify(stream)}`)
@@ -56,6 +56,6 @@ function execParamsOf(method: ExecMethod, container: PodName & { container: stri
   return validExecParams(method, { ...container, command: query.getAll('command'), ...streams })
 }
 
-export function textReply(status: number, body: string): Reply {
+export function textResponse(status: number, body: string): HttpResponse {
   return { type: 'whole', status, headers: { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' }, body }
 }

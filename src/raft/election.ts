@@ -1,67 +1,72 @@
-/**
- * Campaigns: who starts one, and what is asked of whom. A leader is elected when a quorum answers (candidate.ts). Next: candidate.ts.
- */
+/** Starts elections and sends vote requests. candidate.ts counts the responses. */
 import { becomeCandidate, becomeFollower, becomePreCandidate, envelope, isPromotable, type RaftState, send } from './state.js'
 import { type NodeId, noNode, type Role } from './types.js'
 
-/** Starts an election unless this member leads, may not, or has a change of membership to apply first. */
-export function hup(state: RaftState, { transfer }: { transfer: boolean }): void {
+/**
+ * Starts an election, unless this member is the leader, is not allowed to campaign, or must first apply a configuration change. A
+ * leadership transfer skips the pre-vote. This is `hup` in etcd's raft.
+ */
+export function startElection(state: RaftState, { transfer }: { transfer: boolean }): void {
   if (state.role === 'leader' || !isPromotable(state) || hasUnappliedConfigChange(state)) return
   if (transfer || !state.config.preVote) campaign(state, { transfer })
   else preCampaign(state)
 }
 
 /**
- * The leader's process is known to have died: the voters campaign one after the other, so that they do not split the vote, the first one at
- * once. Those who have not heard of it yet still stick to the leader, so each asks again with every tick until it is heard.
+ * Shortens the election timeout after the leader's process has died. To avoid a split vote, the first voter campaigns at once and each
+ * further voter two ticks later. Voters that have not yet learned of the death ignore the requests, so a pre-candidate keeps retrying at
+ * its short timeout.
  */
 export function leaderLost(state: RaftState, lost: NodeId): void {
   if (!state.config.leaderLossHint || state.config.leaseReads || state.role !== 'follower' || state.leader !== lost) return
   state.leader = noNode
-  const turn = state.members.voters.filter((id) => id !== lost).indexOf(state.id)
-  if (turn < 0) return
+  const rank = state.members.voters.filter((id) => id !== lost).indexOf(state.id)
+  if (rank < 0) return
   state.electionElapsed = 0
-  state.electionTimeout = Math.max(1, 2 * turn)
-  if (turn === 0) hup(state, { transfer: false })
+  state.electionTimeout = Math.max(1, 2 * rank)
+  if (rank === 0) startElection(state, { transfer: false })
 }
 
-/** Asks whether an election could be won. */
+/** Starts a pre-vote, which tests whether this member could win an election. */
 function preCampaign(state: RaftState): void {
   becomePreCandidate(state)
-  ask(state, { type: 'preVote', term: state.term + 1, transfer: false })
+  requestVotes(state, { type: 'preVote', term: state.term + 1, transfer: false })
 }
 
-/** Asks for votes in a new term. */
+/** Starts an election in the next term. */
 export function campaign(state: RaftState, { transfer }: { transfer: boolean }): void {
   becomeCandidate(state)
-  ask(state, { type: 'vote', term: state.term, transfer })
+  requestVotes(state, { type: 'vote', term: state.term, transfer })
 }
 
-function ask(state: RaftState, request: { type: 'vote' | 'preVote'; term: number; transfer: boolean }): void {
+function requestVotes(state: RaftState, request: { type: 'vote' | 'preVote'; term: number; transfer: boolean }): void {
   const last = state.log.lastId
   const voters = [...new Set([...state.members.voters, ...state.members.votersOutgoing])].sort((a, b) => a - b)
   for (const id of voters) {
-    const head = { ...envelope(state, id), ...commitNews(state), term: request.term }
-    // A candidate's own vote counts when it is durable, like any other.
-    if (id === state.id) send(state, { type: request.type === 'vote' ? 'voteResponse' : 'preVoteResponse', ...head, reject: false })
-    else send(state, { type: request.type, ...head, lastIndex: last.index, lastTerm: last.term, transfer: request.transfer })
+    const common = { ...envelope(state, id), ...commitInfo(state), term: request.term }
+    // A candidate sends its own vote to itself, so the vote counts only once it is durable.
+    if (id === state.id) send(state, { type: request.type === 'vote' ? 'voteResponse' : 'preVoteResponse', ...common, reject: false })
+    else send(state, { type: request.type, ...common, lastIndex: last.index, lastTerm: last.term, transfer: request.transfer })
   }
 }
 
-/** What this member knows to be committed. */
-export function commitNews(state: RaftState): { commit: number; commitTerm: number } {
+/** The index and term of this member's last committed entry, which vote requests and responses carry. */
+export function commitInfo(state: RaftState): { commit: number; commitTerm: number } {
   const { log } = state
   return { commit: log.committed, commitTerm: log.term(log.committed) ?? 0 }
 }
 
-/** Commits what another member knows to be committed, if it is in this log too. Who campaigns by an old configuration stops. */
-export function learnCommit(state: RaftState, news: { commit: number; commitTerm: number }): void {
-  const known = { index: news.commit, term: news.commitTerm }
-  if (state.role === 'leader' || news.commitTerm === 0 || !state.log.maybeCommit(known)) return
+/**
+ * Adopts another member's commit index if this log has that entry. If this commits a configuration change, a candidate steps down, because
+ * it was campaigning with an outdated configuration.
+ */
+export function learnCommit(state: RaftState, remote: { commit: number; commitTerm: number }): void {
+  const known = { index: remote.commit, term: remote.commitTerm }
+  if (state.role === 'leader' || remote.commitTerm === 0 || !state.log.maybeCommit(known)) return
   if (isCampaigning(state.role) && hasUnappliedConfigChange(state)) becomeFollower(state, state.term, noNode)
 }
 
-/** A member that has not applied a committed change may count the wrong voters. */
+/** A member with a committed but unapplied configuration change might count the wrong voters. */
 function hasUnappliedConfigChange(state: RaftState): boolean {
   const { log } = state
   for (let low = log.applied + 1; low <= log.committed; ) {
@@ -73,7 +78,6 @@ function hasUnappliedConfigChange(state: RaftState): boolean {
   return false
 }
 
-/** Whether a member in this role counts answers to an election. */
 function isCampaigning(role: Role): boolean {
   return role === 'candidate' || role === 'preCandidate'
 }

@@ -1,17 +1,17 @@
-/** How large entries count, for every bound in bytes. Next: config.ts, where the bounds are. */
+/** Measures entries for the byte limits in config.ts. */
 import type { Entry } from './types.js'
 
-/** An entry's size in a message, near enough: its data, and room for the rest. */
+/** The approximate size of an entry in a message: its data plus a fixed overhead. */
 export function entryBytes(entry: Entry): number {
   return entry.data.byteLength + 16
 }
 
-/** The bytes of data in entries: what a proposer pays for. A leader's empty entry is free. */
+/** The size of the entries' data without overhead. A new leader's empty entry counts as 0. */
 export function payloadBytes(entries: readonly Entry[]): number {
   return entries.reduce((bytes, entry) => bytes + entry.data.byteLength, 0)
 }
 
-/** As many entries from the front as fit into `bytesMax`, at least one if there is any. */
+/** Returns the longest prefix that fits into `bytesMax`. The first entry is always included. */
 export function limitBytes(entries: readonly Entry[], bytesMax: number): readonly Entry[] {
   let bytes = 0
   const end = entries.findIndex((entry, at) => {

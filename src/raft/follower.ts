@@ -1,23 +1,21 @@
-/**
- * A follower: accepts the leader's log and forwards what only a leader can do. Next: candidate.ts.
- */
-import { hup } from './election.js'
-import { appendResponse, becomeFollower, envelope, isMutated, type RaftState, send, setMembers } from './state.js'
+/** Message handling for a follower, which accepts the leader's log and forwards proposals, reads and transfer requests to the leader. */
+import { startElection } from './election.js'
+import { appendResponse, becomeFollower, envelope, type RaftState, send, setMembers } from './state.js'
 import { type Append, type Heartbeat, type InstallSnapshot, type Message, noNode, type Snapshot } from './types.js'
 
-/** Handles a message of the current term, or one forwarded. */
+/** Handles a message of the current term, or a forwarded request. */
 export function stepFollower(state: RaftState, message: Message): void {
   switch (message.type) {
     case 'append':
-      hear(state, message)
+      recordLeaderContact(state, message)
       handleAppend(state, message)
       break
     case 'heartbeat':
-      hear(state, message)
+      recordLeaderContact(state, message)
       handleHeartbeat(state, message)
       break
     case 'snapshot':
-      hear(state, message)
+      recordLeaderContact(state, message)
       handleSnapshot(state, message)
       break
     case 'propose':
@@ -33,15 +31,15 @@ export function stepFollower(state: RaftState, message: Message): void {
       state.readStates.push({ index: message.index, context: message.context })
       break
     case 'timeoutNow':
-      // Not a pre-vote: the leader itself said that the time has come.
-      hup(state, { transfer: true })
+      // A transfer skips the pre-vote, because the leader itself requested the election.
+      startElection(state, { transfer: true })
       break
     default:
-    // Answers to a role it no longer has.
+    // Ignores late responses to requests that this member sent as a candidate or leader.
   }
 }
 
-function hear(state: RaftState, message: Message): void {
+function recordLeaderContact(state: RaftState, message: Message): void {
   state.electionElapsed = 0
   state.leader = message.from
 }
@@ -57,7 +55,7 @@ function handleAppend(state: RaftState, message: Append): void {
     send(state, appendResponse(state, message.from, matched))
     return
   }
-  // Where this log has terms above the leader's at that index they cannot match: the hint passes over them at once.
+  // Entries with a term above prevTerm cannot match the leader's log, so the hint skips them all in one round trip.
   const hint = log.findConflictByTerm(Math.min(message.prevIndex, log.lastIndex), message.prevTerm)
   send(state, appendResponse(state, message.from, message.prevIndex, hint))
 }
@@ -73,24 +71,25 @@ function handleSnapshot(state: RaftState, message: InstallSnapshot): void {
 }
 
 /**
- * Replaces the log by a snapshot, unless the log has it all. The snapshot may be older than the change that added this member, and not
- * know it: it is accepted all the same, as an empty log would be, and the change follows in the log. (etcd's raft refuses it, and then
- * the leader sends it again and again until a newer one is made.)
+ * Replaces the log with a snapshot. Returns false if the log already covers the snapshot.
+ *
+ * The snapshot may predate the change that added this member, and so not list it. It is still accepted, as an empty log would be, and the
+ * change follows in the log. etcd's raft rejects such a snapshot, so its leader resends it until a newer one exists.
  */
 function restore(state: RaftState, snapshot: Snapshot): boolean {
   if (snapshot.index <= state.log.committed) return false
   if (state.log.matches(snapshot)) {
-    // Nothing is missing: committing is enough, and keeps the entries after it.
+    // The log has all of the snapshot's entries. Committing them is enough, and keeps the later entries.
     state.log.commitTo(snapshot.index)
     return false
   }
   state.membersBeforeSnapshot ??= state.members
   state.log.restore(snapshot)
-  if (!isMutated(state, 'snapshot-keeps-old-members')) setMembers(state, snapshot.members)
+  setMembers(state, snapshot.members)
   return true
 }
 
-/** A message of the leader makes whoever campaigns in its term a follower, who then handles it. */
+/** Makes a candidate follow the leader of its term, then handles that leader's message. */
 export function followAndStep(state: RaftState, message: Append | Heartbeat | InstallSnapshot): void {
   becomeFollower(state, message.term, message.from)
   stepFollower(state, message)

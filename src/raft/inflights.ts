@@ -1,9 +1,11 @@
 /**
- * The window of append messages on their way to one follower, bounded in messages and in bytes. It keeps a fast leader
- * from drowning a slow follower. The last message may overshoot the bytes: the bound is checked before each.
+ * Flow control: the window of unacknowledged append messages to one follower, limited in count and in bytes. It keeps a fast leader from
+ * overloading a slow follower. The limit is checked before each message, so the last message may exceed the byte limit.
  *
- * Invariants: 1. indexes rise strictly. 2. at most messagesMax messages. 3. bytes is the sum over the window.
- * Next: progress.ts, which owns one.
+ * Invariants:
+ * 1. Indexes strictly increase.
+ * 2. The window holds at most messagesMax messages.
+ * 3. #bytes is the sum of their sizes.
  */
 import { assert } from '../base/assert.js'
 
@@ -18,24 +20,24 @@ export class Inflights {
     this.bytesMax = bytesMax
   }
 
-  /** Messages on their way. */
+  /** The number of messages in flight. */
   get count(): number {
     return this.#window.length
   }
 
-  /** Nothing more may be sent until something is acknowledged. */
+  /** If true, no more entries may be sent until the follower acknowledges some. */
   get full(): boolean {
     return this.#window.length >= this.messagesMax || this.#bytes >= this.bytesMax
   }
 
-  /** Notes a message whose last entry is `index`. The window is not full. */
+  /** Records a message whose last entry is `index`. The window must not be full. */
   add(index: number, bytes: number): void {
-    assert(!this.full, 'a message is added to a window that is not full')
+    assert(!this.full, 'cannot add a message to a full inflight window')
     this.#window.push({ index, bytes })
     this.#bytes += bytes
   }
 
-  /** Acknowledged up to `index`. */
+  /** Removes the messages that are acknowledged up to `index`. */
   freeTo(index: number): void {
     const kept = this.#window.findIndex((message) => message.index > index)
     for (const message of this.#window.splice(0, kept < 0 ? this.#window.length : kept)) this.#bytes -= message.bytes
@@ -48,11 +50,14 @@ export class Inflights {
 
   /** Asserts the invariants in this module's header. */
   check(): void {
-    assert(this.#window.length <= this.messagesMax, 'the window holds at most messagesMax messages')
+    assert(this.#window.length <= this.messagesMax, 'the inflight window must hold at most messagesMax messages')
     assert(
       this.#window.every((message, at) => at === 0 || message.index > (this.#window[at - 1]?.index ?? 0)),
-      'indexes in the window rise',
+      'indexes in the inflight window must increase',
     )
-    assert(this.#bytes === this.#window.reduce((sum, message) => sum + message.bytes, 0), 'the bytes of the window are counted right')
+    assert(
+      this.#bytes === this.#window.reduce((sum, message) => sum + message.bytes, 0),
+      'the inflight byte count must be the sum over the window',
+    )
   }
 }

@@ -1,16 +1,13 @@
-/**
- * A leader: orders proposals, drives its followers to its log, commits, answers reads, and gives the lead away when asked.
- * Next: ready.ts.
- */
+/** Message handling for the leader, which appends proposals, tracks replication, serves reads and transfers leadership. */
 import { type ConfigChange, changeMembers, decodeConfigChange, encodeConfigChange, isJoint, wantsLeaveJoint } from './membership.js'
 import type { Progress } from './progress.js'
 import { caughtUpLearner } from './promotion.js'
 import { quorumVote } from './quorum.js'
 import { appendEntries, broadcastAppend, broadcastHeartbeat, maybeCommit, maybeSendAppend, sendAppend } from './replication.js'
-import { becomeFollower, envelope, isMutated, type RaftState, send } from './state.js'
+import { becomeFollower, envelope, type RaftState, send } from './state.js'
 import { type AppendResponse, type Entry, type HeartbeatResponse, type Message, type NodeId, noNode } from './types.js'
 
-/** Handles a message of the current term, or one forwarded. */
+/** Handles a message of the current term, or a forwarded request. */
 export function stepLeader(state: RaftState, message: Message): void {
   switch (message.type) {
     case 'propose':
@@ -30,7 +27,10 @@ export function stepLeader(state: RaftState, message: Message): void {
   else if (message.type === 'heartbeatResponse') handleHeartbeatResponse(state, progress, message)
 }
 
-/** Appends proposals. False: dropped, because this member left the cluster, gives the lead away, or has too much uncommitted. */
+/**
+ * Appends proposals to the log. Returns false and drops them if the leader was removed from the cluster, is transferring leadership, or has
+ * reached uncommittedBytesMax.
+ */
 export function proposeAtLeader(state: RaftState, entries: readonly Pick<Entry, 'type' | 'data'>[]): boolean {
   if (!state.progress.has(state.id) || state.transferee !== noNode) return false
   const { lastIndex } = state.log
@@ -51,11 +51,10 @@ export function proposeAtLeader(state: RaftState, entries: readonly Pick<Entry, 
   return true
 }
 
-/** Why a change of membership may not be proposed now; undefined if it may. */
-export function configChangeRefusal(state: RaftState, change: ConfigChange): string | undefined {
+/** Returns the reason why a configuration change may not be proposed now, or undefined if it may. */
+function configChangeRefusal(state: RaftState, change: ConfigChange): string | undefined {
   const { pendingConfigIndex, log, members } = state
-  if (pendingConfigIndex > log.applied && !isMutated(state, 'two-changes-at-once'))
-    return `possible unapplied conf change at index ${pendingConfigIndex} (applied to ${log.applied})`
+  if (pendingConfigIndex > log.applied) return `possible unapplied conf change at index ${pendingConfigIndex} (applied to ${log.applied})`
   if (isJoint(members) && !wantsLeaveJoint(change)) return 'must transition out of joint config first'
   if (!isJoint(members) && wantsLeaveJoint(change)) return 'not in joint state; refusing empty conf change'
   const result = changeMembers(members, change)
@@ -65,25 +64,24 @@ export function configChangeRefusal(state: RaftState, change: ConfigChange): str
 function handleAppendResponse(state: RaftState, progress: Progress, message: AppendResponse): void {
   progress.recentActive = true
   if (message.reject) {
-    // The follower's term at the hint, where it is above ours, cannot match either: pass over it, a term at a time.
+    // The leader's entries with a term above the follower's hintTerm cannot match either, so skip them too.
     const hint = message.hintTerm > 0 ? state.log.findConflictByTerm(message.hintIndex, message.hintTerm).index : message.hintIndex
-    if (isMutated(state, 'backs-up-fifty-at-most') && hint < state.log.lastIndex - 50) return
     if (!progress.maybeDecreaseTo(message.index, hint)) return
     if (progress.state === 'replicate') progress.becomeProbe()
     sendAppend(state, message.from)
     return
   }
-  // An answer that repeats what is known may still end a probe.
-  const news = progress.maybeUpdate(message.index) || (progress.match === message.index && progress.state === 'probe')
-  if (news) afterMatch(state, progress, message)
+  // A response that does not advance `match` can still end a probe.
+  const progressed = progress.maybeUpdate(message.index) || (progress.match === message.index && progress.state === 'probe')
+  if (progressed) continueReplication(state, progress, message)
 }
 
-function afterMatch(state: RaftState, progress: Progress, message: AppendResponse): void {
+function continueReplication(state: RaftState, progress: Progress, message: AppendResponse): void {
   const { from } = message
   if (progress.state === 'probe') progress.becomeReplicate()
   else if (progress.state === 'replicate') progress.inflights.freeTo(message.index)
   else if (progress.match + 1 >= state.log.firstIndex) {
-    // The log reaches back to what the follower has, whether or not the snapshot has arrived.
+    // The leader's log reaches back to the follower's match index, so replication can resume with or without the snapshot.
     progress.becomeProbe()
     progress.becomeReplicate()
   }
@@ -94,7 +92,7 @@ function afterMatch(state: RaftState, progress: Progress, message: AppendRespons
     sendAppend(state, from)
   }
   if (from === state.id) return
-  // The window may have opened: send as much as fits into it.
+  // The response may have freed room in the inflight window. Fill it.
   while (maybeSendAppend(state, from, { evenIfEmpty: false }));
   if (from === state.transferee && progress.match === state.log.lastIndex) send(state, { type: 'timeoutNow', ...envelope(state, from) })
 }
@@ -102,40 +100,43 @@ function afterMatch(state: RaftState, progress: Progress, message: AppendRespons
 function handleHeartbeatResponse(state: RaftState, progress: Progress, message: HeartbeatResponse): void {
   progress.recentActive = true
   progress.paused = false
-  // It listens: an append that was lost, or a probe not yet sent, goes now. A full window gets an empty append.
+  // The follower is reachable, so retry a lost append or send a pending probe. If its window is full, the append is empty.
   if (progress.match < state.log.lastIndex || progress.state === 'probe') sendAppend(state, message.from)
   if (message.readSequence === 0) return
-  for (const read of state.reads.echo(message.from, message.readSequence, state.members)) answerRead(state, read)
+  for (const read of state.reads.echo(message.from, message.readSequence, state.members)) respondToRead(state, read)
 }
 
 function handleRead(state: RaftState, from: NodeId, context: string): void {
-  // Before its first commit a leader's commit index may be behind what its predecessor acknowledged (thesis, section 6.4).
-  if (state.log.term(state.log.committed) !== state.term && !isMutated(state, 'read-before-own-commit')) {
+  // Until a leader commits an entry in its term, its commit index may be behind its predecessor's (thesis, section 6.4).
+  if (state.log.term(state.log.committed) !== state.term) {
     state.reads.postpone(from, context)
     return
   }
-  if (state.config.leaseReads || isMutated(state, 'read-unconfirmed')) {
-    answerRead(state, { from, context, index: state.log.committed })
+  if (state.config.leaseReads) {
+    respondToRead(state, { from, context, index: state.log.committed })
     return
   }
   const sequence = state.reads.add({ from, context, index: state.log.committed })
-  for (const read of state.reads.echo(state.id, sequence, state.members)) answerRead(state, read)
+  for (const read of state.reads.echo(state.id, sequence, state.members)) respondToRead(state, read)
   if (state.reads.lastSequence > 0) broadcastHeartbeat(state, sequence)
 }
 
-/** The first commit of the term lets reads in. */
+/** Handles the postponed reads once the leader has committed an entry in its term. */
 export function releaseEarlyReads(state: RaftState): void {
   if (state.log.term(state.log.committed) !== state.term) return
   for (const { from, context } of state.reads.takeEarly()) handleRead(state, from, context)
 }
 
-function answerRead(state: RaftState, read: { from: NodeId; context: string; index: number }): void {
+function respondToRead(state: RaftState, read: { from: NodeId; context: string; index: number }): void {
   const { from, context, index } = read
-  if (from === state.id || isMutated(state, 'forwarded-read-answered-here')) state.readStates.push({ index, context })
+  if (from === state.id) state.readStates.push({ index, context })
   else send(state, { type: 'readIndexResponse', ...envelope(state, from), context, index })
 }
 
-/** Gives the lead to a voter: proposals wait until it has the log and campaigns, or electionTicks have passed (thesis, 3.10). */
+/**
+ * Starts a leadership transfer to a voter (thesis, section 3.10). The transferee campaigns once it has the whole log. Proposals are dropped
+ * until then, for at most electionTicks.
+ */
 function transferTo(state: RaftState, transferee: NodeId): void {
   const progress = state.progress.get(transferee)
   if (!progress || progress.learner || state.transferee === transferee) return
@@ -143,23 +144,22 @@ function transferTo(state: RaftState, transferee: NodeId): void {
   if (transferee === state.id) return
   state.electionElapsed = 0
   state.transferee = transferee
-  const ready = progress.match === state.log.lastIndex || isMutated(state, 'transfer-to-lagging')
-  if (ready) send(state, { type: 'timeoutNow', ...envelope(state, transferee) })
+  if (progress.match === state.log.lastIndex) send(state, { type: 'timeoutNow', ...envelope(state, transferee) })
   else sendAppend(state, transferee)
 }
 
-/** One tick of a leader. */
+/** Runs the periodic checks once per electionTicks, and sends heartbeats. */
 export function tickLeader(state: RaftState): void {
   state.heartbeatElapsed += 1
   state.electionElapsed += 1
   if (state.electionElapsed >= state.config.electionTicks) {
     state.electionElapsed = 0
     if (state.config.promoteLearners) promoteLearner(state)
-    if (state.config.checkQuorum && !hearsQuorum(state) && !isMutated(state, 'leader-never-steps-down')) {
+    if (state.config.checkQuorum && !isQuorumActive(state)) {
       becomeFollower(state, state.term, noNode)
       return
     }
-    if (!isMutated(state, 'transfer-never-expires')) state.transferee = noNode
+    state.transferee = noNode
   }
   if (state.heartbeatElapsed >= state.config.heartbeatTicks) {
     state.heartbeatElapsed = 0
@@ -174,20 +174,20 @@ function promoteLearner(state: RaftState): void {
   if (configChangeRefusal(state, change) === undefined) proposeAtLeader(state, [{ type: 'config', data: encodeConfigChange(change) }])
 }
 
-/** Whether a quorum was heard since the last time this was asked (thesis, section 6.2). */
-function hearsQuorum(state: RaftState): boolean {
-  const heard = new Map([...state.progress].map(([id, progress]) => [id, id === state.id || progress.recentActive]))
+/** Returns whether a quorum has responded since the previous call (thesis, section 6.2). */
+function isQuorumActive(state: RaftState): boolean {
+  const active = new Map([...state.progress].map(([id, progress]) => [id, id === state.id || progress.recentActive]))
   for (const [id, progress] of state.progress) if (id !== state.id) progress.recentActive = false
-  return quorumVote(state.members, heard) === 'won'
+  return quorumVote(state.members, active) === 'won'
 }
 
-/** What was sent to this member may be lost. */
+/** Falls back to probing, because messages to this follower may have been lost. */
 export function unreachable(state: RaftState, id: NodeId): void {
   const progress = state.progress.get(id)
   if (progress?.state === 'replicate') progress.becomeProbe()
 }
 
-/** The snapshot for this member was delivered, or failed. Either way the next append waits: for its answer, or for a heartbeat's. */
+/** Records the outcome of a snapshot transfer. Appends stay paused until the follower responds to the snapshot or to a heartbeat. */
 export function snapshotSent(state: RaftState, id: NodeId, ok: boolean): void {
   const progress = state.progress.get(id)
   if (progress?.state !== 'snapshot') return

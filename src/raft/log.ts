@@ -1,19 +1,20 @@
 /**
- * The log as the protocol sees it: LogStorage with the unstable tail over it, and the three marks that only rise.
+ * The Raft log: the durable entries in LogStorage, overlaid with the unstable tail. It tracks three indexes that never decrease:
  *
  *   first .. applied .. applying .. committed .. last
  *
- * Invariants: 1. applied <= applying <= committed <= last. 2. terms never fall along the log. 3. entries up to committed are
- * never replaced (asserted where the log is truncated). Next: state.ts.
+ * Invariants:
+ * 1. applied <= applying <= committed <= last.
+ * 2. Terms never decrease along the log.
+ * 3. Committed entries are never replaced. append() asserts this.
  */
 import { assert } from '../base/assert.js'
 import { entryBytes, limitBytes } from './entry-size.js'
-import { mutated, noMutants, type RaftMutant } from './mutants.js'
 import type { LogStorage } from './storage.js'
 import type { Entry, Snapshot } from './types.js'
 import { Unstable } from './unstable.js'
 
-/** An entry's name: no two different entries have the same (paper, figure 3: Log Matching). */
+/** Index and term identify an entry uniquely (paper, figure 3: Log Matching). */
 export interface EntryId {
   readonly index: number
   readonly term: number
@@ -23,17 +24,15 @@ export class RaftLog {
   readonly unstable: Unstable
   readonly #storage: LogStorage
   readonly #applyingBytesMax: number
-  readonly #mutants: ReadonlySet<RaftMutant>
   committed: number
-  /** Handed out to be applied. */
+  /** The last index that was returned to the caller to be applied. */
   #applying: number
   #applyingBytes = 0
   #applyingPaused = false
   applied: number
 
-  /** `applyingBytesMax` bounds what is handed out to be applied and not yet applied. */
-  constructor(storage: LogStorage, applyingBytesMax: number, mutants: ReadonlySet<RaftMutant> = noMutants) {
-    this.#mutants = mutants
+  /** `applyingBytesMax` limits the size of the entries that the caller has received but not yet applied. */
+  constructor(storage: LogStorage, applyingBytesMax: number) {
     this.#storage = storage
     this.#applyingBytesMax = applyingBytesMax
     this.unstable = new Unstable(storage.lastIndex() + 1)
@@ -54,7 +53,7 @@ export class RaftLog {
     return { index: this.lastIndex, term: this.term(this.lastIndex) ?? 0 }
   }
 
-  /** Undefined: compacted, or beyond the end. */
+  /** Returns undefined if the entry is compacted or beyond the end of the log. */
   term(index: number): number | undefined {
     const unstable = this.unstable.term(index)
     if (unstable !== undefined) return unstable
@@ -65,18 +64,16 @@ export class RaftLog {
     return this.term(id.index) === id.term
   }
 
-  /** Whether a log that ends so is at least as up to date as this one (paper, section 5.4.1): the last term counts, then the length. */
+  /** Returns whether a log that ends with `last` is at least as up to date as this one (paper, section 5.4.1). */
   isUpToDate(last: EntryId): boolean {
     const own = this.lastId
-    if (mutated(this.#mutants, 'vote-compares-length-first'))
-      return last.index > own.index || (last.index === own.index && last.term >= own.term)
     return last.term > own.term || (last.term === own.term && last.index >= own.index)
   }
 
-  /** Entries in [low, high), limited in bytes but never to none; undefined if some are compacted. */
+  /** Returns the entries in [low, high) that fit into `bytesMax`, but at least one. Returns undefined if `low` is compacted. */
   slice(low: number, high: number, bytesMax: number): readonly Entry[] | undefined {
     if (low < this.firstIndex) return undefined
-    assert(high <= this.lastIndex + 1, `entries below ${high} are in the log, which ends at ${this.lastIndex}`)
+    assert(high <= this.lastIndex + 1, `entries below ${high} must be in the log, which ends at ${this.lastIndex}`)
     if (low >= high) return []
     const { offset } = this.unstable
     if (low >= offset) return limitBytes(this.unstable.slice(low, high), bytesMax)
@@ -85,40 +82,38 @@ export class RaftLog {
     return limitBytes([...stable, ...this.unstable.slice(offset, high)], bytesMax)
   }
 
-  /** Entries from `low` to the end, as slice(). */
+  /** Like slice(), up to the end of the log. */
   entriesFrom(low: number, bytesMax: number): readonly Entry[] | undefined {
     return low > this.lastIndex ? [] : this.slice(low, this.lastIndex + 1, bytesMax)
   }
 
-  /** Appends at the end, or from an index already there, dropping what follows it. Returns the new last index. */
+  /** Appends entries, replacing any existing entries from the first new index on. Returns the new last index. */
   append(entries: readonly Entry[]): number {
     const first = entries[0]
     if (!first) return this.lastIndex
     assert(first.index > this.committed, `entry ${first.index} would replace a committed one, up to ${this.committed}`)
-    assert(first.index <= this.lastIndex + 1, `entry ${first.index} leaves no gap after ${this.lastIndex}`)
+    assert(first.index <= this.lastIndex + 1, `entry ${first.index} would leave a gap after ${this.lastIndex}`)
     this.unstable.truncateAndAppend(entries)
     return this.lastIndex
   }
 
   /**
-   * Appends what a leader sent after `previous`, if that entry is here. Only an entry that differs truncates the log: an old
-   * message, whose entries are all here, must not (paper, figure 2, AppendEntries 3). Returns the last index that matches.
+   * The receiver side of AppendEntries (paper, figure 2). Returns the last index that matches the leader's log, or undefined if this log
+   * does not contain `previous`. Only a conflicting entry truncates the log, because a delayed message whose entries all match must not
+   * remove later ones.
    */
   maybeAppend(previous: EntryId, entries: readonly Entry[], leaderCommit: number): number | undefined {
     if (!this.matches(previous)) return undefined
     const lastMatching = previous.index + entries.length
-    const truncates = mutated(this.#mutants, 'append-truncates-matching')
-    const conflict = entries.findIndex((entry) => truncates || !this.matches(entry))
+    const conflict = entries.findIndex((entry) => !this.matches(entry))
     if (conflict >= 0) this.append(entries.slice(conflict))
-    const vouched = mutated(this.#mutants, 'commit-beyond-append') ? this.lastIndex : lastMatching
-    this.commitTo(Math.min(leaderCommit, vouched))
-    if (mutated(this.#mutants, 'acknowledges-one-too-many')) return lastMatching + 1
-    return mutated(this.#mutants, 'acknowledges-whole-log') ? this.lastIndex : lastMatching
+    this.commitTo(Math.min(leaderCommit, lastMatching))
+    return lastMatching
   }
 
   /**
-   * The last position at or below `index` whose term is at most `term`: above it, the logs cannot match. Term 0 means that the
-   * position is compacted and its term not known.
+   * Returns the last position at or below `index` whose term is at most `term`. The logs cannot match above it. A returned term of 0 means
+   * that the position is compacted, so its term is unknown.
    */
   findConflictByTerm(index: number, term: number): EntryId {
     for (let at = index; at > 0; at--) {
@@ -133,12 +128,15 @@ export class RaftLog {
     if (index <= this.committed) return
     assert(
       index <= this.lastIndex,
-      `committed ${index} is in the log, which ends at ${this.lastIndex}: the log was truncated, corrupted or lost`,
+      `committed ${index} must be in the log, which ends at ${this.lastIndex}: the log was truncated, corrupted or lost`,
     )
     this.committed = index
   }
 
-  /** Commits by counting, which only entries of the leader's own term are (paper, section 5.4.2). */
+  /**
+   * Commits up to `id` if the log has that entry. A leader passes its own term, because it may commit only entries of that term by counting
+   * replicas (paper, section 5.4.2).
+   */
   maybeCommit(id: EntryId): boolean {
     if (id.index <= this.committed || !this.matches(id)) return false
     this.commitTo(id.index)
@@ -158,7 +156,7 @@ export class RaftLog {
     return allowUnstable ? this.committed : Math.min(this.committed, this.unstable.offset - 1)
   }
 
-  /** Nothing to apply while a snapshot waits: it comes first. */
+  /** Returns false while a snapshot is pending, because the snapshot must be applied first. */
   hasNextCommitted(allowUnstable: boolean): boolean {
     return !this.#applyingPaused && !this.unstable.snapshot && this.#applying < this.#appliableMax(allowUnstable)
   }
@@ -167,11 +165,11 @@ export class RaftLog {
     if (!this.hasNextCommitted(allowUnstable)) return []
     const room = Math.max(0, this.#applyingBytesMax - this.#applyingBytes)
     const entries = this.slice(this.#applying + 1, this.#appliableMax(allowUnstable) + 1, room)
-    assert(entries, `committed entries after ${this.#applying} are not compacted`)
+    assert(entries, `committed entries after ${this.#applying} must not be compacted`)
     return entries
   }
 
-  /** These were handed out. */
+  /** Records that these entries were returned to the caller to be applied. */
   acceptApplying(entries: readonly Entry[], allowUnstable: boolean): void {
     const last = entries.at(-1)
     if (!last) return
@@ -180,16 +178,16 @@ export class RaftLog {
     this.#applyingPaused = this.#applyingBytes >= this.#applyingBytesMax || last.index < this.#appliableMax(allowUnstable)
   }
 
-  /** The state machine is at `index`, after so many bytes of entries. */
+  /** Records that the state machine has reached `index` by applying `entries`. */
   appliedTo(index: number, entries: readonly Entry[]): void {
-    assert(index >= this.applied && index <= this.committed, `applied ${index} lies in [${this.applied}, ${this.committed}]`)
+    assert(index >= this.applied && index <= this.committed, `applied ${index} must be in [${this.applied}, ${this.committed}]`)
     this.applied = index
     this.#applying = Math.max(this.#applying, index)
     this.#applyingBytes = Math.max(0, this.#applyingBytes - sizeOf(entries))
     this.#applyingPaused = this.#applyingBytes > 0 && this.#applyingBytes >= this.#applyingBytesMax
   }
 
-  /** Asserts the invariants in this module's header; the terms, of the unstable tail and the entry before it. */
+  /** Asserts the invariants in this module's header. Checks terms only for the unstable tail and the entry before it. */
   check(): void {
     assert(this.applied <= this.#applying, `applied ${this.applied} <= applying ${this.#applying}`)
     assert(this.#applying <= this.committed, `applying ${this.#applying} <= committed ${this.committed}`)
@@ -198,7 +196,7 @@ export class RaftLog {
     let term = 0
     for (let index = Math.max(this.unstable.offset - 1, this.firstIndex - 1); index <= this.lastIndex; index++) {
       const next = this.term(index) ?? 0
-      assert(next >= term, `terms do not fall at ${index}`)
+      assert(next >= term, `terms must not decrease at ${index}`)
       term = next
     }
   }

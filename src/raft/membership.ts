@@ -1,67 +1,63 @@
 /**
- * Changes of membership as pure functions from configuration to configuration (thesis, chapter 4). One voter at a time changes
- * the simple way; more go through a joint configuration, in which both the old and the new voters must agree. A change counts
- * from when it is applied. Next: reconfigure.ts, which puts a configuration into force.
+ * Membership changes as pure functions on configurations (thesis, chapter 4). A simple change adds or removes at most one voter. Larger
+ * changes go through a joint configuration, in which both the old and the new voters must agree. A change takes effect when it is applied
+ * (reconfigure.ts).
  */
 import { type ConfState, confState, type NodeId, noNode } from './types.js'
 
-/** A proposal to change the members; the data of a 'config' entry. */
+/** A proposed membership change. It is the data of a 'config' entry. */
 export interface ConfigChange {
   /**
-   * How to get from the old voters to the new. 'auto': one change the simple way, several through a joint configuration that is left
-   * by itself. 'jointImplicit': always joint, left by itself. 'jointExplicit': always joint, left by an empty change.
+   * 'auto' uses a simple change for one member, and otherwise behaves like 'jointImplicit'. 'jointImplicit' enters a joint configuration
+   * that the leader leaves automatically. 'jointExplicit' enters one that lasts until the caller proposes leaveJoint.
    */
   readonly transition: 'auto' | 'jointImplicit' | 'jointExplicit'
-  /** In order. Of the same member the last one counts. Empty, with 'auto': leave the joint configuration. */
+  /** Applied in order, so the last change to a member wins. An empty list with 'auto' leaves the joint configuration. */
   readonly changes: readonly { readonly type: 'addVoter' | 'addLearner' | 'remove'; readonly id: NodeId }[]
 }
 
 /** The change that leaves a joint configuration. */
 export const leaveJoint: ConfigChange = { transition: 'auto', changes: [] }
 
-/** Whether a change asks to leave the joint configuration. */
 export function wantsLeaveJoint(change: ConfigChange): boolean {
   return change.transition === 'auto' && change.changes.length === 0
 }
 
-/** Bytes of a 'config' entry; leaveJoint is empty. */
+/** Encodes the data of a 'config' entry. leaveJoint is encoded as no bytes. */
 export function encodeConfigChange(change: ConfigChange): Uint8Array {
   return wantsLeaveJoint(change) ? new Uint8Array() : new TextEncoder().encode(JSON.stringify(change))
 }
 
-/** What encodeConfigChange encoded. */
 export function decodeConfigChange(data: Uint8Array): ConfigChange {
   return data.byteLength === 0 ? leaveJoint : (JSON.parse(new TextDecoder().decode(data)) as ConfigChange)
 }
 
-/** Two sets of voters have a say. */
 export function isJoint(members: ConfState): boolean {
   return members.votersOutgoing.length > 0
 }
 
-/** Everybody in a configuration, sorted. */
+/** The sorted ids of all voters and learners. */
 export function memberIds(members: ConfState): readonly NodeId[] {
   const ids = new Set([...members.voters, ...members.votersOutgoing, ...members.learners, ...members.learnersNext])
   return [...ids].sort((a, b) => a - b)
 }
 
-/** Whether a member votes, in either half. */
+/** Returns whether a member votes in the incoming or the outgoing configuration. */
 export function isVoter(members: ConfState, id: NodeId): boolean {
   return members.voters.includes(id) || members.votersOutgoing.includes(id)
 }
 
-/** A configuration, or why it cannot be. */
-export type Change = { readonly type: 'changed'; readonly members: ConfState } | { readonly type: 'refused'; readonly reason: string }
+/** The new configuration, or the reason why the change is invalid. */
+export type ChangeResult = { readonly type: 'changed'; readonly members: ConfState } | { readonly type: 'refused'; readonly reason: string }
 
-/** The configuration after a change. */
-export function changeMembers(members: ConfState, change: ConfigChange): Change {
-  if (wantsLeaveJoint(change)) return leave(members)
+export function changeMembers(members: ConfState, change: ConfigChange): ChangeResult {
+  if (wantsLeaveJoint(change)) return exitJoint(members)
   if (change.transition !== 'auto' || change.changes.length > 1) return enterJoint(members, change)
-  return simple(members, change)
+  return simpleChange(members, change)
 }
 
-/** Applies a change of at most one voter. Refuses more. */
-export function simple(members: ConfState, change: ConfigChange): Change {
+/** Applies a change without a joint configuration. Refuses to change more than one voter. */
+export function simpleChange(members: ConfState, change: ConfigChange): ChangeResult {
   if (isJoint(members)) return refused("can't apply simple config change in joint config")
   const draft = makeDraft(members)
   applyChanges(draft, change)
@@ -72,8 +68,8 @@ export function simple(members: ConfState, change: ConfigChange): Change {
   return { type: 'changed', members: finish(draft, false) }
 }
 
-/** Makes the present voters the outgoing half, and applies the changes to the incoming one. */
-export function enterJoint(members: ConfState, change: ConfigChange): Change {
+/** Makes the current voters the outgoing configuration, and applies the changes to the incoming one. */
+export function enterJoint(members: ConfState, change: ConfigChange): ChangeResult {
   if (isJoint(members)) return refused('config is already joint')
   if (members.voters.length === 0) return refused("can't make a zero-voter config joint")
   const draft = makeDraft(members)
@@ -83,13 +79,13 @@ export function enterJoint(members: ConfState, change: ConfigChange): Change {
   return { type: 'changed', members: finish(draft, change.transition !== 'jointExplicit') }
 }
 
-/** Forgets the outgoing half; those who were to become learners do. */
-export function leave(members: ConfState): Change {
+/** Drops the outgoing configuration. Demoted voters become learners. */
+export function exitJoint(members: ConfState): ChangeResult {
   if (!isJoint(members)) return refused("can't leave a non-joint config")
   return { type: 'changed', members: confState(members.voters, sorted([...members.learners, ...members.learnersNext])) }
 }
 
-function refused(reason: string): Change {
+function refused(reason: string): ChangeResult {
   return { type: 'refused', reason }
 }
 
@@ -116,7 +112,7 @@ function applyChanges(draft: Draft, change: ConfigChange): void {
     if (type === 'addLearner' && wasLearner) continue
     for (const set of [draft.voters, draft.learners, draft.learnersNext]) set.delete(id)
     if (type === 'addVoter') draft.voters.add(id)
-    // A voter of the outgoing half still votes: it is a learner only once that half is gone.
+    // A demoted voter still votes in the outgoing configuration. It becomes a learner when the joint configuration ends.
     else if (type === 'addLearner') (draft.votersOutgoing.has(id) ? draft.learnersNext : draft.learners).add(id)
   }
 }

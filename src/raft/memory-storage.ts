@@ -1,6 +1,6 @@
 /**
- * A LogStorage in memory: the log as it would be read back from the disk. A store replica keeps one as the image of its
- * WAL; tests use it as the disk itself. What it was given it keeps by reference: entries are never changed.
+ * An in-memory LogStorage. A store replica keeps one as a copy of its WAL, and tests use one as the disk. It keeps entries by reference, so
+ * callers must not modify them.
  */
 import { assert } from '../base/assert.js'
 import { limitBytes } from './entry-size.js'
@@ -8,24 +8,24 @@ import type { LogStorage } from './storage.js'
 import { type ConfState, confState, type Entry, emptyHardState, type HardState, type Snapshot } from './types.js'
 
 export interface MemoryStorage extends LogStorage {
-  /** Appends; entries already there from the first one's index on are replaced. Entries below firstIndex() are passed over. */
+  /** Appends entries, replacing any existing entries from the first new index on. Ignores entries below firstIndex(). */
   append(entries: readonly Entry[]): void
-  /** Replaces the whole log by a snapshot received from the leader; one that is not newer than the stored one is passed over. */
+  /** Replaces the whole log with a snapshot from the leader. Ignores a snapshot that is not newer than the stored one. */
   applySnapshot(snapshot: Snapshot): void
-  /** Remembers a snapshot of the own state machine at an applied index, newer than the last one; the log stays until compact(). */
+  /** Records a snapshot of the local state machine at an applied index above the previous snapshot's. Entries remain until compact(). */
   createSnapshot(index: number, members: ConfState, data: Uint8Array): Snapshot
-  /** Forgets entries up to and including `index`, which is not above the last snapshot's. */
+  /** Discards the entries up to and including `index`, which must not be above the snapshot's index. */
   compact(index: number): void
   setHardState(hardState: HardState): void
 }
 
-/** Restores what was stored; without arguments an empty log. `members` counts while there is no snapshot. */
+/** Creates a storage with the given contents, by default empty. `members` is used only if there is no snapshot. */
 export function createMemoryStorage(
   initial: { hardState?: HardState; members?: ConfState; snapshot?: Snapshot; entries?: readonly Entry[] } = {},
 ): MemoryStorage {
   let hardState = initial.hardState ?? emptyHardState
   let snapshot: Snapshot = initial.snapshot ?? { index: 0, term: 0, members: initial.members ?? confState([]), data: new Uint8Array() }
-  // The entry before the first one is remembered by its index and term only.
+  // Only the index and term of the entry before the first one are kept.
   let before = { index: snapshot.index, term: snapshot.term }
   let log: Entry[] = []
 
@@ -35,7 +35,7 @@ export function createMemoryStorage(
     entries: (low, high, bytesMax) => {
       assert(
         low > before.index && low <= high && high <= lastIndex() + 1,
-        `entries [${low}, ${high}) lie in the log (${before.index}, ${lastIndex()}]`,
+        `entries [${low}, ${high}) must be in the log (${before.index}, ${lastIndex()}]`,
       )
       return limitBytes(log.slice(low - before.index - 1, high - before.index - 1), bytesMax)
     },
@@ -47,7 +47,7 @@ export function createMemoryStorage(
       const kept = entries.filter((entry) => entry.index > before.index)
       const first = kept[0]
       if (!first) return
-      assert(first.index <= lastIndex() + 1, `entry ${first.index} leaves no gap after ${lastIndex()}`)
+      assert(first.index <= lastIndex() + 1, `entry ${first.index} would leave a gap after ${lastIndex()}`)
       log.length = first.index - before.index - 1
       for (const entry of kept) log.push(entry)
     },
@@ -59,14 +59,14 @@ export function createMemoryStorage(
     },
     createSnapshot: (index, members, data) => {
       const term = storage.term(index)
-      assert(term !== undefined && index > snapshot.index, `a snapshot at ${index} is newer than ${snapshot.index} and in the log`)
+      assert(term !== undefined && index > snapshot.index, `a snapshot at ${index} must be newer than ${snapshot.index} and in the log`)
       snapshot = { index, term, members, data }
       return snapshot
     },
     compact: (index) => {
       if (index <= before.index) return
       const term = storage.term(index)
-      assert(term !== undefined && index <= snapshot.index, `a log compacted to ${index} has a snapshot at or above it`)
+      assert(term !== undefined && index <= snapshot.index, `compacting the log to ${index} requires a snapshot at or above it`)
       log = log.slice(index - before.index)
       before = { index, term }
     },

@@ -1,51 +1,54 @@
 /**
- * RaftNode: one member of a Raft cluster as a pure state machine. It has no clock (tick() is time), no disk and no
- * network (Ready says what to write and to send) and no chance of its own (Random is given): the same calls give the
- * same outputs, always.
+ * RaftNode is one member of a Raft cluster as a deterministic state machine. It has no clock, disk or network. The caller advances time
+ * with tick(), supplies the random number generator, and performs the writes and sends that each Ready lists.
  *
- * One round of the caller, after any call that changed something:
+ * After any call that may have changed the state, the caller runs this loop:
  *
  *     while (node.hasReady()) {
  *       const ready = node.ready()
- *       send(ready.messages)                                        // 1. may go in parallel with 2
- *       persist(ready.snapshot, ready.entries, ready.hardState)     // 2. one ordered write, flushed if ready.mustSync
- *       send(ready.messagesAfterPersist)                            // 3. only when 2 is durable
- *       load(ready.snapshot); apply(ready.committedEntries)         // 4. 'config' entries: node.applyConfigChange(decode(entry))
- *       answer(ready.readStates)                                    // 5. each once its index is applied
+ *       send(ready.messages)                                        // 1. May run in parallel with 2
+ *       persist(ready.snapshot, ready.entries, ready.hardState)     // 2. One ordered write, synced if ready.mustSync
+ *       send(ready.messagesAfterPersist)                            // 3. Only after 2 is durable
+ *       load(ready.snapshot); apply(ready.committedEntries)         // 4. For a 'config' entry: node.applyConfigChange(decode(entry))
+ *       serveReads(ready.readStates)                                // 5. Each read once its index is applied
  *       node.advance(ready)                                         // 6.
  *     }
  *
- * Entries handed out before a snapshot was loaded, and at or below its index, are passed over in 4: the snapshot has them.
+ * Step 4 must skip entries at or below the index of a snapshot that was loaded after they were returned.
  *
- * What was persisted must be visible through LogStorage before advance(). While a write is under way step(), tick() and
- * propose() may be called; what they produce comes with the next Ready. ready() is not called again before advance().
+ * Persisted data must be visible through LogStorage before advance(). The caller may call step(), tick() and propose() during a write, and
+ * their output appears in the next Ready. It must not call ready() again before advance().
  *
- * With asyncStorageWrites, ready() may be called again at once, and there is no advance(): 2 and 3 are ready.append, 4 is ready.apply, two
- * orders that carry their responses. Each kind is carried out in the order in which it was given out, by whatever thread; then its
- * responses are delivered, each to the member it names: to this one through step(). A snapshot is loaded before its append is answered.
+ * With asyncStorageWrites there is no advance(), and ready() may be called again at once. ready.append replaces steps 2 and 3, and
+ * ready.apply replaces step 4. Any thread may process these requests, but each kind must be processed in order. After a request is done,
+ * the caller delivers its responses: to this member through step(), and to others over the network. A snapshot must be loaded before the
+ * responses to its append request are delivered.
  */
 import { assert } from '../base/assert.js'
 import type { Random } from '../base/random.js'
 import { type RaftOptions, raftConfig } from './config.js'
-import { hup, leaderLost } from './election.js'
+import { leaderLost, startElection } from './election.js'
 import { proposeAtLeader, snapshotSent, unreachable } from './leader.js'
 import { RaftLog } from './log.js'
 import { type ConfigChange, encodeConfigChange } from './membership.js'
 import { ReadQueue } from './read-index.js'
 import type { Ready } from './ready.js'
+import { ReadyBuilder } from './ready-builder.js'
 import { applyConfigChange } from './reconfigure.js'
-import { Rounds } from './rounds.js'
-import { becomeFollower, checkRaft, envelope, isMutated, type RaftState, send, setMembers } from './state.js'
+import { becomeFollower, checkRaft, envelope, type RaftState, send, setMembers } from './state.js'
 import { step, tick } from './step.js'
 import type { LogStorage } from './storage.js'
 import { handleStorageResponse } from './storage-response.js'
 import { type ConfState, confState, type Entry, type Message, type NodeId, noNode, type Role, type StorageResponse } from './types.js'
 
-/** What a proposal became: 'ok' is on its way, no promise; 'dropped' will not be (no leader, transfer under way, too much uncommitted). */
-export type Acceptance = 'ok' | 'dropped'
+/**
+ * 'ok' means that the request was accepted or forwarded, although it may still be lost. A request is 'dropped' if there is no leader,
+ * during a leadership transfer, or if the leader has too much uncommitted data.
+ */
+export type SubmitResult = 'ok' | 'dropped'
 
-/** A follower as its leader sees it. */
-export interface ProgressStatus {
+/** The leader's view of a follower. */
+interface ProgressStatus {
   readonly match: number
   readonly next: number
   readonly state: 'probe' | 'replicate' | 'snapshot'
@@ -53,7 +56,6 @@ export interface ProgressStatus {
   readonly learner: boolean
 }
 
-/** The member at a glance. */
 export interface RaftStatus {
   readonly id: NodeId
   readonly role: Role
@@ -64,60 +66,63 @@ export interface RaftStatus {
   readonly applied: number
   readonly firstIndex: number
   readonly lastIndex: number
-  /** To whom the lead is being given; noNode when to nobody. */
+  /** The target of the current leadership transfer, or noNode. */
   readonly transferee: NodeId
   readonly members: ConfState
-  /** Followers and this member itself; empty unless leader. */
+  /** Includes the leader itself. Empty unless this member is the leader. */
   readonly progress: ReadonlyMap<NodeId, ProgressStatus>
 }
 
 export interface RaftNode {
-  /** One tick of time has passed. */
+  /** Advances time by one tick. */
   tick(): void
-  /** A message has arrived, of any age and any number of times. Ones from nobody known do no harm. */
+  /** Handles a received message. Stale messages, duplicates and messages from unknown senders are safe. */
   step(message: Message | StorageResponse): void
-  /** Asks for `data` to be appended to the log; followers forward it to the leader. */
-  propose(data: Uint8Array): Acceptance
-  /** Asks for a change of membership. One that is not allowed now becomes an empty normal entry. */
-  proposeConfigChange(change: ConfigChange): Acceptance
-  /** To be called for each committed 'config' entry, with its decoded data. Returns the configuration from here on. */
+  /** Proposes to append `data` to the log. A follower forwards the proposal to the leader. */
+  propose(data: Uint8Array): SubmitResult
+  /** Proposes a membership change. The leader replaces a change that is not allowed with an empty normal entry. */
+  proposeConfigChange(change: ConfigChange): SubmitResult
+  /** Must be called with the decoded data of each committed 'config' entry. Returns the new configuration. */
   applyConfigChange(change: ConfigChange): ConfState
-  /** Asks for an index at which a read is linearizable; the answer comes in Ready.readStates, or never: ask again with another context. */
-  readIndex(context: string): Acceptance
+  /**
+   * Requests an index at which a read is linearizable. The result appears in Ready.readStates. The request can be lost, so the caller must
+   * retry with a new context.
+   */
+  readIndex(context: string): SubmitResult
   /** Starts an election now. */
   campaign(): void
-  /** Gives the lead to another voter once it has the whole log; gives up after electionTicks. */
+  /** Transfers leadership to another voter once that voter has the whole log. The transfer is aborted after electionTicks. */
   transferLeadership(to: NodeId): void
-  /** Stops following: this member then votes as if it had not heard the leader. It follows again with the leader's next message. */
+  /** Makes a follower forget its leader, so that it grants votes at once. The leader's next message restores it. */
   forgetLeader(): void
-  /** This member's process is known to have died, as far as anybody can know; does nothing without the option leaderLossHint. */
+  /** Reports that the process of member `id` has died. Has no effect without the leaderLossHint option. */
   leaderLost(id: NodeId): void
-  /** The last message to this member may not have arrived. */
+  /** Reports that the last message to member `id` may have been lost. */
   reportUnreachable(id: NodeId): void
-  /** This member's log ends at `lastIndex`, although it may have acknowledged more: its disk lost synced writes. */
+  /** Reports that member `id` lost synced writes: its log ends at `lastIndex`, although it may have acknowledged more. */
   reportLogLost(id: NodeId, lastIndex: number): void
-  /** The snapshot sent to this member was delivered, or not. Must be called after each. */
+  /** Reports whether a snapshot reached member `id`. Must be called for every snapshot sent. */
   reportSnapshot(id: NodeId, ok: boolean): void
-  /** There is something to do: ready() would not be empty. */
+  /** Returns whether ready() would have any work. */
   hasReady(): boolean
   ready(): Ready
-  /** All that `ready` said is done. Not with asyncStorageWrites. */
+  /** Reports that all the work of `ready` is done. Not used with asyncStorageWrites. */
   advance(ready: Ready): void
   status(): RaftStatus
-  /** Asserts the core's invariants (state.ts). For tests and simulators, after every call. */
+  /** Asserts the invariants listed in state.ts. Tests and simulators call it after every other call. */
   check(): void
-  /** The state itself, for tests and inspectors: to be read, never changed. @internal */
+  /** The internal state, for tests and inspectors. Callers must not modify it. @internal */
   inspect(): RaftState
 }
 
-/** A member that continues from what `storage` has, as a follower. */
+/** Creates a member that resumes from `storage` as a follower. */
 export function createRaftNode(options: RaftOptions, storage: LogStorage, random: Random): RaftNode {
   const state = initialState(options, storage, random)
-  const rounds = new Rounds(state)
+  const builder = new ReadyBuilder(state)
   return {
     tick: () => tick(state),
     step: (message) => {
-      assert(message.to === state.id, `a message for ${message.to} does not reach ${state.id}`)
+      assert(message.to === state.id, `a message for ${message.to} must not be delivered to ${state.id}`)
       if (message.type === 'storageAppendResponse' || message.type === 'storageApplyResponse') {
         handleStorageResponse(state, message)
         return
@@ -133,10 +138,10 @@ export function createRaftNode(options: RaftOptions, storage: LogStorage, random
       step(state, { type: 'readIndex', from: state.id, to: state.id, term: 0, context })
       return 'ok'
     },
-    campaign: () => hup(state, { transfer: false }),
+    campaign: () => startElection(state, { transfer: false }),
     transferLeadership: (transferee) => step(state, { type: 'transferLeader', ...envelope(state, state.id), transferee }),
     forgetLeader: () => {
-      // Whoever was promised a lease must keep to it.
+      // With lease reads, the leader relies on its followers not voting before their timeout.
       if (state.role === 'follower' && !state.config.leaseReads) state.leader = noNode
     },
     leaderLost: (id) => leaderLost(state, id),
@@ -150,9 +155,9 @@ export function createRaftNode(options: RaftOptions, storage: LogStorage, random
     reportSnapshot: (id, ok) => {
       if (state.role === 'leader') snapshotSent(state, id, ok)
     },
-    hasReady: () => rounds.hasNext,
-    ready: () => rounds.next(),
-    advance: (ready) => rounds.advance(ready),
+    hasReady: () => builder.hasNext,
+    ready: () => builder.next(),
+    advance: (ready) => builder.advance(ready),
     status: () => statusOf(state),
     check: () => checkRaft(state),
     inspect: () => state,
@@ -162,7 +167,7 @@ export function createRaftNode(options: RaftOptions, storage: LogStorage, random
 function initialState(options: RaftOptions, storage: LogStorage, random: Random): RaftState {
   const config = raftConfig(options)
   const stored = storage.initialState()
-  const log = new RaftLog(storage, config.committedBytesMax, config.mutants)
+  const log = new RaftLog(storage, config.committedBytesMax)
   const state: RaftState = {
     config,
     random,
@@ -176,7 +181,7 @@ function initialState(options: RaftOptions, storage: LogStorage, random: Random)
     membersBeforeSnapshot: undefined,
     progress: new Map(),
     votes: new Map(),
-    reads: new ReadQueue(config.mutants),
+    reads: new ReadQueue(),
     readStates: [],
     messages: [],
     messagesAfterPersist: [],
@@ -189,22 +194,17 @@ function initialState(options: RaftOptions, storage: LogStorage, random: Random)
   }
   log.commitTo(stored.hardState.commit)
   if (config.applied > 0) log.appliedTo(config.applied, [])
-  if (isMutated(state, 'restart-skips-unapplied')) log.appliedTo(log.committed, [])
-  setMembers(
-    state,
-    isMutated(state, 'joint-forgotten-at-start') ? { ...stored.members, votersOutgoing: [], learnersNext: [] } : stored.members,
-  )
+  setMembers(state, stored.members)
   becomeFollower(state, state.term, noNode)
-  if (isMutated(state, 'restarted-waits-too-long') && state.term > 0) state.electionTimeout *= 1000
   return state
 }
 
-/** Messages that only make sense from a member: from others they would be counted. */
+/** Responses from senders outside the configuration must be dropped, or they would be counted. */
 function isResponse(message: Message): boolean {
   return message.type.endsWith('Response')
 }
 
-function propose(state: RaftState, entry: Pick<Entry, 'type' | 'data'>): Acceptance {
+function propose(state: RaftState, entry: Pick<Entry, 'type' | 'data'>): SubmitResult {
   if (state.role === 'leader') return proposeAtLeader(state, [entry]) ? 'ok' : 'dropped'
   if (state.role !== 'follower' || state.leader === noNode || state.config.disableProposalForwarding) return 'dropped'
   send(state, { type: 'propose', from: state.id, to: state.leader, term: 0, entries: [{ term: 0, index: 0, ...entry }] })

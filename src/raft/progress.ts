@@ -1,20 +1,22 @@
 /**
- * What a leader knows of one follower, and when it may send to it.
+ * The leader's record of one follower's log, and the flow control for that follower. `match` is the last index that is known to be equal in
+ * both logs, and `next` is the first index to send.
  *
- * Terms: match, the last index known to be the same in both logs; next, the first index to send.
- *
- *   probe      where the logs part is not known: one append with entries at a time, next moves down by hints
- *   replicate  known: appends are sent ahead of their answers, next moves up as they are sent
- *   snapshot   the follower needs entries the leader no longer has: nothing is sent until the snapshot has arrived
+ *   probe      The last matching index is unknown. One append with entries is in flight at a time, and rejections lower `next`.
+ *   replicate  Appends are pipelined, and `next` advances as they are sent.
+ *   snapshot   The follower needs compacted entries. No appends are sent until the snapshot has arrived.
  *
  *   probe -> replicate       an append was accepted              becomeReplicate
  *   replicate -> probe       an append was rejected or lost      becomeProbe
  *   any -> snapshot          next - 1 is compacted               becomeSnapshot
  *   snapshot -> probe        the snapshot arrived, or failed     becomeProbe
  *
- * Invariants: 1. match < next. 2. match <= the leader's last index. 3. the window is empty unless replicate.
- * 4. pendingSnapshot is 0 unless snapshot. 5. match never falls while the leader leads, except in forgetMatch().
- * Next: replication.ts, which sends by it.
+ * Invariants:
+ * 1. match < next.
+ * 2. match <= the leader's last index.
+ * 3. The inflight window is empty, except in state replicate.
+ * 4. pendingSnapshot is 0, except in state snapshot.
+ * 5. match never decreases within a term, except in forgetMatch().
  */
 import { assert } from '../base/assert.js'
 import { Inflights } from './inflights.js'
@@ -24,17 +26,17 @@ export type ProgressState = 'probe' | 'replicate' | 'snapshot'
 export class Progress {
   match: number
   next: number
-  /** The highest commit index sent, as far as it is not beyond what was sent of the log. */
+  /** The last commit index sent to the follower. It is capped at next - 1 whenever `next` moves back. */
   #sentCommit = 0
   state: ProgressState = 'probe'
-  /** The index of the snapshot under way, 0 when none. */
+  /** The index of the snapshot in flight, or 0. */
   pendingSnapshot = 0
-  /** Something was heard since the last check of the quorum. */
+  /** The follower has responded since the last quorum check. */
   recentActive = false
-  /** No more appends until an answer, or the answer to a heartbeat, shows that the follower listens. */
+  /** Appends are paused until the follower responds to an append or a heartbeat. */
   paused = false
   readonly learner: boolean
-  /** Of a learner: the leader's last index at the last check of whether it has caught up (promotion.ts). */
+  /** For a learner: the leader's last index at the previous promotion check (promotion.ts). */
   roundEnd: number | undefined
   readonly inflights: Inflights
 
@@ -78,12 +80,11 @@ export class Progress {
     this.#sentCommit = index
   }
 
-  /** No append may be sent now. */
   get isPaused(): boolean {
     return this.state === 'snapshot' || this.paused
   }
 
-  /** An append with so many entries is on its way. */
+  /** Records that an append with this many entries was sent. */
   sentEntries(entries: number, bytes: number): void {
     switch (this.state) {
       case 'replicate':
@@ -97,7 +98,7 @@ export class Progress {
         if (entries > 0) this.paused = true
         break
       case 'snapshot':
-        assert(false, 'no append is sent while a snapshot is under way')
+        assert(false, 'cannot send an append while a snapshot is in flight')
     }
   }
 
@@ -105,12 +106,15 @@ export class Progress {
     this.#sentCommit = commit
   }
 
-  /** Whether an append sent only to tell `commit` could tell news: not if what was sent already commits all that was sent. */
+  /**
+   * Returns whether sending `commit` could advance the follower's commit index. It cannot if all sent entries are already reported as
+   * committed.
+   */
   canBumpCommit(commit: number): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.next - 1
   }
 
-  /** The follower has everything up to `index`. False: that was known. */
+  /** Records that the follower's log matches up to `index`. Returns false if that was already known. */
   maybeUpdate(index: number): boolean {
     if (index <= this.match) return false
     this.match = index
@@ -120,8 +124,8 @@ export class Progress {
   }
 
   /**
-   * The append after `rejected` did not match; the logs may match at `hint`. False: the rejection is of an older append, and
-   * says nothing any more.
+   * Lowers `next` after the follower rejected an append whose prevIndex was `rejected`. The logs may match at `hint`. Returns false for a
+   * stale rejection.
    */
   maybeDecreaseTo(rejected: number, hint: number): boolean {
     if (this.state === 'replicate') {
@@ -137,11 +141,11 @@ export class Progress {
   }
 }
 
-/** Asserts the invariants 1 to 4 in this module's header. */
+/** Asserts invariants 1 to 4 of this module's header. */
 export function checkProgress(progress: Progress, lastIndex: number): void {
-  assert(progress.match < progress.next, `match ${progress.match} is below next ${progress.next}`)
-  assert(progress.match <= lastIndex, `match ${progress.match} is in the leader's log, which ends at ${lastIndex}`)
-  assert(progress.state === 'replicate' || progress.inflights.count === 0, `no window of appends in state ${progress.state}`)
-  assert(progress.state === 'snapshot' || progress.pendingSnapshot === 0, `no snapshot is under way in state ${progress.state}`)
+  assert(progress.match < progress.next, `match ${progress.match} must be below next ${progress.next}`)
+  assert(progress.match <= lastIndex, `match ${progress.match} must be in the leader's log, which ends at ${lastIndex}`)
+  assert(progress.state === 'replicate' || progress.inflights.count === 0, `the inflight window must be empty in state ${progress.state}`)
+  assert(progress.state === 'snapshot' || progress.pendingSnapshot === 0, `no snapshot may be pending in state ${progress.state}`)
   progress.inflights.check()
 }

@@ -1,13 +1,13 @@
 /**
- * Learners that become voters by themselves, if the options say so. A learner has caught up when it has all that the leader had an election
- * timeout ago (a round of thesis, section 4.2.1, no longer than an election): as a voter it then costs no availability. Whoever demotes
- * a voter for good removes it. Next: leader.ts, which asks once in an election timeout.
+ * Automatic promotion of learners (the promoteLearners option). The leader checks once per election timeout. A learner has caught up if it
+ * has all entries that the leader had at the previous check, so promoting it does not reduce availability (the rounds of the thesis,
+ * section 4.2.1). A demoted voter is promoted again too, so a voter that should stop voting must be removed.
  */
 import type { Progress } from './progress.js'
 import type { RaftState } from './state.js'
 import type { NodeId } from './types.js'
 
-/** The learner to promote now, if any; begins the next round. One at a time: the others are asked again when its change is applied. */
+/** Returns a learner that has caught up, if any, and starts the next round. Other learners wait for a later check. */
 export function caughtUpLearner(state: RaftState): NodeId | undefined {
   let found: NodeId | undefined
   for (const [id, progress] of state.progress) {

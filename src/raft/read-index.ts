@@ -1,18 +1,21 @@
 /**
- * Linearizable reads without writing to the log (thesis, section 6.4): the leader notes its commit index, hears from a quorum that
- * it still leads, and only then answers with that index. Each attempt gets a sequence number of its own, which heartbeats carry out and
- * answers echo. An echo confirms its read and all before it, because it was sent after them; it confirms nothing of a later attempt, so
- * a leader that was paused and deposed cannot answer with an old quorum.
+ * ReadIndex: linearizable reads that do not write to the log (thesis, section 6.4). The leader records its commit index, confirms its
+ * leadership with a quorum, and then responds with that index.
  *
- * Invariants: 1. sequences rise along the queue. 2. no member has echoed a sequence that was not given out. 3. the queue is empty
- * unless this member leads. Next: leader.ts.
+ * Each read attempt gets a new sequence number, which heartbeats carry and their responses echo. An echo confirms that read and all earlier
+ * ones, because it was sent after they arrived. It never confirms a later attempt, so a leader that was paused and deposed cannot serve a
+ * read with old responses.
+ *
+ * Invariants:
+ * 1. Sequence numbers increase along the queue.
+ * 2. Every echoed sequence number has been issued.
+ * 3. The queue is empty unless this member is the leader.
  */
 import { assert } from '../base/assert.js'
-import { mutated, noMutants, type RaftMutant } from './mutants.js'
 import { quorumIndex } from './quorum.js'
 import type { ConfState, NodeId } from './types.js'
 
-/** One read waiting for its quorum. */
+/** A read that is waiting for confirmation by a quorum. */
 export interface PendingRead {
   readonly from: NodeId
   readonly context: string
@@ -22,18 +25,13 @@ export interface PendingRead {
 }
 
 export class ReadQueue {
-  readonly #mutants: ReadonlySet<RaftMutant>
   #queue: PendingRead[] = []
   #sequence = 0
   #echoed = new Map<NodeId, number>()
-  /** Reads that came before the leader had committed anything in its term, when its commit index could still be old. */
+  /** Reads that arrived before the leader committed an entry in its term, when its commit index could still be stale. */
   #early: { readonly from: NodeId; readonly context: string }[] = []
 
-  constructor(mutants: ReadonlySet<RaftMutant> = noMutants) {
-    this.#mutants = mutants
-  }
-
-  /** Keeps a read until takeEarly(). */
+  /** Holds a read until takeEarly() is called. */
   postpone(from: NodeId, context: string): void {
     this.#early.push({ from, context })
   }
@@ -42,42 +40,41 @@ export class ReadQueue {
     return this.#early.splice(0)
   }
 
-  /** Queues a read and gives its sequence number. */
+  /** Queues a read and returns its sequence number. */
   add(read: { from: NodeId; context: string; index: number }): number {
-    // Sequences are never given out twice, whatever the caller calls its read.
-    if (!mutated(this.#mutants, 'read-index-reused') || this.#sequence === 0) this.#sequence += 1
+    // A sequence number is never reused, even if the caller reuses a context.
+    this.#sequence += 1
     this.#queue.push({ ...read, sequence: this.#sequence })
     return this.#sequence
   }
 
-  /** The youngest read waiting; 0 when none. */
+  /** The sequence number of the newest pending read, or 0. */
   get lastSequence(): number {
     return this.#queue.at(-1)?.sequence ?? 0
   }
 
-  /** A member echoed a sequence: returns the reads that a quorum has confirmed now. */
+  /** Records a member's echo. Removes and returns the reads that a quorum has now confirmed. */
   echo(from: NodeId, sequence: number, members: ConfState): readonly PendingRead[] {
     this.#echoed.set(from, Math.max(sequence, this.#echoed.get(from) ?? 0))
-    const missing = mutated(this.#mutants, 'read-quorum-one-short') ? 1 : 0
-    const confirmed = quorumIndex(members, (id) => this.#echoed.get(id), missing)
+    const confirmed = quorumIndex(members, (id) => this.#echoed.get(id))
     const end = this.#queue.findIndex((read) => read.sequence > confirmed)
     return this.#queue.splice(0, end < 0 ? this.#queue.length : end)
   }
 
-  /** Forgets all reads: whoever asked asks again. Sequences are not given out twice. */
+  /** Drops all reads, which their callers retry. The sequence counter keeps its value. */
   reset(): void {
     this.#queue = []
     this.#echoed = new Map()
     this.#early = []
   }
 
-  /** Asserts the invariants 1 and 2, and 3 given whether this member leads. */
-  check(leads: boolean): void {
+  /** Asserts the invariants in this module's header. */
+  check(isLeader: boolean): void {
     assert(
       this.#queue.every((read, at) => at === 0 || read.sequence > (this.#queue[at - 1]?.sequence ?? 0)),
-      'sequences of reads rise',
+      'read sequence numbers must increase',
     )
-    for (const sequence of this.#echoed.values()) assert(sequence <= this.#sequence, 'an echoed sequence was given out')
-    assert(leads || (this.#queue.length === 0 && this.#early.length === 0), 'only a leader has reads waiting')
+    for (const sequence of this.#echoed.values()) assert(sequence <= this.#sequence, 'an echoed sequence number must have been issued')
+    assert(isLeader || (this.#queue.length === 0 && this.#early.length === 0), 'only a leader may have pending reads')
   }
 }

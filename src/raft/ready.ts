@@ -1,41 +1,39 @@
-/**
- * Ready: what one round of the core wants done. The order in which it is done is Raft's safety; RaftNode in node.ts says it.
- */
+/** Ready is a batch of work for the caller of a RaftNode. Raft is safe only if the caller follows the order described in node.ts. */
 import type { Entry, HardState, Message, NodeId, Role, Snapshot, StorageAppend, StorageApply } from './types.js'
 
-/** What need not be persisted: for routing of requests and for status. */
+/** State that need not be persisted. Callers use it to route requests and report status. */
 export interface SoftState {
-  /** The leader as far as this member knows; noNode when it knows none. */
+  /** The last known leader, or noNode. */
   readonly leader: NodeId
   readonly role: Role
 }
 
-/** The answer to RaftNode.readIndex: read the state machine once it has applied `index`. */
+/** The result of RaftNode.readIndex(). The read may be served once the state machine has applied `index`. */
 export interface ReadState {
   readonly index: number
   readonly context: string
 }
 
 export interface Ready {
-  /** Present when it changed. */
+  /** Present only if it changed. */
   readonly softState?: SoftState
-  /** To persist; present when it changed. */
+  /** Must be persisted. Present only if it changed. */
   readonly hardState?: HardState
-  /** To persist, after the snapshot if there is one. The first one's index may lie inside the stored log: all from there on is replaced. */
+  /** Must be persisted, after the snapshot if there is one. They replace all stored entries from the first new index on. */
   readonly entries: readonly Entry[]
-  /** To persist and to load into the state machine, in place of the whole log and of all that was applied. */
+  /** Must be persisted and loaded into the state machine. It replaces the whole log and all applied state. */
   readonly snapshot?: Snapshot
-  /** To apply, in order. 'config' entries go to RaftNode.applyConfigChange. */
+  /** Must be applied in order. 'config' entries go to RaftNode.applyConfigChange(). */
   readonly committedEntries: readonly Entry[]
-  /** May be sent at once, in parallel with the write (the leader's appends and heartbeats: thesis, section 10.2.1). */
+  /** May be sent at once, in parallel with the write. This includes the leader's appends and heartbeats (thesis, section 10.2.1). */
   readonly messages: readonly Message[]
-  /** To send after hardState, entries and snapshot of this Ready are durable: they promise what was persisted. Empty if asyncStorageWrites. */
+  /** Responses that may be sent only after this Ready's hardState, entries and snapshot are durable. Empty with asyncStorageWrites. */
   readonly messagesAfterPersist: readonly Message[]
   readonly readStates: readonly ReadState[]
-  /** The write must be flushed to the disk before messagesAfterPersist are sent; false when only the commit index moved. */
+  /** The write must be synced before messagesAfterPersist are sent. False if only the commit index changed. */
   readonly mustSync: boolean
-  /** With asyncStorageWrites only, and if there is anything to write: all of the above that concerns the log, as an order. */
+  /** With asyncStorageWrites, the request for the append thread. Absent if there is nothing to write or to acknowledge. */
   readonly append?: StorageAppend
-  /** With asyncStorageWrites only, and if there is anything to apply: committedEntries, as an order. */
+  /** With asyncStorageWrites, the request for the apply thread. Absent if committedEntries is empty. */
   readonly apply?: StorageApply
 }

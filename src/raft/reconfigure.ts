@@ -1,20 +1,18 @@
-/**
- * Puts a committed change of membership into force. Next: storage-response.ts.
- */
+/** Applies committed membership changes to a member's state. */
 import { assert } from '../base/assert.js'
 import { releaseEarlyReads } from './leader.js'
 import { type ConfigChange, changeMembers, isVoter } from './membership.js'
 import { broadcastAppend, maybeCommit, maybeSendAppend } from './replication.js'
-import { becomeFollower, isMutated, type RaftState, setMembers } from './state.js'
+import { becomeFollower, type RaftState, setMembers } from './state.js'
 import { type ConfState, noNode } from './types.js'
 
-/** Applies a change whose entry is committed, and does what the new configuration calls for at a leader. */
+/** Applies a committed change and returns the resulting configuration. A leader also updates its commit index and its followers. */
 export function applyConfigChange(state: RaftState, change: ConfigChange): ConfState {
-  const overSnapshot = state.membersBeforeSnapshot !== undefined && !isMutated(state, 'change-applied-over-snapshot')
+  const overSnapshot = state.membersBeforeSnapshot !== undefined
   const result = changeMembers(overSnapshot ? (state.membersBeforeSnapshot ?? state.members) : state.members, change)
-  assert(result.type === 'changed', `a committed change of membership is allowed: ${result.type === 'refused' ? result.reason : ''}`)
+  assert(result.type === 'changed', `a committed membership change must be valid: ${result.type === 'refused' ? result.reason : ''}`)
   if (overSnapshot) {
-    // The snapshot's configuration, in force already, is later than this change.
+    // A pending snapshot is newer than this change, and its configuration is already in effect.
     state.membersBeforeSnapshot = result.members
     return result.members
   }
@@ -22,12 +20,13 @@ export function applyConfigChange(state: RaftState, change: ConfigChange): ConfS
   if (state.role !== 'leader') return state.members
   const own = state.progress.get(state.id)
   if (!own || own.learner) {
-    // It leads until another is elected, without counting itself, so that the change is told to everybody; or steps down at once.
+    // The leader was removed or demoted. By default it keeps leading without counting itself until another member is elected, so that all
+    // members learn of the change.
     if (state.config.stepDownOnRemoval) becomeFollower(state, state.term, noNode)
     return state.members
   }
   if (maybeCommit(state)) {
-    // A smaller quorum may have what the larger one lacked.
+    // The new quorum may already have entries that the old quorum lacked.
     releaseEarlyReads(state)
     broadcastAppend(state)
   } else {

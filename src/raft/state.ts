@@ -1,22 +1,24 @@
 /**
- * RaftState: everything a member knows, and the transitions between roles. The step functions (follower.ts, candidate.ts, leader.ts)
- * change it; nothing else does.
+ * The state of a Raft member, and its transitions between roles.
  *
- *   follower      heard of a leader, or waits                          becomeFollower
- *   preCandidate  asks whether it could win; nothing else changes      becomePreCandidate
- *   candidate     asks for votes in a new term, voted for itself       becomeCandidate
- *   leader        won; replicates its log                              becomeLeader
+ *   follower      Follows a leader, or waits for one                        becomeFollower
+ *   preCandidate  Tests whether it could win, without entering a new term   becomePreCandidate
+ *   candidate     Has voted for itself in a new term, and requests votes    becomeCandidate
+ *   leader        Has won the election, and replicates its log              becomeLeader
  *
- * Invariants: 1. the term never falls, and a vote once given in a term stays. 2. a leader's `leader` is itself, a candidate's is nobody.
- * 3. a candidate's or leader's vote is its own. 4. there is progress for exactly the members. 5. only a leader has a transferee.
- * 6. no term in the log is above the member's. checkRaft() asserts 2 to 6 and those of the parts. Next: step.ts.
+ * Invariants, of which checkRaft() asserts 2 to 6:
+ * 1. The term never decreases, and a vote never changes within a term.
+ * 2. `leader` is the member itself for a leader, and noNode for a candidate.
+ * 3. A candidate or leader has voted for itself.
+ * 4. `progress` has exactly one entry per member.
+ * 5. Only a leader has a transferee.
+ * 6. No entry has a term above the member's term.
  */
 import { assert } from '../base/assert.js'
 import type { Random } from '../base/random.js'
 import type { RaftConfig } from './config.js'
 import type { EntryId, RaftLog } from './log.js'
 import { isJoint, memberIds } from './membership.js'
-import { mutated, type RaftMutant } from './mutants.js'
 import { checkProgress, Progress } from './progress.js'
 import type { ReadQueue } from './read-index.js'
 import type { ReadState } from './ready.js'
@@ -33,73 +35,68 @@ export interface RaftState {
   leader: NodeId
   members: ConfState
   /**
-   * While a snapshot waits to be loaded, `members` is the snapshot's already, and this is the configuration that entries handed out
-   * before it still change.
+   * Set while a snapshot waits to be loaded. `members` already holds the snapshot's configuration, so older 'config' entries that the
+   * caller is still applying change this one instead.
    */
   membersBeforeSnapshot: ConfState | undefined
-  /** Of all members, this one included, sorted by id; up to date only while this member leads. */
+  /** One entry per member, including this one, sorted by id. Up to date only on the leader. */
   progress: ReadonlyMap<NodeId, Progress>
-  /** Answers to the election under way. */
+  /** The responses received in the current election. */
   votes: Map<NodeId, boolean>
   readonly reads: ReadQueue
-  /** To be given out with the next Ready. */
+  /** Output for the next Ready. */
   readStates: ReadState[]
   messages: Message[]
   messagesAfterPersist: Message[]
-  /** Ticks since the leader was heard; at the leader, since the quorum was checked. */
+  /** Ticks since the last message from the leader. On the leader, ticks since the last quorum check. */
   electionElapsed: number
   heartbeatElapsed: number
-  /** This round's timeout in ticks; see RaftOptions.electionTicks. */
+  /** The current randomized election timeout, in ticks. See RaftOptions.electionTicks. */
   electionTimeout: number
   transferee: NodeId
-  /** Until this index is applied, no other change of membership may be proposed (thesis, section 4.1). */
+  /** No further membership change may be proposed until this index is applied (thesis, section 4.1). */
   pendingConfigIndex: number
   uncommittedBytes: number
 }
 
-/** Whether this member has a bug on purpose (mutants.ts). */
-export function isMutated(state: RaftState, name: RaftMutant): boolean {
-  return mutated(state.config.mutants, name)
-}
-
-/** Follows `leader`, or nobody yet, in `term`. */
+/** `leader` is noNode if the leader of `term` is unknown. */
 export function becomeFollower(state: RaftState, term: number, leader: NodeId): void {
   reset(state, term)
   state.role = 'follower'
   state.leader = leader
 }
 
-/** Keeps term and vote: a pre-vote changes nothing that must be remembered. */
+/** Keeps the term and the vote, because a pre-vote changes no persistent state. */
 export function becomePreCandidate(state: RaftState): void {
-  assert(state.role !== 'leader', 'a leader does not campaign')
+  assert(state.role !== 'leader', 'a leader must not campaign')
   state.role = 'preCandidate'
   state.votes = new Map()
-  if (!isMutated(state, 'precandidate-keeps-leader')) state.leader = noNode
+  state.leader = noNode
 }
 
 /** Enters the next term and votes for itself. */
 export function becomeCandidate(state: RaftState): void {
-  assert(state.role !== 'leader', 'a leader does not campaign')
+  assert(state.role !== 'leader', 'a leader must not campaign')
   reset(state, state.term + 1)
   state.role = 'candidate'
   state.vote = state.id
 }
 
-/** Leads its term. The caller appends the empty entry that makes earlier entries committable. */
+/** The caller must append the empty entry that lets earlier entries commit. */
 export function becomeLeader(state: RaftState): void {
-  assert(state.role !== 'follower', 'a follower does not become leader without an election')
+  assert(state.role !== 'follower', 'a follower must not become leader without an election')
   reset(state, state.term)
   state.role = 'leader'
   state.leader = state.id
   const own = state.progress.get(state.id)
   own?.becomeReplicate()
   if (own) own.recentActive = true
-  // There may be an unapplied change of membership in the log; it is cheaper to assume one than to look.
-  state.pendingConfigIndex = isMutated(state, 'change-before-own-commit') ? 0 : state.log.lastIndex
+  // The log may hold an unapplied membership change. Assuming so is cheaper than scanning the log.
+  state.pendingConfigIndex = state.log.lastIndex
 }
 
 function reset(state: RaftState, term: number): void {
-  assert(term >= state.term, `the term does not fall from ${state.term} to ${term}`)
+  assert(term >= state.term, `the term must not decrease from ${state.term} to ${term}`)
   if (term !== state.term) {
     state.term = term
     state.vote = noNode
@@ -109,7 +106,7 @@ function reset(state: RaftState, term: number): void {
   state.heartbeatElapsed = 0
   state.electionTimeout = state.config.electionTicks + state.random.below(state.config.electionSpreadTicks)
   state.transferee = noNode
-  if (!isMutated(state, 'votes-kept')) state.votes = new Map()
+  state.votes = new Map()
   state.pendingConfigIndex = 0
   state.uncommittedBytes = 0
   state.reads.reset()
@@ -119,7 +116,10 @@ function reset(state: RaftState, term: number): void {
   )
 }
 
-/** Puts a configuration into force. Members that stay keep their progress; new ones count as heard, so that they get time to answer. */
+/**
+ * Switches to a configuration. Existing members keep their progress. New members start as recently active, so that they have time to
+ * respond before the next quorum check.
+ */
 export function setMembers(state: RaftState, members: ConfState): void {
   const before = state.progress
   state.members = members
@@ -144,28 +144,27 @@ function isLearner(members: ConfState, id: NodeId): boolean {
   return members.learners.includes(id)
 }
 
-/** Queues a message. Promises about what is stored (votes, accepted appends) wait until it is durable. */
+/** Queues a message. Vote and append responses make claims about stored state, so they wait until that state is durable. */
 export function send(state: RaftState, message: Message): void {
   switch (message.type) {
     case 'voteResponse':
     case 'preVoteResponse':
     case 'appendResponse':
-      if (isMutated(state, 'promises-before-durable') && message.to !== state.id) state.messages.push(message)
-      else state.messagesAfterPersist.push(message)
+      state.messagesAfterPersist.push(message)
       break
     default:
       state.messages.push(message)
   }
 }
 
-/** The fields that every message of this member has. */
+/** The fields that all of this member's messages share. */
 export function envelope(state: RaftState, to: NodeId): { from: NodeId; to: NodeId; term: number } {
   return { from: state.id, to, term: state.term }
 }
 
-/** The answer to an append: accepted up to `index`, or, with a hint where the logs may match, rejected at `index`. */
+/** Builds a response that accepts the log up to `index`. With a hint, it instead rejects the append whose prevIndex was `index`. */
 export function appendResponse(state: RaftState, to: NodeId, index: number, hint?: EntryId): AppendResponse {
-  // Spelled out field by field: this is the message sent most, and spreading objects into it took half of a follower's time.
+  // Avoids spreading envelope(). This is the most frequent message, and the spread costs half of a follower's processing time.
   return {
     type: 'appendResponse',
     from: state.id,
@@ -178,25 +177,23 @@ export function appendResponse(state: RaftState, to: NodeId, index: number, hint
   }
 }
 
-/** Whether this member may campaign: a voter whose log is not about to be replaced by a snapshot. */
+/** Returns whether this member may campaign: it must be a voter without a pending snapshot. */
 export function isPromotable(state: RaftState): boolean {
   const own = state.progress.get(state.id)
-  if (!own && isMutated(state, 'unlisted-campaigns')) return true
-  const votes = own !== undefined && (!own.learner || isMutated(state, 'learner-campaigns'))
-  return votes && state.log.unstable.snapshot === undefined
+  return own !== undefined && !own.learner && state.log.unstable.snapshot === undefined
 }
 
-/** Asserts the invariants of a member, which hold between any two calls. */
+/** Asserts the invariants of the member and its parts. They hold between any two calls of a RaftNode. */
 export function checkRaft(state: RaftState): void {
   const { role, id, leader, vote, log } = state
   log.check()
-  assert(role !== 'leader' || leader === id, 'a leader knows itself as leader')
-  assert(!(role === 'candidate' || role === 'preCandidate') || leader === noNode, 'a candidate knows no leader')
-  assert(!(role === 'candidate' || role === 'leader') || vote === id, `a ${role} voted for itself`)
-  assert(role === 'leader' || state.transferee === noNode, 'only a leader transfers leadership')
-  assert(log.lastId.term <= state.term, `the last entry's term ${log.lastId.term} is not above the term ${state.term}`)
-  assert([...state.progress.keys()].join() === memberIds(state.members).join(), 'there is progress for exactly the members')
-  assert(isJoint(state.members) || state.members.learnersNext.length === 0, 'only a joint configuration has pending learners')
+  assert(role !== 'leader' || leader === id, 'a leader must name itself as the leader')
+  assert(!(role === 'candidate' || role === 'preCandidate') || leader === noNode, 'a candidate must not have a leader')
+  assert(!(role === 'candidate' || role === 'leader') || vote === id, `a ${role} must have voted for itself`)
+  assert(role === 'leader' || state.transferee === noNode, 'only a leader may transfer leadership')
+  assert(log.lastId.term <= state.term, `the last entry's term ${log.lastId.term} must not be above the term ${state.term}`)
+  assert([...state.progress.keys()].join() === memberIds(state.members).join(), 'progress must have exactly one entry per member')
+  assert(isJoint(state.members) || state.members.learnersNext.length === 0, 'only a joint configuration may have pending learners')
   state.reads.check(role === 'leader')
   if (role !== 'leader') return
   for (const progress of state.progress.values()) checkProgress(progress, log.lastIndex)

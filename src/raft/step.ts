@@ -1,23 +1,23 @@
 /**
- * Where every message enters. What a term says is decided here and only here (paper, section 5.1): a later one makes a follower, an
- * earlier one is stale. Votes are given here, the same in every role. The rest goes to the role's own function.
- * Next: follower.ts.
+ * The entry point for all messages and ticks. It applies the term rules (paper, section 5.1): a later term makes this member a follower,
+ * and a message from an earlier term is stale. It also handles vote requests, which are the same in every role. All other messages go to
+ * the handler of the current role.
  */
 import { unreachable } from '../base/assert.js'
 import { stepCandidate } from './candidate.js'
-import { commitNews, hup, learnCommit } from './election.js'
+import { commitInfo, learnCommit, startElection } from './election.js'
 import { stepFollower } from './follower.js'
 import { stepLeader, tickLeader } from './leader.js'
-import { appendResponse, becomeFollower, envelope, isMutated, isPromotable, type RaftState, send } from './state.js'
+import { appendResponse, becomeFollower, envelope, isPromotable, type RaftState, send } from './state.js'
 import { type Message, noNode, type PreVote, type Vote } from './types.js'
 
 /** Handles a message of any term. */
 export function step(state: RaftState, message: Message): void {
-  // Proposals and reads are of no term: whoever leads when they arrive handles them.
+  // Proposals and reads have no term. Whichever member is the leader when they arrive handles them.
   if (message.type !== 'propose' && message.type !== 'readIndex') {
-    if (message.term > state.term && !admitLaterTerm(state, message)) return
+    if (message.term > state.term && !handleLaterTerm(state, message)) return
     if (message.term < state.term) {
-      answerStale(state, message)
+      handleStaleTerm(state, message)
       return
     }
   }
@@ -39,19 +39,19 @@ function stepRole(state: RaftState, message: Message): void {
   }
 }
 
-/** Enters a later term where a message calls for it. False: the message is to be ignored. */
-function admitLaterTerm(state: RaftState, message: Message): boolean {
+/** Enters the message's later term, if its type calls for that. Returns false if the message must be ignored. */
+function handleLaterTerm(state: RaftState, message: Message): boolean {
   switch (message.type) {
     case 'vote':
     case 'preVote': {
-      // Leader stickiness: who hears a leader helps nobody to depose it (thesis, section 4.2.3).
-      const heard = state.config.checkQuorum && state.leader !== noNode && state.electionElapsed < state.config.electionTicks
-      if (heard && !message.transfer && !isMutated(state, 'no-stickiness')) return false
+      // Leader stickiness: a member with an active leader ignores candidates (thesis, section 4.2.3).
+      const hasActiveLeader = state.config.checkQuorum && state.leader !== noNode && state.electionElapsed < state.config.electionTicks
+      if (hasActiveLeader && !message.transfer) return false
       if (message.type === 'vote') becomeFollower(state, message.term, noNode)
       return true
     }
     case 'preVoteResponse':
-      // A granted one names the term that was asked for, which is entered only when the pre-vote is won.
+      // A granted pre-vote carries the requested term, which this member enters only if it wins the pre-vote.
       if (message.reject) becomeFollower(state, message.term, noNode)
       return true
     case 'append':
@@ -65,16 +65,15 @@ function admitLaterTerm(state: RaftState, message: Message): boolean {
   }
 }
 
-function answerStale(state: RaftState, message: Message): void {
+function handleStaleTerm(state: RaftState, message: Message): void {
   const { checkQuorum, preVote } = state.config
   if ((message.type === 'append' || message.type === 'heartbeat') && (checkQuorum || preVote)) {
-    if (isMutated(state, 'stale-leader-unanswered')) return
-    // A leader that was deposed while this member was cut off with a later term: stickiness keeps others from telling it, and this
-    // member's own pre-votes are refused. The answer's term makes it step down.
+    // This member may have reached a later term during a partition. The others ignore its vote requests because of leader stickiness, so it
+    // could never rejoin. The term in this response makes the leader step down.
     send(state, appendResponse(state, message.from, 0))
-  } else if (message.type === 'preVote' && !isMutated(state, 'stale-pre-vote-unanswered')) {
-    // Without an answer two candidates with pre-votes of different terms could wait for each other for ever.
-    send(state, { type: 'preVoteResponse', ...envelope(state, message.from), ...commitNews(state), reject: true })
+  } else if (message.type === 'preVote') {
+    // Without a rejection, two pre-candidates in different terms could wait for each other forever.
+    send(state, { type: 'preVoteResponse', ...envelope(state, message.from), ...commitInfo(state), reject: true })
   }
 }
 
@@ -82,24 +81,23 @@ function handleVote(state: RaftState, message: Vote | PreVote): void {
   const type = message.type === 'vote' ? 'voteResponse' : 'preVoteResponse'
   const mayVote =
     state.vote === message.from ||
-    isMutated(state, 'votes-twice') ||
     (state.vote === noNode && state.leader === noNode) ||
     (message.type === 'preVote' && message.term > state.term)
-  const upToDate = state.log.isUpToDate({ index: message.lastIndex, term: message.lastTerm }) || isMutated(state, 'vote-ignores-log')
+  const upToDate = state.log.isUpToDate({ index: message.lastIndex, term: message.lastTerm })
   if (mayVote && upToDate) {
-    // The answer to a pre-vote names the term asked for; this member's own would look stale to the asker.
-    send(state, { type, ...envelope(state, message.from), ...commitNews(state), term: message.term, reject: false })
+    // The response carries the requested term. For a pre-vote, this member's own term would look stale to the sender.
+    send(state, { type, ...envelope(state, message.from), ...commitInfo(state), term: message.term, reject: false })
     if (message.type === 'vote') {
       state.electionElapsed = 0
       state.vote = message.from
     }
   } else {
-    send(state, { type, ...envelope(state, message.from), ...commitNews(state), reject: true })
+    send(state, { type, ...envelope(state, message.from), ...commitInfo(state), reject: true })
     learnCommit(state, message)
   }
 }
 
-/** One tick of time. */
+/** Advances time by one tick, and starts an election when the election timeout expires. */
 export function tick(state: RaftState): void {
   if (state.role === 'leader') {
     tickLeader(state)
@@ -108,5 +106,5 @@ export function tick(state: RaftState): void {
   state.electionElapsed += 1
   if (state.electionElapsed < state.electionTimeout || !isPromotable(state)) return
   state.electionElapsed = 0
-  hup(state, { transfer: false })
+  startElection(state, { transfer: false })
 }

@@ -1,22 +1,20 @@
-/**
- * What follows in the core when its log is durable, or entries are applied. Next: rounds.ts, which asks for both.
- */
+/** Updates a member's state after the caller has persisted or applied entries. */
 import { payloadBytes } from './entry-size.js'
 import { proposeAtLeader } from './leader.js'
 import { encodeConfigChange, leaveJoint } from './membership.js'
-import { isMutated, type RaftState } from './state.js'
+import type { RaftState } from './state.js'
 import type { StorageAppendResponse, StorageApplyResponse, StorageResponse } from './types.js'
 
-/** Handles the answer to an order to the append or apply thread; answers come in the order of the orders. */
+/** Handles a response from the append or apply thread. Each thread's responses must arrive in the order of its requests. */
 export function handleStorageResponse(state: RaftState, response: StorageResponse): void {
   if (response.type === 'storageAppendResponse') finishWrite(state, response)
   else finishApply(state, response)
 }
 
 function finishWrite(state: RaftState, { index, logTerm, term, snapshotIndex }: StorageAppendResponse): void {
-  // In a later term the tail may have been replaced, and even replaced back, by writes still on their way: the order that carries the
-  // later term has a tail of its own.
-  if (index > 0 && (term === state.term || isMutated(state, 'durable-in-any-term'))) state.log.unstable.stableTo(index, logTerm)
+  // Ignore a response from an earlier term. Writes that are still pending may have replaced the tail and then restored it (the ABA
+  // problem). The request that carries the current term reports the tail again.
+  if (index > 0 && term === state.term) state.log.unstable.stableTo(index, logTerm)
   if (snapshotIndex === undefined) return
   state.log.unstable.stableSnapshotTo(snapshotIndex)
   if (!state.log.unstable.snapshot) state.membersBeforeSnapshot = undefined
@@ -28,7 +26,7 @@ function finishApply(state: RaftState, { entries }: StorageApplyResponse): void 
   if (!last) return
   state.log.appliedTo(Math.max(last.index, state.log.applied), entries)
   state.uncommittedBytes = Math.max(0, state.uncommittedBytes - payloadBytes(entries))
-  // What was proposed to be left by itself is left by the leader, in a change of its own. If it is dropped, the next apply tries again.
+  // The leader leaves an autoLeave configuration with a separate change. If that proposal is dropped, the next apply retries it.
   if (state.role === 'leader' && state.members.autoLeave && state.log.applied >= state.pendingConfigIndex) {
     proposeAtLeader(state, [{ type: 'config', data: encodeConfigChange(leaveJoint) }])
   }

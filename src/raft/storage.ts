@@ -1,28 +1,31 @@
 /**
- * LogStorage: the port through which the core reads what has been made durable. It only reads: writing is the caller's
- * part, as Ready says. Every call is synchronous and answered from memory. Next: memory-storage.ts, which implements it.
+ * LogStorage is the Raft core's read-only view of its durable state. The caller does all writing, as each Ready directs. Every method is
+ * synchronous and served from memory. memory-storage.ts implements it.
  */
 import type { ConfState, Entry, HardState, Snapshot } from './types.js'
 
 export interface LogStorage {
-  /** What the member knew when it stopped: emptyHardState and the configuration it was created with, if it never ran. Read once. */
+  /** The state at the last shutdown. For a new member, emptyHardState and the initial configuration. Called once. */
   initialState(): { readonly hardState: HardState; readonly members: ConfState }
 
   /**
-   * Entries in [low, high), as many from the front as fit into bytesMax, at least one if there is any.
-   * Callers see to it that firstIndex() <= low <= high <= lastIndex() + 1.
+   * Returns the entries in [low, high) that fit into bytesMax, but at least one if the range is not empty. Requires firstIndex() <= low <=
+   * high <= lastIndex() + 1.
    */
   entries(low: number, high: number, bytesMax: number): readonly Entry[]
 
-  /** The term of an entry, for indexes in [firstIndex() - 1, lastIndex()]; undefined for others (compacted, or not there yet). */
+  /** The term of an index in [firstIndex() - 1, lastIndex()]. Undefined for an entry that is compacted or does not exist yet. */
   term(index: number): number | undefined
 
-  /** The index of the first entry that entries() can give: one after the snapshot's, at first 1. */
+  /** The index of the first entry that is not compacted. 1 for a new log. */
   firstIndex(): number
 
-  /** The index of the last entry; firstIndex() - 1 when there is none. */
+  /** The index of the last entry, or firstIndex() - 1 if there are no entries. */
   lastIndex(): number
 
-  /** The newest snapshot, of an index >= firstIndex() - 1; undefined while none can be given (the core asks again later). */
+  /**
+   * The newest snapshot, whose index is at least firstIndex() - 1. Undefined if none is available yet, in which case the core retries
+   * later.
+   */
   snapshot(): Snapshot | undefined
 }

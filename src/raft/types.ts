@@ -1,29 +1,30 @@
 /**
- * The words of Raft (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", and Ongaro's thesis):
- * entries, hard state, snapshots, and the union of every message that members of one cluster send to each other. Plain
- * data only, so that a message may cross a thread. Next: storage.ts for what the core reads, node.ts for how it is used.
+ * Raft's data types: entries, hard state, snapshots and messages. All are plain data, so they can be sent between threads.
+ *
+ * In this folder, "paper" is Ongaro and Ousterhout's "In Search of an Understandable Consensus Algorithm", and "thesis" is Ongaro's
+ * "Consensus: Bridging Theory and Practice".
  */
 
-/** A member of the cluster, an integer >= 1, never used again for another replica: one that lost its disk comes back under a new id. */
+/** A member's id, an integer >= 1. Ids are never reused: a replica that lost its disk rejoins with a new one. */
 export type NodeId = number
 
-/** "No member": no vote given, no leader known. */
+/** Stands for no member, as in no vote or no known leader. */
 export const noNode: NodeId = 0
 
-/** One record of the replicated log. A new leader's first entry is normal with empty data, and means nothing to the state machine. */
+/** One record of the replicated log. A new leader's first entry is a 'normal' one with empty data, which the state machine ignores. */
 export interface Entry {
   readonly term: number
-  /** Position in the log, from 1. */
+  /** The position in the log, starting at 1. */
   readonly index: number
-  /** 'config' entries carry an encoded ConfigChange (membership.ts) and are given back through RaftNode.applyConfigChange. */
+  /** A 'config' entry holds an encoded ConfigChange (membership.ts). The caller applies it with RaftNode.applyConfigChange(). */
   readonly type: 'normal' | 'config'
   readonly data: Uint8Array
 }
 
-/** What a member must never forget (paper, figure 2: persistent state), and the commit index, which it may. */
+/** The persistent state of the paper's figure 2, plus the commit index, which may safely be lost. */
 export interface HardState {
   readonly term: number
-  /** Whom this member voted for in `term`; noNode if nobody. */
+  /** The member that this one voted for in `term`, or noNode. */
   readonly vote: NodeId
   readonly commit: number
 }
@@ -31,26 +32,26 @@ export interface HardState {
 /** The hard state of a member that has never run. */
 export const emptyHardState: HardState = { term: 0, vote: noNode, commit: 0 }
 
-/** The members of the cluster, as stored in snapshots. Lists are sorted. */
+/** The cluster's configuration, as stored in snapshots. All lists are sorted. */
 export interface ConfState {
-  /** Voters; of a joint configuration, the incoming half. */
+  /** In a joint configuration, only the incoming half. */
   readonly voters: readonly NodeId[]
-  /** The outgoing half of a joint configuration; empty when not joint (thesis, section 4.3). */
+  /** The outgoing half of a joint configuration, otherwise empty (thesis, section 4.3). */
   readonly votersOutgoing: readonly NodeId[]
-  /** Members that receive the log and do not vote. */
+  /** Members that receive the log but do not vote. */
   readonly learners: readonly NodeId[]
-  /** Voters of the outgoing half that become learners once the joint configuration is left. */
+  /** Outgoing voters that become learners when the joint configuration ends. */
   readonly learnersNext: readonly NodeId[]
-  /** The leader leaves the joint configuration by itself as soon as it has applied it. */
+  /** The leader proposes to leave the joint configuration as soon as it has applied it. */
   readonly autoLeave: boolean
 }
 
-/** A configuration of voters only. */
+/** Creates a configuration that is not joint. */
 export function confState(voters: readonly NodeId[], learners: readonly NodeId[] = []): ConfState {
   return { voters, votersOutgoing: [], learners, learnersNext: [], autoLeave: false }
 }
 
-/** The state machine at `index`, in place of the log up to there. */
+/** The state machine's contents at `index`. It replaces the log up to that index. */
 export interface Snapshot {
   readonly index: number
   readonly term: number
@@ -61,50 +62,50 @@ export interface Snapshot {
 interface Envelope {
   readonly from: NodeId
   readonly to: NodeId
-  /** The sender's term; of preVote the term it would campaign in; 0 of proposals and reads on their way to the leader. */
+  /** The sender's term. In a preVote, the term in which it would campaign. 0 in forwarded proposals and reads. */
   readonly term: number
 }
 
 /**
- * What a member knows to be committed, told along with votes. A member whose log has that entry commits it too. Without this, members
- * that differ only in whether they know a change of membership to be committed can refuse each other's votes for ever: each counts
- * other voters, and the ones that know may no longer campaign.
+ * The sender's last committed entry, carried by vote requests and responses. A receiver that has this entry commits it too. Without it,
+ * members that disagree only on whether a membership change is committed could reject each other forever: they count different voters, and
+ * those that know of the commit may no longer be allowed to campaign.
  */
-interface CommitNews {
+interface CommitInfo {
   readonly commit: number
   readonly commitTerm: number
 }
 
-/** Asks for a vote (paper, section 5.2). */
-export interface Vote extends Envelope, CommitNews {
+/** The paper's RequestVote (section 5.2). */
+export interface Vote extends Envelope, CommitInfo {
   readonly type: 'vote'
   readonly lastIndex: number
   readonly lastTerm: number
-  /** The leader itself asked for this election: leader stickiness does not apply (thesis, section 3.10). */
+  /** The leader requested this election, so leader stickiness does not apply (thesis, section 3.10). */
   readonly transfer: boolean
 }
 
-/** Asks whether a vote would be given; changes nobody's state (thesis, section 9.6). */
-export interface PreVote extends Envelope, CommitNews {
+/** Asks whether a vote would be granted, without changing any member's term or vote (thesis, section 9.6). */
+export interface PreVote extends Envelope, CommitInfo {
   readonly type: 'preVote'
   readonly lastIndex: number
   readonly lastTerm: number
-  /** As in vote. */
+  /** See Vote.transfer. */
   readonly transfer: boolean
 }
 
-export interface VoteResponse extends Envelope, CommitNews {
+export interface VoteResponse extends Envelope, CommitInfo {
   readonly type: 'voteResponse'
   readonly reject: boolean
 }
 
-/** `term` echoes the term asked for when granted, and is the responder's own when rejected. */
-export interface PreVoteResponse extends Envelope, CommitNews {
+/** `term` is the requested term if the pre-vote is granted, and the responder's own term if it is rejected. */
+export interface PreVoteResponse extends Envelope, CommitInfo {
   readonly type: 'preVoteResponse'
   readonly reject: boolean
 }
 
-/** Entries that follow (prevIndex, prevTerm); none at all is a probe, or news of a commit (paper, section 5.3). */
+/** The paper's AppendEntries (section 5.3). The entries follow (prevIndex, prevTerm). Without entries, it is a probe or a commit update. */
 export interface Append extends Envelope {
   readonly type: 'append'
   readonly prevIndex: number
@@ -115,8 +116,8 @@ export interface Append extends Envelope {
 }
 
 /**
- * Accepted: `index` is the last index known to match. Rejected: `index` is the prevIndex that did not match, and
- * (hintIndex, hintTerm) is where the follower's log may, so that a whole term is skipped in one round trip.
+ * If accepted, `index` is the last index that is known to match. If rejected, `index` is the prevIndex that did not match, and (hintIndex,
+ * hintTerm) is the last position where the logs may match. The hint skips a whole term in one round trip.
  */
 export interface AppendResponse extends Envelope {
   readonly type: 'appendResponse'
@@ -128,9 +129,9 @@ export interface AppendResponse extends Envelope {
 
 export interface Heartbeat extends Envelope {
   readonly type: 'heartbeat'
-  /** Never beyond what the receiver is known to have. */
+  /** The leader's commit index, capped at the receiver's match index. */
   readonly commit: number
-  /** The youngest read waiting at the leader; 0 when none. An answer that echoes it confirms this read and all before it. */
+  /** The sequence number of the leader's newest pending read, or 0. A response that echoes it confirms that read and all earlier ones. */
   readonly readSequence: number
 }
 
@@ -139,44 +140,44 @@ export interface HeartbeatResponse extends Envelope {
   readonly readSequence: number
 }
 
-/** The state machine itself, for a follower that is behind the leader's first log entry. Answered by an appendResponse. */
+/** A snapshot for a follower that needs entries which the leader has compacted. The follower replies with an appendResponse. */
 export interface InstallSnapshot extends Envelope {
   readonly type: 'snapshot'
   readonly snapshot: Snapshot
 }
 
 /** A read forwarded to the leader. */
-export interface ReadIndex extends Envelope {
+interface ReadIndex extends Envelope {
   readonly type: 'readIndex'
-  /** Names one attempt of one read at its sender. */
+  /** Identifies one read attempt at the sender. */
   readonly context: string
 }
 
-export interface ReadIndexResponse extends Envelope {
+interface ReadIndexResponse extends Envelope {
   readonly type: 'readIndexResponse'
   readonly context: string
   /** The read is linearizable once the state machine has applied this index. */
   readonly index: number
 }
 
-/** Proposals forwarded to the leader; what their term and index say does not count. */
-export interface Propose extends Envelope {
+/** Proposals forwarded to the leader, which ignores their term and index. */
+interface Propose extends Envelope {
   readonly type: 'propose'
   readonly entries: readonly Entry[]
 }
 
-/** Forwarded to the leader: give the lead to `transferee`. */
-export interface TransferLeader extends Envelope {
+/** Asks the leader to transfer leadership to `transferee`. */
+interface TransferLeader extends Envelope {
   readonly type: 'transferLeader'
   readonly transferee: NodeId
 }
 
-/** From the leader: campaign now, without waiting for the timeout. */
-export interface TimeoutNow extends Envelope {
+/** Tells the transferee to campaign without waiting for its election timeout. */
+interface TimeoutNow extends Envelope {
   readonly type: 'timeoutNow'
 }
 
-/** Everything that members send to each other. */
+/** All messages between members. */
 export type Message =
   | Vote
   | VoteResponse
@@ -193,56 +194,56 @@ export type Message =
   | TransferLeader
   | TimeoutNow
 
-/** Whoever writes this member's log: not a member, but messages name it as one. */
+/** The id that messages use for the thread that writes this member's log. It is not a member. */
 export const appendThread: NodeId = -1
 
-/** Whoever applies committed entries to the state machine. */
+/** The id that messages use for the thread that applies committed entries to the state machine. */
 export const applyThread: NodeId = -2
 
 /**
- * An order to the append thread: make these durable, after all that earlier orders said and in one piece, then deliver the responses:
- * each to the member it names, this one included. A response that is lost with a crash is as if nothing was promised.
+ * A request to the append thread. The thread persists the contents atomically and after all earlier requests. It then delivers each
+ * response to its addressee, which may be this member. It is safe to lose responses in a crash.
  */
 export interface StorageAppend extends Envelope {
   readonly type: 'storageAppend'
-  /** Entries at and above the first one's index that were written before are replaced. */
+  /** They replace all stored entries from the first new index on. */
   readonly entries: readonly Entry[]
   readonly hardState?: HardState
-  /** Replaces the whole log; entries, if any, follow it. */
+  /** Replaces the whole log. Any entries follow it. */
   readonly snapshot?: Snapshot
-  /** False when only the commit index moved, which may be forgotten: the responses need not wait for the disk. */
+  /** False if only the commit index changed. That may safely be lost, so the responses need not wait for a sync. */
   readonly mustSync: boolean
   readonly responses: readonly (Message | StorageAppendResponse)[]
 }
 
 /**
- * From the append thread, when an order is done: the log up to (index, logTerm) is durable; index 0 when the order said nothing of it.
- * Its term is the member's when the order was given: in a later term the entry may have been replaced, and even replaced back, by orders
- * that are still under way, so that only an order of that term can say that it is durable.
+ * Reports that the log is durable up to (index, logTerm). `index` is 0 if the request covered no entries. `term` is the member's term at
+ * the time of the request. The response counts only in that term, because pending requests of a later term may have replaced the entry and
+ * then restored it.
  */
 export interface StorageAppendResponse extends Envelope {
   readonly type: 'storageAppendResponse'
   readonly index: number
   readonly logTerm: number
-  /** The snapshot that was in the order is durable, and loaded into the state machine. */
+  /** The index of the request's snapshot, which is now durable and loaded into the state machine. */
   readonly snapshotIndex?: number
 }
 
-/** An order to the apply thread: apply these after all that earlier orders said, then deliver the responses. */
+/** A request to the apply thread. The thread applies the entries after those of all earlier requests, then delivers the responses. */
 export interface StorageApply extends Envelope {
   readonly type: 'storageApply'
   readonly entries: readonly Entry[]
   readonly responses: readonly StorageApplyResponse[]
 }
 
-/** From the apply thread: these are applied. */
+/** Reports that these entries are applied. */
 export interface StorageApplyResponse extends Envelope {
   readonly type: 'storageApplyResponse'
   readonly entries: readonly Entry[]
 }
 
-/** What a member's own threads tell it; never from another member. */
+/** Messages from a member's own append and apply threads. Other members never send them. */
 export type StorageResponse = StorageAppendResponse | StorageApplyResponse
 
-/** What a member is at the moment. A preCandidate asks whether it could win before it disturbs anybody with a new term. */
+/** A preCandidate tests whether it could win an election before it disrupts the cluster with a new term. */
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader'

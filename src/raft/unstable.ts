@@ -1,10 +1,11 @@
 /**
- * The tail of the log that is not yet known to be durable: a snapshot to install, or entries from `offset` on. Whatever is
- * here hides what LogStorage has at the same indexes.
+ * The tail of the log that is not yet known to be durable: a snapshot to install, entries from `offset` on, or both. It overrides the
+ * contents of LogStorage at the same indexes. Data is "in progress" once a Ready has returned it to be written.
  *
- * Terms: in progress, handed out in a Ready and being written. Invariants: 1. entries[i].index = offset + i.
- * 2. offset <= offsetInProgress <= offset + entries.length. 3. a snapshot's index is below offset, and nothing between them is missing.
- * Next: log.ts.
+ * Invariants:
+ * 1. entries[i].index = offset + i.
+ * 2. offset <= offsetInProgress <= offset + entries.length.
+ * 3. A snapshot's index is below offset, and no entry between them is missing.
  */
 import { assert } from '../base/assert.js'
 import type { Entry, Snapshot } from './types.js'
@@ -16,7 +17,7 @@ export class Unstable {
   #offset: number
   #offsetInProgress: number
 
-  /** `offset`: one after the last durable entry. */
+  /** `offset` is the index after the last durable entry. */
   constructor(offset: number) {
     this.#offset = offset
     this.#offsetInProgress = offset
@@ -39,13 +40,13 @@ export class Unstable {
     return this.#entries[index - this.#offset]?.term
   }
 
-  /** Entries in [low, high), all of which are here. */
+  /** Returns the entries in [low, high), which must all be unstable. */
   slice(low: number, high: number): readonly Entry[] {
-    assert(low >= this.#offset && high <= this.#offset + this.#entries.length, `entries [${low}, ${high}) are not yet durable`)
+    assert(low >= this.#offset && high <= this.#offset + this.#entries.length, `entries [${low}, ${high}) must be in the unstable log`)
     return this.#entries.slice(low - this.#offset, high - this.#offset)
   }
 
-  /** Entries not yet handed out. */
+  /** The entries that are not yet in progress. */
   get nextEntries(): readonly Entry[] {
     return this.#entries.slice(this.#offsetInProgress - this.#offset)
   }
@@ -54,7 +55,7 @@ export class Unstable {
     return this.#offsetInProgress < this.#offset + this.#entries.length
   }
 
-  /** The snapshot, if not yet handed out. */
+  /** The snapshot, unless it is already in progress. */
   get nextSnapshot(): Snapshot | undefined {
     return this.#snapshotInProgress ? undefined : this.snapshot
   }
@@ -63,13 +64,13 @@ export class Unstable {
     return this.#entries.length > 0
   }
 
-  /** All that is here has been handed out. */
+  /** Marks the snapshot and all entries as in progress. */
   accept(): void {
     this.#offsetInProgress = this.#offset + this.#entries.length
     if (this.snapshot) this.#snapshotInProgress = true
   }
 
-  /** The entry (index, term) is durable. One that was replaced meanwhile is not, and nothing happens. */
+  /** Drops the entries up to (index, term), which are now durable. Does nothing if that entry was replaced during the write. */
   stableTo(index: number, term: number): void {
     if (index < this.#offset || this.term(index) !== term) return
     this.#entries = this.#entries.slice(index + 1 - this.#offset)
@@ -77,14 +78,14 @@ export class Unstable {
     this.#offsetInProgress = Math.max(this.#offsetInProgress, this.#offset)
   }
 
-  /** The snapshot at `index` is durable and loaded. */
+  /** Drops the snapshot at `index`, which is now durable and loaded. */
   stableSnapshotTo(index: number): void {
     if (this.snapshot?.index !== index) return
     this.snapshot = undefined
     this.#snapshotInProgress = false
   }
 
-  /** Forgets everything for a snapshot. */
+  /** Replaces all contents with a snapshot. */
   restore(snapshot: Snapshot): void {
     this.snapshot = snapshot
     this.#snapshotInProgress = false
@@ -93,7 +94,7 @@ export class Unstable {
     this.#offsetInProgress = this.#offset
   }
 
-  /** Appends, after dropping all from the first one's index on. */
+  /** Appends entries, replacing any existing entries from the first new index on. */
   truncateAndAppend(entries: readonly Entry[]): void {
     const first = entries[0]
     if (!first) return
@@ -101,7 +102,7 @@ export class Unstable {
       this.#entries = [...entries]
       this.#offset = first.index
     } else {
-      // In place: whatever was handed out is a copy, and with a slow disk there may be much here.
+      // Modifies the array in place, because it can be long with a slow disk. This is safe because callers only receive copies.
       if (first.index < this.#offset + this.#entries.length) this.#entries.length = first.index - this.#offset
       for (const entry of entries) this.#entries.push(entry)
     }
@@ -112,12 +113,12 @@ export class Unstable {
   check(): void {
     assert(
       this.#entries.every((entry, at) => entry.index === this.#offset + at),
-      'unstable entries leave no gap',
+      'unstable entries must be contiguous',
     )
     assert(
       this.#offset <= this.#offsetInProgress && this.#offsetInProgress <= this.#offset + this.#entries.length,
-      'entries being written are in the unstable log',
+      'entries in progress must be in the unstable log',
     )
-    assert(!this.snapshot || this.snapshot.index < this.#offset, 'the entries follow the snapshot')
+    assert(!this.snapshot || this.snapshot.index < this.#offset, 'the entries must follow the snapshot')
   }
 }

@@ -1,22 +1,15 @@
-/**
- * The behaviour of the scheduler's actor. It speaks to the API server as system:kube-scheduler.
- * Read next: scheduler.ts.
- */
+/** The scheduler's actor. It calls the API server as system:kube-scheduler, and runs scheduler.ts while it is the leader. */
 
 import { createClient } from '../client/client.js'
-import { type Election, whileLeading } from '../client/leadership.js'
+import { whileLeading } from '../client/leadership.js'
 import type { Behaviour } from '../kernel/behaviour.js'
+import type { SchedulerConfig } from './config.js'
 import type { SchedulerProtocol } from './protocol.js'
-import { type RunningScheduler, runScheduler, type SchedulerConfig, type SchedulerPorts } from './scheduler.js'
+import { type RunningScheduler, runScheduler, type SchedulerPorts } from './scheduler.js'
 
 export { loadDeviceSelectors } from './devices/selectors.js'
-export type { SchedulerConfig } from './scheduler.js'
 
-export const schedulerActor: Behaviour<
-  SchedulerProtocol,
-  (SchedulerConfig & { readonly election?: Election }) | undefined,
-  SchedulerPorts
-> = {
+export const schedulerActor: Behaviour<SchedulerProtocol, SchedulerConfig | undefined, SchedulerPorts> = {
   role: 'scheduler',
   init(context, config, ports) {
     let scheduler: RunningScheduler | undefined

@@ -1,9 +1,8 @@
 /**
- * From a node chosen to a pod bound: wait for Permit, prepare, bind; or give back what was taken. It runs beside the
- * cycles of other pods, which count the pod as being on its node all the while. schedule_one.go bindingCycle. Read
- * next: scheduler.ts.
+ * The steps after a node is chosen: Reserve and Permit, then the binding cycle (kube-scheduler schedule_one.go bindingCycle). Binding runs
+ * concurrently with other pods' scheduling cycles, which see the pod as assumed on its node.
  *
- * Invariant: when it ends the pod is bound and counted, or forgotten and with the queue again (or gone).
+ * Afterwards the pod is either bound and in the cache, or forgotten and requeued unless it was deleted.
  */
 import { InvariantError } from '../base/assert.js'
 import type { Clock } from '../base/clock.js'
@@ -20,8 +19,8 @@ export interface BindingOptions {
   readonly cache: Cache
   readonly queue: SchedulingQueue
   readonly bound: (entry: QueuedPod, node: string) => void
-  /** It was not bound; called when everything is given back. */
-  readonly refused: (entry: QueuedPod, status: Status) => void
+  /** Called when a pod was not bound, after its reservations are rolled back. */
+  readonly failed: (entry: QueuedPod, status: Status) => void
 }
 
 export interface Placement {
@@ -31,8 +30,11 @@ export interface Placement {
   readonly node: string
 }
 
-/** Assumes the pod on its node, Reserve and Permit, which all still belong to the cycle. What refuses it; then all is taken back. */
-export function hold(options: Pick<BindingOptions, 'cache'>, placement: Placement): Status {
+/**
+ * Assumes the pod on its node and runs Reserve and Permit, as the end of the scheduling cycle. On failure it rolls back and returns the
+ * status.
+ */
+export function assumeAndReserve(options: Pick<BindingOptions, 'cache'>, placement: Placement): Status {
   const { framework, entry, state, node } = placement
   options.cache.assume(entry.pod, node)
   const reserved = framework.reserve(state, entry.pod, node)
@@ -42,27 +44,27 @@ export function hold(options: Pick<BindingOptions, 'cache'>, placement: Placemen
   return status
 }
 
-/** As hold(), and who is refused is with the queue again. */
+/** Like assumeAndReserve(), but also reports and requeues a pod that fails. */
 export function reserve(options: BindingOptions, placement: Placement): boolean {
-  const status = hold(options, placement)
+  const status = assumeAndReserve(options, placement)
   if (status.code === 'Success') return true
-  refuse(options, placement.entry, status)
+  handleFailure(options, placement.entry, status)
   return false
 }
 
-/** Waits for Permit, then binds. Never rejects but for bugs. */
+/** Waits on Permit, then runs PreBind, Bind and PostBind. Rejects only on a bug. */
 export async function bind(options: BindingOptions, placement: Placement): Promise<void> {
   const { framework, entry, state, node } = placement
   const { pod } = entry
   const permitted = await framework.permitted(pod.uid)
-  if (permitted.code !== 'Success') return giveBack(options, placement, permitted)
+  if (permitted.code !== 'Success') return rollBack(options, placement, permitted)
   options.queue.done(entry)
   const status = await attempt(options, async () => {
     const prepared = await framework.preBind(state, pod, node)
     return prepared.code === 'Success' ? await framework.bind(state, pod, node) : prepared
   })
   if (options.signal.aborted) return
-  if (status.code !== 'Success') return giveBack(options, placement, status)
+  if (status.code !== 'Success') return rollBack(options, placement, status)
   options.cache.bound(pod.uid, options.clock.monotonic())
   options.bound(entry, node)
   framework.postBind(state, pod, node)
@@ -77,20 +79,20 @@ async function attempt({ signal }: BindingOptions, run: () => Promise<Status>): 
   }
 }
 
-/** Takes back what hold() did. */
+/** Undoes assumeAndReserve(). */
 export function unreserve({ cache }: Pick<BindingOptions, 'cache'>, { framework, entry, state, node }: Placement): void {
   framework.unreserve(state, entry.pod, node)
   cache.forget(entry.pod.uid)
 }
 
-function giveBack(options: BindingOptions, placement: Placement, status: Status): void {
+function rollBack(options: BindingOptions, placement: Placement, status: Status): void {
   unreserve(options, placement)
-  refuse(options, placement.entry, status)
+  handleFailure(options, placement.entry, status)
 }
 
-function refuse({ queue, refused }: BindingOptions, entry: QueuedPod, status: Status): void {
+function handleFailure(options: BindingOptions, entry: QueuedPod, status: Status): void {
   const { pod } = entry
-  refused(entry, status)
-  // To the others it is as if a pod had left the node.
-  queue.move({ type: 'AssignedPod', action: 'Delete', old: pod.pod }, isRejected(status) ? pod.uid : undefined)
+  options.failed(entry, status)
+  // For other pods, this is the same as an assigned pod leaving the node.
+  options.queue.move({ type: 'AssignedPod', action: 'Delete', old: pod.pod }, isRejected(status) ? pod.uid : undefined)
 }

@@ -1,16 +1,14 @@
 /**
- * Nodes and the pods on them, as watched, plus what the scheduler itself has decided and the watch has not shown yet:
- * assumed pods. kube-scheduler backend/cache/cache.go. Read next: cycle.ts.
+ * The scheduler cache (kube-scheduler backend/cache/cache.go): the nodes and their pods, including assumed pods, whose binding the watch
+ * has not shown yet.
  *
- * States of a pod:
- *   unknown  --assume-->            assumed     counted on the node the cycle chose
- *   assumed  --bound (watch)-->     added       counted where the watch says, whatever was assumed
- *   assumed  --forget-->            unknown     its binding failed
- *   unknown  --bound (watch)-->     added
- *   added    --deleted, ended-->    unknown
- * An assumed pod whose binding was answered and that the watch does not show for long is overdue: somebody has to ask.
+ * - assume() counts a pod on the node that its cycle chose.
+ * - addPod() counts it on the node that the watch reports, replacing any assumption.
+ * - forget() drops an assumed pod whose binding failed.
+ * - deletePod() drops a deleted or terminal pod.
  *
- * Invariant (check): every pod is counted on exactly one node, and every node's sums are those of its pods.
+ * An assumed pod that the watch has not shown long after its binding succeeded is overdue, and the scheduler then checks it with the API
+ * server. check() asserts that every pod is counted on exactly one node, and that each node's totals match its pods.
  */
 
 import type { Node } from '../api/types/core-v1.js'
@@ -20,52 +18,52 @@ import type { Snapshot } from './framework/plugin.js'
 import type { PodInfo } from './framework/pod-info.js'
 import { createSnapshot } from './snapshot.js'
 
-interface Place {
+interface PodState {
   readonly pod: PodInfo
   readonly node: string
   readonly assumed: boolean
-  /** Milliseconds, monotonic, when the binding was answered. */
+  /** The monotonic time, in milliseconds, at which the binding succeeded. */
   boundAt?: number
 }
 
 export interface Cache {
   setNode(node: Node): void
   deleteNode(name: string): void
-  /** A pod that the watch shows on `node`. */
+  /** Adds or updates a pod that the watch shows as bound to `node`. */
   addPod(pod: PodInfo, node: string): void
   deletePod(uid: string): void
   assume(pod: PodInfo, node: string): void
-  /** The binding was answered with success. */
+  /** Records that an assumed pod's binding succeeded. */
   bound(uid: string, at: number): void
-  /** Ends the assumption; does nothing when the watch has confirmed the pod meanwhile. */
+  /** Drops an assumed pod. Does nothing if the watch has confirmed it meanwhile. */
   forget(uid: string): void
   isAssumed(uid: string): boolean
   nodeOf(uid: string): string | undefined
-  /** Assumed pods whose binding was answered before `since`. */
+  /** Returns the assumed pods whose binding succeeded before `since`. */
   overdue(since: number): readonly { readonly pod: PodInfo; readonly node: string }[]
   snapshot(): Snapshot
-  /** Asserts the invariant. */
+  /** Asserts the cache's invariants. */
   check(): void
 }
 
 export function createCache(): Cache {
   const nodes = new Map<string, NodeInfo>()
-  /** Names in `nodes` that exist; the others hold pods of nodes that are gone or not seen yet. */
+  /** The names in `nodes` whose Node exists. The other entries hold the pods of nodes that are deleted or not seen yet. */
   const existing = new Set<string>()
-  const places = new Map<string, Place>()
+  const podStates = new Map<string, PodState>()
   let snapshot: Snapshot | undefined
 
-  function place(pod: PodInfo, node: string, assumed: boolean): void {
-    unplace(pod.uid)
+  function putPod(pod: PodInfo, node: string, assumed: boolean): void {
+    removePod(pod.uid)
     let info = nodes.get(node)
     if (!info) nodes.set(node, (info = new NodeInfo(placeholderNode(node))))
     info.add(pod)
-    places.set(pod.uid, { pod, node, assumed })
+    podStates.set(pod.uid, { pod, node, assumed })
   }
-  function unplace(uid: string): void {
-    const known = places.get(uid)
+  function removePod(uid: string): void {
+    const known = podStates.get(uid)
     if (!known) return
-    places.delete(uid)
+    podStates.delete(uid)
     const info = nodes.get(known.node)
     info?.remove(uid)
     if (info?.pods.size === 0 && !existing.has(known.node)) nodes.delete(known.node)
@@ -85,31 +83,31 @@ export function createCache(): Cache {
       if (!pods || pods.size === 0) nodes.delete(name)
       else nodes.set(name, new NodeInfo(placeholderNode(name), pods.values()))
     },
-    addPod: (pod, node) => place(pod, node, false),
-    deletePod: unplace,
+    addPod: (pod, node) => putPod(pod, node, false),
+    deletePod: removePod,
     assume(pod, node) {
-      assert(!places.has(pod.uid), `pod ${pod.key} is assumed once`)
-      place(pod, node, true)
+      assert(!podStates.has(pod.uid), `pod ${pod.key} is assumed once`)
+      putPod(pod, node, true)
     },
     bound(uid, at) {
-      const known = places.get(uid)
+      const known = podStates.get(uid)
       if (known?.assumed) known.boundAt = at
     },
     forget(uid) {
-      if (places.get(uid)?.assumed) unplace(uid)
+      if (podStates.get(uid)?.assumed) removePod(uid)
     },
-    isAssumed: (uid) => places.get(uid)?.assumed ?? false,
-    nodeOf: (uid) => places.get(uid)?.node,
-    overdue: (since) => [...places.values()].filter(({ assumed, boundAt }) => assumed && boundAt !== undefined && boundAt < since),
+    isAssumed: (uid) => podStates.get(uid)?.assumed ?? false,
+    nodeOf: (uid) => podStates.get(uid)?.node,
+    overdue: (since) => [...podStates.values()].filter(({ assumed, boundAt }) => assumed && boundAt !== undefined && boundAt < since),
     snapshot: () => (snapshot ??= createSnapshot([...nodes.values()].filter(({ name }) => existing.has(name)))),
     check() {
       let counted = 0
       for (const node of nodes.values()) {
         checkNodeInfo(node)
-        for (const uid of node.pods.keys()) assert(places.get(uid)?.node === node.name, `pod ${uid} is counted on ${node.name} only`)
+        for (const uid of node.pods.keys()) assert(podStates.get(uid)?.node === node.name, `pod ${uid} is counted on ${node.name} only`)
         counted += node.pods.size
       }
-      assert(counted === places.size, `${places.size} pods are counted once each`)
+      assert(counted === podStates.size, `${podStates.size} pods are counted once each`)
     },
   }
 }

@@ -1,6 +1,6 @@
 /**
- * One pod's scheduling cycle: from a pod to a node it may have, or to why it has none. Pure of waiting: it is one turn.
- * kube-scheduler schedule_one.go. Read next: binding.ts.
+ * The scheduling cycle of one pod (kube-scheduler schedule_one.go): filters and scores nodes, and returns the chosen node or the reason for
+ * failure. It is synchronous, so the cluster state cannot change during it.
  */
 
 import type { Random } from '../base/random.js'
@@ -13,11 +13,11 @@ import type { PodInfo } from './framework/pod-info.js'
 import type { Framework, Scoring } from './framework/runtime.js'
 import { isRejected, messageOfStatus, type Status, success, unresolvable } from './framework/status.js'
 
-/** At least so many feasible nodes are scored, and at least this share of a large cluster. */
+/** The minimum number of feasible nodes to find before scoring, and the minimum percentage of a large cluster. */
 const feasibleNodesMin = 100
 const feasiblePercentMin = 5
 
-/** The results on which a decision rests, for explanations.ts. */
+/** The filter and score results behind a decision, for explanations.ts. */
 export interface Evidence {
   readonly framework: Framework
   readonly state: CycleState
@@ -26,10 +26,10 @@ export interface Evidence {
   scoring?: Scoring
 }
 
-export type Decision = { readonly type: 'node'; readonly node: string; readonly state: CycleState; readonly evidence?: Evidence } | Refusal
+export type Decision = { readonly type: 'node'; readonly node: string; readonly state: CycleState; readonly evidence?: Evidence } | Failure
 
-export type Refusal =
-  /** It fits nowhere. `nominatedNode`: where room is being made, '' to withdraw an earlier nomination. */
+export type Failure =
+  /** No node fits. `nominatedNode` is the node that preemption chose, or '' to clear an earlier nomination. */
   | {
       readonly type: 'unschedulable'
       readonly message: string
@@ -40,14 +40,14 @@ export type Refusal =
       /** The rejection, if it came after a node was chosen. */
       readonly lateStatus?: Status
     }
-  /** A plugin broke. */
+  /** A plugin returned an error. */
   | { readonly type: 'failed'; readonly message: string }
 
-/** How a pod is tried as one of a group; by itself it is tried on all nodes, and room may be made for it. */
+/** Options for PodGroup scheduling and extenders. By default a pod is tried on all nodes, and PostFilter may preempt for it. */
 export interface Search {
-  /** Only these nodes; absent: all. */
+  /** The candidate nodes. Defaults to all. */
   readonly among?: Pick<Snapshot, 'nodes' | 'get'>
-  /** PostFilter is not asked to make room. */
+  /** Skip PostFilter, so that nothing is preempted. */
   readonly withoutPostFilter?: boolean
   /** The extenders' result for a node that passed the Filter plugins. */
   readonly extraFilter?: (node: string) => Status
@@ -58,7 +58,7 @@ export interface Search {
 
 export interface CycleOptions {
   readonly random: Random
-  /** 0: decided by the number of nodes. */
+  /** 0 adapts the percentage to the number of nodes. */
   readonly percentageOfNodesToScore: number
   /** Overrides, by scheduler name. */
   readonly profilePercentages?: ReadonlyMap<string, number | undefined>
@@ -70,11 +70,11 @@ export interface Scheduler {
   feasibleNodes(framework: Framework, pod: PodInfo, snapshot: Snapshot): readonly NodeInfo[]
 }
 
-/** A cycle runner; it remembers only where its search for nodes left off. */
+/** Creates the scheduling algorithm. Its only state is the index at which the next node search starts. */
 export function createCycle({ random, percentageOfNodesToScore, profilePercentages }: CycleOptions): Scheduler {
   let startIndex = 0
 
-  /** Filters from where the last search ended, until enough nodes fit. */
+  /** Filters nodes, starting where the last search ended, until enough are feasible. */
   function findFeasible(attempt: Attempt): NodeInfo[] | Status {
     const nodes = preFilter(attempt)
     if ('code' in nodes) return nodes
@@ -110,7 +110,7 @@ export function createCycle({ random, percentageOfNodesToScore, profilePercentag
       if ('code' in feasible) return { type: 'failed', message: messageOfStatus(feasible) }
       const [first] = feasible
       const evidence: Evidence = { framework, state, diagnosis, feasible }
-      if (!first) return refuse(evidence, withoutPostFilter ? { status: success } : framework.postFilter(state, pod, diagnosis))
+      if (!first) return fitFailure(evidence, withoutPostFilter ? { status: success } : framework.postFilter(state, pod, diagnosis))
       if (feasible.length === 1) return { type: 'node', node: first.name, state, evidence }
       const scoring = framework.score(state, pod, feasible)
       if (scoring.status.code !== 'Success') return { type: 'failed', message: messageOfStatus(scoring.status) }
@@ -143,7 +143,7 @@ interface Attempt {
   readonly stopsAtNominated?: boolean
 }
 
-/** The nodes left to filter, or a plugin's error. */
+/** Runs PreFilter. Returns the nodes left to filter, or a plugin's error. */
 function preFilter({ framework, pod, snapshot, among, state, diagnosis }: Attempt): readonly NodeInfo[] | Status {
   const { status, nodes: only, narrowedBy } = framework.preFilter(state, pod, snapshot)
   for (const plugin of narrowedBy) diagnosis.rejectors.add(plugin)
@@ -151,7 +151,7 @@ function preFilter({ framework, pod, snapshot, among, state, diagnosis }: Attemp
     if (!isRejected(status)) return status
     diagnosis.absent = status
     diagnosis.preFilterMessage = messageOfStatus(status)
-    diagnosis.blame(status)
+    diagnosis.addRejector(status)
     diagnosis.excluded = { plugin: status.plugin ?? narrowedBy.join(', '), count: among.nodes.length }
     return []
   }
@@ -167,13 +167,13 @@ function filter({ framework, state, pod, extraFilter }: Attempt, node: NodeInfo)
   return extraFilter && status.code === 'Success' ? extraFilter(node.name) : status
 }
 
-/** Every filter counts as a rejector, so their hints decide whether a new node wakes the pod. */
-function noNodes(framework: Framework): Refusal {
+/** Every Filter plugin counts as rejecting the pod, so their queueing hints decide whether a new node requeues it. */
+function noNodes(framework: Framework): Failure {
   const rejectors = new Set(framework.filterNames())
   return { type: 'unschedulable', message: 'no nodes available to schedule pods', rejectors, pending: new Set(), nominatedNode: '' }
 }
 
-function refuse(evidence: Evidence, { status, nominatedNode }: PostFilterResult): Refusal {
+function fitFailure(evidence: Evidence, { status, nominatedNode }: PostFilterResult): Failure {
   const { diagnosis } = evidence
   diagnosis.postFilterMessage = messageOfStatus(status)
   const { rejectors, pending } = diagnosis
@@ -187,8 +187,8 @@ function refuse(evidence: Evidence, { status, nominatedNode }: PostFilterResult)
   }
 }
 
-/** What the one node that a pod was to have, or Permit, said against it. */
-export function refusalBy(status: Status): Refusal {
+/** Converts a status from after node selection, such as that of Reserve or Permit, into a failure. */
+export function failureFromStatus(status: Status): Failure {
   const { plugin } = status
   if (!isRejected(status)) return { type: 'failed', message: messageOfStatus(status) }
   const rejectors = new Set(plugin ? [plugin] : [])
@@ -202,7 +202,7 @@ export function refusalBy(status: Status): Refusal {
   }
 }
 
-/** How many nodes that fit are enough: all of a small cluster, a share of a large one that shrinks as it grows. */
+/** Returns how many feasible nodes are enough: all in a small cluster, and a percentage that decreases as the cluster grows. */
 export function feasibleNodesToFind(nodes: number, percentage: number): number {
   if (nodes < feasibleNodesMin) return nodes
   const share = percentage > 0 ? percentage : Math.max(feasiblePercentMin, 50 - Math.trunc(nodes / 125))

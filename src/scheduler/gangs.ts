@@ -1,7 +1,7 @@
 /**
- * Pods of one PodGroup are tried together, in one turn (schedule_one_podgroup.go): the first that is popped brings the others along, and when
- * fewer of them find a node than the group needs (plugins/gang-scheduling.ts), all give theirs back before anybody else has looked. So two
- * gangs that do not fit beside each other never hold half of the cluster each. Read next: scheduler.ts.
+ * Schedules the pods of a PodGroup together (schedule_one_podgroup.go). Popping one member takes all the queued members. If fewer fit than
+ * the group needs (plugins/gang-scheduling.ts), all release their nodes before any other pod is scheduled. Two gangs that do not fit
+ * together therefore never deadlock, each with part of the cluster.
  */
 import { conditionIs, setCondition } from '../api/meta/conditions.js'
 import type { Condition } from '../api/types/meta-v1.js'
@@ -9,16 +9,27 @@ import type { PodGroup } from '../api/types/scheduling-v1alpha2.js'
 import { podGroups } from '../client/resources.js'
 import { formatTime } from '../client/time.js'
 import type { BindingOptions, Placement } from './binding.js'
-import type { Decision, Refusal } from './cycle.js'
+import type { Decision, Failure } from './cycle.js'
 import type { GroupView, Handle } from './framework/plugin.js'
 import { groupKeyOf, type PodInfo } from './framework/pod-info.js'
 import type { Framework } from './framework/runtime.js'
 import { isRejected, messageOfStatus, type Status, success } from './framework/status.js'
-import { createGroupCycle, decisionFor, type GroupCycleOptions, groupUnschedulable, lacksOthers, leftOut, letGo } from './group-cycle.js'
+import {
+  createGroupCycle,
+  decisionFor,
+  type GroupCycleOptions,
+  groupNotPlaced,
+  groupUnschedulable,
+  releasePod,
+  waitsForGang,
+} from './group-cycle.js'
 import type { QueuedPod, SchedulingQueue } from './queue.js'
 
 export interface Gangs {
-  /** Tries the pod and all of its group that wait. Of what they were given, what may be bound: all or nothing. The group's status tells which. */
+  /**
+   * Schedules the pod and its group's queued pods. Returns the placements to bind, or none if the gang is incomplete, and updates the
+   * group's status.
+   */
   schedule(first: QueuedPod): readonly Placement[] | Promise<readonly Placement[]>
 }
 
@@ -27,76 +38,76 @@ export interface GangsOptions extends GroupCycleOptions {
   readonly queue: SchedulingQueue
   readonly group: (key: string) => GroupView | undefined
   readonly frameworkOf: (entry: QueuedPod) => Framework
-  /** Whether the pod is being deleted; then it is done with. */
-  readonly isLeaving: (entry: QueuedPod) => boolean
-  /** The node that was decided on, reserved; or nothing, and the pod is with the queue again. */
-  readonly carryOut: (entry: QueuedPod, decision: Decision) => Placement | undefined
-  /** Back to the queue. */
-  readonly refuse: (entry: QueuedPod, refusal: Refusal) => void
+  /** Reports whether the pod is being deleted, and if so drops it from the queue. */
+  readonly dropIfDeleting: (entry: QueuedPod) => boolean
+  /** Reserves the chosen node and returns the placement. On failure it requeues the pod. */
+  readonly applyDecision: (entry: QueuedPod, decision: Decision) => Placement | undefined
+  /** Reports the failure and requeues the pod. */
+  readonly handleFailure: (entry: QueuedPod, failure: Failure) => void
 }
 
-/** Whether pods of groups are tried together where these feature gates are on. */
+/** Reports whether these feature gates make the scheduler handle a group's pods together. */
 export const hasGangs = (gatesOn: readonly string[]): boolean =>
   gatesOn.includes('GangScheduling') || gatesOn.includes('TopologyAwareWorkloadScheduling')
 
 export function createGangs(options: GangsOptions): Gangs {
-  const { binding, queue, group, frameworkOf, isLeaving, decide, carryOut, refuse } = options
+  const { binding, queue, group, frameworkOf, dropIfDeleting, decide, applyDecision, handleFailure } = options
   const cycle = createGroupCycle(options)
 
-  /** The pod and all of its group that wait, taken out of the queue, in the order in which they are to be tried. */
-  function gather(first: QueuedPod, members: readonly PodInfo[]): readonly QueuedPod[] {
+  /** Takes the group's other pods from the queue, and returns all of them in scheduling order. */
+  function takeMembers(first: QueuedPod, members: readonly PodInfo[]): readonly QueuedPod[] {
     const others = members.flatMap(({ uid, pod }) =>
       pod.spec?.schedulerName === first.pod.pod.spec?.schedulerName ? (queue.take(uid) ?? []) : [],
     )
     return [first, ...others].sort((a, b) => b.pod.priority - a.pod.priority || a.queuedAt - b.queuedAt || a.ordinal - b.ordinal)
   }
 
-  /** Of what the pods were given, what may be bound; gangs that lack others give theirs back. */
-  function settle({ handle }: Framework, view: GroupView | undefined, placements: readonly Placement[]): readonly Placement[] {
+  /** Returns the placements that can be bound. The pods of an incomplete gang release their nodes. */
+  function keepCompleteGang({ handle }: Framework, view: GroupView | undefined, placements: readonly Placement[]): readonly Placement[] {
     if (!view) return placements
-    const waiting = placements.filter(lacksOthers)
+    const waiting = placements.filter(waitsForGang)
     for (const placement of waiting) {
-      letGo(binding, placement)
-      refuse(placement.entry, leftOut)
+      releasePod(binding, placement)
+      handleFailure(placement.entry, groupNotPlaced)
     }
     const placed = placements.filter((placement) => !waiting.includes(placement))
-    tell(handle, view.group, placed.length > 0 ? success : groupUnschedulable)
+    updateGroupStatus(handle, view.group, placed.length > 0 ? success : groupUnschedulable)
     return placed
   }
 
-  /** As schedule(), for a group that has a cycle of its own. */
-  async function scheduleAsOne(
+  /** Like schedule(), for a group that uses the PodGroup cycle (group-cycle.ts). */
+  async function scheduleInGroupCycle(
     framework: Framework,
     entries: readonly QueuedPod[],
     view: GroupView | undefined,
   ): Promise<readonly Placement[]> {
     let found = cycle.schedule(framework, entries, view)
-    // Only a group without a place is awaited: nodes that were found are reserved in the same turn.
-    const room = cycle.makeRoom(framework, entries, view, found)
-    if (room) found = await room
-    const placements = entries.flatMap((entry, i) => carryOut(entry, decisionFor(found, i)) ?? [])
-    if (found.status.code === 'Success') return settle(framework, view, placements)
-    if (view) tell(framework.handle, view.group, found.status)
+    // Only an unschedulable group is awaited, so nodes that were found are reserved before anything else runs.
+    const preemption = cycle.preempt(framework, entries, view, found)
+    if (preemption) found = await preemption
+    const placements = entries.flatMap((entry, i) => applyDecision(entry, decisionFor(found, i)) ?? [])
+    if (found.status.code === 'Success') return keepCompleteGang(framework, view, placements)
+    if (view) updateGroupStatus(framework.handle, view.group, found.status)
     return []
   }
 
   return {
     schedule(first) {
       const view = group(groupKeyOf(first.pod.pod) ?? '')
-      const together = gather(first, view?.members ?? [])
+      const together = takeMembers(first, view?.members ?? [])
       const framework = frameworkOf(first)
       if (cycle.isFor(view)) {
-        const staying = together.filter((entry) => !isLeaving(entry))
-        return staying.length > 0 ? scheduleAsOne(framework, staying, view) : []
+        const remaining = together.filter((entry) => !dropIfDeleting(entry))
+        return remaining.length > 0 ? scheduleInGroupCycle(framework, remaining, view) : []
       }
-      const placements = together.flatMap((entry) => (isLeaving(entry) ? [] : (carryOut(entry, decide(entry)) ?? [])))
-      return settle(framework, view, placements)
+      const placements = together.flatMap((entry) => (dropIfDeleting(entry) ? [] : (applyDecision(entry, decide(entry)) ?? [])))
+      return keepCompleteGang(framework, view, placements)
     },
   }
 }
 
-/** Writes the condition PodGroupScheduled, which stays True when pods come later that have no place. */
-function tell({ client, clock, background, signal }: Handle, { metadata, status }: PodGroup, outcome: Status): void {
+/** Writes the PodGroupScheduled condition. Once it is True it stays True, even if later pods are unschedulable. */
+function updateGroupStatus({ client, clock, background, signal }: Handle, { metadata, status }: PodGroup, outcome: Status): void {
   const { name, namespace = '', generation } = metadata
   const known = status?.conditions ?? []
   if (conditionIs(known, 'PodGroupScheduled', 'True')) return

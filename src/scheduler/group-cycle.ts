@@ -1,11 +1,11 @@
 /**
- * The cycle of a whole PodGroup, for the feature gates TopologyAwareWorkloadScheduling and WorkloadAwarePreemption: its pods are tried
- * together in each place where the group may lie, and the best is taken; when it fits nowhere, room is made for all of it. A try gives
- * back all that it took. schedule_one_podgroup.go. Read next: gangs.ts.
+ * The scheduling cycle of a whole PodGroup, for the feature gates TopologyAwareWorkloadScheduling and WorkloadAwarePreemption
+ * (schedule_one_podgroup.go). It tries the group's pods in each candidate placement and picks the best. If none fits, it preempts for the
+ * whole group. Every trial releases its reservations, and gangs.ts applies the result.
  */
 import type { Random } from '../base/random.js'
-import { type BindingOptions, hold, type Placement, unreserve } from './binding.js'
-import { type Decision, refusalBy, type Search } from './cycle.js'
+import { assumeAndReserve, type BindingOptions, type Placement, unreserve } from './binding.js'
+import { type Decision, failureFromStatus, type Search } from './cycle.js'
 import type { GroupAssignments, GroupView } from './framework/plugin.js'
 import type { PodInfo } from './framework/pod-info.js'
 import type { Framework } from './framework/runtime.js'
@@ -16,20 +16,20 @@ import { topologyKeyOf, topologyPlacementGeneratorName } from './plugins/topolog
 import type { QueuedPod } from './queue.js'
 
 export interface GroupDecision {
-  /** Success: as many pods have a node as the group needs. */
+  /** Success means that enough of the group's pods fit. */
   readonly status: Status
-  /** What was found for each pod, in their order, whatever came of the group; those after one that failed are missing. */
+  /** Each pod's own decision, in order, regardless of the group's status. The list ends at the first error. */
   readonly decisions: readonly Decision[]
-  /** Room is being made for the group. */
+  /** The group is waiting for a preemption. */
   readonly waits?: true
 }
 
 export interface GroupCycle {
-  /** Whether this is how the group is scheduled; if not, its pods have cycles of their own. Undefined: there is no such group. */
+  /** Reports whether the group uses this cycle instead of one cycle for each pod. `view` is undefined if the group does not exist. */
   isFor(view: GroupView | undefined): boolean
   schedule(framework: Framework, entries: readonly QueuedPod[], view: GroupView | undefined): GroupDecision
-  /** What becomes of a group with this decision after all, when others make room for it; undefined: nothing else. */
-  makeRoom(
+  /** Runs preemption for an unschedulable group and returns the updated decision. Returns undefined if preemption does not apply. */
+  preempt(
     framework: Framework,
     entries: readonly QueuedPod[],
     view: GroupView | undefined,
@@ -45,16 +45,16 @@ export interface GroupCycleOptions {
   readonly decide: (entry: QueuedPod, search?: Search) => Decision
 }
 
-/** How the group did in one placement. */
-interface Try extends GroupDecision, GroupAssignments {}
+/** The result of trying the group in one placement. */
+interface PlacementResult extends GroupDecision, GroupAssignments {}
 
 type Unschedulable = Extract<Decision, { type: 'unschedulable' }>
 
-/** Fewer pods have a node than the group needs. */
+/** Fewer pods fit than the group needs. */
 export const groupUnschedulable = unschedulable('pod group is unschedulable')
 
-/** Of a pod that would have a node if its group had a place. */
-export const leftOut: Unschedulable = {
+/** The decision for a pod that fits, in a group that does not. */
+export const groupNotPlaced: Unschedulable = {
   type: 'unschedulable',
   message: messageOfStatus(groupUnschedulable),
   rejectors: new Set([gangSchedulingName]),
@@ -64,10 +64,10 @@ export const leftOut: Unschedulable = {
 
 export function createGroupCycle({ gatesOn, random, binding, nominator, decide }: GroupCycleOptions): GroupCycle {
   const isTopologyAware = gatesOn.includes('TopologyAwareWorkloadScheduling')
-  const makesRoom = gatesOn.includes('WorkloadAwarePreemption')
+  const preemptsForGroups = gatesOn.includes('WorkloadAwarePreemption')
   const isConstrained = ({ group }: GroupView): boolean => isTopologyAware && topologyKeyOf(group) !== undefined
 
-  /** Tries one pod after another, each with those before it on their nodes. Decisions end with the first that failed. */
+  /** Tries the pods in order, each with the earlier ones assumed on their nodes. Stops at the first error. */
   function attempt(framework: Framework, entries: readonly QueuedPod[], search?: Search): GroupDecision {
     const held: Placement[] = []
     const nominations: (readonly [PodInfo, string])[] = []
@@ -78,51 +78,51 @@ export function createGroupCycle({ gatesOn, random, binding, nominator, decide }
         nominations.push([entry.pod, nominator.nodeOf(entry.pod.uid) ?? ''])
         nominator.forget(entry.pod.uid)
         const placement = { framework, entry, state: decision.state, node: decision.node }
-        const status = hold(binding, placement)
+        const status = assumeAndReserve(binding, placement)
         if (status.code === 'Success') held.push(placement)
-        else decision = refusalBy(status)
+        else decision = failureFromStatus(status)
       }
       decisions.push(decision)
       if (decision.type === 'failed') break
     }
-    const isEnough = held.some((placement) => !lacksOthers(placement))
-    for (const placement of held) letGo(binding, placement)
+    const isEnough = held.some((placement) => !waitsForGang(placement))
+    for (const placement of held) releasePod(binding, placement)
     for (const [pod, node] of nominations) nominator.nominate(pod, node)
     const last = decisions.at(-1)
     if (last?.type === 'failed') return { status: failed(`failed to schedule other pod from a pod group: ${last.message}`), decisions }
     return { status: isEnough ? success : groupUnschedulable, decisions }
   }
 
-  /** Tries the group in each placement that there is for it. */
-  function choose(framework: Framework, entries: readonly QueuedPod[], view: GroupView): GroupDecision {
+  /** Tries the group in each generated placement, and picks the best. */
+  function choosePlacement(framework: Framework, entries: readonly QueuedPod[], view: GroupView): GroupDecision {
     const { status, placements } = framework.generatePlacements(view, binding.cache.snapshot().nodes)
     if (status.code !== 'Success') return { status, decisions: [] }
-    const tries: Try[] = []
+    const results: PlacementResult[] = []
     for (const nodes of placements) {
       const byName = new Map(nodes.map((node) => [node.name, node]))
       const found = attempt(framework, entries, { among: { nodes, get: (name) => byName.get(name) } })
       if (found.status.code === 'Error') return found
       const pods = entries.flatMap(({ pod }, i) => (found.decisions[i]?.type === 'node' ? [pod] : []))
-      tries.push({ ...found, nodes, pods })
+      results.push({ ...found, nodes, pods })
     }
-    const best = bestOf(framework, view, tries)
-    const chosen = best ?? (tries[0] as Try)
-    const refusal = (decision: Decision | undefined) => (decision?.type === 'unschedulable' ? decision : leftOut)
-    // What refused a pod in any of the placements may let it in there later.
+    const best = bestOf(framework, view, results)
+    const chosen = best ?? (results[0] as PlacementResult)
+    const failureOf = (decision: Decision | undefined) => (decision?.type === 'unschedulable' ? decision : groupNotPlaced)
+    // An event for a plugin that rejected the pod in any placement may make it fit there.
     const rejectorsOf = (i: number) =>
-      new Set([topologyPlacementGeneratorName, ...tries.flatMap((one) => [...refusal(one.decisions[i]).rejectors])])
+      new Set([topologyPlacementGeneratorName, ...results.flatMap((one) => [...failureOf(one.decisions[i]).rejectors])])
     return {
       status:
         best?.status ??
-        unschedulable(`0/${tries.length} placements are available, first placement status: ${messageOfStatus(chosen.status)}`),
+        unschedulable(`0/${results.length} placements are available, first placement status: ${messageOfStatus(chosen.status)}`),
       decisions: chosen.decisions.map((decision, i) =>
-        best && decision.type === 'node' ? decision : { ...refusal(decision), rejectors: rejectorsOf(i) },
+        best && decision.type === 'node' ? decision : { ...failureOf(decision), rejectors: rejectorsOf(i) },
       ),
     }
   }
 
-  function bestOf(framework: Framework, view: GroupView, tries: readonly Try[]): Try | undefined {
-    const fitting = tries.filter(({ status }) => status.code === 'Success')
+  function bestOf(framework: Framework, view: GroupView, results: readonly PlacementResult[]): PlacementResult | undefined {
+    const fitting = results.filter(({ status }) => status.code === 'Success')
     if (fitting.length <= 1) return fitting[0]
     const totals = framework.scorePlacements(view, fitting)
     const most = Math.max(...totals)
@@ -136,46 +136,49 @@ export function createGroupCycle({ gatesOn, random, binding, nominator, decide }
     { status, decisions }: GroupDecision,
   ): Promise<GroupDecision> {
     const pods = entries.map(({ pod }) => pod)
-    const room = isConstrained(view)
+    const preemption = isConstrained(view)
       ? unschedulable('workload aware preemption is not supported for pod groups with scheduling constraints')
       : await framework.podGroupPostFilter(view, pods, () => {
-          // Some may have gone meanwhile.
-          const waiting = entries.filter(({ place }) => place === 'in-flight')
+          // Some pods may have been deleted meanwhile.
+          const waiting = entries.filter(({ state }) => state === 'in-flight')
           return attempt(framework, waiting, { withoutPostFilter: true }).status
         })
-    if (room.code === 'Success') return { status, decisions, waits: true }
-    return { status: isRejected(room) ? { ...status, reasons: [...status.reasons, messageOfStatus(room)] } : room, decisions }
+    if (preemption.code === 'Success') return { status, decisions, waits: true }
+    return {
+      status: isRejected(preemption) ? { ...status, reasons: [...status.reasons, messageOfStatus(preemption)] } : preemption,
+      decisions,
+    }
   }
 
   return {
-    isFor: (view) => makesRoom || (view ? isConstrained(view) : isTopologyAware),
+    isFor: (view) => preemptsForGroups || (view ? isConstrained(view) : isTopologyAware),
     schedule(framework, entries, view) {
-      if (view) return isConstrained(view) ? choose(framework, entries, view) : attempt(framework, entries)
+      if (view) return isConstrained(view) ? choosePlacement(framework, entries, view) : attempt(framework, entries)
       const name = entries[0]?.pod.pod.spec?.schedulingGroup?.podGroupName
       return { status: failed(`podgroup.scheduling.k8s.io ${JSON.stringify(name)} not found`), decisions: [] }
     },
-    makeRoom: (framework, entries, view, found) =>
-      makesRoom && view && found.status.code === 'Unschedulable' ? preempt(framework, entries, view, found) : undefined,
+    preempt: (framework, entries, view, found) =>
+      preemptsForGroups && view && found.status.code === 'Unschedulable' ? preempt(framework, entries, view, found) : undefined,
   }
 }
 
-/** What is to be done with one pod of the group, by its place among them. */
-export function decisionFor({ status, decisions, waits }: GroupDecision, place: number): Decision {
-  const decision = decisions[place]
+/** Returns the final decision for the pod at this index in the group. */
+export function decisionFor({ status, decisions, waits }: GroupDecision, index: number): Decision {
+  const decision = decisions[index]
   const message = messageOfStatus(status)
   if (status.code === 'Error') return decision?.type === 'failed' ? decision : { type: 'failed', message }
-  if (!decision) return { ...leftOut, message, rejectors: new Set([status.plugin ?? '']) }
+  if (!decision) return { ...groupNotPlaced, message, rejectors: new Set([status.plugin ?? '']) }
   if (status.code === 'Success' || decision.type !== 'node') return decision
-  return waits ? { ...leftOut, nominatedNode: decision.node } : leftOut
+  return waits ? { ...groupNotPlaced, nominatedNode: decision.node } : groupNotPlaced
 }
 
-/** Whether Permit holds the pod back until others of its gang have a node. */
-export function lacksOthers({ framework, entry }: Placement): boolean {
+/** Reports whether the pod is waiting at Permit for the rest of its gang. */
+export function waitsForGang({ framework, entry }: Placement): boolean {
   return framework.waitingPod(entry.pod.uid)?.pending.includes(gangSchedulingName) ?? false
 }
 
-/** Takes the pod from its node, and from Permit. */
-export function letGo(binding: Pick<BindingOptions, 'cache'>, placement: Placement): void {
+/** Rejects the pod at Permit and releases its node. */
+export function releasePod(binding: Pick<BindingOptions, 'cache'>, placement: Placement): void {
   const { framework, entry } = placement
   framework.waitingPod(entry.pod.uid)?.reject(gangSchedulingName, messageOfStatus(groupUnschedulable))
   unreserve(binding, placement)

@@ -1,14 +1,14 @@
 /**
- * Which waiting pods are nominated to which node: their preemption has made room there, and pods of lower priority must
- * not take it. What a cycle nominated counts at once; the pod's status follows. backend/queue/nominator.go.
+ * Tracks which waiting pods are nominated to which node (backend/queue/nominator.go). Preemption has freed resources for them there, which
+ * pods of lower priority must not take. A nomination applies immediately, before it is written to the pod's status.
  */
 import type { Pod } from '../api/types/core-v1.js'
 import type { PodInfo } from './framework/pod-info.js'
 
 export interface Nominator {
-  /** Nominates `pod` to `node`; '' ends its nomination. */
+  /** Nominates `pod` to `node`. '' clears the nomination. */
   nominate(pod: PodInfo, node: string): void
-  /** A newer version of a pod. Its status decides, unless a nomination made here is not in it yet. */
+  /** Records a new version of a pod. Its status wins, unless a nomination made here has not been written yet. */
   update(old: Pod | undefined, pod: PodInfo): void
   forget(uid: string): void
   nodeOf(uid: string): string | undefined
@@ -40,8 +40,8 @@ export function createNominator(): Nominator {
     nominate,
     update(old, pod) {
       const stated = pod.pod.status?.nominatedNodeName ?? ''
-      const isSilent = stated === '' && (old?.status?.nominatedNodeName ?? '') === ''
-      nominate(pod, isSilent ? (byUid.get(pod.uid)?.node ?? '') : stated)
+      const isUnset = stated === '' && (old?.status?.nominatedNodeName ?? '') === ''
+      nominate(pod, isUnset ? (byUid.get(pod.uid)?.node ?? '') : stated)
     },
     forget,
     nodeOf: (uid) => byUid.get(uid)?.node,

@@ -1,4 +1,4 @@
-/** Profiles: one scheduler, several names pods may ask for, each with its own choice of plugins. */
+/** Builds the scheduler's profiles. Each has a scheduler name that pods can select, and its own set of plugins. */
 
 import { CodedError } from '../base/errors.js'
 import type { Plugin } from './framework/plugin.js'
@@ -6,7 +6,7 @@ import type { PluginArgs } from './framework/plugin-args.js'
 import { Framework, type PluginChoice, type Services } from './framework/runtime.js'
 import { type PluginName, pluginCatalog } from './plugins/catalog.js'
 
-/** The methods of a plugin that make up each extension point. */
+/** The plugin methods that belong to each extension point. */
 const methodsAt = {
   preEnqueue: ['preEnqueue'],
   queueSort: ['before'],
@@ -25,29 +25,29 @@ const methodsAt = {
 type ExtensionPoint = keyof typeof methodsAt
 
 export interface SchedulerProfile {
-  /** What pods write in spec.schedulerName. */
+  /** The value of spec.schedulerName that selects this profile. */
   readonly schedulerName: string
-  /** Plugins of the default profile that this one does without. */
+  /** Default plugins to disable. */
   readonly disabled?: readonly PluginName[]
-  /** Plugins that are left out at single extension points. */
+  /** Plugins to disable at individual extension points. */
   readonly disabledAt?: Readonly<Partial<Record<ExtensionPoint, readonly PluginName[]>>>
   readonly args?: PluginArgs
   /** Overrides the scheduler's value. */
   readonly percentageOfNodesToScore?: number
-  /** Weights of scores other than the default profile's. */
+  /** Overrides the default score weights. */
   readonly weights?: Readonly<Partial<Record<PluginName, number>>>
 }
 
-/** Throws a CodedError for names that are unknown or used twice. */
+/** Throws CodedError for an unknown plugin or a duplicate profile name. */
 export function createProfiles(
   profiles: readonly SchedulerProfile[],
   services: (schedulerName: string) => Services,
   more: readonly PluginChoice[] = [],
   first: readonly PluginChoice[] = [],
 ): ReadonlyMap<string, Framework> {
-  const made = new Map<string, Framework>()
+  const frameworks = new Map<string, Framework>()
   for (const { schedulerName, disabled = [], disabledAt = {}, weights = {}, args = {} } of profiles) {
-    if (made.has(schedulerName))
+    if (frameworks.has(schedulerName))
       throw new CodedError('BadConfig', `Cannot configure the scheduler: two profiles are named "${schedulerName}"`)
     for (const name of [...disabled, ...Object.keys(weights)])
       if (!Object.hasOwn(pluginCatalog, name)) throw new CodedError('BadConfig', `Cannot configure the scheduler: unknown plugin "${name}"`)
@@ -58,9 +58,9 @@ export function createProfiles(
         weight: weights[name] ?? pluginCatalog[name].weight,
       }),
     )
-    made.set(schedulerName, new Framework(schedulerName, [...first, ...choices, ...more], { ...services(schedulerName), args }))
+    frameworks.set(schedulerName, new Framework(schedulerName, [...first, ...choices, ...more], { ...services(schedulerName), args }))
   }
-  return made
+  return frameworks
 }
 
 /** Removes the disabled extension points from a new plugin. */

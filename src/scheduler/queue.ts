@@ -1,21 +1,15 @@
 /**
- * Pods that wait for a node. kube-scheduler backend/queue/scheduling_queue.go. Read next: cycle.ts.
+ * The scheduling queue (kube-scheduler backend/queue/scheduling_queue.go). Each pod is in exactly one of these states:
  *
- *   active         may be tried now, in the order of the profile's QueueSort
- *   backoff        was tried in vain and may be tried again, after a pause that doubles: 1 s to 10 s. While nothing is
- *                  active, pods that merely did not fit are taken before their pause is over (KEP-5142)
- *   unschedulable  did not fit, or is held back by PreEnqueue, and waits for an event that could change that
- *   in flight      with a cycle or Permit; events meanwhile are kept, since the cycle did not see them
+ * - active: ready to be popped, in QueueSort order.
+ * - backoff: waiting to be retried. The delay doubles, by default from 1 s to 10 s. While the active queue is empty, a pod that was
+ *   rejected without an error is popped early (KEP-5142).
+ * - unschedulable: rejected, or gated by PreEnqueue, and waiting for a cluster event.
+ * - in-flight: in a scheduling cycle or waiting at Permit. Events are recorded for it, because its cycle did not see them.
  *
- * Transitions:
- *   add          -> active | unschedulable (held back)
- *   pop          active, backoff -> in flight
- *   refused      in flight -> unschedulable | backoff (an event came meanwhile, or something broke)
- *   move(event)  unschedulable -> active (pause over, or Pending) | backoff, if a plugin that refused it takes the hint
- *   flush        unschedulable for 5 minutes -> as an event that could be anything
- *   done, delete -> out
- *
- * Invariant (check): a pod is in one place.
+ * A failed pod becomes unschedulable, or goes to backoff after an error or a relevant in-flight event. An event moves an unschedulable pod
+ * if a plugin that rejected it accepts the queueing hint: to active if its backoff is over or the plugin returned Pending, and otherwise to
+ * backoff. After five minutes an unschedulable pod is retried without an event.
  */
 
 import type { Pod } from '../api/types/core-v1.js'
@@ -31,69 +25,69 @@ import type { Framework } from './framework/runtime.js'
 const unschedulableMsMax = 5 * 60_000
 const flushPeriodMs = 30_000
 
-/** A pod in the queue. The queue's own; cycles read it. */
+/** A pod in the queue. Only the queue changes it. */
 export interface QueuedPod extends Queued {
   pod: PodInfo
   queuedAt: number
   ordinal: number
-  place: 'active' | 'backoff' | 'unschedulable' | 'in-flight' | 'gone'
+  state: 'active' | 'backoff' | 'unschedulable' | 'in-flight' | 'gone'
   attempts: number
-  /** Refusals in a row, and failures in a row: they make the pause. */
-  refusals: number
+  /** The consecutive rejections and errors, which determine the backoff. */
+  rejections: number
   failures: number
-  /** When the pause is over, milliseconds, monotonic. */
+  /** The monotonic time, in milliseconds, at which the backoff ends. */
   backoffUntil: number
-  /** Plugins whose events may wake it; empty: any event does. */
+  /** The plugins whose events can requeue the pod. If empty, any event does. */
   rejectors: ReadonlySet<string>
   pending: ReadonlySet<string>
-  /** The plugin whose PreEnqueue holds it back. */
+  /** The plugin whose PreEnqueue gates the pod. */
   gate?: string | undefined
-  /** Why it does. */
+  /** That plugin's reason. */
   gateMessage?: string | undefined
   unschedulableSince: number
-  /** Counts its moves, so that what was filed under an older one is void. */
+  /** Incremented on each move, which invalidates the pod's older heap items. */
   moves: number
 }
 
-export interface Refusal {
+interface FailedAttempt {
   readonly rejectors: ReadonlySet<string>
   readonly pending: ReadonlySet<string>
-  /** Something broke, as opposed to: it does not fit. */
+  /** True for an error, and false for a rejection. */
   readonly failure: boolean
 }
 
 export interface SchedulingQueue {
   add(pod: PodInfo): void
-  /** A newer version of a pod that is waiting. */
+  /** Records a new version of a queued pod. */
   update(old: Pod, pod: PodInfo): void
   delete(uid: string): void
-  /** The next pod to try; undefined when none may be tried now. */
+  /** Returns the next pod to schedule, or undefined if none is ready. */
   pop(): QueuedPod | undefined
-  /** This pod, if it waits and PreEnqueue lets it be tried, whatever its pause. */
+  /** Pops a specific pod regardless of its backoff, unless it is gated or already in flight. */
   take(uid: string): QueuedPod | undefined
-  /** Resolves when pop() may have something. */
+  /** Resolves when pop() may return a pod. */
   ready(): Promise<void>
-  /** A cycle or Permit refused the pod. */
-  refused(entry: QueuedPod, refusal: Refusal): void
-  /** The pod is past all that could refuse it: events are kept for it no more. */
+  /** Requeues a pod after a failed attempt. */
+  requeue(entry: QueuedPod, attempt: FailedAttempt): void
+  /** Removes a pod that has passed Permit, and stops recording events for it. */
   done(entry: QueuedPod): void
-  /** Something happened that may make pods schedulable. `except`: a uid that it does not concern. */
+  /** Requeues the pods that the event may make schedulable, except the pod with the UID `except`. */
   move(event: ClusterEvent, except?: string): void
   activate(key: string): void
   has(uid: string): boolean
   sizes(): { active: number; backoff: number; unschedulable: number; gated: number; inFlight: number }
   shutDown(): void
-  /** Asserts the invariant. */
+  /** Asserts that each pod is in exactly one state. */
   check(): void
 }
 
 export interface QueueOptions {
   readonly clock: Clock
-  /** The framework of a pod's profile. */
+  /** Returns the framework of the pod's profile. */
   readonly framework: (pod: PodInfo) => Framework
   readonly initialBackoffMs: number
   readonly maxBackoffMs: number
-  /** A pod came to be held back by PreEnqueue, for this reason. */
+  /** Called when a PreEnqueue plugin starts to gate a pod. */
   readonly gated?: (pod: PodInfo, plugin: string, message: string) => void
 }
 
@@ -101,8 +95,8 @@ export function createSchedulingQueue(options: QueueOptions): SchedulingQueue {
   return new PriorityQueue(options)
 }
 
-/** An entry as it was filed; heaps need what they sort by to stay as it was. */
-interface Ticket extends Queued {
+/** A snapshot of an entry for a heap, whose sort keys must not change. */
+interface HeapItem extends Queued {
   readonly entry: QueuedPod
   readonly until: number
   readonly move: number
@@ -111,35 +105,35 @@ interface Ticket extends Queued {
 class PriorityQueue implements SchedulingQueue {
   readonly #options: QueueOptions
   readonly #entries = new Map<string, QueuedPod>()
-  readonly #active: Heap<Ticket>
-  readonly #backoff = new Heap<Ticket>((a, b) => a.until < b.until || (a.until === b.until && a.ordinal < b.ordinal))
+  readonly #active: Heap<HeapItem>
+  readonly #backoff = new Heap<HeapItem>((a, b) => a.until < b.until || (a.until === b.until && a.ordinal < b.ordinal))
   readonly #unschedulable = new Set<QueuedPod>()
-  /** Events since each pod was popped. */
+  /** The events since each in-flight pod was popped. */
   readonly #inFlight = new Map<QueuedPod, { readonly event: ClusterEvent; readonly except: string | undefined }[]>()
   readonly #counts = { active: 0, backoff: 0 }
   readonly #flush: Timer
   #wake: Timer | undefined
   #waiters: (() => void)[] = []
   #ordinals = 0
-  #isDown = false
+  #isShutDown = false
 
   constructor(options: QueueOptions) {
     this.#options = options
-    // All profiles sort alike: any of them can compare.
+    // All profiles use the same QueueSort, so any of them can compare.
     this.#active = new Heap((a, b) => options.framework(a.pod).before(a, b))
-    this.#flush = options.clock.every(flushPeriodMs, () => this.#flushOld())
+    this.#flush = options.clock.every(flushPeriodMs, () => this.#flushUnschedulable())
   }
 
   add(pod: PodInfo): void {
-    if (this.#isDown || this.#entries.has(pod.uid)) return
+    if (this.#isShutDown || this.#entries.has(pod.uid)) return
     const now = this.#options.clock.monotonic()
     const entry: QueuedPod = {
       pod,
       queuedAt: now,
       ordinal: this.#ordinals++,
-      place: 'gone',
+      state: 'gone',
       attempts: 0,
-      refusals: 0,
+      rejections: 0,
       failures: 0,
       backoffUntil: now,
       rejectors: new Set(),
@@ -155,13 +149,13 @@ class PriorityQueue implements SchedulingQueue {
     const entry = this.#entries.get(pod.uid)
     if (!entry) return this.add(pod)
     entry.pod = pod
-    if (entry.place === 'active') return this.#put(entry, 'active')
-    if (entry.place === 'gone' || entry.place === 'backoff') return
+    if (entry.state === 'active') return this.#put(entry, 'active')
+    if (entry.state === 'gone' || entry.state === 'backoff') return
     const changes = podChanges(old, pod.pod)
     for (const action of changes) {
       const event: ClusterEvent = { type: 'UnscheduledPod', action, old, pod: pod.pod }
       this.#inFlight.get(entry)?.push({ event, except: undefined })
-      this.#offer(entry, event)
+      this.#requeueIfHinted(entry, event)
     }
   }
 
@@ -170,44 +164,44 @@ class PriorityQueue implements SchedulingQueue {
     if (!entry) return
     this.#entries.delete(uid)
     this.#leave(entry)
-    entry.place = 'gone'
+    entry.state = 'gone'
   }
 
   pop(): QueuedPod | undefined {
-    this.#wakeUp()
-    const ticket = this.#take(this.#active, 'active') ?? this.#takeEarly()
-    if (!ticket) return undefined
-    return this.#fly(ticket.entry)
+    this.#flushBackoff()
+    const item = this.#take(this.#active, 'active') ?? this.#takeEarly()
+    if (!item) return undefined
+    return this.#markInFlight(item.entry)
   }
 
   take(uid: string): QueuedPod | undefined {
     const entry = this.#entries.get(uid)
-    if (entry?.place === 'unschedulable') this.#enter(entry, 'active')
-    return entry?.place === 'active' || entry?.place === 'backoff' ? this.#fly(entry) : undefined
+    if (entry?.state === 'unschedulable') this.#enter(entry, 'active')
+    return entry?.state === 'active' || entry?.state === 'backoff' ? this.#markInFlight(entry) : undefined
   }
 
-  #fly(entry: QueuedPod): QueuedPod {
+  #markInFlight(entry: QueuedPod): QueuedPod {
     this.#leave(entry)
-    entry.place = 'in-flight'
+    entry.state = 'in-flight'
     entry.attempts++
     this.#inFlight.set(entry, [])
     return entry
   }
 
   ready(): Promise<void> {
-    if (this.#isDown || this.#counts.active > 0 || this.#early()) return Promise.resolve()
+    if (this.#isShutDown || this.#counts.active > 0 || this.#peekEarly()) return Promise.resolve()
     return new Promise((resolve) => {
       this.#waiters.push(resolve)
       this.#schedule()
     })
   }
 
-  refused(entry: QueuedPod, { rejectors, pending, failure }: Refusal): void {
+  requeue(entry: QueuedPod, { rejectors, pending, failure }: FailedAttempt): void {
     const events = this.#inFlight.get(entry) ?? []
     this.#inFlight.delete(entry)
-    if (entry.place === 'gone' || this.#isDown) return
+    if (entry.state === 'gone' || this.#isShutDown) return
     if (this.#entries.get(entry.pod.uid) !== entry) {
-      // It was done, and its binding failed.
+      // done() removed the pod, and then its binding failed.
       if (this.#entries.has(entry.pod.uid)) return
       this.#entries.set(entry.pod.uid, entry)
     }
@@ -215,32 +209,32 @@ class PriorityQueue implements SchedulingQueue {
     entry.queuedAt = now
     entry.rejectors = rejectors
     entry.pending = pending
-    const broke = failure || rejectors.size === 0
-    entry.refusals = broke ? entry.refusals : entry.refusals + 1
-    entry.failures = broke ? entry.failures + 1 : 0
-    entry.backoffUntil = now + this.#pauseOf(entry)
+    const isError = failure || rejectors.size === 0
+    entry.rejections = isError ? entry.rejections : entry.rejections + 1
+    entry.failures = isError ? entry.failures + 1 : 0
+    entry.backoffUntil = now + this.#backoffOf(entry)
     entry.unschedulableSince = now
     if (rejectors.size === 0) return this.#enter(entry, 'backoff')
     this.#put(entry, 'unschedulable')
-    for (const { event, except } of events) if (except !== entry.pod.uid) this.#offer(entry, event)
+    for (const { event, except } of events) if (except !== entry.pod.uid) this.#requeueIfHinted(entry, event)
   }
 
   done(entry: QueuedPod): void {
     this.#inFlight.delete(entry)
-    if (this.#entries.get(entry.pod.uid) !== entry || entry.place !== 'in-flight') return
+    if (this.#entries.get(entry.pod.uid) !== entry || entry.state !== 'in-flight') return
     this.#entries.delete(entry.pod.uid)
   }
 
   move(event: ClusterEvent, except?: string): void {
     for (const events of this.#inFlight.values()) events.push({ event, except })
-    for (const entry of [...this.#unschedulable]) if (entry.pod.uid !== except) this.#offer(entry, event)
+    for (const entry of [...this.#unschedulable]) if (entry.pod.uid !== except) this.#requeueIfHinted(entry, event)
   }
 
   activate(key: string): void {
     for (const entry of [...this.#entries.values()]) {
       if (entry.pod.key !== key) continue
-      if (entry.place === 'unschedulable' || entry.place === 'backoff') this.#enter(entry, 'active')
-      else if (entry.place === 'in-flight') this.#inFlight.get(entry)?.push({ event: { type: 'Wildcard' }, except: undefined })
+      if (entry.state === 'unschedulable' || entry.state === 'backoff') this.#enter(entry, 'active')
+      else if (entry.state === 'in-flight') this.#inFlight.get(entry)?.push({ event: { type: 'Wildcard' }, except: undefined })
     }
   }
 
@@ -254,43 +248,43 @@ class PriorityQueue implements SchedulingQueue {
   }
 
   shutDown(): void {
-    this.#isDown = true
+    this.#isShutDown = true
     this.#flush.cancel()
     this.#wake?.cancel()
     for (const resolve of this.#waiters.splice(0)) resolve()
   }
 
   check(): void {
-    const places = { active: 0, backoff: 0, unschedulable: 0, 'in-flight': 0, gone: 0 }
-    for (const entry of this.#entries.values()) places[entry.place]++
-    assert(places.gone === 0, 'a pod in the queue is somewhere')
-    assert(places.active === this.#counts.active && places.backoff === this.#counts.backoff, 'active and backoff are counted')
-    assert(places.unschedulable === this.#unschedulable.size, 'unschedulable pods are in their set')
+    const counts = { active: 0, backoff: 0, unschedulable: 0, 'in-flight': 0, gone: 0 }
+    for (const entry of this.#entries.values()) counts[entry.state]++
+    assert(counts.gone === 0, 'every queued pod has a state')
+    assert(counts.active === this.#counts.active && counts.backoff === this.#counts.backoff, 'active and backoff are counted')
+    assert(counts.unschedulable === this.#unschedulable.size, 'unschedulable pods are in their set')
   }
 
-  /** Lets a plugin that refused the pod decide whether this event could change its mind. */
-  #offer(entry: QueuedPod, event: ClusterEvent): void {
-    if (entry.place !== 'unschedulable') return
+  /** Requeues an unschedulable pod if the queueing hint of a plugin that rejected it accepts the event. */
+  #requeueIfHinted(entry: QueuedPod, event: ClusterEvent): void {
+    if (entry.state !== 'unschedulable') return
     const framework = this.#options.framework(entry.pod)
-    let worth = event.type === 'Wildcard' || entry.rejectors.size === 0
-    let atOnce = false
+    let shouldRequeue = event.type === 'Wildcard' || entry.rejectors.size === 0
+    let skipsBackoff = false
     for (const plugin of entry.rejectors) {
-      if (atOnce) break
-      const takes = framework.registrations(plugin, event).some(({ hint }) => hint === undefined || hint(entry.pod, event))
-      worth ||= takes
-      atOnce = takes && entry.pending.has(plugin)
+      if (skipsBackoff) break
+      const matches = framework.registrations(plugin, event).some(({ hint }) => hint === undefined || hint(entry.pod, event))
+      shouldRequeue ||= matches
+      skipsBackoff = matches && entry.pending.has(plugin)
     }
-    if (!worth) return
-    this.#enter(entry, !atOnce && entry.backoffUntil > this.#options.clock.monotonic() ? 'backoff' : 'active')
+    if (!shouldRequeue) return
+    this.#enter(entry, !skipsBackoff && entry.backoffUntil > this.#options.clock.monotonic() ? 'backoff' : 'active')
   }
 
-  /** Puts an entry where it may be tried, unless PreEnqueue holds it back. */
-  #enter(entry: QueuedPod, place: 'active' | 'backoff'): void {
+  /** Moves an entry to the active or backoff queue, unless PreEnqueue gates it. */
+  #enter(entry: QueuedPod, state: 'active' | 'backoff'): void {
     const status = this.#options.framework(entry.pod).preEnqueue(entry.pod)
     if (status.code === 'Success') {
       entry.gate = undefined
       entry.gateMessage = undefined
-      return this.#put(entry, place)
+      return this.#put(entry, state)
     }
     const plugin = status.plugin ?? ''
     const before = entry.gate
@@ -301,16 +295,16 @@ class PriorityQueue implements SchedulingQueue {
     if (before !== plugin) this.#options.gated?.(entry.pod, plugin, entry.gateMessage)
   }
 
-  #put(entry: QueuedPod, place: 'active' | 'backoff' | 'unschedulable'): void {
+  #put(entry: QueuedPod, state: 'active' | 'backoff' | 'unschedulable'): void {
     this.#leave(entry)
-    entry.place = place
+    entry.state = state
     entry.moves++
-    if (place === 'unschedulable') {
+    if (state === 'unschedulable') {
       this.#unschedulable.add(entry)
       return
     }
-    this.#counts[place]++
-    ;(place === 'active' ? this.#active : this.#backoff).push({
+    this.#counts[state]++
+    ;(state === 'active' ? this.#active : this.#backoff).push({
       entry,
       pod: entry.pod,
       queuedAt: entry.queuedAt,
@@ -322,76 +316,76 @@ class PriorityQueue implements SchedulingQueue {
   }
 
   #leave(entry: QueuedPod): void {
-    if (entry.place === 'active' || entry.place === 'backoff') this.#counts[entry.place]--
+    if (entry.state === 'active' || entry.state === 'backoff') this.#counts[entry.state]--
     this.#unschedulable.delete(entry)
     this.#inFlight.delete(entry)
   }
 
-  #valid({ entry, move }: Ticket, place: QueuedPod['place']): boolean {
-    return entry.place === place && entry.moves === move
+  #valid({ entry, move }: HeapItem, state: QueuedPod['state']): boolean {
+    return entry.state === state && entry.moves === move
   }
 
-  #peek(heap: Heap<Ticket>, place: 'active' | 'backoff'): Ticket | undefined {
+  #peek(heap: Heap<HeapItem>, state: 'active' | 'backoff'): HeapItem | undefined {
     for (;;) {
-      const ticket = heap.peek()
-      if (!ticket || this.#valid(ticket, place)) return ticket
+      const item = heap.peek()
+      if (!item || this.#valid(item, state)) return item
       heap.pop()
     }
   }
 
-  #take(heap: Heap<Ticket>, place: 'active' | 'backoff'): Ticket | undefined {
-    const ticket = this.#peek(heap, place)
-    if (ticket) heap.pop()
-    return ticket
+  #take(heap: Heap<HeapItem>, state: 'active' | 'backoff'): HeapItem | undefined {
+    const item = this.#peek(heap, state)
+    if (item) heap.pop()
+    return item
   }
 
-  /** A pod that would have to pause, taken because there is nothing else to do; never one whose last try broke. */
-  #early(): Ticket | undefined {
-    const ticket = this.#peek(this.#backoff, 'backoff')
-    return ticket && ticket.entry.failures === 0 ? ticket : undefined
+  /** Returns the first pod in backoff, to be popped early, unless its last attempt ended in an error. */
+  #peekEarly(): HeapItem | undefined {
+    const item = this.#peek(this.#backoff, 'backoff')
+    return item && item.entry.failures === 0 ? item : undefined
   }
 
-  #takeEarly(): Ticket | undefined {
-    return this.#early() ? this.#take(this.#backoff, 'backoff') : undefined
+  #takeEarly(): HeapItem | undefined {
+    return this.#peekEarly() ? this.#take(this.#backoff, 'backoff') : undefined
   }
 
-  /** Pauses that are over. */
-  #wakeUp(): void {
+  /** Moves the pods whose backoff has ended to the active queue. */
+  #flushBackoff(): void {
     const now = this.#options.clock.monotonic()
     for (
-      let ticket = this.#peek(this.#backoff, 'backoff');
-      ticket && ticket.entry.backoffUntil <= now;
-      ticket = this.#peek(this.#backoff, 'backoff')
+      let item = this.#peek(this.#backoff, 'backoff');
+      item && item.entry.backoffUntil <= now;
+      item = this.#peek(this.#backoff, 'backoff')
     )
-      this.#enter(ticket.entry, 'active')
+      this.#enter(item.entry, 'active')
   }
 
-  /** Lets those who wait know, now or when the next pause is over. */
+  /** Resolves the callers of ready(), now or when the next backoff ends. */
   #schedule(): void {
     this.#wake?.cancel()
     this.#wake = undefined
     const next = this.#peek(this.#backoff, 'backoff')
-    if (this.#counts.active > 0 || this.#early()) {
+    if (this.#counts.active > 0 || this.#peekEarly()) {
       for (const resolve of this.#waiters.splice(0)) resolve()
     } else if (next) {
       this.#wake = this.#options.clock.after(Math.max(0, next.entry.backoffUntil - this.#options.clock.monotonic()), () => {
-        this.#wakeUp()
+        this.#flushBackoff()
         this.#schedule()
       })
     }
   }
 
-  #pauseOf({ refusals, failures }: QueuedPod): number {
-    const times = failures > 0 ? failures : refusals
+  #backoffOf({ rejections, failures }: QueuedPod): number {
+    const times = failures > 0 ? failures : rejections
     return Math.min(this.#options.maxBackoffMs, this.#options.initialBackoffMs * 2 ** Math.max(0, times - 1))
   }
 
-  #flushOld(): void {
+  #flushUnschedulable(): void {
     const since = this.#options.clock.monotonic() - unschedulableMsMax
     for (const entry of [...this.#unschedulable])
       if (entry.unschedulableSince < since) {
         entry.unschedulableSince = this.#options.clock.monotonic()
-        this.#offer(entry, { type: 'Wildcard' })
+        this.#requeueIfHinted(entry, { type: 'Wildcard' })
       }
   }
 }

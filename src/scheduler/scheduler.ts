@@ -1,12 +1,10 @@
 /**
- * The scheduler: sources fill the cache and the queue, a loop takes pods from the queue one by one, each gets a cycle,
- * and what a cycle decides is bound beside the next cycles.
+ * The scheduler's main loop. Informers (sources.ts) fill the cache and the queue. The loop pops one pod at a time and runs its scheduling
+ * cycle (cycle.ts). If a node is found, the pod is assumed and then bound concurrently with later cycles (binding.ts). Otherwise it is
+ * requeued, with an event and a status update.
  *
- *   watch -> sources -> queue --pop--> cycle --node--> assume, reserve, permit --> bind --> API
- *                  \-> cache -snapshot-^    \--none--> queue, event, status (and maybe preemption)
- *
- * All state is rebuilt from the API: a scheduler that dies loses decisions, never facts. The API server refuses to bind
- * a pod twice, so the worst a lost decision costs is another cycle.
+ * All state is rebuilt from the API after a restart. The API server refuses to bind a pod twice, so a lost decision costs at most another
+ * cycle.
  */
 
 import { InvariantError } from '../base/assert.js'
@@ -19,39 +17,23 @@ import { isNotFound } from '../client/status-error.js'
 import type { Context } from '../kernel/context.js'
 import { type BindingOptions, bind, type Placement, reserve } from './binding.js'
 import { createCache } from './cache.js'
-import { createCycle, type Decision, type Refusal, refusalBy, type Search } from './cycle.js'
+import type { SchedulerConfig } from './config.js'
+import { createCycle, type Decision, type Failure, failureFromStatus, type Search } from './cycle.js'
 import { createDeviceLedger } from './devices/ledger.js'
 import { Explanations } from './explanations.js'
 import { callExtenders, extenderPlugin } from './extenders/cycle.js'
-import { Extender, type ExtenderConfig, type ExtenderTransport } from './extenders/extender.js'
+import { Extender, type ExtenderTransport } from './extenders/extender.js'
 import type { GroupView } from './framework/plugin.js'
 import { groupKeyOf, isTerminating, type PodInfo } from './framework/pod-info.js'
 import type { Framework, PluginChoice, Services } from './framework/runtime.js'
 import { createGangs, type Gangs, hasGangs } from './gangs.js'
-import { mutated, type SchedulerMutant } from './mutants.js'
 import { createNominator } from './nominator.js'
 import { groupPlugins } from './plugins/catalog.js'
-import { createProfiles, type SchedulerProfile } from './profiles.js'
+import { createProfiles } from './profiles.js'
 import type { Explanation } from './protocol.js'
 import { createSchedulingQueue, type QueuedPod } from './queue.js'
 import { watchSources } from './sources.js'
 import { createStatusWriter } from './status-writer.js'
-
-export interface SchedulerConfig {
-  /** Default: one, 'default-scheduler'. */
-  readonly profiles?: readonly SchedulerProfile[]
-  readonly extenders?: readonly ExtenderConfig[]
-  /** 0, the default: decided by the number of nodes. */
-  readonly percentageOfNodesToScore?: number
-  /** Default 1. */
-  readonly podInitialBackoffSeconds?: number
-  /** Default 10. */
-  readonly podMaxBackoffSeconds?: number
-  /** Feature gates that are on though they are off by default. */
-  readonly gatesOn?: readonly string[]
-  /** Bugs to have on purpose (mutants.ts), for tests and simulations. Default none. */
-  readonly mutants?: readonly SchedulerMutant[]
-}
 
 export interface SchedulerPorts {
   /** Absent in the simulator. */
@@ -63,29 +45,29 @@ export interface SchedulerOptions {
   readonly context: Context
   readonly client: Client
   readonly config?: SchedulerConfig
-  /** Further plugins in every profile. */
+  /** Additional plugins for every profile. */
   readonly plugins?: readonly PluginChoice[]
 }
 
-/** Cycles in one turn at most, in number and in milliseconds: the actor has messages to read as well. */
+/** The most cycles, and milliseconds, to run before yielding to the actor's other messages. */
 const cyclesPerTurn = 16
 const turnMsMax = 10
-/** Pods between their cycle and the end of their binding. */
+/** The most concurrent binding cycles. */
 const bindingsMax = 256
-/** How long a watch may take to show a binding that was answered before somebody asks. */
+/** How long the watch may take to show a successful binding before the pod is read from the API server. */
 const overdueMs = 30_000
-/** Bound of an event's message (core validation NoteLengthLimit). */
+/** The maximum length of an event's message (core validation NoteLengthLimit). */
 const eventTextMax = 1024
 const gatedMessage = 'Scheduling is blocked due to non-empty scheduling gates'
 
 export interface RunningScheduler {
   inspect(): unknown
   explain(uid: string): Explanation | undefined
-  /** Asserts the invariants of cache and queue. */
+  /** Asserts the invariants of the cache and the queue. */
   check(): void
 }
 
-/** Schedules until the context is told to stop. */
+/** Runs the scheduler until the context's signal aborts. */
 export function runScheduler(options: SchedulerOptions): RunningScheduler {
   const scheduler = new SchedulerLoop(options)
   return { inspect: () => scheduler.inspect(), explain: (uid) => scheduler.explanations.get(uid), check: () => scheduler.check() }
@@ -123,9 +105,7 @@ class SchedulerLoop {
     this.#extenders = createExtenders(config, ports)
     this.#statuses = createStatusWriter({ context, client, pod: (key) => this.#sources.pod(key) })
     this.#frameworks = createProfiles(
-      config.profiles ?? [
-        { schedulerName: 'default-scheduler', ...(mutated(config.mutants, 'fit-not-checked') ? { disabled: ['NodeResourcesFit'] } : {}) },
-      ],
+      config.profiles ?? [{ schedulerName: 'default-scheduler' }],
       (name) => this.#services(name, gatesOn),
       [...plugins, ...groupPlugins(gatesOn)],
       this.#extenders.length > 0 ? [{ factory: () => extenderPlugin(this.#extenders) }] : [],
@@ -136,7 +116,7 @@ class SchedulerLoop {
       initialBackoffMs: (config.podInitialBackoffSeconds ?? 1) * 1000,
       maxBackoffMs: (config.podMaxBackoffSeconds ?? 10) * 1000,
       gated: (pod, plugin) => {
-        if (plugin === 'SchedulingGates') this.#statuses.say(pod, { reason: 'SchedulingGated', message: gatedMessage })
+        if (plugin === 'SchedulingGates') this.#statuses.update(pod, { reason: 'SchedulingGated', message: gatedMessage })
       },
     })
     this.#binding = {
@@ -145,7 +125,7 @@ class SchedulerLoop {
       cache: this.#cache,
       queue: this.#queue,
       bound: (entry, node) => this.#bound(entry, node),
-      refused: (entry, status) => this.#refused(entry, refusalBy(status)),
+      failed: (entry, status) => this.#handleFailure(entry, failureFromStatus(status)),
     }
     this.#sources = watchSources({
       context,
@@ -173,10 +153,10 @@ class SchedulerLoop {
         nominator: this.#nominator,
         group: (key) => this.#group(key),
         frameworkOf: ({ pod }) => this.#frameworkOf(pod.pod.spec?.schedulerName),
-        isLeaving: (entry) => this.#isLeaving(entry),
+        dropIfDeleting: (entry) => this.#dropIfDeleting(entry),
         decide: (entry, search) => this.#decide(entry, search),
-        carryOut: (entry, decision) => this.#carryOut(entry, decision),
-        refuse: (entry, refusal) => this.#refused(entry, refusal),
+        applyDecision: (entry, decision) => this.#applyDecision(entry, decision),
+        handleFailure: (entry, failure) => this.#handleFailure(entry, failure),
       })
     context.signal.addEventListener('abort', () => this.#queue.shutDown(), { once: true })
     context.spawn('schedule', () => this.#run())
@@ -197,7 +177,7 @@ class SchedulerLoop {
     this.#queue.check()
   }
 
-  /** What plugins are lent; the closures look at the members when they are called, which is after all are made. */
+  /** Builds the services for a profile's plugins. The closures read their fields lazily, because some are initialized later. */
   #services(schedulerName: string, gatesOn: readonly string[]): Services {
     const { clock, random, metrics, signal, log } = this.#context
     const background = (label: string, run: () => Promise<void>) =>
@@ -240,7 +220,7 @@ class SchedulerLoop {
       nominated: (node) => this.#nominator.on(node),
       clearNomination: (pod) => {
         this.#nominator.forget(pod.uid)
-        this.#statuses.say(pod, { nominatedNode: '' })
+        this.#statuses.update(pod, { nominatedNode: '' })
         this.#queue.activate(pod.key)
       },
       activate: (key) => this.#queue.activate(key),
@@ -261,7 +241,7 @@ class SchedulerLoop {
     return framework
   }
 
-  #tell({ pod }: PodInfo, type: 'Normal' | 'Warning', reason: string, message: string): void {
+  #recordEvent({ pod }: PodInfo, type: 'Normal' | 'Warning', reason: string, message: string): void {
     this.#frameworkOf(pod.spec?.schedulerName).handle.events.event(pod, type, reason, message)
   }
 
@@ -288,13 +268,13 @@ class SchedulerLoop {
     }
   }
 
-  /** What is to be bound: the pod, or its group. */
+  /** Schedules the pod, or its whole group, and returns the placements to bind. */
   #schedule(entry: QueuedPod): readonly Placement[] | Promise<readonly Placement[]> {
     if (this.#gangs && groupKeyOf(entry.pod.pod) !== undefined) return this.#gangs.schedule(entry)
-    if (this.#isLeaving(entry)) return []
+    if (this.#dropIfDeleting(entry)) return []
     const extenders = this.#extenders.filter((one) => one.isInterested(entry.pod))
     if (extenders.length > 0) return this.#scheduleWith(extenders, entry)
-    const placement = this.#carryOut(entry, this.#decide(entry))
+    const placement = this.#applyDecision(entry, this.#decide(entry))
     return placement ? [placement] : []
   }
 
@@ -310,15 +290,15 @@ class SchedulerLoop {
       decide: (search) => this.#decide(entry, search),
     })
     // The pod may have been deleted or bound during the calls.
-    const placement = entry.place === 'in-flight' ? this.#carryOut(entry, decide()) : undefined
+    const placement = entry.state === 'in-flight' ? this.#applyDecision(entry, decide()) : undefined
     return placement ? [placement] : []
   }
 
-  /** Who is being deleted gets no node any more. */
-  #isLeaving(entry: QueuedPod): boolean {
+  /** Reports whether the pod is being deleted, and if so drops it from the queue. */
+  #dropIfDeleting(entry: QueuedPod): boolean {
     const { pod } = entry
     if (!isTerminating(pod)) return false
-    this.#tell(pod, 'Warning', 'FailedScheduling', `skip schedule deleting pod: ${pod.key}`)
+    this.#recordEvent(pod, 'Warning', 'FailedScheduling', `skip schedule deleting pod: ${pod.key}`)
     this.#queue.done(entry)
     return true
   }
@@ -331,13 +311,13 @@ class SchedulerLoop {
     return decision
   }
 
-  /** The node it is to have, reserved; or nothing, and the pod is with the queue again. */
-  #carryOut(entry: QueuedPod, decision: Decision): Placement | undefined {
+  /** Reserves the chosen node and returns the placement. On failure it requeues the pod. */
+  #applyDecision(entry: QueuedPod, decision: Decision): Placement | undefined {
     const { pod } = entry
     const framework = this.#frameworkOf(pod.pod.spec?.schedulerName)
     this.#metrics.attempts.add(1, { profile: framework.schedulerName, result: resultOf(decision) })
     if (decision.type !== 'node') {
-      this.#refused(entry, decision)
+      this.#handleFailure(entry, decision)
       return undefined
     }
     this.explanations.record(pod.uid, entry.attempts, this.#context.clock.now(), decision)
@@ -361,39 +341,39 @@ class SchedulerLoop {
 
   #bound({ pod, attempts }: QueuedPod, node: string): void {
     this.#metrics.podAttempts.observe(attempts)
-    this.#tell(pod, 'Normal', 'Scheduled', `Successfully assigned ${pod.key} to ${node}`)
+    this.#recordEvent(pod, 'Normal', 'Scheduled', `Successfully assigned ${pod.key} to ${node}`)
   }
 
-  /** Back to the queue, and the world is told, unless the pod is gone or has a node after all. */
-  #refused(entry: QueuedPod, refusal: Refusal): void {
-    const { message } = refusal
-    const failure = refusal.type === 'failed'
-    const { rejectors, pending, nominatedNode } = failure ? blameless : refusal
+  /** Requeues the pod and reports the failure in an event and its status, unless it has been deleted or bound meanwhile. */
+  #handleFailure(entry: QueuedPod, failure: Failure): void {
+    const { message } = failure
+    const isError = failure.type === 'failed'
+    const { rejectors, pending, nominatedNode } = isError ? noRejectors : failure
     const newest = this.#sources.pod(entry.pod.key)
     if (!newest || newest.uid !== entry.pod.uid || newest.pod.spec?.nodeName || isTerminating(newest))
       return this.#queue.delete(entry.pod.uid)
     entry.pod = newest
-    this.explanations.record(newest.uid, entry.attempts, this.#context.clock.now(), refusal)
+    this.explanations.record(newest.uid, entry.attempts, this.#context.clock.now(), failure)
     if (nominatedNode !== undefined) this.#nominator.nominate(newest, nominatedNode)
-    this.#queue.refused(entry, { rejectors, pending, failure })
-    this.#tell(newest, 'Warning', 'FailedScheduling', truncated(message))
-    this.#statuses.say(newest, {
-      reason: failure ? 'SchedulerError' : 'Unschedulable',
+    this.#queue.requeue(entry, { rejectors, pending, failure: isError })
+    this.#recordEvent(newest, 'Warning', 'FailedScheduling', truncated(message))
+    this.#statuses.update(newest, {
+      reason: isError ? 'SchedulerError' : 'Unschedulable',
       message,
       ...(nominatedNode === undefined ? {} : { nominatedNode }),
     })
   }
 
-  /** Asks after pods whose binding was answered with success and that the watch does not show. */
+  /** Periodically checks the assumed pods whose successful binding the watch has not shown. */
   async #watchOverdue(): Promise<void> {
     const { clock, signal } = this.#context
     for (;;) {
       await sleep(clock, overdueMs, signal)
-      for (const { pod, node } of this.#cache.overdue(clock.monotonic() - overdueMs)) await this.#ask(pod, node)
+      for (const { pod, node } of this.#cache.overdue(clock.monotonic() - overdueMs)) await this.#verifyBinding(pod, node)
     }
   }
 
-  async #ask({ name, namespace, uid, key }: PodInfo, node: string): Promise<void> {
+  async #verifyBinding({ name, namespace, uid, key }: PodInfo, node: string): Promise<void> {
     const { clock, signal, log } = this.#context
     try {
       const now = await this.#client.get(pods, name, { namespace, signal })
@@ -408,8 +388,8 @@ class SchedulerLoop {
   }
 }
 
-/** Of a failure nobody is to blame, and it ends a nomination. */
-const blameless = { rejectors: new Set<string>(), pending: new Set<string>(), nominatedNode: '' }
+/** An error has no rejecting plugins, and clears the pod's nomination. */
+const noRejectors = { rejectors: new Set<string>(), pending: new Set<string>(), nominatedNode: '' }
 
 function createExtenders({ extenders = [] }: SchedulerConfig, { postToExtender }: SchedulerPorts = {}): Extender[] {
   if (extenders.length === 0) return []

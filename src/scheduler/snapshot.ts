@@ -1,14 +1,14 @@
 /**
- * The cluster as one cycle sees it. A cycle is one turn of the actor and the cache changes only between turns, so a
- * snapshot shares the cache's nodes instead of copying them; it is made again when the set of nodes has changed.
- * kube-scheduler backend/cache/snapshot.go, node_tree.go. Read next: cache.ts.
+ * The cluster state for a scheduling cycle (kube-scheduler backend/cache/snapshot.go, node_tree.go). A cycle is synchronous, so the cache
+ * cannot change during it, and a snapshot shares the cache's NodeInfos instead of copying them. It is rebuilt when a node is added, changed
+ * or deleted.
  */
 import type { NodeInfo } from './framework/node-info.js'
 import type { Snapshot } from './framework/plugin.js'
 
 const zoneLabels = ['topology.kubernetes.io/region', 'topology.kubernetes.io/zone'] as const
 
-/** `nodes` by name, in any order. */
+/** `nodes` can be in any order. */
 export function createSnapshot(nodes: Iterable<NodeInfo>): Snapshot {
   const list = interleaved(nodes)
   const byName = new Map(list.map((node) => [node.name, node]))
@@ -25,7 +25,7 @@ export function createSnapshot(nodes: Iterable<NodeInfo>): Snapshot {
   }
 }
 
-/** One node of each zone in turn: a search that stops early has seen all zones. */
+/** Takes one node from each zone in turn, so that a search that stops early has covered all zones. */
 function interleaved(nodes: Iterable<NodeInfo>): NodeInfo[] {
   const zones = new Map<string, NodeInfo[]>()
   for (const node of nodes) {

@@ -1,6 +1,6 @@
 /**
- * What the scheduler watches, and what each change means for the cache and the queue (eventhandlers.go). It keeps a pod
- * watch of its own that leaves out pods that have ended. Read next: scheduler.ts.
+ * The scheduler's informers, and the event handlers that update the cache and the queue (eventhandlers.go). The pod informer excludes
+ * terminal pods.
  */
 
 import { semanticallyEqual } from '../api/meta/equality.js'
@@ -51,7 +51,7 @@ const storageCapacities = resourceType<CSIStorageCapacity>('storage.k8s.io/v1', 
 const disruptionBudgets = resourceType<PodDisruptionBudget>('policy/v1', 'poddisruptionbudgets', 'PodDisruptionBudget')
 
 export interface Sources {
-  /** Those that have not ended; by 'group', where pods are scheduled in groups, those of each. */
+  /** Non-terminal pods. With gang scheduling, the index 'group' finds the pods of a PodGroup. */
   readonly pods: Informer<Pod>
   readonly services: Informer<Service>
   readonly replicationControllers: Informer<ReplicationController>
@@ -69,10 +69,10 @@ export interface Sources {
   readonly deviceClaims: Informer<ResourceClaim>
   readonly resourceSlices: Informer<ResourceSlice>
   readonly deviceClasses: Informer<DeviceClass>
-  /** These are undefined where their feature gates are off. */
+  /** These two are undefined if their feature gates are off. */
   readonly taintRules: Informer<DeviceTaintRule> | undefined
   readonly podGroups: Informer<PodGroup> | undefined
-  /** The newest version of a pod. */
+  /** Returns the latest version of a pod. */
   pod(key: string): PodInfo | undefined
   synced(): Promise<void>
 }
@@ -83,11 +83,11 @@ export interface SourcesOptions {
   readonly cache: Cache
   readonly queue: SchedulingQueue
   readonly nominator: Nominator
-  /** Feature gates that are on though they are off by default. */
+  /** Enabled feature gates that are disabled by default. */
   readonly gatesOn: readonly string[]
-  /** Whether a pod asks for this scheduler. */
+  /** Reports whether the pod's schedulerName is one of this scheduler's profiles. */
   readonly isOurs: (pod: Pod) => boolean
-  /** A pod that had no node is gone. */
+  /** Called when an unscheduled pod is deleted. */
   readonly gone: (pod: PodInfo) => void
 }
 
@@ -100,7 +100,7 @@ export function watchSources(options: SourcesOptions): Sources {
     context.spawn(`watch ${resource.resource}`, () => informer.run())
     return informer
   }
-  /** Of these only the selector is read. */
+  /** Only the selector of Services and controllers is read. */
   const trim = (object: { spec?: { selector?: unknown } | undefined; status?: unknown }) => {
     delete object.status
     if (object.spec) object.spec = { selector: object.spec.selector }
@@ -110,10 +110,10 @@ export function watchSources(options: SourcesOptions): Sources {
     select: { fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed' },
     ...(withGangs ? { indexes: { group: (pod) => [groupKeyOf(pod) ?? []].flat() } } : {}),
   })
-  const infos = followPods(pending, options)
-  followNodes(watch<Node>(nodes), options)
-  const spaces = watch<Namespace>(namespaces, { select: { metadataOnly: true } })
-  followNamespaces(spaces, options)
+  const infos = addPodHandlers(pending, options)
+  addNodeHandlers(watch<Node>(nodes), options)
+  const namespaceInformer = watch<Namespace>(namespaces, { select: { metadataOnly: true } })
+  addNamespaceHandlers(namespaceInformer, options)
   const sources = {
     pods: pending,
     services: watch<Service>(services, { indexes: { namespace: byNamespace }, trim }),
@@ -121,7 +121,7 @@ export function watchSources(options: SourcesOptions): Sources {
     replicaSets: watch<ReplicaSet>(replicaSets, { trim: trim as (object: ReplicaSet) => void }),
     statefulSets: watch<StatefulSet>(statefulSets, { trim: trim as (object: StatefulSet) => void }),
     disruptionBudgets: watch<PodDisruptionBudget>(disruptionBudgets),
-    namespaces: spaces,
+    namespaces: namespaceInformer,
     claims: watch<PersistentVolumeClaim>(persistentVolumeClaims),
     volumes: watch<PersistentVolume>(persistentVolumes),
     storageClasses: watch<StorageClass>(storageClasses),
@@ -135,14 +135,14 @@ export function watchSources(options: SourcesOptions): Sources {
     taintRules: options.gatesOn.includes('DRADeviceTaintRules') ? watch<DeviceTaintRule>(deviceTaintRules) : undefined,
     podGroups: withGangs || options.gatesOn.includes('DRAWorkloadResourceClaims') ? watch<PodGroup>(podGroups) : undefined,
   }
-  followStorage(sources.claims, 'PersistentVolumeClaim', options)
-  followStorage(sources.volumes, 'PersistentVolume', options)
-  followStorage(sources.storageClasses, 'StorageClass', options)
-  followStorage(sources.csiNodes, 'CSINode', options)
-  followStorage(sources.csiDrivers, 'CSIDriver', options)
-  followStorage(sources.storageCapacities, 'CSIStorageCapacity', options)
-  followStorage(sources.volumeAttachments, 'VolumeAttachment', options)
-  followDevices(sources, options)
+  addStorageHandlers(sources.claims, 'PersistentVolumeClaim', options)
+  addStorageHandlers(sources.volumes, 'PersistentVolume', options)
+  addStorageHandlers(sources.storageClasses, 'StorageClass', options)
+  addStorageHandlers(sources.csiNodes, 'CSINode', options)
+  addStorageHandlers(sources.csiDrivers, 'CSIDriver', options)
+  addStorageHandlers(sources.storageCapacities, 'CSIStorageCapacity', options)
+  addStorageHandlers(sources.volumeAttachments, 'VolumeAttachment', options)
+  addDeviceHandlers(sources, options)
   return {
     ...sources,
     pod: (key) => infos.get(key),
@@ -152,31 +152,31 @@ export function watchSources(options: SourcesOptions): Sources {
   }
 }
 
-function followPods(informer: Informer<Pod>, { cache, queue, nominator, isOurs, gone }: SourcesOptions): ReadonlyMap<string, PodInfo> {
+function addPodHandlers(informer: Informer<Pod>, { cache, queue, nominator, isOurs, gone }: SourcesOptions): ReadonlyMap<string, PodInfo> {
   const infos = new Map<string, PodInfo>()
 
-  function onNode(old: Pod | undefined, info: PodInfo, node: string): void {
+  function putAssigned(old: Pod | undefined, info: PodInfo, node: string): void {
     queue.delete(info.uid)
     nominator.forget(info.uid)
     cache.addPod(info, node)
     if (!old?.spec?.nodeName) queue.move({ type: 'AssignedPod', action: 'Add', pod: info.pod })
     else for (const action of podChanges(old, info.pod)) queue.move({ type: 'AssignedPod', action, old, pod: info.pod })
   }
-  function waiting(old: Pod | undefined, info: PodInfo): void {
-    // Its binding is under way; the watch will show it bound, or the binding's failure brings it back.
+  function putUnscheduled(old: Pod | undefined, info: PodInfo): void {
+    // An assumed pod is being bound. Either the watch will show it bound, or a failed binding will requeue it.
     if (!isOurs(info.pod) || cache.isAssumed(info.uid)) return
     nominator.update(old, info)
     if (old) return queue.update(old, info)
     queue.add(info)
-    // It may complete its group.
+    // The new pod may complete its gang.
     if (groupKeyOf(info.pod) !== undefined) queue.move({ type: 'UnscheduledPod', action: 'Add', pod: info.pod }, info.uid)
   }
   function put(old: Pod | undefined, pod: Pod): void {
     if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return remove(pod)
     const info = podInfoOf(pod)
     infos.set(info.key, info)
-    if (pod.spec?.nodeName) onNode(old, info, pod.spec.nodeName)
-    else waiting(old, info)
+    if (pod.spec?.nodeName) putAssigned(old, info, pod.spec.nodeName)
+    else putUnscheduled(old, info)
   }
   function remove(pod: Pod): void {
     const uid = pod.metadata.uid ?? ''
@@ -193,7 +193,7 @@ function followPods(informer: Informer<Pod>, { cache, queue, nominator, isOurs, 
   return infos
 }
 
-function followNodes(informer: Informer<Node>, { cache, queue }: SourcesOptions): void {
+function addNodeHandlers(informer: Informer<Node>, { cache, queue }: SourcesOptions): void {
   informer.addHandler({
     add(node) {
       cache.setNode(node)
@@ -210,7 +210,7 @@ function followNodes(informer: Informer<Node>, { cache, queue }: SourcesOptions)
   })
 }
 
-function followNamespaces(informer: Informer<Namespace>, { queue }: SourcesOptions): void {
+function addNamespaceHandlers(informer: Informer<Namespace>, { queue }: SourcesOptions): void {
   informer.addHandler({
     add: () => queue.move({ type: 'Namespace', action: 'Add' }),
     update(old, namespace) {
@@ -220,7 +220,7 @@ function followNamespaces(informer: Informer<Namespace>, { queue }: SourcesOptio
   })
 }
 
-function followStorage(informer: Informer<ApiObject>, type: StorageKind, { queue }: SourcesOptions): void {
+function addStorageHandlers(informer: Informer<ApiObject>, type: StorageKind, { queue }: SourcesOptions): void {
   informer.addHandler({
     add: (object) => queue.move({ type, action: 'Add', key: keyOf(object) }),
     update: (_old, object) => queue.move({ type, action: 'Update', key: keyOf(object) }),
@@ -228,7 +228,7 @@ function followStorage(informer: Informer<ApiObject>, type: StorageKind, { queue
   })
 }
 
-function followDevices(
+function addDeviceHandlers(
   {
     deviceClaims,
     resourceSlices: slices,
@@ -242,14 +242,14 @@ function followDevices(
     add: (claim) => queue.move({ type: 'ResourceClaim', action: 'Add', claim }),
     update: (old, claim) => queue.move({ type: 'ResourceClaim', action: 'Update', old, claim }),
   })
-  const tell = (type: 'ResourceSlice' | 'DeviceClass') => ({
+  const handlerFor = (type: 'ResourceSlice' | 'DeviceClass') => ({
     add: () => queue.move({ type, action: 'Add' }),
     update: () => queue.move({ type, action: 'Update' }),
   })
-  slices.addHandler(tell('ResourceSlice'))
-  classes.addHandler(tell('DeviceClass'))
+  slices.addHandler(handlerFor('ResourceSlice'))
+  classes.addHandler(handlerFor('DeviceClass'))
   groups?.addHandler({ add: (group) => queue.move({ type: 'PodGroup', action: 'Add', key: keyOf(group) }) })
-  // A rule changes what slices say of their devices.
+  // A DeviceTaintRule changes the effective taints of the slices' devices.
   const retainted = (): void => queue.move({ type: 'ResourceSlice', action: 'Update' })
   rules?.addHandler({
     add: retainted,

@@ -1,6 +1,6 @@
 /**
- * Tells users in a pod's status why it has no node: the condition PodScheduled, and nominatedNodeName. Only the newest
- * that is to be said of a pod is said, and not again while the pod says so already. Cycles never wait for it.
+ * Writes the PodScheduled condition and nominatedNodeName of unscheduled pods, in the background so that cycles never wait. Pending updates
+ * for a pod are merged, and one that changes nothing is skipped.
  */
 import type { PodCondition } from '../api/types/core-v1.js'
 import { messageOf } from '../base/errors.js'
@@ -14,36 +14,36 @@ import type { PodInfo } from './framework/pod-info.js'
 
 const workers = 8
 
-export interface Saying {
+interface StatusUpdate {
   readonly reason?: string
   readonly message?: string
-  /** '' removes it; absent: as it is. */
+  /** '' clears the nomination, and undefined keeps it. */
   readonly nominatedNode?: string
 }
 
 export interface StatusWriter {
-  /** Sets PodScheduled=False with this reason and message, and the nomination. */
-  say(pod: PodInfo, saying: Saying): void
+  /** Sets PodScheduled=False with the reason and message, and updates the nomination. */
+  update(pod: PodInfo, change: StatusUpdate): void
 }
 
 export interface StatusWriterOptions {
   readonly context: Context
   readonly client: Client
-  /** The newest version of a pod. */
+  /** Returns the latest version of a pod. */
   readonly pod: (key: string) => PodInfo | undefined
 }
 
 export function createStatusWriter({ context, client, pod: newest }: StatusWriterOptions): StatusWriter {
   const queue = createWorkQueue(context.clock)
-  const sayings = new Map<string, { readonly uid: string; readonly saying: Saying }>()
+  const updates = new Map<string, { readonly uid: string; readonly change: StatusUpdate }>()
   context.signal.addEventListener('abort', () => queue.shutDown(), { once: true })
 
   async function write(key: string): Promise<void> {
-    const wanted = sayings.get(key)
+    const wanted = updates.get(key)
     const pod = newest(key)
-    sayings.delete(key)
+    updates.delete(key)
     if (!wanted || !pod || pod.uid !== wanted.uid || pod.pod.spec?.nodeName) return
-    const status = statusPatch(pod, wanted.saying, context.clock.now())
+    const status = statusPatch(pod, wanted.change, context.clock.now())
     if (!status) return
     try {
       const { name, namespace, uid } = pod
@@ -58,7 +58,7 @@ export function createStatusWriter({ context, client, pod: newest }: StatusWrite
     } catch (error) {
       if (context.signal.aborted || isNotFound(error)) return
       if (!isConflict(error)) context.log.warn('cannot write pod status', { pod: key, error: messageOf(error) })
-      if (!sayings.has(key)) sayings.set(key, wanted)
+      if (!updates.has(key)) updates.set(key, wanted)
       queue.addRateLimited(key)
     }
   }
@@ -72,16 +72,16 @@ export function createStatusWriter({ context, client, pod: newest }: StatusWrite
     await Promise.all(Array.from({ length: workers }, work))
   })
   return {
-    say({ key, uid }, saying) {
-      const before = sayings.get(key)
-      sayings.set(key, { uid, saying: before?.uid === uid ? { ...before.saying, ...saying } : saying })
+    update({ key, uid }, change) {
+      const before = updates.get(key)
+      updates.set(key, { uid, change: before?.uid === uid ? { ...before.change, ...change } : change })
       queue.add(key)
     },
   }
 }
 
-/** What has to change in the status; undefined: nothing. */
-function statusPatch({ pod }: PodInfo, { reason, message, nominatedNode }: Saying, now: number): Record<string, unknown> | undefined {
+/** Returns the status patch, or undefined if nothing changes. */
+function statusPatch({ pod }: PodInfo, { reason, message, nominatedNode }: StatusUpdate, now: number): Record<string, unknown> | undefined {
   const patch: Record<string, unknown> = {}
   const known = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')
   if (reason !== undefined && !(known?.status === 'False' && known.reason === reason && (known.message ?? '') === (message ?? ''))) {

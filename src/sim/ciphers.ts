@@ -1,6 +1,6 @@
 /**
- * The Ciphers port without cryptography: ciphertexts that a seed decides, which only their own key, nonce and place open, and
- * which keep nothing secret. Real nonces differ on every call, which would make no two runs alike.
+ * A deterministic fake of the Ciphers port. Real nonces differ on every call, which would break replay. A GCM ciphertext opens only with
+ * its own key, nonce and additional data, but nothing here is secure.
  */
 import type { Ciphers } from '../apiserver/encryption/ciphers.js'
 import type { Random } from '../base/random.js'
@@ -31,13 +31,13 @@ export function createSimCiphers(random: Random): Ciphers {
   }
 }
 
-/** The text under a stream of bytes, or back. */
+/** XORs the text with a keystream. The same call encrypts and decrypts. */
 function mixed(key: Uint8Array, nonce: Uint8Array, text: Uint8Array): Uint8Array {
   const over = stream(text.length, key, nonce)
   return text.map((byte, i) => byte ^ (over[i] as number))
 }
 
-/** Bytes that depend on every byte of the parts (FNV-1a, then xorshift). */
+/** Returns pseudorandom bytes that depend on every byte of `parts` (FNV-1a, then xorshift). */
 function stream(length: number, ...parts: readonly Uint8Array[]): Uint8Array {
   let hash = 0x811c9dc5
   for (const part of parts) for (const byte of [part.length & 255, ...part]) hash = Math.imul(hash ^ byte, 0x01000193)

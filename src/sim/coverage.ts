@@ -1,39 +1,39 @@
 /**
- * What a run went through: which messages were delivered to whom in which state, which faults really acted, and by difference what
- * there is and never happened. A sweep that is green and never saw a candidate refuse an append proves less than it seems to
- * (activity coverage, as Coyote has it; "sometimes" assertions, as Antithesis calls them). Nothing of it costs a run that is not asked for it.
+ * Coverage of a run: which messages each role received in which state, which faults took effect, and which known messages were never
+ * delivered. A passing sweep proves little about a case that it never reached, such as a candidate receiving an append. Coyote calls this
+ * activity coverage, and Antithesis calls it "sometimes" assertions. A run pays for it only on request.
  */
 import { requestInfo } from '../apiserver/pipeline/router.js'
 import type { ChaosResult } from '../chaos/result.js'
 import type { Instance } from '../kernel/behaviour.js'
 import type { Protocol } from '../kernel/protocol.js'
-import type { StageObserver } from '../kernel/recording.js'
+import type { HostObserver } from '../kernel/recording.js'
 import type { Message } from '../raft/types.js'
-import { type Heard, listen } from './listen.js'
-import type { SimulateOptions } from './world.js'
+import { createObserver, type ObservedMessage } from './observer.js'
+import type { SimulateOptions } from './simulation.js'
 
-/** Plain data; that of several runs adds up. */
+/** Plain data. `mergeCoverage` combines the coverage of several runs. */
 export interface Coverage {
-  /** Deliveries: role, state and message, with tabs between them. */
+  /** Delivery counts, keyed by role, state and message, separated by tabs. */
   readonly delivered: Readonly<Record<string, number>>
-  /** By role: the messages that it has handlers for. */
+  /** The messages that each role has handlers for. */
   readonly known: Readonly<Record<string, readonly string[]>>
-  /** Ends of incarnations: role and reason, with a tab between them. */
+  /** Exit counts, keyed by role and exit reason, separated by a tab. */
   readonly ended: Readonly<Record<string, number>>
-  /** By kind of fault: how often it was put in force, and how often it acted. */
+  /** For each fault type, how often it was injected and how often it took effect. */
   readonly faults: Readonly<Record<string, { readonly injections: number; readonly hits: number }>>
 }
 
 export interface CoverageRecorder {
-  readonly observer: StageObserver
-  readonly recast: NonNullable<SimulateOptions['recast']>
-  /** Of the run, now that it is over; with what became of its plan. */
+  readonly observer: HostObserver
+  readonly wrapBinding: NonNullable<SimulateOptions['wrapBinding']>
+  /** Returns the coverage of the finished run. `chaos` is the result of its plan. */
   coverage(chaos: ChaosResult | undefined): Coverage
 }
 
 const replica = 'store-replica'
 const raftStates = ['follower', 'pre-candidate', 'candidate', 'leader'] as const
-/** Messages between replicas; what a replica says to itself is no delivery. */
+/** The Raft messages between replicas. A replica's local storage messages do not count as deliveries. */
 const raftMessages: Readonly<Record<Exclude<Message['type'], `storage${string}`>, true>> = {
   vote: true,
   preVote: true,
@@ -68,7 +68,7 @@ export function recordCoverage(): CoverageRecorder {
     return typeof role === 'string' ? role : (states.get(name) ?? 'starting')
   }
 
-  function message({ actor, direction, envelope }: Heard): void {
+  function message({ actor, direction, envelope }: ObservedMessage): void {
     if (direction !== 'received') return
     const { name, role } = actor
     if (envelope.type === 'failure') return count(delivered, role, stateOf(name), `no answer: ${envelope.error.code}`)
@@ -76,7 +76,7 @@ export function recordCoverage(): CoverageRecorder {
     for (const one of messagesOf(envelope.method, envelope.params)) count(delivered, role, stateOf(name), one)
   }
   return {
-    observer: listen({
+    observer: createObserver({
       message,
       lifecycle({ type, address, ...rest }) {
         const again = address.incarnation > 1 ? ' again' : ''
@@ -85,15 +85,15 @@ export function recordCoverage(): CoverageRecorder {
         else if (type === 'ended' && 'reason' in rest) count(ended, address.role, rest.reason.type)
       },
     }),
-    recast(spec, casting) {
-      const { behaviour } = casting
+    wrapBinding(spec, binding) {
+      const { behaviour } = binding
       const meet = (instance: Instance<Protocol>): Instance<Protocol> => {
         instances.set(spec.name, instance)
         known[behaviour.role] ??= knownOf(behaviour.role, instance)
         return instance
       }
       return {
-        ...casting,
+        ...binding,
         behaviour: {
           role: behaviour.role,
           init(context, config, ports) {
@@ -107,7 +107,7 @@ export function recordCoverage(): CoverageRecorder {
   }
 }
 
-/** The messages in one: a cast between replicas is a batch, a request to the API server is known by its verb. */
+/** Names the messages in an envelope. A Raft cast is a batch of messages, and an API request is named by its verb. */
 function messagesOf(method: string, params: unknown): string[] {
   const { messages, path, method: http } = params as Readonly<Record<string, unknown>>
   if (method === 'raft' && Array.isArray(messages))
@@ -137,7 +137,7 @@ function faultsOf(chaos: ChaosResult | undefined): Coverage['faults'] {
   return faults
 }
 
-/** That of two runs together. */
+/** Adds up the coverage of two runs. */
 export function mergeCoverage(a: Coverage, b: Coverage): Coverage {
   const sum = (one: Readonly<Record<string, number>>, other: Readonly<Record<string, number>>): Record<string, number> => {
     const counts = { ...one }
@@ -152,7 +152,7 @@ export function mergeCoverage(a: Coverage, b: Coverage): Coverage {
   return { delivered: sum(a.delivered, b.delivered), ended: sum(a.ended, b.ended), known: { ...a.known, ...b.known }, faults }
 }
 
-/** What there is and never happened: role, state and message, with '*' where no state had it. */
+/** Lists the known messages that were never delivered. The state is '*' if the role never received the message in any state. */
 export function missing({ delivered, known }: Coverage): { readonly role: string; readonly state: string; readonly message: string }[] {
   const seen = Object.keys(delivered).map((key) => key.split('\t'))
   const was = (role: string, message: string, state?: string): boolean =>

@@ -1,22 +1,20 @@
 /**
- * The Crypto port without cryptography: signatures that a seed decides, good for telling our own tokens from others' and
- * for nothing else. Real signatures differ on every call, which would make no two runs alike.
+ * A deterministic fake of the Crypto port. Real signatures differ on every call, which would break replay. These signatures distinguish
+ * this cluster's tokens from others, but are not secure.
  */
-import type { Claims, Crypto, TokenKeys } from '../apiserver/ports/crypto.js'
 
-import { derOid, derSequence } from '../base/der.js'
+import type { Claims, Crypto, TokenKeys } from '../apiserver/ports/crypto.js'
+import { fromUrlAlphabet, textOfBase64, toBase64Url } from '../base/bytes.js'
 import type { Random } from '../base/random.js'
-import type { ControllerCrypto } from '../controllers/catalog.js'
+import type { ControllerCrypto } from '../controllers/loader.js'
+import { derOid, derSequence } from '../pki/der.js'
 
 const encoder = new TextEncoder()
-const decoder = new TextDecoder()
 
 export function createSimCrypto({ signing }: TokenKeys): Crypto {
   const signatureOf = (text: string) => digest(`${signing}/${text}`, 64)
-  const encode = (value: unknown) =>
-    btoa(String.fromCharCode(...encoder.encode(JSON.stringify(value)))).replace(/[+/=]/g, (c) => ({ '+': '-', '/': '_', '=': '' })[c] ?? '')
-  const decode = (text: string): unknown =>
-    JSON.parse(decoder.decode(Uint8Array.from(atob(text.replace(/[-_]/g, (c) => (c === '-' ? '+' : '/'))), (c) => c.charCodeAt(0))))
+  const encode = (value: unknown) => toBase64Url(encoder.encode(JSON.stringify(value)))
+  const decode = (text: string): unknown => JSON.parse(textOfBase64(fromUrlAlphabet(text)))
   return {
     async sign(claims) {
       const text = `${encode({ alg: 'none', typ: 'JWT' })}.${encode(claims)}`
@@ -32,7 +30,7 @@ export function createSimCrypto({ signing }: TokenKeys): Crypto {
   }
 }
 
-/** The controllers' port. It accepts every signature, and its own signatures verify nowhere. */
+/** The controllers' crypto port. It accepts every signature, and no real verifier accepts the signatures that it makes. */
 export function createSimControllerCrypto(random: Random): ControllerCrypto {
   const hash = (text: string) => encoder.encode(digest(text, 32))
   return {
@@ -44,7 +42,7 @@ export function createSimControllerCrypto(random: Random): ControllerCrypto {
   }
 }
 
-/** `digits` hexadecimal digits that depend on every character of the text: FNV-1a in two lanes, drawn out. */
+/** Returns `digits` hexadecimal digits that depend on every character of the text, from two FNV-1a style lanes. */
 function digest(text: string, digits: number): string {
   let a = 0x811c9dc5
   let b = 0x01000193

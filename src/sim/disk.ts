@@ -1,10 +1,9 @@
 /**
- * The Disk port in memory, with all the ways in which a disk can fail: bytes that were not synced are lost in a power
- * cut, wholly, in part or with sectors of zeros among them; a sync can lie or fail; a bit can flip; space can run out.
+ * An in-memory Disk port with the failure modes of a real disk. A power cut loses all or part of the unsynced bytes, and may zero sectors
+ * among the rest. A sync can fail or falsely report success, a bit can flip, and space can run out.
  *
- * A SimDisk is the device and outlives the actor; each incarnation mounts it. What a dead incarnation still had under way
- * never settles, and may or may not have been done. A kill leaves what was written in the page cache; only crash() is a
- * power cut.
+ * A SimDisk is the device. It outlives the actor, and each incarnation mounts it. The pending operations of a dead incarnation never
+ * settle, and may or may not take effect. A kill keeps written data, as the page cache would. Only `crash` simulates a power cut.
  */
 import { joinBytes } from '../base/bytes.js'
 import type { Clock } from '../base/clock.js'
@@ -12,41 +11,44 @@ import { CodedError } from '../base/errors.js'
 import type { Random } from '../base/random.js'
 import type { Disk, DiskFile } from '../store/disk.js'
 
-/** Faults in force; probabilities are per call. Change them at any time. */
-export interface DiskFaults {
-  /** A sync resolves and has done nothing. */
+/** The active faults, which may be changed at any time. Probabilities apply per call. */
+interface DiskFaults {
+  /** The probability that a sync succeeds without syncing. */
   syncLies: number
-  /** A sync is refused, and the bytes it was for are gone or not. */
+  /** The probability that a sync fails. The unsynced bytes may then be lost. */
   syncFails: number
-  /** Bytes in all files at which appends are refused, after writing what still fits. */
+  /** The total size of all files. An append that exceeds it writes what fits and then fails. */
   capacityBytes: number
-  /** Milliseconds one call takes. */
+  /** Returns the duration of one call in milliseconds. */
   latencyMs: (call: 'read' | 'write' | 'sync') => number
 }
 
 export interface SimDisk {
-  /** The device as a new incarnation sees it. What was mounted before is dead. */
+  /** Mounts the device for a new incarnation, and detaches the previous mount. */
   mount(clock: Clock): Disk
-  /** The incarnation is dead, the machine is not: everything appended stays. */
+  /** Simulates the death of the process but not of the machine: all appended data is kept. */
   detach(): void
-  /** A power cut: what was not synced is lost, or torn. */
+  /** Simulates a power cut: unsynced data is lost or torn. */
   crash(): void
-  /** Flips a bit of synced bytes: of this file or of any, at this byte or at any. Returns where, or undefined if there are none. */
+  /**
+   * Flips one bit of synced data. The file and the offset default to random ones. Returns the position, or undefined if there is no such
+   * data.
+   */
   flipBit(name?: string, offset?: number): { readonly name: string; readonly offset: number } | undefined
   readonly faults: DiskFaults
-  /** Bytes of each file as they can be read now, for tests. */
+  /** Returns the current contents of each file, for tests. */
   contents(): Map<string, Uint8Array>
 }
 
 interface File {
   bytes: Uint8Array
-  /** Bytes from here on are lost in a power cut, perhaps. */
+  /** The synced length. A power cut may lose the bytes after it. */
   synced: number
 }
 
 const sectorBytes = 512
 
-/** An empty device. `random` decides what is lost, and how long calls take. */
+/** Creates an empty device. `random` determines data loss and latencies. */
 export function createSimDisk(random: Random): SimDisk {
   const files = new Map<string, File>()
   const faults: DiskFaults = {
@@ -62,7 +64,7 @@ export function createSimDisk(random: Random): SimDisk {
     const { pending } = mounted
     mounted.alive = false
     mounted = undefined
-    // What was under way may have been done all the same.
+    // A pending operation may still have taken effect.
     for (const effect of pending) if (random.chance(0.5)) tryEffect(effect)
   }
 
@@ -106,7 +108,7 @@ export function createSimDisk(random: Random): SimDisk {
   }
 }
 
-/** Runs an effect once the call's time is over; never settles when the incarnation dies first. */
+/** Runs an effect after the call's latency. The promise never settles if the incarnation dies first. */
 type Perform = <T>(call: 'read' | 'write' | 'sync', effect: () => T) => Promise<T>
 
 interface Mount {
@@ -146,7 +148,7 @@ function createFile(file: File, { files, faults, random, perform }: Mount): Disk
       return file.bytes.length
     },
     append(chunks) {
-      // Copied now: the caller's buffers are the caller's again once the call is over.
+      // Copy now, because the caller may reuse its buffers after the call.
       const added = joinBytes(chunks)
       return perform('write', () => {
         const used = [...files.values()].reduce((sum, { bytes }) => sum + bytes.length, 0)
@@ -173,7 +175,7 @@ function createFile(file: File, { files, faults, random, perform }: Mount): Disk
   }
 }
 
-/** What a power cut does to a file: of its unsynced bytes a part is there, and of that part some sectors are zeros. */
+/** Applies a power cut to a file: a prefix of the unsynced bytes survives, and some of its sectors may be zeroed. */
 function lose(file: File, random: Random): void {
   const unsynced = file.bytes.length - file.synced
   if (unsynced === 0) return
@@ -186,7 +188,7 @@ function lose(file: File, random: Random): void {
       at = end
     }
   file.bytes = bytes
-  // After the restart these bytes are what the platter holds.
+  // The surviving bytes are durable.
   file.synced = kept
 }
 
@@ -194,7 +196,7 @@ function tryEffect(effect: () => void): void {
   try {
     effect()
   } catch {
-    // Nobody waits for it any more.
+    // The caller is dead, so the error has no receiver.
   }
 }
 
@@ -205,8 +207,8 @@ function fileOf(files: Map<string, File>, name: string): File {
 }
 
 /**
- * `bytes` with `added` behind them. Buffers grow by doubling and are shared by what they held before, so that appending to a
- * log costs what is appended: every other change of a file is made on a copy.
+ * Returns `bytes` followed by `added`. The buffer grows by doubling and is shared with `bytes`, so an append takes amortized time
+ * proportional to its length. This is safe because every other change to a file works on a copy.
  */
 function extended(bytes: Uint8Array, added: Uint8Array): Uint8Array {
   const length = bytes.length + added.length

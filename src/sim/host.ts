@@ -1,12 +1,13 @@
 /**
- * Host without threads: every actor on the calling thread, in virtual time, under one seed. The same Actor as on
- * threads; a killed one is halted, so that whatever its promises still do has no effect.
+ * The simulator's Host: runs every actor on the calling thread, in virtual time, under one seed. It uses the same Actor class as the thread
+ * host. A killed actor is halted, so that its pending promises have no further effect.
  */
 import { assert } from '../base/assert.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
 import { programmingErrorOf } from '../base/programming-error.js'
 import { type RunningActor, startActor } from '../kernel/actor.js'
+import { type ActorMonitor, type ActorMonitorOptions, createActorMonitor } from '../kernel/actor-monitor.js'
 import { type Address, sameAddress } from '../kernel/address.js'
 import type { Behaviour } from '../kernel/behaviour.js'
 import { type ClockHost, type ClockOffsets, createClockOffsets } from '../kernel/clock-advance.js'
@@ -14,44 +15,43 @@ import type { MonitorEvent, SupervisorRequest } from '../kernel/context.js'
 import { createFaultTable, type FaultTable } from '../kernel/fault-table.js'
 import type { FaultSpec } from '../kernel/faults.js'
 import { type ExitReason, type FaultHost, finishMs, type Host, type Incarnation, injectedHangMs, type StartSpec } from '../kernel/host.js'
-import type { HostInsight } from '../kernel/host-insight.js'
+import type { HostDiagnostics } from '../kernel/host-diagnostics.js'
 import type { Link } from '../kernel/link.js'
 import type { ClockOffset } from '../kernel/offset-clock.js'
-import { createOversight, type Oversight, type OversightOptions } from '../kernel/oversight.js'
 import type { Protocol } from '../kernel/protocol.js'
-import { createRecording, type StageEvent, type StageObserver } from '../kernel/recording.js'
+import { createRecording, type HostObserver, type HostTraceEvent } from '../kernel/recording.js'
 import { createSimLink, type Wire } from './link.js'
 import type { Timeline } from './timeline.js'
 
-/** A behaviour with its simulated ports, made anew for each incarnation. */
-export interface Casting {
+/** A behaviour with its simulated ports. Each incarnation gets a new one. */
+export interface ActorBinding {
   readonly behaviour: Behaviour<Protocol, unknown, unknown>
   readonly ports: unknown
-  /** Called when the incarnation is over, however that came about. */
+  /** Called when the incarnation ends for any reason. */
   readonly ended?: (reason: ExitReason) => void
 }
 
 export interface SimHostOptions {
   readonly timeline: Timeline
   readonly wire: Wire
-  /** What is played for an entry. */
-  readonly cast: (spec: StartSpec, address: Address) => Casting
+  /** Returns the behaviour and ports for an entry point. */
+  readonly bind: (spec: StartSpec, address: Address) => ActorBinding
   /** See Platform.manyListeners. */
   readonly manyListeners?: ((signal: AbortSignal) => void) | undefined
   readonly onLog?: (record: LogRecord) => void
   /** Called when any actor ends, supervised or not. */
   readonly onExit?: (address: Address, reason: ExitReason) => void
-  /** Is told of every message, start and death. */
-  readonly trace?: StageObserver
-  readonly oversight?: OversightOptions
+  /** Receives every message and lifecycle event. */
+  readonly trace?: HostObserver
+  readonly actorMonitor?: ActorMonitorOptions
 }
 
-export interface SimHost extends Host, HostInsight, FaultHost, ClockHost {
-  /** One more actor that is nobody's child: a scenario's or a test's own. */
+export interface SimHost extends Host, HostDiagnostics, FaultHost, ClockHost {
+  /** Starts an unsupervised actor for a scenario or a test. */
   join<P extends Protocol>(name: string, behaviour: Behaviour<P, undefined, undefined>): Promise<{ leave(): Promise<void> }>
-  /** Those that live now, in order of name. */
+  /** Returns the live actors, sorted by name. */
   living(): readonly Incarnation[]
-  /** Ends everybody: the world is over. */
+  /** Kills every actor, at the end of the simulation. */
   close(): void
 }
 
@@ -62,16 +62,16 @@ export function createSimHost(options: SimHostOptions): SimHost {
   const actors = new Map<string, SimActor>()
   const random = timeline.random.fork('host')
   const faults = createFaultTable((name) => actors.get(name))
-  const oversight = createOversight(options.oversight ?? {}, {
+  const actorMonitor = createActorMonitor(options.actorMonitor ?? {}, {
     clock: timeline.clock,
-    park: (name, parked) => actors.get(name)?.tell((actor) => actor.park(parked)),
-    failCall: (name, wait, message) => actors.get(name)?.tell((actor) => actor.failCall(wait, message)),
+    park: (name, parked) => actors.get(name)?.withActor((actor) => actor.park(parked)),
+    failCall: (name, wait, message) => actors.get(name)?.withActor((actor) => actor.failCall(wait, message)),
   })
-  const stage: Stage = {
+  const shared: SharedState = {
     ...options,
     faults,
     clocks: createClockOffsets(() => actors.values()),
-    overseer: oversight,
+    overseer: actorMonitor,
     random,
     announce(event) {
       for (const actor of [...actors.values()].sort((a, b) => (a.address.name < b.address.name ? -1 : 1)))
@@ -112,23 +112,23 @@ export function createSimHost(options: SimHostOptions): SimHost {
   return {
     start(spec, onRequest) {
       const { address, slot } = register(spec.role, spec.name)
-      const actor = new SimActor(address, slot, stage, options.cast(spec, address))
+      const actor = new SimActor(address, slot, shared, options.bind(spec, address))
       actors.set(spec.name, actor)
       timeline.after(random.between(15, 40), `${spec.name} starts`, () => void actor.begin(spec.config, onRequest))
       return actor
     },
     async join(name, behaviour) {
       const { address, slot } = register(behaviour.role, name)
-      const actor = new SimActor(address, slot, stage, { behaviour: behaviour as unknown as Casting['behaviour'], ports: undefined })
+      const actor = new SimActor(address, slot, shared, { behaviour: behaviour as unknown as ActorBinding['behaviour'], ports: undefined })
       actors.set(name, actor)
       await actor.begin(undefined)
       return { leave: async () => actor.kill('killed', 'left') }
     },
-    advanceClock: stage.clocks.advanceClock,
+    advanceClock: shared.clocks.advanceClock,
     fault: (name, spec) => faults.fault(name, spec),
     heal: (name, id) => faults.heal(name, id),
     onFaultHit: (listener) => faults.onFaultHit(listener),
-    ...oversight,
+    ...actorMonitor,
     living: () => [...actors.values()].sort((a, b) => (a.address.name < b.address.name ? -1 : 1)),
     close() {
       for (const actor of [...actors.values()]) actor.kill('killed', 'the simulation ended')
@@ -136,11 +136,11 @@ export function createSimHost(options: SimHostOptions): SimHost {
   }
 }
 
-interface Stage extends SimHostOptions {
+interface SharedState extends SimHostOptions {
   readonly faults: FaultTable
   readonly random: { float(): number }
   readonly clocks: ClockOffsets
-  readonly overseer: Oversight
+  readonly overseer: ActorMonitor
   announce(event: MonitorEvent): void
   running(): Address[]
   connect(from: SimActor, address: Address): Promise<Link>
@@ -158,22 +158,22 @@ class SimActor implements Incarnation {
   readonly exit: Promise<ExitReason>
   isReady = false
   readonly #slot: number
-  readonly #stage: Stage
-  readonly #casting: Casting
+  readonly #shared: SharedState
+  readonly #binding: ActorBinding
   readonly #links = new Set<Link>()
   #actor: RunningActor | undefined
   #over = false
   #stopping = false
   #resolveReady: () => void = () => {}
   #resolveExit: (reason: ExitReason) => void = () => {}
-  /** Deferred work in order; each happening of the timeline takes the oldest. */
+  /** A FIFO queue of deferred work. Each scheduled turn runs the oldest item. */
   readonly #deferred: (() => void)[] = []
 
-  constructor(address: Address, slot: number, stage: Stage, casting: Casting) {
+  constructor(address: Address, slot: number, shared: SharedState, binding: ActorBinding) {
     this.address = address
     this.#slot = slot
-    this.#stage = stage
-    this.#casting = casting
+    this.#shared = shared
+    this.#binding = binding
     this.exit = new Promise((resolve) => {
       this.#resolveExit = resolve
     })
@@ -186,14 +186,14 @@ class SimActor implements Incarnation {
 
   async begin(config: unknown, onRequest?: (request: SupervisorRequest) => void): Promise<void> {
     if (this.#over) return
-    const { timeline, onLog } = this.#stage
-    const { behaviour, ports } = this.#casting
+    const { timeline, onLog } = this.#shared
+    const { behaviour, ports } = this.#binding
     const { name, incarnation } = this.address
     try {
       await startActor(behaviour, {
         address: this.address,
         slot: this.#slot,
-        // What a thread is started with is copied; here it must not be shared either.
+        // A thread receives a copy of its config, so a simulated actor must not share it either.
         config: structuredClone(config),
         ports,
         platform: {
@@ -203,23 +203,23 @@ class SimActor implements Incarnation {
             this.#deferred.push(run)
             timeline.after(0, `${name} turn`, () => this.#deferred.shift()?.(), { actor: name, lane: `${name} turns` })
           },
-          connect: (address) => this.#stage.connect(this, address),
+          connect: (address) => this.#shared.connect(this, address),
           log: (record) => onLog?.(record),
-          manyListeners: (signal) => this.#stage.manyListeners?.(signal),
-          hurt: (fault) => this.#hurt(fault),
-          faultHit: (id, count) => this.#stage.faults.hit({ actor: name, id, count }),
+          manyListeners: (signal) => this.#shared.manyListeners?.(signal),
+          injectFatalFault: (fault) => this.#injectFatalFault(fault),
+          faultHit: (id, count) => this.#shared.faults.hit({ actor: name, id, count }),
           failed: (error, culprit) => this.#end({ ...crashOf(error), trace: this.#actor?.trace() ?? [], ...(culprit ? { culprit } : {}) }),
           finished: () => void this.stop(finishMs),
           supervise: (request) => onRequest?.(request),
-          waiting: (waits) => this.#stage.overseer.waiting(this.address, waits),
+          waiting: (waits) => this.#shared.overseer.waiting(this.address, waits),
         },
-        poison: this.#stage.overseer.brief(name),
-        faults: this.#stage.faults.of(name),
+        poison: this.#shared.overseer.poisonStateOf(name),
+        faults: this.#shared.faults.of(name),
         started: (actor) => {
           this.#actor = actor
-          actor.setClockOffset(this.#stage.clocks.of(this.address))
+          actor.setClockOffset(this.#shared.clocks.of(this.address))
           this.#record(actor)
-          for (const peer of this.#stage.running()) actor.directory({ type: 'up', address: peer })
+          for (const peer of this.#shared.running()) actor.directory({ type: 'up', address: peer })
         },
       })
     } catch (error) {
@@ -228,26 +228,26 @@ class SimActor implements Incarnation {
     if (this.#over) return
     this.isReady = true
     timeline.note(`${name} ready`)
-    this.#tell({ type: 'ready', ...this.#self() })
-    this.#stage.announce({ type: 'up', address: this.address })
+    this.#emit({ type: 'ready', ...this.#self() })
+    this.#shared.announce({ type: 'up', address: this.address })
     this.#resolveReady()
   }
 
   #self() {
-    return { address: this.address, slot: this.#slot, at: this.#stage.timeline.clock.monotonic() }
+    return { address: this.address, slot: this.#slot, at: this.#shared.timeline.clock.monotonic() }
   }
 
-  #tell(event: StageEvent): void {
-    this.#stage.trace?.stage(event)
+  #emit(event: HostTraceEvent): void {
+    this.#shared.trace?.stage(event)
   }
 
-  /** Everything the actor sends and receives is told, when the stage is recorded. */
+  /** If tracing is on, reports every message that the actor sends or receives. */
   #record(actor: RunningActor): void {
-    const { trace } = this.#stage
+    const { trace } = this.#shared
     if (!trace) return
     const { address } = this
     const slot = this.#slot
-    this.#tell({ type: 'started', ...this.#self() })
+    this.#emit({ type: 'started', ...this.#self() })
     actor.observe(
       createRecording(address.name, trace.describe, (event) => trace.stage({ type: 'messages', address, slot, events: [event] })),
     )
@@ -262,8 +262,8 @@ class SimActor implements Incarnation {
     else this.#actor.accept(link)
   }
 
-  tell(say: (actor: RunningActor) => void): void {
-    if (!this.#over && this.#actor) say(this.#actor)
+  withActor(act: (actor: RunningActor) => void): void {
+    if (!this.#over && this.#actor) act(this.#actor)
   }
 
   learn(event: MonitorEvent): void {
@@ -274,26 +274,26 @@ class SimActor implements Incarnation {
     if (this.#over) return
     this.#over = true
     this.isReady = false
-    this.#stage.timeline.note(`${this.address.name} ended ${reason.type}`)
+    this.#shared.timeline.note(`${this.address.name} ended ${reason.type}`)
     this.#actor?.halt()
-    this.#tell({ type: 'ended', ...this.#self(), reason })
+    this.#emit({ type: 'ended', ...this.#self(), reason })
     for (const link of this.#links) link.close()
-    this.#stage.ended(this)
-    this.#stage.overseer.ended(this.address, reason)
-    this.#casting.ended?.(reason)
-    this.#stage.announce({ type: 'down', address: this.address, reason: reason.message })
+    this.#shared.ended(this)
+    this.#shared.overseer.ended(this.address, reason)
+    this.#binding.ended?.(reason)
+    this.#shared.announce({ type: 'down', address: this.address, reason: reason.message })
     this.#resolveExit(reason)
-    this.#stage.onExit?.(this.address, reason)
+    this.#shared.onExit?.(this.address, reason)
   }
 
   async stop(timeoutMs: number): Promise<ExitReason> {
     if (this.#stopping || this.#over) return this.exit
     this.#stopping = true
-    const timer = this.#stage.timeline.after(timeoutMs, `${this.address.name} is killed`, () =>
+    const timer = this.#shared.timeline.after(timeoutMs, `${this.address.name} is killed`, () =>
       this.kill('killed', `did not stop within ${timeoutMs} ms`),
     )
     try {
-      // Once it is killed its own timers are dead, and what waits for them waits for ever.
+      // A killed actor's timers never fire, so its stop() may never settle.
       await Promise.race([this.#actor?.stop(), this.exit])
       this.#end({ type: 'shutdown', message: 'stopped' })
     } catch (error) {
@@ -307,9 +307,9 @@ class SimActor implements Incarnation {
     this.#end({ type, message })
   }
 
-  /** Nothing stands still for real here: a hung actor is a paused one whose watchdog comes. */
-  #hurt(fault: { readonly id?: string; readonly type: 'hang' | 'out-of-memory'; readonly forMs?: number }): void {
-    const { timeline } = this.#stage
+  /** Simulates a thread fault. A hang is a pause, followed by the watchdog's kill if it lasts long enough. */
+  #injectFatalFault(fault: { readonly id?: string; readonly type: 'hang' | 'out-of-memory'; readonly forMs?: number }): void {
+    const { timeline } = this.#shared
     if (fault.type === 'out-of-memory')
       return void timeline.after(1, `${this.address.name} is full`, () => this.kill('out-of-memory', 'reached the heap limit'))
     const ms = fault.forMs ?? Number.POSITIVE_INFINITY
@@ -322,11 +322,11 @@ class SimActor implements Incarnation {
   }
 
   async fault(spec: FaultSpec) {
-    this.#tell({ type: 'fault', ...this.#self(), detail: `${spec.layer} ${spec.type} (${spec.id})` })
+    this.#emit({ type: 'fault', ...this.#self(), detail: `${spec.layer} ${spec.type} (${spec.id})` })
     this.#actor?.fault(spec)
   }
   async heal(id: string) {
-    this.#tell({ type: 'fault', ...this.#self(), detail: `over: ${id}` })
+    this.#emit({ type: 'fault', ...this.#self(), detail: `over: ${id}` })
     return this.#actor?.heal(id) ?? 0
   }
   async setClockOffset(offset: ClockOffset) {

@@ -1,25 +1,25 @@
 /**
- * Links between simulated actors: frames travel for a time drawn from the seed and arrive in order; when an end goes,
- * the other end learns of it behind the last frame that was on its way.
+ * Links between simulated actors. Frames have a seeded latency and arrive in order. When one end closes, the other end sees the close after
+ * the last frame in flight.
  */
 import type { Address } from '../kernel/address.js'
 import type { Link } from '../kernel/link.js'
 import type { Timeline } from './timeline.js'
 
-/** What the wire does to frames from one actor to another; faults are put in here. */
+/** The latency model of all links. */
 export interface Wire {
-  /** Milliseconds a frame travels. */
+  /** Returns the latency of one frame in milliseconds. */
   latencyMs(from: string, to: string): number
 }
 
 export interface WireSettings {
-  /** The share of frames that are slow; default 0.02. */
+  /** The fraction of frames that are slow. Default: 0.02. */
   readonly slowShare?: number
-  /** How long those travel; default 2 ms. */
+  /** The latency of a slow frame. Default: 2 ms. */
   readonly slowMs?: number
 }
 
-/** A wire whose latencies are drawn from the seed: 20 to 300 µs, and now and then 2 ms. */
+/** Creates a wire with seeded latencies: 20 to 300 µs, and `slowMs` for slow frames. */
 export function createWire(timeline: Timeline, { slowShare = 0.02, slowMs = 2 }: WireSettings = {}): Wire {
   const random = timeline.random.fork('wire')
   return { latencyMs: () => (random.chance(slowShare) ? slowMs : 0.02 + random.float() * 0.28) }
@@ -32,12 +32,12 @@ class End implements Link {
   readonly #wire: Wire
   other: End | undefined
   #closed = false
-  /** When the last thing sent from here arrives; nothing overtakes it. */
+  /** The arrival time of the last frame sent from this end. Later frames arrive after it. */
   #lastArrival = 0
   #onFrame: ((frame: Uint8Array) => void) | undefined
   #onClose: (() => void) | undefined
   #early: (() => void)[] = []
-  /** What it is called in the trace, and in what order it stays. */
+  /** The link's label in the trace, and the lane that keeps its frames in order. */
   readonly #lane: string
   readonly #frameLabel: string
 
@@ -72,7 +72,7 @@ class End implements Link {
     )
   }
 
-  /** What arrives at an end that is closed on its own side is lost; what comes before listen() waits. */
+  /** Drops a delivery if this end is closed, and buffers it if listen() has not been called yet. */
   #arrive(run: () => void): void {
     if (this.#closed) return
     if (this.#onFrame) run()
@@ -83,16 +83,16 @@ class End implements Link {
     const now = this.#timeline.clock.monotonic()
     const at = Math.max(now + this.#wire.latencyMs(this.#self.name, this.peer.name), this.#lastArrival + 0.001)
     this.#lastArrival = at
-    const place = { actor: this.peer.name, lane: this.#lane, frame }
+    const owner = { actor: this.peer.name, lane: this.#lane, frame }
     const run = () => {
       if (frame) this.#timeline.note(label, frame)
       if (this.other) arrive(this.other)
     }
-    this.#timeline.after(at - now, label, run, place)
+    this.#timeline.after(at - now, label, run, owner)
   }
 }
 
-/** Both ends of a link. */
+/** Creates a link and returns its two ends. */
 export function createSimLink(a: Address, b: Address, timeline: Timeline, wire: Wire): [Link, Link] {
   const ends: [End, End] = [new End(a, b, timeline, wire), new End(b, a, timeline, wire)]
   ends[0].other = ends[1]

@@ -1,26 +1,23 @@
-/**
- * A failing run made smaller: first its faults, then its schedule, each as long as the run still fails with the same kind of
- * message. What is left is what a person has to look at.
- */
-import type { Plan } from '../chaos/plan.js'
-import { shrinkPlan } from '../chaos/random-plan.js'
+/** Shrinks a failing run: first its faults, then its schedule. A smaller run is kept only if it fails with the same kind of message. */
+import type { Plan } from '../chaos/plan/plan.js'
+import { shrinkPlan } from '../chaos/plan/random-plan.js'
 import type { RunResult, RunSpec } from './run.js'
 import { formatDeviations, parseDeviations } from './schedule/script.js'
 import { shrink } from './schedule/shrink.js'
 
 export interface Minimized {
   readonly spec: RunSpec
-  /** Of the smallest run. */
+  /** The result of the smallest failing run. */
   readonly result: RunResult
-  /** Runs that were tried. */
+  /** The number of runs tried. */
   readonly tries: number
 }
 
-/** `failed` is the result of `spec`; `play` plays another one, at most `triesMax` times each for the faults and for the schedule. */
+/** `failed` is the result of `spec`. `run` is called at most `triesMax` times for the faults, and as often for the schedule. */
 export async function minimize(
   spec: RunSpec,
   failed: RunResult,
-  play: (spec: RunSpec) => Promise<RunResult>,
+  run: (spec: RunSpec) => Promise<RunResult>,
   triesMax = 80,
 ): Promise<Minimized> {
   let tries = 0
@@ -28,12 +25,12 @@ export async function minimize(
   const kind = kindOf(failed)
   const stillFails = async (candidate: RunSpec): Promise<boolean> => {
     tries++
-    const result = await play(candidate)
+    const result = await run(candidate)
     if (result.ok || kindOf(result) !== kind) return false
     smallest = { spec: candidate, result }
     return true
   }
-  // The strategy's decisions as they were: with fewer faults it would decide otherwise.
+  // First try the default schedule, because the strategy would decide differently once faults are removed.
   if (failed.deviations !== '' && spec.schedule === undefined) await stillFails({ ...spec, schedule: '' })
   if (failed.plan) {
     const withPlan = (plan: Plan): RunSpec => ({ ...smallest.spec, plan })
@@ -47,7 +44,7 @@ export async function minimize(
   return { ...smallest, tries }
 }
 
-/** What failed, without names and numbers: the invariant, or the first words. */
+/** Classifies a failure by the start of its message, usually the invariant's name, with numbers masked. */
 function kindOf({ message }: RunResult): string {
   return (/^[^:(]*/.exec(message.split('\n')[0] ?? '')?.[0] ?? '').replace(/\d+/g, 'N')
 }

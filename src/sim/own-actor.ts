@@ -1,13 +1,13 @@
-/** Actors that a scenario brings with it, supervised beside the cluster's own: one that is killed comes back. */
+/** Actors that a scenario adds to the cluster. They are supervised like the built-in actors, so they restart after a kill. */
 import { CodedError } from '../base/errors.js'
 import type { Behaviour } from '../kernel/behaviour.js'
 import type { StartSpec } from '../kernel/host.js'
 import type { Protocol } from '../kernel/protocol.js'
 import type { ChildSpec, SupervisorSpec } from '../kernel/supervision/child-spec.js'
-import type { Casting } from './host.js'
+import type { ActorBinding } from './host.js'
 
 export interface OwnActor {
-  /** Unique among all actors. */
+  /** Must be unique among all actors. */
   readonly name: string
   readonly behaviour: Behaviour<Protocol, undefined, undefined>
   /** The scenario starts it in a tree of its own, with `ownActorEntry` as its entry. */
@@ -20,7 +20,7 @@ export type Enter = <T>(run: () => T) => T
 /** The port that sends unhandled rejections to `handle` until `signal` aborts, for code that shares a thread. */
 export type RejectionScope = (signal: AbortSignal, handle: (error: unknown) => void, onTimer?: () => void) => Enter
 
-/** The same, but a real timer makes the run inconclusive: its callback runs outside the simulation, or never. */
+/** Wraps `scope` so that a real timer makes the run inconclusive: its callback would run outside the simulation, or never. */
 export function reportingTimers(scope: RejectionScope, owner: string, onUnchecked?: (reason: string) => void): RejectionScope {
   const onTimer = (): void => onUnchecked?.(`${owner} started a real timer, which a simulation does not wait for`)
   return (signal, handle) => scope(signal, handle, onTimer)
@@ -28,7 +28,7 @@ export function reportingTimers(scope: RejectionScope, owner: string, onUnchecke
 
 export const ownActorEntry = 'scenario'
 
-/** The same tree with these actors under a supervisor of their own, `scenario`. */
+/** Returns the tree with the actors added under a new supervisor named `scenario`. */
 export function withOwnActors(tree: SupervisorSpec, all: readonly OwnActor[] = []): SupervisorSpec {
   const actors = all.filter(({ startedByScenario }) => !startedByScenario)
   if (actors.length === 0) return tree
@@ -55,10 +55,10 @@ export function withOwnActors(tree: SupervisorSpec, all: readonly OwnActor[] = [
   return { ...tree, children: [...tree.children, own] }
 }
 
-/** What is played for one of them; undefined for whoever is not. */
-export function castOwnActor(spec: StartSpec, actors: readonly OwnActor[] = []): Casting | undefined {
+/** Returns the binding of a scenario's own actor, or undefined if `spec` is for another entry point. */
+export function bindOwnActor(spec: StartSpec, actors: readonly OwnActor[] = []): ActorBinding | undefined {
   if (spec.entry !== ownActorEntry) return undefined
   const actor = actors.find(({ name }) => name === spec.name)
   if (!actor) throw new CodedError('InvalidChildSpec', `Cannot start "${spec.name}": the scenario has no such actor`)
-  return { behaviour: actor.behaviour as unknown as Casting['behaviour'], ports: undefined }
+  return { behaviour: actor.behaviour as unknown as ActorBinding['behaviour'], ports: undefined }
 }

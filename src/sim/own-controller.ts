@@ -1,9 +1,9 @@
 /**
- * A user's reconcile function as an actor of the simulated world: caches of what it watches, a queue of requests, and one worker
- * that calls it, as controller-runtime does. It is killed and started again like every other actor, with empty caches.
+ * Runs a user's reconcile function as a simulated actor, in the way of controller-runtime: informer caches, a work queue and one worker.
+ * Like any actor it can be killed, and it restarts with empty caches.
  *
- * Its caches are filled as client-go fills them, by a list at resourceVersion 0: after a restart they may show the past, and always they
- * may be late. Its client reads the newest state.
+ * The informers list at resourceVersion 0, as in client-go. The caches can always lag, and after a restart they can go back in time. The
+ * client reads the latest state.
  */
 import { messageOf } from '../base/errors.js'
 import { programmingErrorOf } from '../base/programming-error.js'
@@ -57,14 +57,14 @@ export interface OwnController {
   readonly reconcile: Reconcile
 }
 
-/** Its role: who plays in the world by a scenario's leave is its administrator. */
+/** The `cluster` role gives a scenario's actors administrator rights. */
 const role = 'cluster'
 
-/** What a controller has done, as its actor's inspect() shows it. */
+/** A controller's progress, as returned by its actor's inspect(). */
 export interface ControllerProgress {
-  /** Over all its incarnations. */
+  /** The total over all incarnations. */
   reconciles: number
-  /** The keys whose last reconcile failed or has not returned, each with that fact in words. */
+  /** The keys whose last reconcile failed or has not returned, each with a description. */
   unfinished: Record<string, string>
 }
 
@@ -75,7 +75,7 @@ export function ownControllerActor(name: string, controller: OwnController, reje
     behaviour: {
       role,
       init(context) {
-        // A copy, because a killed incarnation's reconcile still runs to its end.
+        // Use a new object, because a killed incarnation's reconcile keeps running and updates the old one.
         progress = { reconciles: progress.reconciles, unfinished: Object.create(null) }
         const work = run(context, controller, progress, rejectionScope(context.signal, context.crash))
         return { inspect: () => ({ waiting: work.size, ...progress }), terminate: () => work.shutDown() }

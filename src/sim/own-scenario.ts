@@ -1,8 +1,9 @@
 /**
- * A user's own scenario: controllers as plain functions, what users ask of the cluster, and what must hold beside the invariants of every
- * Kubernetes cluster. What a user writes is checked here before anything starts. Guide: docs/guides/simulate.md.
+ * User-defined scenarios: controllers as plain functions, a workload, and invariants in addition to the built-in ones. The definition is
+ * validated before anything starts. See docs/guides/simulate.md.
  */
 import type { KubeObject } from '../api/meta/object.js'
+import { defined } from '../base/assert.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { Invariant } from '../chaos/invariants/invariant.js'
 import type { EndStateMask } from '../chaos/invariants/kubernetes/same-end-state.js'
@@ -10,31 +11,35 @@ import { type ExpectedCrash, problemOfExpectedCrashes } from './crash-watch.js'
 import { type RejectionScope, reportingTimers } from './own-actor.js'
 import { type OwnController, ownControllerActor } from './own-controller.js'
 import { awaitControllers, reportControllers } from './own-progress.js'
-import { playJudged } from './scenarios/judged.js'
+import type { ScenarioContext } from './scenario-context.js'
+import { runChecked } from './scenarios/checkers.js'
 import type { Scenario } from './scenarios/scenario.js'
-import type { Stagehand } from './stagehand.js'
 
 /** A user-defined scenario, for `troupe sim --scenario-file` and the functions of `troupe/sim`. */
 export interface OwnScenario {
   /** The name used in results. Default 'own'. */
   readonly name?: string
   /** 'api' (default) starts the store and an API server. 'cluster' adds the built-in controllers, the scheduler and nodes. */
+  readonly topology?: 'api' | 'cluster'
+  /** @deprecated Use `topology`. */
   readonly cast?: 'api' | 'cluster'
-  /** Number of nodes when `cast` is 'cluster'. Default 1. */
+  /** Number of nodes when `topology` is 'cluster'. Default 1. */
   readonly nodes?: number
   /** Number of store replicas. Default 3. */
   readonly replicas?: number
   /** Your controllers, keyed by actor name. */
   readonly controllers?: Readonly<Record<string, OwnController>>
-  /** The workload. Any request can fail, and a request with no response may still have taken effect. */
-  readonly play: (hand: Stagehand) => Promise<void>
+  /** The workload, which is required. Any request can fail, and a request with no response may still have taken effect. */
+  readonly run?: (sim: ScenarioContext) => Promise<void>
+  /** @deprecated Use `run`. */
+  readonly play?: (sim: ScenarioContext) => Promise<void>
   /** Checks the final state. Receives every object and returns one message per problem. */
   readonly finally?: (objects: readonly KubeObject[]) => readonly string[]
   /** Extra invariants to check throughout the run. */
   readonly invariants?: readonly Invariant[]
   /** Extra kinds and field paths to ignore when comparing the final state with the run without faults. */
   readonly mask?: { readonly kinds?: readonly string[]; readonly paths?: readonly string[] }
-  /** Length of the fault injection period in virtual milliseconds. `play` should finish within it. Default 5000. */
+  /** Length of the fault injection period in virtual milliseconds. `run` should finish within it. Default 5000. */
   readonly faultsMs?: number
   /** If it is set, any other crash fails the run. Otherwise only failed assertions and programming errors do. */
   readonly expectedCrashes?: readonly ExpectedCrash[]
@@ -42,11 +47,11 @@ export interface OwnScenario {
 
 const fields: ReadonlySet<string> = new Set<keyof OwnScenario>([
   'name',
-  'cast',
+  'topology',
   'nodes',
   'replicas',
   'controllers',
-  'play',
+  'run',
   'finally',
   'invariants',
   'mask',
@@ -54,18 +59,23 @@ const fields: ReadonlySet<string> = new Set<keyof OwnScenario>([
   'expectedCrashes',
 ])
 
+/** The deprecated fields, each with its replacement. */
+const deprecatedFields = { play: 'run', cast: 'topology' } as const
+
 const unscoped: RejectionScope = () => (run) => run()
 
-/** The scenario that can be played. Throws CodedError 'InvalidScenario' for what is none; `where` is told with it. */
+/** Validates a user's definition and converts it to a Scenario. Throws 'InvalidScenario', with `where` in the message. */
 export function ownScenario(value: unknown, where = 'the scenario', rejectionScope = unscoped): Scenario {
   const own = check(value, where)
-  const { name = 'own', cast = 'api', nodes = 1, replicas = 3, controllers = {}, play, invariants = [], mask, faultsMs = 5_000 } = own
-  const judges = own.finally ? [...invariants, atTheEnd(own.finally)] : invariants
+  const { name = 'own', nodes = 1, replicas = 3, controllers = {}, invariants = [], mask, faultsMs = 5_000 } = own
+  const workloadField = own.play ? 'play' : 'run'
+  const workload = defined(own[workloadField], 'a checked scenario has a workload')
+  const allInvariants = own.finally ? [...invariants, finalCheck(own.finally)] : invariants
   const endMask: Partial<EndStateMask> = mask ? { kinds: new Set(mask.kinds ?? []), paths: mask.paths ?? [] } : {}
   return {
     name,
     description: `${Object.keys(controllers).join(', ') || 'no controllers'}, ${where}`,
-    cast,
+    topology: own.cast ?? own.topology ?? 'api',
     nodes,
     replicas,
     directed: true,
@@ -75,32 +85,32 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
         ownControllerActor(actor, controller, reportingTimers(rejectionScope, `Controller "${actor}"`, onUnchecked)),
       ),
     expectedCrashes: own.expectedCrashes,
-    async play(hand, options) {
-      const { signal, crash } = hand.context
-      const scope = reportingTimers(rejectionScope, 'play()', options.onUnchecked)
-      const enter = scope(signal, (cause) => crash(new Error(`Unhandled rejection in play(): ${messageOf(cause)}`, { cause })))
+    async run(sim, options) {
+      const { signal, crash } = sim.context
+      const scope = reportingTimers(rejectionScope, `${workloadField}()`, options.onUnchecked)
+      const enter = scope(signal, (cause) => crash(new Error(`Unhandled rejection in ${workloadField}(): ${messageOf(cause)}`, { cause })))
       const names = Object.keys(controllers)
-      await playJudged(hand, options, {
-        work: () => enter(async () => play(hand)),
-        converged: () => awaitControllers(hand, names),
+      await runChecked(sim, options, {
+        work: () => enter(async () => workload(sim)),
+        converged: () => awaitControllers(sim, names),
         faultsMs,
         workload: false,
-        invariants: judges,
+        invariants: allInvariants,
         mask: endMask,
-        rests: true,
-      }).finally(() => reportControllers(hand, names, options))
+        mustBecomeIdle: true,
+      }).finally(() => reportControllers(sim, names, options))
     },
   }
 }
 
-function atTheEnd(judge: (objects: readonly KubeObject[]) => readonly string[]): Invariant {
+function finalCheck(findProblems: (objects: readonly KubeObject[]) => readonly string[]): Invariant {
   return {
     name: 'Finally',
     description: "The scenario's `finally` check passes.",
     source: 'the scenario',
     begin: () => ({
-      finish(world) {
-        const problems = judge(world.everything())
+      finish(cluster) {
+        const problems = findProblems(cluster.everything())
         if (!Array.isArray(problems))
           throw new TypeError('finally() must return a list of problems, empty if there are none, and cannot be async')
         return problems.length > 0 ? [{ objects: ['final state'], message: problems.join('; ') }] : []
@@ -113,19 +123,24 @@ function check(value: unknown, where: string): OwnScenario {
   const refuse = (why: string): never => {
     throw new CodedError('InvalidScenario', `Cannot run ${where}: ${why}`)
   }
-  if (typeof value !== 'object' || value === null) return refuse('it must be an object with a function `play`')
+  if (typeof value !== 'object' || value === null) return refuse('it must be an object with a function `run`')
   const scenario = value as Record<string, unknown>
-  const checkFields = (object: object, valid: readonly string[], of = ''): void => {
-    const unknown = Object.keys(object).find((field) => !valid.includes(field))
+  const checkFields = (object: object, valid: readonly string[], of = '', aliases: readonly string[] = []): void => {
+    const unknown = Object.keys(object).find((field) => !valid.includes(field) && !aliases.includes(field))
     if (unknown !== undefined) refuse(`unknown field "${unknown}"${of}; valid fields: ${valid.join(', ')}`)
   }
-  checkFields(scenario, [...fields])
+  checkFields(scenario, [...fields], '', Object.keys(deprecatedFields))
+  for (const [old, field] of Object.entries(deprecatedFields))
+    if (scenario[old] !== undefined && Object.hasOwn(scenario, field) && scenario[field] !== undefined)
+      refuse(`it sets both \`${field}\` and its deprecated name \`${old}\``)
   checkFields(scenario['mask'] ?? {}, ['kinds', 'paths'], ' of mask')
   const problem = problemOfExpectedCrashes(scenario['expectedCrashes'])
   if (problem) refuse(problem)
-  if (typeof scenario['play'] !== 'function') refuse('it must have a function `play(hand)` that runs the workload')
-  if (scenario['cast'] !== undefined && scenario['cast'] !== 'api' && scenario['cast'] !== 'cluster')
-    refuse(`cast must be "api" or "cluster", got ${JSON.stringify(scenario['cast'])}`)
+  if (typeof (scenario['play'] ?? scenario['run']) !== 'function')
+    refuse(`it must have a function \`${scenario['play'] === undefined ? 'run' : 'play'}(sim)\` that runs the workload`)
+  for (const field of ['topology', 'cast'])
+    if (scenario[field] !== undefined && scenario[field] !== 'api' && scenario[field] !== 'cluster')
+      refuse(`${field} must be "api" or "cluster", got ${JSON.stringify(scenario[field])}`)
   for (const field of ['nodes', 'replicas', 'faultsMs'])
     if (scenario[field] !== undefined && !(Number.isInteger(scenario[field]) && Number(scenario[field]) >= 1))
       refuse(`${field} must be a positive integer, got ${JSON.stringify(scenario[field])}`)

@@ -1,7 +1,7 @@
-import { formatPlan } from '../chaos/plan.js'
+import { formatPlan } from '../chaos/plan/plan.js'
 import type { RunSpec } from './run.js'
 
-/** The command that plays this run again. */
+/** Returns the command line that replays a run. */
 export function replayLine(spec: RunSpec): string {
   const { seed, scenario, scenarioFile, strategy, schedule, plan, targets = [], mutants = [] } = spec
   const words = ['troupe sim', `--seed ${quoted(seed)}`]

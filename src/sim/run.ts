@@ -1,42 +1,41 @@
 /**
- * One run as data: what is played, under which seed, in which order, with which faults. The same spec gives the same run,
- * byte for byte; what failed is told with the line that plays it again.
+ * Executes a RunSpec, which describes one run as data: its scenario, seed, schedule and faults. The same spec always gives the same run.
  */
 
 import { CodedError } from '../base/errors.js'
-import { type Plan, summarize } from '../chaos/plan.js'
+import { type Plan, summarize } from '../chaos/plan/plan.js'
 import { type Coverage, recordCoverage } from './coverage.js'
-import { playPoint, pointsIn } from './directed/explore.js'
+import { injectionPoints, runPoint } from './directed/explore.js'
 import type { Point } from './directed/points.js'
 import { byVariety } from './directed/variety.js'
-import { mutantOf } from './mutants.js'
-import { type Play, type Played, playScenario, type Surroundings } from './play.js'
-import { scenarioOf } from './scenarios/catalogue.js'
+import { mutantOf } from './mutants/catalog.js'
+import { type RunEnvironment, runScenario, type ScenarioOutcome, type ScenarioRun } from './run-scenario.js'
+import { scenarioOf } from './scenarios/catalog.js'
 import type { Scenario } from './scenarios/scenario.js'
 import { createScript, formatDeviations, parseDeviations, recorded } from './schedule/script.js'
 import { memberOf, scheduleOf } from './schedule/strategies.js'
 import type { Deviation, Schedule } from './schedule/strategy.js'
+import type { SimulationResult } from './simulation.js'
 import { type Swarm, swarmOf } from './swarm.js'
-import type { SimulationResult } from './world.js'
 
-/** Plain data: it travels to the threads of a sweep. */
+/** Plain data, so that a sweep can send it to other threads. */
 export interface RunSpec {
   readonly seed: string
   /** Default 'crashes'. */
   readonly scenario?: string | undefined
-  /** The module of a user's own scenario, in place of it; who plays the spec has it loaded (Surroundings.scenario). */
+  /** The path of a user's scenario module, instead of `scenario`. The caller loads it and passes it in RunEnvironment.scenario. */
   readonly scenarioFile?: string | undefined
   /** Default 'random'. */
   readonly strategy?: string | undefined
-  /** A schedule as formatDeviations() wrote it, in place of the strategy's decisions. */
+  /** A schedule in the format of formatDeviations(). It overrides the strategy's decisions. */
   readonly schedule?: string | undefined
-  /** The faults, in place of those that the seed draws. */
+  /** The faults to inject, instead of a random plan. */
   readonly plan?: Plan | undefined
-  /** Bugs on purpose, by name. Default none. */
+  /** The names of planted bugs to enable. Default: none. */
   readonly mutants?: readonly string[] | undefined
-  /** Of `directed:N`: whom its faults are about, names or roles. */
+  /** For `directed:N`, the names or roles of the actors to target. */
   readonly targets?: readonly string[] | undefined
-  /** Whether it is told what was delivered to whom. */
+  /** Whether to record coverage. */
   readonly coverage?: boolean | undefined
 }
 
@@ -48,7 +47,7 @@ export interface RunResult extends SimulationResult {
   readonly about?: string
   /** True if a step of the plan never took effect, or `unchecked` is set. */
   readonly inconclusive?: boolean
-  /** What was asked for but could not be injected or observed. Such a run has not failed, but is no pass either. */
+  /** What was requested but could not be injected or observed. Such a run has neither failed nor passed. */
   readonly unchecked?: readonly string[]
   /** Number of client operations checked. Absent if the scenario checks none. */
   readonly judged?: number
@@ -61,34 +60,34 @@ export interface RunResult extends SimulationResult {
   readonly coverage?: Coverage
 }
 
-/** Window of a schedule that is given as text: that of all strategies. */
+/** The reordering window of a replayed schedule. It must equal that of the strategies. */
 const windowMs = 5
 
 /**
- * Plays it. Rejects only with code 'InvalidOption', for a spec that means nothing, 'InvalidPlan', for a plan that cannot be carried out in this
- * scenario, and 'ReferenceFailed', for a directed one that has no points.
+ * Executes one run. Rejects only with code 'InvalidOption' for an invalid spec, 'InvalidPlan' for a plan that does not fit the scenario, or
+ * 'ReferenceFailed' if a directed run's reference run fails.
  */
-export async function playRun(spec: RunSpec, around: Surroundings): Promise<RunResult> {
+export async function executeRun(spec: RunSpec, environment: RunEnvironment): Promise<RunResult> {
   const { seed, plan, mutants, targets } = spec
-  const scenario = checkSpec(spec, around.scenario)
+  const scenario = checkSpec(spec, environment.scenario)
   const recorder = spec.coverage ? recordCoverage() : undefined
   const number = pointOf(spec.strategy)
   const swarm = spec.strategy === 'swarm' ? swarmOf(seed) : undefined
   const strategy = spec.strategy === 'portfolio' ? memberOf(seed) : (swarm?.strategy ?? spec.strategy ?? 'random')
   const schedule = recordedSchedule(spec, number === undefined ? strategy : 'random')
-  const common = { scenario, seed, mutants, schedule: schedule?.schedule, observer: recorder?.observer, recast: recorder?.recast }
-  let played: Played
+  const common = { scenario, seed, mutants, schedule: schedule?.schedule, observer: recorder?.observer, wrapBinding: recorder?.wrapBinding }
+  let outcome: ScenarioOutcome
   let about: string | undefined
   if (number === undefined) {
-    played = await playScenario({ ...common, ...drawn(swarm, plan) }, around)
-    about = swarm?.told
+    outcome = await runScenario({ ...common, ...swarmOverrides(swarm, plan) }, environment)
+    about = swarm?.description
   } else {
-    const point = await playPoint({ ...common, targets, number, plan }, around)
-    played = point
+    const point = await runPoint({ ...common, targets, number, plan }, environment)
+    outcome = point
     about = point.point?.about ?? 'no faults'
   }
-  const { result, chaos, judged, unchecked } = played
-  if (played.refused) throw played.refused
+  const { result, chaos, judged, unchecked } = outcome
+  if (outcome.refused) throw outcome.refused
   return {
     ...result,
     scenario: scenario.name,
@@ -97,18 +96,18 @@ export async function playRun(spec: RunSpec, around: Surroundings): Promise<RunR
     ...(chaos?.verdict.outcome === 'inconclusive' || unchecked.length > 0 ? { inconclusive: true } : {}),
     ...(unchecked.length > 0 ? { unchecked } : {}),
     ...(judged === undefined ? {} : { judged }),
-    ...(played.plan ? { plan: played.plan, faults: summarize(played.plan) } : {}),
+    ...(outcome.plan ? { plan: outcome.plan, faults: summarize(outcome.plan) } : {}),
     deviations: formatDeviations(schedule?.deviations ?? []),
     ...(recorder ? { coverage: recorder.coverage(chaos) } : {}),
   }
 }
 
-/** Throws 'InvalidOption' for a spec that means nothing, before anything starts. */
+/** Validates a spec and returns its scenario. Throws 'InvalidOption'. */
 export function checkSpec({ seed, scenario, strategy = 'random', schedule, plan, mutants = [] }: RunSpec, own?: Scenario): Scenario {
   const found = own ?? scenarioOf(scenario ?? 'crashes')
   for (const name of mutants) mutantOf(name)
   if (schedule !== undefined) parseDeviations(schedule)
-  // One without steps asks for no more than there is.
+  // A plan without steps is harmless.
   if (found.takesNoPlan && plan && plan.steps.length > 0)
     throw new CodedError(
       'InvalidOption',
@@ -122,15 +121,15 @@ export function checkSpec({ seed, scenario, strategy = 'random', schedule, plan,
 }
 
 /**
- * The points of a spec, for `directed:1` and so on, the most telling first. Throws 'InvalidOption' for a scenario without points and for targets
- * that mean nobody, 'ReferenceFailed' when the run fails without faults, 'NotDeterministic' when the seed does not decide it, and
- * 'NoPoints' when there is nothing to test.
+ * Returns the injection points of a spec, ordered by variety. Throws 'InvalidOption' if the scenario does not support directed exploration
+ * or a target matches no writer, 'ReferenceFailed' if the run fails without faults, 'NotDeterministic' if two runs with the same seed
+ * differ, and 'NoPoints' if there is nothing to test.
  */
-export async function directedPoints(spec: RunSpec, around: Surroundings): Promise<readonly Point[]> {
-  const scenario = checkSpec(spec, around.scenario)
+export async function directedPoints(spec: RunSpec, environment: RunEnvironment): Promise<readonly Point[]> {
+  const scenario = checkSpec(spec, environment.scenario)
   const { seed, targets, mutants } = spec
-  const { points, hash } = await pointsIn({ seed, scenario, targets, mutants }, around)
-  const again = await playPoint({ seed, scenario, mutants, number: 0 }, around)
+  const { points, hash } = await injectionPoints({ seed, scenario, targets, mutants }, environment)
+  const again = await runPoint({ seed, scenario, mutants, number: 0 }, environment)
   if (again.result.hash !== hash)
     throw new CodedError(
       'NotDeterministic',
@@ -144,8 +143,8 @@ export async function directedPoints(spec: RunSpec, around: Surroundings): Promi
   return byVariety(points)
 }
 
-/** The point's number in `directed:N`; undefined of another strategy. */
-export function pointOf(strategy: string | undefined): number | undefined {
+/** Returns N for `directed:N`, and undefined for another strategy. */
+function pointOf(strategy: string | undefined): number | undefined {
   const found = /^directed:(\d+)$/.exec(strategy ?? '')
   if (found) return Number(found[1])
   if (strategy === 'directed' || strategy === 'exhaustive')
@@ -155,9 +154,9 @@ export function pointOf(strategy: string | undefined): number | undefined {
   return undefined
 }
 
-function drawn(swarm: Swarm | undefined, plan: Plan | undefined): Pick<Play, 'world' | 'options'> {
+function swarmOverrides(swarm: Swarm | undefined, plan: Plan | undefined): Pick<ScenarioRun, 'settings' | 'options'> {
   if (!swarm) return { options: { plan } }
-  return { world: { nodes: swarm.nodes, wire: swarm.wire }, options: { plan, draw: swarm.draw } }
+  return { settings: { nodes: swarm.nodes, wire: swarm.wire }, options: { plan, draw: swarm.draw } }
 }
 
 function recordedSchedule(spec: RunSpec, strategy: string): { schedule: Schedule; deviations: readonly Deviation[] } | undefined {

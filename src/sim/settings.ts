@@ -1,8 +1,8 @@
-/** Settings of actors in a supervision tree, changed for a simulation; the tree itself is pure data (cluster/topology.ts). */
+/** Overrides actor settings in a supervision tree, which is plain data (cluster/topology/topology.ts). */
 import type { StartSpec } from '../kernel/host.js'
 import type { ChildSpec, SupervisorSpec } from '../kernel/supervision/child-spec.js'
 
-/** The same tree, with what `more` gives for a worker added to its settings. */
+/** Returns a copy of the tree in which the result of `more` is merged into each worker's config. */
 export function withSettings(tree: SupervisorSpec, more: (start: StartSpec) => object | undefined): SupervisorSpec {
   const change = (child: ChildSpec): ChildSpec => {
     if (child.type === 'supervisor') return withSettings(child, more)

@@ -1,25 +1,25 @@
 /**
- * Swarm testing (Groce et al., ISSTA 2012): each seed first draws what the run is made of, and only then the run. Which kinds of faults
- * there are at all, how many, on how many nodes, how slow the network is, who comes first: a run with everything on hides what a
- * run with little shows, because faults undo each other.
+ * Swarm testing (Groce et al., ISSTA 2012). Each seed first selects a configuration: the fault types, the number of faults and nodes, the
+ * network latency and the scheduling strategy. Faults can mask each other, so runs with few of them find bugs that runs with all of them
+ * miss.
  */
 import { createRandom } from '../base/random.js'
-import { parsePlan } from '../chaos/parse-plan.js'
-import type { Plan } from '../chaos/plan.js'
-import { type RandomPlanOptions, randomPlan, safeKinds } from '../chaos/random-plan.js'
+import { parsePlan } from '../chaos/plan/parse-plan.js'
+import type { Plan } from '../chaos/plan/plan.js'
+import { type RandomPlanOptions, randomPlan, safeKinds } from '../chaos/plan/random-plan.js'
 import type { WireSettings } from './link.js'
 
 export interface Swarm {
-  /** The strategy of the schedule. */
+  /** The scheduling strategy. */
   readonly strategy: string
   readonly nodes: number
   readonly wire: WireSettings
   readonly draw: (options: RandomPlanOptions) => Plan
-  /** The same in words. */
-  readonly told: string
+  /** A one-line description of the configuration. */
+  readonly description: string
 }
 
-/** What this seed is made of. */
+/** Returns the configuration for a seed. */
 export function swarmOf(seed: string): Swarm {
   const random = createRandom(`swarm/${seed}`)
   const strategy = random.pick([
@@ -40,6 +40,6 @@ export function swarmOf(seed: string): Swarm {
     const { seed: planSeed, durationMs = 20_000 } = options
     return parsePlan({ name: `calm-${planSeed}`, stage: 'sim', seed: planSeed, duration: durationMs, steps: [] })
   }
-  const told = `${strategy}, ${nodes} nodes, ${on.size} of ${safeKinds.length} fault types, at most ${stepsMax} steps`
-  return { strategy, nodes, wire, draw, told }
+  const description = `${strategy}, ${nodes} nodes, ${on.size} of ${safeKinds.length} fault types, at most ${stepsMax} steps`
+  return { strategy, nodes, wire, draw, description }
 }

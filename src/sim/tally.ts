@@ -7,7 +7,7 @@ interface Run {
   readonly unchecked?: readonly string[] | undefined
 }
 
-/** It did not fail, but had a crash that nobody declared. */
+/** Reports whether a run passed but had an undeclared crash. */
 export const hasCrashed = ({ ok, crashes = [] }: Run): boolean => ok && crashes.some(({ expected }) => !expected)
 
 export const isInconclusive = ({ ok, unchecked = [] }: Run): boolean => ok && unchecked.length > 0

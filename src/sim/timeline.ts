@@ -1,149 +1,138 @@
 /**
- * Virtual time and the order of everything: what is to happen, by time and, at the same time, by a number drawn from the seed
- * (agenda.ts). A schedule may let what is due a little later come first (schedule/strategy.ts). One thing happens, all
- * promise callbacks it set free run, then the next: a run is decided by the seed and the schedule alone. The hash is over all that happened, in order, with its time and, for messages, its bytes:
- * equal hashes mean equal runs.
+ * Virtual time and the simulator's event loop. Events run in time order, with ties broken by the seed (event-queue.ts), unless a schedule
+ * reorders them (schedule/strategy.ts). All promise callbacks run between two events, so the seed and the schedule fully determine a run.
+ *
+ * The timeline hashes every event in order, with its time and any frame. Equal hashes mean equal runs.
  */
 import type { Clock, Timer } from '../base/clock.js'
 import { createRandom, type Random } from '../base/random.js'
-import { createAgenda, type Happening } from './agenda.js'
+import { createEventQueue, type ScheduledEvent } from './event-queue.js'
 import type { Candidate, Schedule } from './schedule/strategy.js'
 
-/** Whose happening something is. */
-export interface Place {
-  /** The actor it happens to. */
+/** Attributes an event to an actor and a lane. */
+interface EventOwner {
+  /** The actor that the event belongs to. */
   readonly actor: string
-  /** What shares a lane stays in order, whatever the schedule. */
+  /** Events in the same lane run in order under every schedule. */
   readonly lane: string
-  /** Of a message: its bytes. */
+  /** The frame, if the event delivers a message. */
   readonly frame?: Uint8Array | undefined
 }
 
-/** What may happen next. */
+/** The events that can run next. */
 export interface Upcoming {
-  /** As a strategy would be shown them, in the order in which they are due; several are a decision. */
+  /** The candidates as a strategy would see them, earliest first. */
   readonly candidates: readonly Candidate[]
-  /** The decision it would be, counted from 0: the step of a Deviation. */
+  /** The number of the next decision, from 0. It is the `step` of a Deviation. */
   readonly decision: number
 }
 
 export interface Timeline {
   readonly clock: Clock
-  /** The same time; its timers are this actor's. */
+  /** Returns a clock with the same time, whose timers belong to this actor. */
   clockOf(actor: string): Clock
   readonly random: Random
-  /** Something that happens `delayMs` from now; `label` names it in the trace. */
-  after(delayMs: number, label: string, run: () => void, place?: Place): Timer
-  /** Puts what happens into the trace. */
+  /** Schedules an event `delayMs` from now. `label` names it in the trace. */
+  after(delayMs: number, label: string, run: () => void, owner?: EventOwner): Timer
+  /** Adds an entry to the hash and reports it to `onNote`. */
   note(label: string, bytes?: Uint8Array): void
   /**
-   * Lets things happen until `done` holds; false when `virtualMs` went by first, `events` happened, or nothing is left
-   * to happen. `choice` makes the first decision in place of the schedule: the index of one of upcoming().
+   * Runs events until `done` returns true. Resolves to false if `virtualMs` passes, `events` have run, or the queue is empty first.
+   * `choice`, an index into upcoming().candidates, overrides the schedule's first decision.
    */
   run(
     done: () => boolean,
     bounds: { readonly virtualMs: number; readonly events?: number; readonly choice?: number | undefined },
   ): Promise<boolean>
-  /** For who steps; a timeline without a schedule has no decisions, and shows what is due first alone. */
+  /** For the stepper. Without a schedule there are no decisions, and the earliest event is the only candidate. */
   upcoming(): Upcoming
   /** 16 hexadecimal digits. */
   hash(): string
   readonly events: number
-  /** Notes of the trace from now on, for who wants to read along. */
+  /** Called with every note. */
   onNote?: (at: number, label: string, bytes?: Uint8Array) => void
 }
 
-/** When every simulated world begins: 2026-01-01T00:00:00Z. */
+/** The start time of every simulation: 2026-01-01T00:00:00Z. */
 const epochMs = 1_767_225_600_000
 
-/** Calls `run` when all promise callbacks that can run have run. The composition root brings it: it is a feature of the machine's event loop. */
+/** Calls `run` after all pending promise callbacks have run. The caller supplies it, because it depends on the platform's event loop. */
 export type Turn = (run: () => void) => void
 
-export function createTimeline({
-  seed,
-  turn,
-  schedule,
-}: {
+export interface TimelineOptions {
   readonly seed: number | string
   readonly turn: Turn
   readonly schedule?: Schedule | undefined
-}): Timeline {
+}
+
+export function createTimeline({ seed, turn, schedule }: TimelineOptions): Timeline {
   const random = createRandom(`timeline/${seed}`)
   const order = random.fork('order')
-  const agenda = createAgenda(schedule)
+  const queue = createEventQueue(schedule)
   const hash = createTraceHash()
   let now = 0
   let sequence = 0
   let events = 0
 
-  const after = (delayMs: number, label: string, run: () => void, place?: Place): Timer => {
-    const happening: Happening = {
+  const after = (delayMs: number, label: string, run: () => void, owner?: EventOwner): Timer => {
+    const event: ScheduledEvent = {
       at: now + Math.max(0, delayMs),
       tie: order.uint32(),
       sequence: sequence++,
       label,
-      actor: place?.actor ?? '',
-      lane: place?.lane,
-      frame: place?.frame,
+      actor: owner?.actor ?? '',
+      lane: owner?.lane,
+      frame: owner?.frame,
       run,
     }
-    agenda.push(happening)
+    queue.push(event)
     return {
       cancel() {
-        happening.run = undefined
+        event.run = undefined
       },
     }
   }
-  /** Lets the next thing happen; whether `done` holds, when it does or nothing is left to happen. */
-  const happenNext = (done: () => boolean, until: number, stopAt: number): boolean | undefined => {
+  /** Runs the next event and returns undefined. Returns true if `done` holds, and false if a bound is reached or the queue is empty. */
+  const runNext = (done: () => boolean, until: number, stopAt: number): boolean | undefined => {
     while (!done()) {
-      const first = agenda.peek()
+      const first = queue.peek()
       if (!first || first.at > until || events >= stopAt) return false
-      const happening = agenda.take()
-      if (!happening?.run) continue
-      // What was put off happens now.
-      now = Math.max(now, happening.at)
+      const event = queue.take()
+      if (!event?.run) continue
+      // Time never goes back, so an event that the schedule postponed runs late.
+      now = Math.max(now, event.at)
       events++
-      timeline.note(happening.label)
-      happening.run()
+      timeline.note(event.label)
+      event.run()
       return undefined
     }
     return true
   }
-  const createClock = (label: string, place: Place | undefined): Clock => ({
-    now: () => epochMs + Math.floor(now),
-    monotonic: () => now,
-    after: (delayMs, run) => after(delayMs, label, run, place),
-    every(periodMs, run) {
-      let timer: Timer
-      const tick = () => {
-        timer = after(periodMs, label, tick, place)
-        run()
-      }
-      timer = after(periodMs, label, tick, place)
-      return { cancel: () => timer.cancel() }
-    },
-  })
+  const clockFor = (label: string, owner?: EventOwner): Clock =>
+    createClock(
+      () => now,
+      (delayMs, run) => after(delayMs, label, run, owner),
+    )
   const timeline: Timeline = {
     random,
     after,
-    clock: createClock('timer', undefined),
-    clockOf: (actor) => createClock(`${actor} timer`, { actor, lane: `${actor} timers` }),
+    clock: clockFor('timer'),
+    clockOf: (actor) => clockFor(`${actor} timer`, { actor, lane: `${actor} timers` }),
     note(label, bytes) {
       hash.add(now, label, bytes)
       timeline.onNote?.(now, label, bytes)
     },
-    upcoming: () => ({ candidates: agenda.candidates(), decision: agenda.decisions() }),
+    upcoming: () => ({ candidates: queue.candidates(), decision: queue.decisions() }),
     async run(done, { virtualMs, events: eventsMax = Number.POSITIVE_INFINITY, choice }) {
       const until = now + virtualMs
       const stopAt = events + eventsMax
       await new Promise<void>(turn)
-      agenda.force(choice)
-      // Called back for each happening, not awaited: promises would cost as much as all the rest that a happening takes here.
+      queue.force(choice)
+      // Use callbacks instead of await: a promise per event would cost as much as the rest of this loop.
       return new Promise((resolve, reject) => {
         const next = (): void => {
           try {
-            const outcome = happenNext(done, until, stopAt)
+            const outcome = runNext(done, until, stopAt)
             if (outcome === undefined) turn(next)
             else resolve(outcome)
           } catch (error) {
@@ -161,7 +150,25 @@ export function createTimeline({
   return timeline
 }
 
-/** FNV-1a in two 32-bit lanes: not for secrets, only to tell runs apart. */
+/** Builds a Clock on virtual time and a function that schedules one event. */
+function createClock(monotonic: () => number, after: Clock['after']): Clock {
+  return {
+    now: () => epochMs + Math.floor(monotonic()),
+    monotonic,
+    after,
+    every(periodMs, run) {
+      let timer: Timer
+      const tick = () => {
+        timer = after(periodMs, tick)
+        run()
+      }
+      timer = after(periodMs, tick)
+      return { cancel: () => timer.cancel() }
+    },
+  }
+}
+
+/** A non-cryptographic hash for comparing runs: FNV-1a in two 32-bit lanes. */
 function createTraceHash(): { add(at: number, label: string, bytes?: Uint8Array): void; text(): string } {
   let a = 0x811c9dc5
   let b = 0x01000193
@@ -171,14 +178,14 @@ function createTraceHash(): { add(at: number, label: string, bytes?: Uint8Array)
     b = Math.imul(b ^ (word + 0x9e3779b9), 0x85ebca6b)
     b ^= b >>> 13
   }
-  // Four bytes a step: frames are most of what is hashed.
+  // Mix four bytes at a time, because frames are most of the input.
   const addBytes = (bytes: Uint8Array): void => {
     const whole = bytes.length & ~3
     for (let i = 0; i < whole; i += 4)
       mix((bytes[i] as number) | ((bytes[i + 1] as number) << 8) | ((bytes[i + 2] as number) << 16) | ((bytes[i + 3] as number) << 24))
     for (let i = whole; i < bytes.length; i++) mix(bytes[i] as number)
   }
-  // A run has few labels, and each of them a million times.
+  // Cache the hashes of labels: a run has few distinct labels and repeats them very often.
   const labels = new Map<string, number>()
   const wordOf = (label: string): number => {
     let word = 0x811c9dc5

@@ -1,6 +1,6 @@
 /**
- * The behaviour of one store replica: checks what it is asked, waits for what the answer needs, and answers from the
- * key space. All state is in replica.ts.
+ * The actor of one store replica. It opens the replica (replica.ts), which holds all state, and maps StoreProtocol messages to the store
+ * service (service.ts).
  */
 import { codeOf } from '../base/errors.js'
 import type { Behaviour } from '../kernel/behaviour.js'
@@ -10,22 +10,20 @@ import { startCompactor } from './compactor.js'
 import { type EtcdListener, replicaSettings, type StoreReplicaConfig } from './config.js'
 import type { Disk } from './disk.js'
 import { createFaultyDisk } from './faults/faulty-disk.js'
-import { mutatedRange } from './mutants.js'
 import { openReplica } from './open-replica.js'
 import type { PeerMessage } from './peer-message.js'
 import type { StoreProtocol } from './protocol.js'
 import type { RaftProbe } from './raft-probe.js'
-import { joinInstead, joiningInstance } from './repair/join-instead.js'
 import { createMemberOperations } from './repair/member-operations.js'
+import { joiningInstance, rejoinOrThrow } from './repair/rejoin.js'
 import { Replica } from './replica.js'
 import { createStoreService, type StoreService } from './service.js'
 
-/** What a replica needs besides its context. */
 export interface StorePorts {
   openDisk(directory: string): Promise<Disk>
-  /** Absent where nobody can look inside. */
+  /** Lets the simulator observe Raft. Absent on threads. */
   readonly probe?: RaftProbe
-  /** Serves etcd's API; absent where there are no sockets. What it needs is loaded when it is called. */
+  /** Serves etcd's API, loading the code on first use. Absent where there are no sockets. */
   serveEtcd?(context: Context, service: StoreService, listener: EtcdListener): Promise<{ close(): Promise<void> }>
 }
 
@@ -35,7 +33,7 @@ export const storeActor: Behaviour<StoreProtocol, StoreReplicaConfig, StorePorts
     const settings = replicaSettings(config)
     const { faults, clock, random } = context
     const disk = createFaultyDisk(await ports.openDisk(settings.directory), { faults, clock, random })
-    const replica = await openReplica(context, settings, disk, ports.probe).catch((error) => joinInstead(context, settings, disk, error))
+    const replica = await openReplica(context, settings, disk, ports.probe).catch((error) => rejoinOrThrow(context, settings, disk, error))
     if (!(replica instanceof Replica)) return joiningInstance(replica)
     const operations = createMemberOperations(context, settings, replica)
     const service = createStoreService(context, settings, replica, operations)
@@ -49,13 +47,13 @@ export const storeActor: Behaviour<StoreProtocol, StoreReplicaConfig, StorePorts
     const etcd = settings.etcd && (await ports.serveEtcd?.(context, service, settings.etcd))
     return {
       calls: {
-        range: (params) => service.range(mutatedRange(settings.mutants, params)),
-        // Flat transactions have flat results.
+        range: (params) => service.range(params),
+        // A transaction without nesting has a result without nesting.
         txn: (params) => service.txn(params) as Promise<StoreProtocol['calls']['txn']['result']>,
         async readRevision(_params, { from }) {
           await replica.readBarrier()
           const { revision } = replica.keyspace
-          // Who asks how far the store is wants its watches to get there.
+          // The caller will probably wait for its watches to reach this revision, so send them a progress notification.
           queueMicrotask(() => replica.watches.progress(from.name))
           return { revision }
         },

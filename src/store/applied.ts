@@ -1,19 +1,19 @@
-/** How far the log has been applied, and what that has made: the key space with all beside it, and who the members are. */
+/** The applied state of a replica: the last applied log position, and the state machine and membership at that position. */
 import { assert } from '../base/assert.js'
 import type { ConfState, Entry, InstallSnapshot } from '../raft/types.js'
 import type { StoreState } from './state.js'
 import type { SnapshotMarker } from './wal.js'
 
-/** What an entry costs in memory besides its data. */
+/** The estimated memory overhead of a log entry, in bytes. */
 const entryCost = 256
 
 export class Applied {
   state: StoreState
   members: ConfState
-  /** Of the last entry that was applied. Terms never go back in a log, so it is the highest of them. */
+  /** The index and term of the last applied entry. Terms never decrease along a log. */
   index: number
   term: number
-  /** Memory of the entries applied since the last snapshot, in bytes; infinite when one is asked for. */
+  /** The memory used by entries applied since the last snapshot. Set to infinity to force a snapshot. */
   bytesSinceSnapshot = 0
 
   constructor(state: StoreState, members: ConfState, snapshot: SnapshotMarker | undefined) {
@@ -23,21 +23,21 @@ export class Applied {
     this.term = snapshot?.term ?? 0
   }
 
-  /** Whether this entry, which must be the next one, is the first of its term. */
-  begins(entry: Entry): boolean {
+  /** Advances to the term of the next entry. Returns whether that entry is the first of its term. */
+  startsTerm(entry: Entry): boolean {
     assert(entry.index === this.index + 1, `entry ${entry.index} is applied after ${this.index}`)
     if (entry.term <= this.term) return false
     this.term = entry.term
     return true
   }
 
-  /** The entry has been applied. */
-  passed(entry: Entry): void {
+  /** Records that an entry has been applied. */
+  advance(entry: Entry): void {
     this.index = entry.index
     this.bytesSinceSnapshot += entry.data.length + entryCost
   }
 
-  /** All of it is a snapshot's now. */
+  /** Replaces the applied state with a snapshot's. */
   replace(state: StoreState, { index, term, members }: InstallSnapshot['snapshot']): void {
     this.state = state
     this.index = index

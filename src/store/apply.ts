@@ -1,6 +1,6 @@
 /**
- * A committed entry becomes a change of the state and the answers to those who asked for it. A pure function of the
- * state and the entry: every replica that applies the same log comes to the same state.
+ * The store's state machine. Applying a committed entry updates the state and yields one outcome per command. The result depends only on
+ * the state and the entry, so replicas that apply the same log reach the same state.
  */
 import { unreachable } from '../base/assert.js'
 import { CodedError } from '../base/errors.js'
@@ -12,18 +12,18 @@ import { applyTxn } from './mvcc/txn.js'
 import type { Alarm, NestedOperation, NestedTxn, NestedTxnResult, StoreErrorCode } from './protocol.js'
 import type { StoreState } from './state.js'
 
-/** What became of one command: its answer, or the refusal that is its answer. */
+/** The result of one command, or its rejection. */
 export type Outcome =
   | { readonly type: 'txn'; readonly result: NestedTxnResult }
   | { readonly type: 'compact'; readonly revision: number }
-  /** Done; the revision of the key space then. */
+  /** Success, with the keyspace's revision after the command. */
   | { readonly type: 'done'; readonly revision: number }
   /** The alarms that were raised or disarmed. */
   | { readonly type: 'alarm'; readonly alarms: readonly Alarm[] }
   | { readonly type: 'refused'; readonly error: CodedError }
 
-/** Refusals that are answers: they follow from the state, and are the same on every replica. */
-const answers: ReadonlySet<string> = new Set<StoreErrorCode>([
+/** Errors that are normal outcomes of a command. They follow from the state, so every replica gets the same ones. */
+const expectedErrors: ReadonlySet<string> = new Set<StoreErrorCode>([
   'Compacted',
   'FutureRevision',
   'LeaseNotFound',
@@ -39,21 +39,21 @@ export interface AppliedBatch {
   readonly outcomes: readonly Outcome[]
 }
 
-/** Applies a normal entry; undefined for an empty one, a new leader's first. Throws code 'DataCorrupt' for what no replica wrote. */
+/** Applies a normal entry. Returns undefined for the empty entry of a new leader. Throws code 'DataCorrupt' if it cannot be decoded. */
 export function applyEntry(state: StoreState, { data }: Entry): AppliedBatch | undefined {
   if (data.length === 0) return undefined
   const reader = new ByteReader(data)
   const id = decodeBatchId(reader)
   const outcomes: Outcome[] = []
-  while (!reader.done) outcomes.push(applyOrRefuse(state, decodeCommand(reader)))
+  while (!reader.done) outcomes.push(applyOrReject(state, decodeCommand(reader)))
   return { id, outcomes }
 }
 
-function applyOrRefuse(state: StoreState, command: Command): Outcome {
+function applyOrReject(state: StoreState, command: Command): Outcome {
   try {
     return applyCommand(state, command)
   } catch (error) {
-    if (error instanceof CodedError && answers.has(error.code)) return { type: 'refused', error }
+    if (error instanceof CodedError && expectedErrors.has(error.code)) return { type: 'refused', error }
     throw error
   }
 }
@@ -102,13 +102,12 @@ function applyAlarm(state: StoreState, { action, member, alarm }: Command & { ty
   return alarm ? state.raise({ member, type: alarm }) : []
 }
 
-/** Whether a transaction may write more than it frees (etcd's quota: a transaction without puts costs nothing). */
+/** Whether a transaction counts against the quota. As in etcd, one without puts does not. */
 export function takesSpace({ success, failure }: NestedTxn): boolean {
   const puts = (one: NestedOperation): boolean => one.type === 'put' || (one.type === 'txn' && takesSpace(one))
   return success.some(puts) || failure.some(puts)
 }
 
-/** Code 'NoSpace'. */
 export function noSpace(): CodedError {
   return new CodedError('NoSpace', 'etcdserver: mvcc: database space exceeded')
 }

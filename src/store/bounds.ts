@@ -1,30 +1,30 @@
-/** The store's bounds, units in the name. Those with a counterpart in etcd have its value unless said otherwise. */
+/** The store's limits. Each name includes its unit. Limits that etcd also has use etcd's value unless noted. */
 import { assert } from '../base/assert.js'
 import { limits } from '../base/limits.js'
 
 export const bounds = {
-  /** Operations of one transaction (etcd --max-txn-ops). */
+  /** Operations per transaction (etcd --max-txn-ops). */
   txnOperationsMax: 128,
-  /** Keys and values of one request. etcd's default is 1.5 MiB; an API server's largest body (3 MiB) must fit. */
+  /** Total size of a request's keys and values. etcd's default is 1.5 MiB, but the API server's largest body (3 MiB) must fit. */
   requestBytesMax: 4 * 1024 * 1024,
-  /** A key. etcd has no bound of its own for it. */
+  /** etcd has no separate limit for keys. */
   keyBytesMax: 4096,
-  /** Keys and values in one answer to a range; what is over it is left to the next page (`more`). */
+  /** Total size of the keys and values in one range response. The rest is left for the next page (`more`). */
   rangeBytesMax: 4 * 1024 * 1024,
-  /** Transactions in one Raft entry, and the bytes at which it takes no more. */
+  /** A batch, which becomes one Raft entry, is closed at this many commands or bytes. */
   batchCommandsMax: 512,
   batchBytesMax: 256 * 1024,
-  /** Events and bytes at which a watch item is sent; a single larger revision is sent whole. */
+  /** A watch item is sent at this many events or bytes. A larger revision is never split. */
   watchItemEventsMax: 512,
   watchItemBytesMax: 1024 * 1024,
-  /** Revisions a watcher that catches up looks through before others get their turn. */
+  /** Revisions that a lagging watcher scans before it yields to others. */
   watchScanRevisionsMax: 20_000,
-  /** Revisions whose memory is let go at a time after a compaction: some milliseconds' work, every tick. */
+  /** Compacted revisions that are freed per tick, which takes a few milliseconds. */
   trimRevisionsMax: 2_000,
-  /** One block of a snapshot: its bytes, and the keys that are looked at for it. */
+  /** The target size of a snapshot block, and the maximum number of keys scanned for one. */
   snapshotBlockBytes: 256 * 1024,
   snapshotKeysMax: 4_096,
-  /** Messages to a peer in one cast, by the bytes of their entries. */
+  /** Total size of the entries in one cast to a peer. */
   castBytesMax: 4 * 1024 * 1024,
 } as const
 

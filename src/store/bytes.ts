@@ -1,13 +1,13 @@
 /**
- * Writes and reads the store's own binary forms: log commands, WAL records, snapshot blocks. Unsigned integers are
- * LEB128 varints up to 2^53, texts are the bytes of mvcc/key-order.ts (UTF-8) behind their length. Not msgpack: these bytes are kept for years and
- * compared between replicas, so their form is fixed here and versioned by whoever uses it.
+ * The primitives of the store's binary formats: log commands, WAL records and snapshot blocks. Unsigned integers are LEB128 varints below
+ * 2^53. Strings are length-prefixed UTF-8, as mvcc/key-order.ts encodes it. msgpack is not used, because these bytes are stored for years
+ * and compared between replicas. This encoding is fixed, and each format has its own version number.
  */
 import { assert } from '../base/assert.js'
 import { CodedError } from '../base/errors.js'
 import { bytesOfKey, keyOfBytes } from './mvcc/key-order.js'
 
-/** Grows as it is written to; finish() gives the bytes and starts anew. */
+/** A growable buffer. finish() returns the bytes and resets it. */
 export class ByteWriter {
   #bytes: Uint8Array<ArrayBuffer>
   #size = 0
@@ -61,20 +61,20 @@ export class ByteWriter {
     }
   }
 
-  /** Bytes behind their length. */
+  /** Writes length-prefixed bytes. */
   blob(value: Uint8Array): void {
     this.uint(value.length)
     this.raw(value)
   }
 
-  /** Bytes as they are. */
+  /** Writes bytes without a length. */
   raw(value: Uint8Array): void {
     this.#room(value.length)
     this.#bytes.set(value, this.#size)
     this.#size += value.length
   }
 
-  /** All that was written, in a buffer of its own. */
+  /** Returns a copy of the written bytes and resets the writer. */
   finish(): Uint8Array<ArrayBuffer> {
     const bytes = this.#bytes.slice(0, this.#size)
     this.#size = 0
@@ -90,7 +90,7 @@ export class ByteWriter {
   }
 }
 
-/** Reads what ByteWriter wrote. Everything throws code 'DataCorrupt' at the end of the bytes. */
+/** Reads ByteWriter's output. Reading past the end throws code 'DataCorrupt'. */
 export class ByteReader {
   readonly #bytes: Uint8Array
   #at: number

@@ -1,17 +1,17 @@
 /**
- * The store as its users see it: one key space, whichever replica answers. Follows replicas as they die and return,
- * repeats what is safe to repeat, and tells what is not known.
+ * The client that other actors use to reach the store. It fails over between replicas, retries what is safe to retry, and reports writes
+ * whose outcome is unknown.
  *
- * It stays with the replica that answered last and goes on to the next one in the list when that fails or falls silent
- * (hearing.ts), so that all of one user's calls and watches are at one place, whose progress they share.
+ * It sticks to one replica until that fails or stops responding (failure-detector.ts), then moves to the next. A user's calls and watches
+ * therefore go to the same replica and see the same progress.
  */
 import { sleep } from '../base/clock.js'
 import { codeOf } from '../base/errors.js'
 import { limits } from '../base/limits.js'
 import type { ActorRef, Context } from '../kernel/context.js'
 import { isOutcomeUnknown } from '../kernel/protocol.js'
-import { createHearing, type Hearing } from './hearing.js'
-import { isPicky } from './mvcc/selection.js'
+import { createFailureDetector, type FailureDetector } from './failure-detector.js'
+import { isSortedOrFiltered } from './mvcc/selection.js'
 import type {
   KeyValue,
   Range,
@@ -25,110 +25,110 @@ import type {
   WatchParams,
 } from './protocol.js'
 
-export interface StoreCallOptions {
+interface StoreCallOptions {
   readonly timeoutMs?: number
   readonly signal?: AbortSignal
 }
 
-export interface RangeOptions extends StoreCallOptions {
+interface RangeOptions extends StoreCallOptions {
   /** Returns only what fits into one message, with `more` set if that is not all. */
   readonly onePage?: boolean
 }
 
 export interface StoreClient {
   /**
-   * Repeated on another replica until `timeoutMs` (default 10 s) when a replica dies, falls silent or knows no leader. Answers too
-   * large for one message are joined from several reads of the same revision.
+   * Retried on another replica, until `timeoutMs` (default 10 s), if a replica dies, stops responding or has no leader. A result too large
+   * for one message is read in pages at one revision.
    */
   range(params: RangeParams, options?: RangeOptions): Promise<RangeResult>
   /**
-   * Repeated only when it is certain that nothing was written ('NoLeader', 'ActorNotRunning', 'Overloaded'). Rejects
-   * with an error whose outcome is unknown (isOutcomeUnknown, 'LeaderChanged') when it may have been.
+   * Retried only if it is certain that nothing was written ('NoLeader', 'ActorNotRunning', 'Overloaded'). If the write may have been
+   * applied, it rejects with 'LeaderChanged' or a code for which isOutcomeUnknown holds.
    */
   txn(params: TxnParams, options?: StoreCallOptions): Promise<TxnResult>
-  /** A linearizable revision. Calls under way at the same time share one round. */
+  /** Returns a linearizable revision. Concurrent calls without options share one request. */
   readRevision(options?: StoreCallOptions): Promise<number>
   compact(revision: number): Promise<void>
   /**
-   * Changes from `startRevision` on. When the replica dies or falls silent the watch goes on at another one where it left off: no event
-   * is missed and none comes twice. Ends when the signal is aborted; throws code 'Compacted' when its place is gone.
+   * Streams changes from `startRevision` on. If the replica dies or stops responding, the watch resumes on another without missing or
+   * repeating an event. Ends when the signal is aborted. Throws code 'Compacted' if its position has been compacted.
    */
   watch(params: WatchParams, options?: { readonly signal?: AbortSignal }): AsyncIterable<WatchItem>
 }
 
-/** How long to wait before the next replica is asked, once all have been. */
+/** The pause after all replicas have been tried. */
 const retryDelayMs = 25
 
-/** Whether after this error nothing was done, and another replica may be asked. */
-function isRefusal(code: string | undefined): boolean {
+/** Whether the request definitely had no effect, so that it can be sent to another replica. */
+function hadNoEffect(code: string | undefined): boolean {
   const refusal: StoreErrorCode = 'NoLeader'
   return code === refusal || code === 'ActorNotRunning' || code === 'Overloaded'
 }
 
-/** Whether what was asked may have been done: 'LeaderChanged', and the kernel's codes of that kind. */
+/** Whether the request may have taken effect. */
 function isUnknown(code: string | undefined): boolean {
   const unknown: StoreErrorCode = 'LeaderChanged'
   return code === unknown || isOutcomeUnknown(code)
 }
 
-/** A client of the store whose replicas are the actors of these names. */
+/** `replicas` holds the actor names of the store's replicas. */
 export function createStoreClient(context: Context, replicas: readonly string[]): StoreClient {
-  const places = replicas.map((name): Place => {
+  const handles = replicas.map((name): ReplicaHandle => {
     const ref = context.actor<StoreProtocol>(name)
-    return { ref, hearing: createHearing({ name, clock: context.clock }, () => ref.call('status', {})) }
+    return { ref, detector: createFailureDetector({ name, clock: context.clock }, () => ref.call('status', {})) }
   })
-  const placeAt = (at: number): Place => places[at] as Place
+  const handleAt = (at: number): ReplicaHandle => handles[at] as ReplicaHandle
   let preferred = 0
 
-  /** Asks replicas in turn until one answers, or `repeats` does not hold of its error, or the time is over. */
-  async function ask<T>(
+  /** Tries the replicas in turn until one responds, an error is not retryable, or the timeout expires. */
+  async function callWithFailover<T>(
     call: (ref: ActorRef<StoreProtocol>, options: { timeoutMs: number; signal?: AbortSignal }) => Promise<T>,
     { timeoutMs = limits.callTimeoutMsDefault, signal }: StoreCallOptions,
-    repeats: (code: string | undefined) => boolean,
+    isRetryable: (code: string | undefined) => boolean,
   ): Promise<T> {
     const end = context.clock.monotonic() + timeoutMs
     for (let failures = 0; ; ) {
       const at = preferred
       try {
         const left = Math.max(1, end - context.clock.monotonic())
-        const { ref, hearing } = placeAt(at)
-        return await hearing.answer(call(ref, { timeoutMs: left, ...(signal ? { signal } : {}) }))
+        const { ref, detector } = handleAt(at)
+        return await detector.guard(call(ref, { timeoutMs: left, ...(signal ? { signal } : {}) }))
       } catch (error) {
         const code = codeOf(error)
         const isLate = context.clock.monotonic() + retryDelayMs >= end
         if (signal?.aborted || isLate) throw error
-        // Who is silent is left, also by what must not be repeated.
-        if (preferred === at && (repeats(code) || code === 'DeadlineExceeded')) preferred = (at + 1) % places.length
-        if (!repeats(code)) throw error
-        if (++failures % places.length === 0) await sleep(context.clock, retryDelayMs, signal)
+        // Move on from an unresponsive replica even if this request cannot be retried.
+        if (preferred === at && (isRetryable(code) || code === 'DeadlineExceeded')) preferred = (at + 1) % handles.length
+        if (!isRetryable(code)) throw error
+        if (++failures % handles.length === 0) await sleep(context.clock, retryDelayMs, signal)
       }
     }
   }
 
   const readOnce = (params: RangeParams, options: StoreCallOptions): Promise<RangeResult> =>
-    ask(
+    callWithFailover(
       (ref, callOptions) => ref.call('range', params, callOptions),
       options,
-      (code) => isRefusal(code) || isUnknown(code),
+      (code) => hadNoEffect(code) || isUnknown(code),
     )
 
-  const readRevision = share((options: StoreCallOptions) =>
-    ask(
+  const readRevision = coalesce((options: StoreCallOptions) =>
+    callWithFailover(
       (ref, callOptions) => ref.call('readRevision', {}, callOptions),
       options,
-      (code) => isRefusal(code) || isUnknown(code),
+      (code) => hadNoEffect(code) || isUnknown(code),
     ).then(({ revision }) => revision),
   )
 
   return {
     range: (params, options = {}) => (options.onePage ? readOnce(params, options) : readPages(params, (page) => readOnce(page, options))),
-    txn: (params, options = {}) => ask((ref, callOptions) => ref.call('txn', params, callOptions), options, isRefusal),
+    txn: (params, options = {}) => callWithFailover((ref, callOptions) => ref.call('txn', params, callOptions), options, hadNoEffect),
     readRevision,
     async compact(revision) {
-      // Compacting twice does no harm: the second time it is refused as already done.
-      const refusable = (code: string | undefined): boolean => isRefusal(code) || isUnknown(code)
+      // Compaction is safe to retry. After an unknown outcome, 'Compacted' means that the earlier attempt succeeded.
+      const isRetryableRead = (code: string | undefined): boolean => hadNoEffect(code) || isUnknown(code)
       let repeated = false
-      await ask(
+      await callWithFailover(
         async (ref, options) => {
           try {
             await ref.call('compact', { revision }, options)
@@ -139,75 +139,75 @@ export function createStoreClient(context: Context, replicas: readonly string[])
           }
         },
         {},
-        refusable,
+        isRetryableRead,
       )
     },
     watch: (params, { signal } = {}) =>
-      follow(context, params, signal, {
+      resumableWatch(context, params, signal, {
         readRevision: () => readRevision(signal ? { signal } : {}),
-        replica: () => ({ ...placeAt(preferred), at: preferred }),
+        replica: () => ({ ...handleAt(preferred), at: preferred }),
         failed: (at) => {
-          if (preferred === at) preferred = (at + 1) % places.length
+          if (preferred === at) preferred = (at + 1) % handles.length
         },
       }),
   }
 }
 
-interface Place {
+interface ReplicaHandle {
   readonly ref: ActorRef<StoreProtocol>
-  readonly hearing: Hearing
+  readonly detector: FailureDetector
 }
 
-interface Places {
+interface ReplicaSelector {
   readRevision(): Promise<number>
-  replica(): Place & { readonly at: number }
+  replica(): ReplicaHandle & { readonly at: number }
   failed(at: number): void
 }
 
-/** One watch over as many streams as it takes. */
-async function* follow(
+/** Runs one watch, reopening its stream on another replica whenever it breaks. */
+async function* resumableWatch(
   context: Context,
   params: WatchParams,
   signal: AbortSignal | undefined,
-  places: Places,
+  handles: ReplicaSelector,
 ): AsyncGenerator<WatchItem, void, void> {
   let next = params.startRevision ?? 0
   try {
-    // Not a replica's own idea of now, which may be old: only what comes after this call.
-    if (next === 0) next = (await places.readRevision()) + 1
+    // A replica's own revision may be stale. Use a linearizable one, so that only changes after this call are delivered.
+    if (next === 0) next = (await handles.readRevision()) + 1
   } catch (error) {
     if (signal?.aborted) return
     throw error
   }
   for (let opened = false; !signal?.aborted; ) {
-    const { ref, hearing, at } = places.replica()
+    const { ref, detector, at } = handles.replica()
     let alive = false
     try {
-      for await (const item of hearing.items(ref.stream('watch', { ...params, startRevision: next }, signal ? { signal } : {}))) {
+      for await (const item of detector.guardStream(ref.stream('watch', { ...params, startRevision: next }, signal ? { signal } : {}))) {
         const first = !alive
         alive = true
         next = Math.max(next, item.revision + 1)
-        // The first item of a later stream says nothing new.
+        // Skip the initial progress notification of a resumed stream.
         if (first && opened && item.events.length === 0) continue
         opened = true
         yield item
       }
     } catch (error) {
       if (signal?.aborted) return
-      if (!isRefusal(codeOf(error)) && !isUnknown(codeOf(error))) throw error
+      if (!hadNoEffect(codeOf(error)) && !isUnknown(codeOf(error))) throw error
     }
-    places.failed(at)
+    handles.failed(at)
     if (!alive) await sleep(context.clock, retryDelayMs, signal).catch(() => {})
   }
 }
 
-/** Joins the pages into which a replica cuts an answer that is too large. */
+/** Reads and joins the pages of a result that is too large for one message. */
 async function readPages(params: RangeParams, read: (page: RangeParams) => Promise<RangeResult>): Promise<RangeResult> {
   const first = await read(params)
   const wanted = params.limit ? Math.min(params.limit, first.count) : first.count
-  if (params.countOnly || isPicky(params) || first.items.length >= wanted || params.end === undefined) return first
+  if (params.countOnly || isSortedOrFiltered(params) || first.items.length >= wanted || params.end === undefined) return first
   const items: KeyValue[] = [...first.items]
-  // Later pages are of the first one's revision, which is linearizable already.
+  // Later pages read at the first page's revision, which is already linearizable.
   const page: RangeParams = { ...params, revision: params.revision || first.revision }
   while (items.length < wanted) {
     const last = items.at(-1)
@@ -223,10 +223,10 @@ async function readPages(params: RangeParams, read: (page: RangeParams) => Promi
 }
 
 /**
- * Lets calls that are made in the same turn, or while another is under way, share the next one: never one that was
- * already sent, which may be answered with what was before the call.
+ * Coalesces concurrent calls into the next request. A call never joins a request that was already sent, because its response could predate
+ * the call.
  */
-function share(call: (options: StoreCallOptions) => Promise<number>): (options?: StoreCallOptions) => Promise<number> {
+function coalesce(call: (options: StoreCallOptions) => Promise<number>): (options?: StoreCallOptions) => Promise<number> {
   let next: Promise<number> | undefined
   let current: Promise<unknown> = Promise.resolve()
   return (options) => {
@@ -242,15 +242,15 @@ function share(call: (options: StoreCallOptions) => Promise<number>): (options?:
   }
 }
 
-/** The first key after all keys that begin with `prefix`, for Range.end; '\0' (to the last key) when there is none. */
+/** Returns the Range.end that selects all keys with this prefix, or '\0' (no upper bound) if no key follows them. */
 export function prefixEnd(prefix: string): Range['end'] & string {
   const end = prefix.length - 1
-  // Most end in a slash, and every list asks for this.
+  // Fast path: every list calls this, and most prefixes end in a slash.
   if (end >= 0 && prefix.charCodeAt(end) < 0x7f) return prefix.slice(0, end) + String.fromCharCode(prefix.charCodeAt(end) + 1)
   const points = Array.from(prefix)
   while (points.length > 0) {
     const last = (points.pop() as string).codePointAt(0) as number
-    // The next code point that is a character: no half of a surrogate pair, nothing beyond the last plane.
+    // Skip the surrogate range, and carry over past the last Unicode plane.
     const next = last === 0xd7ff ? 0xe000 : last + 1
     if (next <= 0x10ffff) return points.join('') + String.fromCodePoint(next)
   }

@@ -1,13 +1,12 @@
 /**
- * What stands in a normal log entry: one batch of commands from one replica. The batch is encoded once, by the replica
- * that its clients asked; the same bytes are proposed, logged, sent and applied.
+ * The format of a normal log entry: one batch of commands from one replica. The replica that received the requests encodes the batch once,
+ * and the same bytes are proposed, logged, replicated and applied.
  *
- *   batch   = version:1 replica:uint life:uint number:uint command*
- *   command = 1 txn | 2 compaction | 3 grant of a lease | 4 end of a lease | 5 checkpoint of leases | 6 alarm | 7 users and roles (JSON)
- *           | 8 member (JSON) | 9 guard
+ * batch = version:1 replica:uint life:uint number:uint command*
+ * command = type:1 followed by its fields (see `commandType` and encodeCommand)
  *
- * (replica, life, number) names the batch for ever: `life` counts the starts of the replica, so an entry of an earlier
- * life is never taken for one whose client is waiting now.
+ * (replica, life, number) identifies a batch permanently. `life` counts the replica's starts, so an entry from before a restart is never
+ * mistaken for a batch that a client is waiting for now.
  */
 import { unreachable } from '../base/assert.js'
 import { CodedError } from '../base/errors.js'
@@ -22,12 +21,12 @@ export type Command =
   | { readonly type: 'leaseGrant'; readonly id: number; readonly ttl: number }
   | { readonly type: 'leaseEnd'; readonly id: number }
   | { readonly type: 'leaseCheckpoint'; readonly remaining: readonly { readonly id: number; readonly remaining: number }[] }
-  /** `member` 0: of all; no `alarm`: of every type. */
+  /** `member` 0 selects all members. Without `alarm`, all alarm types are selected. */
   | { readonly type: 'alarm'; readonly action: 'raise' | 'disarm'; readonly member: number; readonly alarm?: Alarm['type'] }
   | { readonly type: 'auth'; readonly change: AuthChange }
-  /** Sets what is known of a member, or forgets it. */
+  /** Sets a member's record, or deletes it if `gone` is set. */
   | { readonly type: 'member'; readonly member: MemberRecord; readonly gone?: boolean }
-  /** To be applied only if users and roles are still at this revision, at which it was found to be permitted. */
+  /** Applied only if the auth state is still at the revision at which the command was authorized. */
   | { readonly type: 'guarded'; readonly authRevision: number; readonly command: Exclude<Command, { readonly type: 'guarded' }> }
 
 export interface BatchId {
@@ -53,17 +52,17 @@ const relations = ['=', '!=', '<', '>'] as const
 const sorts = ['key', 'version', 'createRevision', 'modRevision', 'value'] as const
 const alarms = [undefined, 'noSpace', 'corrupt'] as const
 const operationType = { put: 1, delete: 2, range: 3, txn: 4 } as const
-const flag = { end: 1, previous: 2, keysOnly: 4, countOnly: 8, ignoreValue: 16, ignoreLease: 32, picky: 64 } as const
-/** Beside the target and relation of a comparison: it has an end. */
+const flag = { end: 1, previous: 2, keysOnly: 4, countOnly: 8, ignoreValue: 16, ignoreLease: 32, sortedOrFiltered: 64 } as const
+/** The bit of a comparison's type byte that says that it has a range end. */
 const compareEnd = 128
 
-/** Begins a batch in `out`. */
+/** Writes a batch's header. */
 export function encodeBatchId(out: ByteWriter, { replica, life, number }: BatchId): void {
   out.byte(formatVersion)
   for (const value of [replica, life, number]) out.uint(value)
 }
 
-/** Reads a batch's name; its commands follow until the reader is done. Throws code 'DataCorrupt'. */
+/** Reads a batch's header. Its commands follow until the reader is done. Throws code 'DataCorrupt'. */
 export function decodeBatchId(reader: ByteReader): BatchId {
   const version = reader.byte()
   if (version !== formatVersion)
@@ -199,20 +198,23 @@ function encodeOperation(out: ByteWriter, operation: NestedOperation): void {
 function encodeRange(out: ByteWriter, params: RangeParams): void {
   const { key, end, revision = 0, limit = 0, keysOnly, countOnly, sort } = params
   const bounds = [params.minModRevision ?? 0, params.maxModRevision ?? 0, params.minCreateRevision ?? 0, params.maxCreateRevision ?? 0]
-  const picky = sort !== undefined || bounds.some((one) => one !== 0)
+  const isSortedOrFiltered = sort !== undefined || bounds.some((one) => one !== 0)
   out.byte(
-    (end === undefined ? 0 : flag.end) | (keysOnly ? flag.keysOnly : 0) | (countOnly ? flag.countOnly : 0) | (picky ? flag.picky : 0),
+    (end === undefined ? 0 : flag.end) |
+      (keysOnly ? flag.keysOnly : 0) |
+      (countOnly ? flag.countOnly : 0) |
+      (isSortedOrFiltered ? flag.sortedOrFiltered : 0),
   )
   out.text(key)
   if (end !== undefined) out.text(end)
   out.uint(revision)
   out.uint(limit)
-  if (!picky) return
+  if (!isSortedOrFiltered) return
   out.byte(sort ? 1 + sorts.indexOf(sort.by) * 2 + (sort.descending ? 1 : 0) : 0)
   for (const one of bounds) out.uint(one)
 }
 
-/** Objects are written out whole: to put one together out of others costs more than to apply it. */
+/** Builds each object as one literal, because object spread would cost more than applying the operation. */
 function decodeOperation(reader: ByteReader): NestedOperation {
   const type = reader.byte()
   if (type === operationType.txn) {
@@ -235,7 +237,7 @@ function decodeOperation(reader: ByteReader): NestedOperation {
   if (type === operationType.delete) return { type: 'delete', key, end, previous: (flags & flag.previous) !== 0 }
   if (type !== operationType.range) throw unknown(`unknown operation type ${type}`)
   const [revision, limit] = [reader.uint(), reader.uint()]
-  const isPicky = (flags & flag.picky) !== 0
+  const isSortedOrFiltered = (flags & flag.sortedOrFiltered) !== 0
   return {
     type: 'range',
     key,
@@ -244,11 +246,11 @@ function decodeOperation(reader: ByteReader): NestedOperation {
     limit,
     keysOnly: (flags & flag.keysOnly) !== 0,
     countOnly: (flags & flag.countOnly) !== 0,
-    sort: isPicky ? decodeSort(reader.byte()) : undefined,
-    minModRevision: isPicky ? reader.uint() : 0,
-    maxModRevision: isPicky ? reader.uint() : 0,
-    minCreateRevision: isPicky ? reader.uint() : 0,
-    maxCreateRevision: isPicky ? reader.uint() : 0,
+    sort: isSortedOrFiltered ? decodeSort(reader.byte()) : undefined,
+    minModRevision: isSortedOrFiltered ? reader.uint() : 0,
+    maxModRevision: isSortedOrFiltered ? reader.uint() : 0,
+    minCreateRevision: isSortedOrFiltered ? reader.uint() : 0,
+    maxCreateRevision: isSortedOrFiltered ? reader.uint() : 0,
   }
 }
 

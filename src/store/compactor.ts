@@ -1,7 +1,8 @@
 /**
- * Compaction without being asked, by the leader (etcd server/etcdserver/api/v3compactor). 'periodic': the revision is noted ten times
- * a retention, and what was noted a retention ago is compacted to; a new leader notes anew. 'revision': all but the last so many
- * revisions are compacted every so often.
+ * Automatic compaction, run by the leader (etcd's server/etcdserver/api/v3compactor).
+ * - 'periodic' samples the revision ten times per retention period, and compacts to the sample that is one period old. A new leader starts
+ *   with no samples.
+ * - 'revision' periodically compacts all but the last `retention` revisions.
  */
 import type { Clock, Timer } from '../base/clock.js'
 import type { AutoCompaction } from './config.js'
@@ -9,16 +10,16 @@ import type { AutoCompaction } from './config.js'
 export interface CompactorOptions {
   readonly clock: Clock
   readonly autoCompaction: AutoCompaction
-  /** The revision now, while this replica leads; undefined while it does not. */
+  /** Returns the current revision, or undefined if this replica is not the leader. */
   readonly revision: () => number | undefined
-  /** Compacts to a revision; a refusal is none of the compactor's business. */
+  /** Compacts to a revision. Errors are ignored. */
   readonly compact: (revision: number) => Promise<unknown>
 }
 
-const notesPerRetention = 10
+const samplesPerRetention = 10
 const everyMsDefault = 300_000
 
-/** Begins to compact; the timer stops with the actor. */
+/** Starts the compaction timer, which stops with the actor. */
 export function startCompactor(options: CompactorOptions): Timer {
   const { clock, autoCompaction } = options
   let last = 0
@@ -34,14 +35,14 @@ export function startCompactor(options: CompactorOptions): Timer {
       const revision = options.revision()
       if (revision !== undefined) compact(revision - autoCompaction.retention)
     })
-  let notes: number[] = []
-  return clock.every(Math.max(1, Math.floor(autoCompaction.retentionMs / notesPerRetention)), () => {
+  let samples: number[] = []
+  return clock.every(Math.max(1, Math.floor(autoCompaction.retentionMs / samplesPerRetention)), () => {
     const revision = options.revision()
     if (revision === undefined) {
-      notes = []
+      samples = []
       return
     }
-    notes.push(revision)
-    if (notes.length > notesPerRetention) compact(notes.shift())
+    samples.push(revision)
+    if (samples.length > samplesPerRetention) compact(samples.shift())
   })
 }

@@ -1,86 +1,79 @@
-/** The settings of a replica: plain data, as they travel from the supervisor to its thread. */
+/** A replica's configuration and its defaults. It is plain data, because the supervisor sends it to the replica's thread. */
 import { assert } from '../base/assert.js'
-import type { RaftMutant } from '../raft/mutants.js'
-import type { StoreMutant } from './mutants.js'
 import type { ReplicaId } from './peers.js'
 
 export interface StoreReplicaConfig {
-  /** Its id among the replicas, an integer >= 1 that is never given to another disk. */
+  /** The replica's ordinal, an integer from 1 (repair/member-id.ts). */
   readonly id: number
-  /** All replicas that vote from the first day on, this one included. */
+  /** All replicas, including this one. They are the initial voters. */
   readonly peers: readonly ReplicaId[]
-  /** Where its files are. */
+  /** The directory for its WAL and snapshots. */
   readonly directory: string
-  /** The cluster's name for itself: the log of another is refused. Default none: any is taken. */
+  /** The cluster's id. If set, a log of another cluster is rejected. */
   readonly cluster?: string
   /**
-   * The cluster begins now: with an empty disk, and at its first start, the replica is a member of the first day without asking anybody
-   * (repair/joining.ts). Default true; false where the cluster has run before.
+   * Whether the cluster is new. If so, a replica that first starts with an empty disk becomes a founding member without asking the others
+   * (repair/joining.ts). Default: true. Set it to false for a cluster that has run before.
    */
   readonly founding?: boolean
-  /** One tick of Raft's, which is the period of heartbeats. Default 50. */
+  /** The length of a Raft tick, which is also the heartbeat period. Default: 50. */
   readonly tickMs?: number
-  /** A follower campaigns after so many ticks without a leader, and up to electionSpreadTicks - 1 more. Default 10. */
+  /** A follower campaigns after this many ticks without a leader, plus up to electionSpreadTicks - 1 more. Default: 10. */
   readonly electionTicks?: number
-  /** Default 100 ms: the first to ask is answered within a few, and more between them is only a longer wait for a leader. */
+  /** Default: about 100 ms' worth. A vote takes only a few milliseconds, so a wider spread would only delay elections. */
   readonly electionSpreadTicks?: number
-  /** Campaign at once when the leader's actor has died, without waiting for the timeout. Default false: elections as Raft has them. */
+  /** Campaign as soon as the leader's actor dies, without waiting for the election timeout. Default: false, as in standard Raft. */
   readonly leaderLossHint?: boolean
   /**
-   * A snapshot is taken when so many entries, or bytes of entries, were applied since the last one. Defaults 10,000 and 64 MiB. Of a large state less
-   * often (log-keeper.ts).
+   * A snapshot is taken after this many entries, or bytes of entries, have been applied. Defaults: 10,000 and 64 MiB. A large state is
+   * snapshotted less often (log-keeper.ts).
    */
   readonly snapshotEntries?: number
   readonly snapshotBytes?: number
-  /** Entries kept in memory below a snapshot, for followers that are a little behind: as many as half of snapshotBytes has room for. Default 5,000. */
+  /** Entries kept in memory after a snapshot, for slightly lagging followers. They may use up to half of snapshotBytes. Default: 5,000. */
   readonly catchUpEntries?: number
-  /** Default 16 MiB. */
+  /** Default: 16 MiB. */
   readonly segmentBytesMax?: number
-  /** How often watches are told how far they are, when nothing matched. Default 1,000. */
+  /** The interval of progress notifications to idle watches. Default: 1,000. */
   readonly progressMs?: number
-  /** How long requests wait for a leader, and watches go on without one. Default three elections. */
+  /** How long requests wait, and watches stay open, without a leader. Default: three election timeouts. */
   readonly noLeaderMs?: number
-  /** How long a write that was sent to a leader may go unheard of. Default 8,000, less than a call's default deadline. */
+  /** How long a proposed write may go without a result. Default: 8,000, which is below a call's default deadline. */
   readonly unknownMs?: number
-  /** Bytes of keys and values over which nothing more is taken until space is made (etcd --quota-backend-bytes). Default 2 GiB. */
+  /** The size of keys and values above which writes that need space are rejected (etcd --quota-backend-bytes). Default: 2 GiB. */
   readonly quotaBytes?: number
-  /** How often what is left of long leases is written down. Default 5 minutes. */
+  /** How often the remaining time of long leases is checkpointed. Default: 5 minutes. */
   readonly leaseCheckpointMs?: number
-  /**
-   * Compaction without being asked (etcd --auto-compaction-mode): 'periodic' keeps the history of so many milliseconds, 'revision' that of so
-   * many revisions. Default none.
-   */
+  /** Automatic compaction (etcd --auto-compaction-mode), retaining history by age or by number of revisions. Default: none. */
   readonly autoCompaction?: AutoCompaction
-  /** Where etcd's API is served. Default nowhere. */
+  /** Where to serve etcd's API. By default it is not served. */
   readonly etcd?: EtcdListener
-  /** Bugs to have on purpose, of its own (mutants.ts) and of the Raft core, for tests and simulations. Default none. */
-  readonly mutants?: readonly (RaftMutant | StoreMutant)[]
 }
 
 export type AutoCompaction =
   | { readonly mode: 'periodic'; readonly retentionMs: number }
-  /** `everyMs`: how often. Default 5 minutes. */
+  /** `everyMs` is the compaction interval. Default: 5 minutes. */
   | { readonly mode: 'revision'; readonly retention: number; readonly everyMs?: number }
 
-/** Where a replica serves etcd's API, and as whom. */
+/** The address and TLS settings of a replica's etcd API. */
 export interface EtcdListener {
   readonly host: string
   readonly port: number
-  /** PEM. Without them the API is served in the clear. */
+  /** In PEM. If absent, the API is served without TLS. */
   readonly tls?: {
     readonly certificate: string
     readonly key: string
-    /** Who signs the certificates that clients must have. */
+    /** The CA that must have signed client certificates. */
     readonly clientCa: string
   }
-  /** By replica id, the URLs at which clients reach it; this replica's own included. */
+  /** The client URLs of every replica, by ordinal. */
   readonly clientUrls: Readonly<Record<number, readonly string[]>>
 }
 
 export type ReplicaSettings = Required<Omit<StoreReplicaConfig, 'autoCompaction' | 'etcd'>> &
   Pick<StoreReplicaConfig, 'autoCompaction' | 'etcd'>
 
-/** Fills in defaults and asserts what must hold. */
+/** Fills in the defaults and checks the configuration. */
 export function replicaSettings(config: StoreReplicaConfig): ReplicaSettings {
   const { tickMs = 50, electionTicks = 10 } = config
   const settings: ReplicaSettings = {
@@ -99,7 +92,6 @@ export function replicaSettings(config: StoreReplicaConfig): ReplicaSettings {
     leaseCheckpointMs: 300_000,
     cluster: '',
     founding: true,
-    mutants: [],
     ...config,
   }
   assert(
@@ -107,7 +99,7 @@ export function replicaSettings(config: StoreReplicaConfig): ReplicaSettings {
     'a replica is among its peers',
   )
   assert(new Set(settings.peers.map((peer) => peer.id)).size === settings.peers.length, 'replica ids are unique')
-  // etcd refuses less: an election must outlast a few lost heartbeats.
+  // etcd has the same minimum: the election timeout must outlast a few lost heartbeats.
   assert(electionTicks >= 5, 'an election takes at least 5 ticks')
   return settings
 }

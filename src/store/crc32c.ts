@@ -1,14 +1,14 @@
 /**
- * CRC-32C (Castagnoli, RFC 3720 appendix B.4): the checksum of every record on disk and of the key space. Slicing by
- * eight: eight bytes a step through eight tables. zlib's crc32 is another polynomial and not to be had in a pure module.
+ * CRC-32C (Castagnoli, RFC 3720 appendix B.4), the checksum of records on disk and of the keyspace. It uses slicing-by-8. zlib's crc32 has
+ * a different polynomial and is not available to pure modules.
  */
 
 const polynomial = 0x82f63b78
 
-/** Entry k * 256 + b is the checksum of byte b followed by k zero bytes. One array: eight of their own cost half as much again. */
+/** Entry k * 256 + b is the CRC of byte b followed by k zero bytes. Eight separate arrays would be 50% slower. */
 const table: Int32Array = makeTable()
 
-/** The checksum of `bytes`, an unsigned 32-bit integer. `seed` is the checksum of what came before, to go on from there. */
+/** Returns an unsigned 32-bit checksum. Pass an earlier checksum as `seed` to continue it. */
 export function crc32c(bytes: Uint8Array, seed = 0): number {
   const at = (i: number): number => table[i] as number
   let crc = ~seed

@@ -1,60 +1,60 @@
 /**
- * The Disk port: one directory of files that are appended to, read, renamed and removed; all that a replica needs and no
- * more, so that the simulator can lose, tear and damage exactly what a real disk can. drivers/disk.ts is the real one,
- * sim/disk.ts the faulty one, and test/store/disk.test.ts the contract that both keep.
+ * The Disk port: one directory of append-only files. It offers only what a replica needs, so that the simulator can lose, tear and corrupt
+ * exactly what a real disk can. drivers/disk.ts is the real implementation, sim/disk.ts the simulated one, and test/store/disk.test.ts
+ * tests both.
  *
- * What is durable (survives a power cut): the bytes of a file up to its last sync(), and names as create(), rename() and
- * remove() left them, once those have resolved. Bytes appended after the last sync may be there, in part, or as zeros.
+ * A file's bytes survive a power failure up to its last sync(). The effects of create(), rename() and remove() survive once they have
+ * resolved. Bytes appended after the last sync may be intact, partial or zeroed.
  *
- * Errors are CodedErrors: 'FileNotFound', 'DiskFull', and 'DiskFailed' for all else. After a failed append or sync nothing
- * is known about the unsynced bytes; trying again is not safe (dirty pages may be gone), the user has to start anew.
+ * Errors are CodedErrors: 'FileNotFound', 'DiskFull' or 'DiskFailed'. After a failed append or sync, the state of the unsynced bytes is
+ * unknown. Retrying is unsafe because the dirty pages may have been discarded, so the caller must restart.
  */
 
-/** An open file. Calls are made one after the other; the caller waits for each. */
+/** An open file. Calls must not overlap. */
 export interface DiskFile {
-  /** Bytes in the file, synced or not, without what is reserved. */
+  /** The bytes appended so far, synced or not. Excludes preallocated space. */
   readonly size: number
   append(chunks: readonly Uint8Array[]): Promise<void>
-  /** append() and sync() as one call, for what `reserve` has made room for. Absent where it would be no faster. */
+  /** append() and sync() in one call, for preallocated space. Absent where it would be no faster. */
   appendDurably?(chunks: readonly Uint8Array[]): Promise<void>
   /**
-   * Makes the file `size` bytes long on the disk, with zeros that the next appends are written over, so that syncing those need not
-   * make it longer. After a crash, or at once, zeros may be read behind what was appended. Absent where it would be of no use.
+   * Preallocates the file to `size` bytes with zeros, so that syncing later appends need not also sync a new length. Readers may see those
+   * zeros after the appended data, before or after a crash. Absent where it would not help.
    */
   reserve?(size: number): Promise<void>
-  /** Makes all that was appended durable. */
+  /** Makes all appended bytes durable. */
   sync(): Promise<void>
-  /** Cuts the file to `size` bytes; durable after sync(). */
+  /** Truncates the file to `size` bytes. Durable after sync(). */
   truncate(size: number): Promise<void>
   close(): Promise<void>
 }
 
 export interface Disk {
-  /** Names of all files, in order of name. */
+  /** Returns all file names, sorted. */
   list(): Promise<readonly string[]>
-  /** Bytes of a file from `offset` on, at most `length`, fewer at its end. Default: all of it. */
+  /** Reads up to `length` bytes at `offset`. By default, reads the whole file. */
   read(name: string, offset?: number, length?: number): Promise<Uint8Array>
-  /** A new, empty file, in place of one that may be there. */
+  /** Creates an empty file, replacing any of that name. */
   create(name: string): Promise<DiskFile>
-  /** A file that is there, to append to. */
+  /** Opens an existing file for appending. */
   open(name: string): Promise<DiskFile>
-  /** Gives a synced file another name, in place of the file that may bear it: at once or not at all. */
+  /** Atomically renames a synced file, replacing any file named `to`. */
   rename(from: string, to: string): Promise<void>
-  /** Removes a file, if it is there. */
+  /** Removes a file if it exists. */
   remove(name: string): Promise<void>
-  /** Closes what is open. */
+  /** Closes all open files. */
   close(): Promise<void>
 }
 
-/** Writes a whole file so that after a crash there is either the old or the new one: aside, synced, renamed. */
+/** Replaces a file atomically: writes a temporary file, syncs it and renames it. */
 export async function replaceFile(disk: Disk, name: string, chunks: readonly Uint8Array[]): Promise<void> {
-  const aside = `${name}.tmp`
-  const file = await disk.create(aside)
+  const temporary = `${name}.tmp`
+  const file = await disk.create(temporary)
   try {
     await file.append(chunks)
     await file.sync()
   } finally {
     await file.close()
   }
-  await disk.rename(aside, name)
+  await disk.rename(temporary, name)
 }

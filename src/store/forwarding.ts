@@ -1,6 +1,6 @@
 /**
- * How a batch gets to the leader: proposed here when this replica leads, sent to the leader otherwise. A leader takes
- * only what was meant for its own term, and each number once, however often it comes: proposals.ts builds on both.
+ * Gets a batch to the leader: proposes it locally if this replica leads, and forwards it otherwise. The leader accepts only batches
+ * addressed to its current term, and proposes each batch number at most once. proposals.ts relies on both rules.
  */
 import type { RaftNode } from '../raft/node.js'
 import { noNode } from '../raft/types.js'
@@ -11,31 +11,30 @@ import type { Slabs } from './slabs.js'
 
 export interface Forwarding {
   readonly offer: Offer
-  /** Sends once more what was offered in this term, unless that is over or this replica leads it. */
+  /** Resends a batch that was forwarded in `term`, if that term is current and another replica leads it. */
   repeat(batch: ForwardedBatch, term: number): void
-  /** Sends what was offered to another replica since the last time. */
+  /** Sends the queued batches to the leader. */
   flush(): void
   /**
-   * The replica has refused what was forwarded. As long as it counts as the leader of this term it is left alone until the
-   * next tick: one that has too much under way, or gives up its lead, would refuse as fast as it is asked.
+   * Records that the leader rejected a forwarded batch. Nothing more is forwarded to it in this term until the next tick, because a leader
+   * that is overloaded or transferring leadership would reject batches as fast as they came.
    */
   refused(by: number): void
-  /** One tick of time has passed. */
   tick(): void
-  /** Proposes what another replica forwarded, and refuses what Raft does not take; says nothing when it does not lead the term it was meant for. */
+  /** Proposes forwarded batches, and reports those that Raft rejects. Ignores the message unless this replica leads its term. */
   receive(from: number, message: PeerMessage & { type: 'forward' }): void
 }
 
-/** Numbers of one replica that were seen in the present term. */
+/** The batch numbers received from one replica in the current term. */
 interface Seen {
   readonly life: number
   highest: number
   readonly numbers: Set<number>
-  /** Those among them that Raft did not take: who asks again is told again, since the first answer may be lost. */
+  /** The numbers that Raft rejected. A resent batch is rejected again, because the first rejection may have been lost. */
   readonly refused: Set<number>
 }
 
-/** Numbers this far below the highest are no longer remembered one by one: they count as seen. */
+/** Numbers this far below the highest are forgotten, and treated as duplicates. */
 const seenWindow = 4096
 
 export function createForwarding(options: { id: number; life: number; node: RaftNode; peers: Peers; slabs: Slabs }): Forwarding {
@@ -48,25 +47,25 @@ export function createForwarding(options: { id: number; life: number; node: Raft
   function seenOf(from: number, life: number): Seen {
     const known = seen.get(from)
     if (known && known.life >= life) return known
-    const one: Seen = { life, highest: 0, numbers: new Set(), refused: new Set() }
-    seen.set(from, one)
-    return one
+    const fromSender: Seen = { life, highest: 0, numbers: new Set(), refused: new Set() }
+    seen.set(from, fromSender)
+    return fromSender
   }
 
-  function isNew(one: Seen, number: number): boolean {
-    if (number <= one.highest - seenWindow || one.numbers.has(number)) return false
-    one.numbers.add(number)
-    one.highest = Math.max(one.highest, number)
-    if (one.numbers.size > 2 * seenWindow)
-      for (const old of one.numbers)
-        if (old <= one.highest - seenWindow) {
-          one.numbers.delete(old)
-          one.refused.delete(old)
+  function isNew(fromSender: Seen, number: number): boolean {
+    if (number <= fromSender.highest - seenWindow || fromSender.numbers.has(number)) return false
+    fromSender.numbers.add(number)
+    fromSender.highest = Math.max(fromSender.highest, number)
+    if (fromSender.numbers.size > 2 * seenWindow)
+      for (const old of fromSender.numbers)
+        if (old <= fromSender.highest - seenWindow) {
+          fromSender.numbers.delete(old)
+          fromSender.refused.delete(old)
         }
     return true
   }
 
-  /** Where a batch for the leader goes, behind what is queued for it. */
+  /** Queues a batch for the leader, preserving order. */
   function queue(to: number, term: number, batch: ForwardedBatch): void {
     if (outbox && (outbox.to !== to || outbox.term !== term)) flush()
     outbox ??= { to, term, batches: [] }
@@ -105,14 +104,15 @@ export function createForwarding(options: { id: number; life: number; node: Raft
         seenTerm = status.term
         seen = new Map()
       }
-      // No refusal: this may be the second copy of what was taken when this member still led, perhaps in an earlier life, and may yet be
-      // committed. The first entry of the next term tells who asked (proposals.ts).
+      // Do not reject. This may be a duplicate of a batch that this member accepted as leader, perhaps before a restart, and that can still
+      // commit. The sender learns its fate from the first entry of the next term (proposals.ts).
       if (status.role !== 'leader' || status.term !== term) return
-      const one = seenOf(from, fromLife)
-      // An older life's messages may still come; its numbers mean nothing to anybody.
-      if (one.life !== fromLife) return
-      for (const { number, data } of batches) if (isNew(one, number) && node.propose(slabs.keep(data)) !== 'ok') one.refused.add(number)
-      const refused = batches.flatMap(({ number }) => (one.refused.has(number) ? [number] : []))
+      const fromSender = seenOf(from, fromLife)
+      // Ignore late messages from before the sender's restart.
+      if (fromSender.life !== fromLife) return
+      for (const { number, data } of batches)
+        if (isNew(fromSender, number) && node.propose(slabs.keep(data)) !== 'ok') fromSender.refused.add(number)
+      const refused = batches.flatMap(({ number }) => (fromSender.refused.has(number) ? [number] : []))
       if (refused.length > 0) peers.send(from, { type: 'refused', life: fromLife, numbers: refused })
     },
   }

@@ -1,24 +1,24 @@
 /**
- * What a replica shows of itself to Prometheus: under etcd's names, with etcd's units, where etcd has the same thing, so that its dashboards and alerts
- * fit; under `troupe_store_` the rest.
+ * A replica's Prometheus metrics. Where etcd has an equivalent, they use its name and unit, so that etcd dashboards and alerts work. The
+ * others start with `troupe_store_`.
  */
-import type { Metrics } from '../telemetry/metrics.js'
+import type { Metrics } from '../base/metrics.js'
 import type { ReplicaStatus } from './protocol.js'
 
 export interface Instruments {
-  /** A batch was made durable. */
+  /** Records the duration of one WAL write and sync. */
   synced(seconds: number): void
   leaderChanged(): void
   applied(commands: number): void
-  /** To be called every so often. */
-  state(status: ReplicaStatus, around: ReplicaSurroundings): void
+  /** Updates the gauges. Call it periodically. */
+  state(status: ReplicaStatus, gauges: ReplicaGauges): void
 }
 
-/** What a replica's status does not say. */
-export interface ReplicaSurroundings {
+/** Gauge values that ReplicaStatus does not include. */
+interface ReplicaGauges {
   readonly watchers: number
   readonly walBytes: number
-  /** Commands that wait for their outcome. */
+  /** The number of commands awaiting their outcome. */
   readonly pending: number
   readonly quotaBytes: number
 }
@@ -52,23 +52,23 @@ export function createInstruments(metrics: Metrics): Instruments {
     synced: (seconds) => syncs.observe(seconds),
     leaderChanged: () => changes.add(),
     applied: (count) => commands.add(count),
-    state(status, around) {
+    state(status, gauges) {
       hasLeader.set(status.leader === 0 ? 0 : 1)
       isLeader.set(status.role === 'leader' ? 1 : 0)
       isLearner.set(status.role === 'learner' ? 1 : 0)
       committed.set(status.commitIndex)
       applied.set(status.appliedIndex)
-      pending.set(around.pending)
-      quota.set(around.quotaBytes)
+      pending.set(gauges.pending)
+      quota.set(gauges.quotaBytes)
       size.set(status.bytes)
       inUse.set(status.bytes)
       keys.set(status.keys)
       revision.set(status.revision)
       compacted.set(status.compactRevision)
-      watches.set(around.watchers)
+      watches.set(gauges.watchers)
       leases.set(status.leases)
       term.set(status.term)
-      walSize.set(around.walBytes)
+      walSize.set(gauges.walBytes)
     },
   }
 }

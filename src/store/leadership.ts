@@ -1,10 +1,10 @@
-/** Whom a replica follows, since when it follows nobody, and who wants to know of it. */
+/** Tracks a replica's current leader and how long it has had none, and notifies listeners of changes. */
 import { noNode } from '../raft/types.js'
 
 export class Leadership {
   readonly #monotonic: () => number
   readonly #listeners = new Set<() => void>()
-  /** The leader that is followed, or is oneself; noNode when none is known. */
+  /** The current leader, which may be this replica. noNode if unknown. */
   leader = noNode
   #leaderlessSince: number
 
@@ -13,7 +13,7 @@ export class Leadership {
     this.#leaderlessSince = monotonic()
   }
 
-  /** Whether that is news. Who listens is told by announce(). */
+  /** Sets the leader and returns whether it changed. Listeners are not called until announce(). */
   follow(leader: number): boolean {
     if (leader === this.leader) return false
     this.leader = leader
@@ -21,7 +21,7 @@ export class Leadership {
     return true
   }
 
-  /** Milliseconds for which no leader has been known; 0 while one is. */
+  /** How long no leader has been known, or 0 if one is. */
   leaderlessMs(): number {
     return this.leader === noNode ? this.#monotonic() - this.#leaderlessSince : 0
   }

@@ -1,21 +1,20 @@
-/** Keeps the log short: when a snapshot is due, and what is given up once it is stored. */
+/** Decides when to take a snapshot, and truncates the log once it is stored. */
 import { entryBytes } from '../raft/entry-size.js'
 import type { MemoryStorage } from '../raft/memory-storage.js'
 import type { Applied } from './applied.js'
 import type { ReplicaSettings } from './config.js'
 import type { LogWriter } from './log-writer.js'
-import { mutated } from './mutants.js'
 import type { Snapshots } from './snapshots.js'
 import type { SnapshotMarker, Wal } from './wal.js'
 
 export interface LogKeeper {
-  /** Takes a snapshot when one is due. */
-  keep(snapshots: Snapshots): void
-  /** The snapshot at `marker` is stored: the log notes it, and what is before it is dropped. */
+  /** Starts a snapshot if one is due. */
+  snapshotIfDue(snapshots: Snapshots): void
+  /** Records a stored snapshot in the WAL, then drops the entries, segments and snapshots before it. */
   taken(marker: SnapshotMarker, snapshots: Snapshots): Promise<void>
 }
 
-interface Kept {
+interface LogKeeperOptions {
   readonly settings: ReplicaSettings
   readonly applied: Applied
   readonly storage: MemoryStorage
@@ -23,15 +22,15 @@ interface Kept {
   readonly wal: Wal
 }
 
-/** What a snapshot holds is on the disk, not in the log's image. */
+/** The data of Raft's snapshots. It is empty, because their content is on disk. */
 export const noData = new Uint8Array(0)
 
-/** A state up to this size is written as often as the settings say. */
+/** A state up to this size is snapshotted as often as the settings say. */
 const smallBytes = 16 * 1024 * 1024
-/** Of a larger one, the log since its last snapshot has to come to this part: else most of what is written would be snapshots. */
+/** For a larger state, the log must first grow by this fraction of the excess. Otherwise snapshots would dominate disk writes. */
 const logShare = 0.25
 
-export function createLogKeeper({ settings, applied, storage, writer, wal }: Kept): LogKeeper {
+export function createLogKeeper({ settings, applied, storage, writer, wal }: LogKeeperOptions): LogKeeper {
   const { snapshotEntries, snapshotBytes, catchUpEntries } = settings
 
   function isDue(): boolean {
@@ -42,7 +41,7 @@ export function createLogKeeper({ settings, applied, storage, writer, wal }: Kep
     return bytes >= (applied.state.keyspace.bytes - smallBytes) * logShare
   }
 
-  /** The last entry that is given up when there is a snapshot at `index`. */
+  /** Returns the last index to drop from memory after a snapshot at `index`. */
   function lastDropped(index: number): number {
     const first = Math.max(storage.firstIndex(), index - catchUpEntries + 1)
     if (first > index) return index
@@ -56,9 +55,9 @@ export function createLogKeeper({ settings, applied, storage, writer, wal }: Kep
   }
 
   return {
-    keep(snapshots) {
+    snapshotIfDue(snapshots) {
       if (!isDue()) return
-      // An installed snapshot is applied before the log knows of it: until then the log may have an entry there that never was committed.
+      // An installed snapshot is applied before it reaches the log, which until then may hold an uncommitted entry at that index.
       if (storage.term(applied.index) !== applied.term) return
       const isBegun = snapshots.take({ index: applied.index, term: applied.term, members: applied.members }, applied.state)
       if (isBegun) applied.bytesSinceSnapshot = 0
@@ -67,7 +66,6 @@ export function createLogKeeper({ settings, applied, storage, writer, wal }: Kep
       const { index, members } = marker
       await new Promise<void>((done) => writer.push({ records: [{ type: 'snapshotTaken', ...marker }], mustSync: true, done }))
       if ((storage.snapshot()?.index ?? 0) >= index) return
-      if (mutated(settings.mutants, 'applied-falls-to-snapshot')) applied.index = index
       storage.createSnapshot(index, members, noData)
       storage.compact(lastDropped(index))
       await wal.drop(index)

@@ -1,15 +1,14 @@
 /**
- * Feeds the WAL: what is pushed while a write is under way becomes the next batch, so that one sync serves many (group
- * commit), and `done` is called in the order of the pushes, each when its records and all before it are durable.
+ * Group commit for the WAL. Writes pushed during a sync form the next batch, so one sync covers many. `done` callbacks run in push order,
+ * each when its records and all earlier ones are durable.
  *
- * A hard state in which only the commit index moved is not worth a sync (Raft can learn it again): it goes out with the
- * next batch.
+ * A hard state that changes only the commit index needs no sync, because Raft can relearn it. It is written with the next batch.
  */
 import type { HardState } from '../raft/types.js'
 import type { Wal } from './wal.js'
 import type { WalRecord } from './wal-record.js'
 
-export interface LogWrite {
+interface LogWrite {
   readonly records: readonly WalRecord[]
   readonly hardState?: HardState | undefined
   /** Whether the hard state must be durable before `done`. */
@@ -19,32 +18,32 @@ export interface LogWrite {
 
 export interface LogWriter {
   push(write: LogWrite): void
-  /** Resolves when nothing is under way any more. */
+  /** Resolves when no write is in progress. */
   idle(): Promise<void>
 }
 
 export interface LogWriterHooks {
-  /** The WAL is unusable; nothing is done, and idle() does not resolve, from then on. */
+  /** Called if a write fails. The WAL is then unusable: no more `done` callbacks run, and idle() never resolves. */
   readonly failed: (error: unknown) => void
   readonly monotonic: () => number
-  /** The wall clock, milliseconds since the epoch: noted once in `clockMs`, so that the log can be read as of a time. Absent: never. */
+  /** The wall clock. If set, the log gets a timestamp at most every `clockMs`, for point-in-time restore. */
   readonly now?: () => number
-  /** A batch was made durable, which took so many seconds. */
+  /** Reports the duration of one batch's write and sync. */
   readonly synced: (seconds: number) => void
 }
 
-/** How exactly the log knows when it was written. */
+/** The resolution of the log's timestamps. */
 const clockMs = 1_000
 
 export function createLogWriter(wal: Wal, { failed, monotonic, now, synced }: LogWriterHooks): LogWriter {
   let queue: LogWrite[] = []
   let unsaved: HardState | undefined
-  /** Set until the moment the queue is found empty, so that nothing is left lying in it. */
+  /** Cleared in the same step that finds the queue empty, so that no write is stranded. */
   let busy = false
   const idlers: (() => void)[] = []
   let noted = Number.NEGATIVE_INFINITY
 
-  /** What is written after it is written no earlier. */
+  /** Adds a timestamp if one is due. The records after it were written at that time or later. */
   function noteTime(records: WalRecord[]): void {
     if (!now) return
     const timeMs = now()

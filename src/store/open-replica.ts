@@ -1,4 +1,4 @@
-/** From a disk to a running replica. */
+/** Recovers a replica from its disk. */
 import type { Context } from '../kernel/context.js'
 import type { ReplicaSettings } from './config.js'
 import type { Disk } from './disk.js'
@@ -6,13 +6,13 @@ import type { RaftProbe } from './raft-probe.js'
 import { openOwnWal } from './repair/own-wal.js'
 import { Replica } from './replica.js'
 import { loadSnapshotFile } from './snapshot-file.js'
-import { removeLitter } from './snapshots.js'
+import { removeLeftovers } from './snapshots.js'
 import { StoreState } from './state.js'
 
-/** Opens what is on the disk and continues from there. Throws as openOwnWal does, and 'DataCorrupt' for a snapshot. */
+/** Opens the WAL, loads the snapshot and starts the replica. Throws the errors of openOwnWal, and 'DataCorrupt' for a damaged snapshot. */
 export async function openReplica(context: Context, settings: ReplicaSettings, disk: Disk, probe?: RaftProbe): Promise<Replica> {
   const { wal, state } = await openOwnWal(context, settings, disk)
-  await removeLitter(disk, state.snapshot)
+  await removeLeftovers(disk, state.snapshot)
   const stored = state.snapshot ? await loadSnapshotFile(disk, state.snapshot) : new StoreState()
   const replica = new Replica(context, settings, { disk, wal, state, stored, probe })
   replica.start()

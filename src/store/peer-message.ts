@@ -1,9 +1,8 @@
-/** What replicas say to each other in `raft` casts, beside the streams of snapshots: Raft's own messages as they are, and the store's. */
+/** The messages in `raft` casts between replicas: Raft's own, plus those for forwarding, snapshots and rejoining. */
 import type { Message } from '../raft/types.js'
-import { mutated } from './mutants.js'
 import type { Slabs } from './slabs.js'
 
-/** A batch of commands on its way to the leader; its number names it at its sender. */
+/** A batch of commands forwarded to the leader. `number` identifies it at the sender. */
 export interface ForwardedBatch {
   readonly number: number
   readonly data: Uint8Array
@@ -11,39 +10,38 @@ export interface ForwardedBatch {
 
 export type PeerMessage =
   | Message
-  /** To be proposed, by the leader of exactly this term: nobody else answers. `life` counts the sender's starts. */
+  /** Batches for the leader of exactly this term. Any other replica ignores them. `life` increases with the sender's starts. */
   | { readonly type: 'forward'; readonly term: number; readonly life: number; readonly batches: readonly ForwardedBatch[] }
-  /** These were not proposed and never will be, under these numbers. */
+  /** These batch numbers were not proposed, and never will be. */
   | { readonly type: 'refused'; readonly life: number; readonly numbers: readonly number[] }
-  /** The snapshot at this index arrived, or did not; damaged, it will not the next time either. */
+  /** The result of a snapshot download. `damaged` means that retrying the same snapshot would not help. */
   | { readonly type: 'snapshotResult'; readonly index: number; readonly ok: boolean; readonly damaged?: boolean }
-  /** The sender's log ends here, before entries that it has acknowledged. */
+  /** The sender's log ends at `lastIndex`, although it acknowledged later entries. */
   | { readonly type: 'logLost'; readonly member: number; readonly lastIndex: number }
-  /** The sender has no log to go on from, and asks to be taken in under a new id. */
+  /** The sender has no usable log, and asks to be admitted under a new member id. */
   | { readonly type: 'join'; readonly attempt: string; readonly state: 'empty' | 'lost' }
-  /** What the sender's log holds: nothing ever, what is lost, nothing yet as a member of the first day, or something. */
+  /** The state of the sender's log: never existed, lost, that of a founding member and still unused, or in use. */
   | { readonly type: 'census'; readonly state: 'empty' | 'lost' | 'founding' | 'formed' }
-  /** The attempt succeeded: the receiver is this member. */
+  /** The join attempt succeeded, and the receiver has this member id. */
   | { readonly type: 'admitted'; readonly attempt: string; readonly member: number }
-  /** The sender is this member and has not heard of a leader for long. Is it one still? */
+  /** The sender has had no leader for a long time, and asks whether it is still a member. */
   | { readonly type: 'stillMember'; readonly member: number }
-  /** Another member stands at the place of this one. */
+  /** This member has been replaced by another. */
   | { readonly type: 'replaced'; readonly member: number }
 
-/** Bytes of what a message carries, near enough for the bound of a cast. */
+/** Estimates a message's size, for the limit on casts. */
 export function peerMessageBytes(message: PeerMessage): number {
   if (message.type === 'forward') return message.batches.reduce((sum, { data }) => sum + data.length + 16, 64)
   if (message.type !== 'append' && message.type !== 'propose') return 128
   return message.entries.reduce((sum, { data }) => sum + data.length + 32, 128)
 }
 
-/** A message whose entries lie in memory that is made to be kept (slabs.ts), not in that of the cast they came in. */
-export function keepEntries(message: Message, slabs: Slabs, mutants: readonly string[] = []): Message {
+/** Copies a message's entries into slabs (slabs.ts), so that the log does not retain the buffer of the cast. */
+export function keepEntries(message: Message, slabs: Slabs): Message {
   if (message.type !== 'append' && message.type !== 'propose') return message
-  const last = mutated(mutants, 'entries-share-a-buffer') ? message.entries.at(-1) : undefined
   const entries = message.entries.map((entry) => {
     const { term, index, type } = entry
-    return { term, index, type, data: slabs.keep((last ?? entry).data) }
+    return { term, index, type, data: slabs.keep(entry.data) }
   })
   return { ...message, entries }
 }

@@ -1,38 +1,38 @@
 /**
- * The other replicas: names and ids, and what is to be sent to each, gathered over a round and sent as one cast. Casts may
- * be lost; Raft sends again what matters.
+ * The transport to the other replicas. Messages are queued during a round and sent to each peer as one cast. Casts may be lost, and Raft
+ * retransmits what it needs.
  */
 import { defined } from '../base/assert.js'
 import type { ActorRef, Context } from '../kernel/context.js'
 import { bounds } from './bounds.js'
 import { type PeerMessage, peerMessageBytes } from './peer-message.js'
 import type { StoreProtocol } from './protocol.js'
-import { placeOf } from './repair/member-id.js'
+import { ordinalOf } from './repair/member-id.js'
 
 export interface ReplicaId {
-  /** Its place among the replicas; the id of the member that stands there from the first day. */
+  /** The replica's ordinal, which is also the member id of its founding member (repair/member-id.ts). */
   readonly id: number
   /** The actor's name. */
   readonly name: string
 }
 
 export interface Peers {
-  /** Queues a message to a member, or to whoever stands at a place; one to nobody known is dropped. */
+  /** Queues a message for a member id or an ordinal. Messages to unknown peers are dropped. */
   send(to: number, message: PeerMessage): void
-  /** Sends what is queued. */
+  /** Sends the queued messages. */
   flush(): void
-  /** The replica's place; undefined for somebody else. */
+  /** Returns the ordinal of the named actor, or undefined if it is not a replica. */
   idOf(name: string): number | undefined
   ref(member: number): ActorRef<StoreProtocol> | undefined
-  /** How many of the replicas run now, oneself included. */
+  /** The number of running replicas, including this one. */
   readonly running: number
 }
 
-/** `ended` and `started` are called when a peer dies or comes up; `ended` with its place. */
+/** `started` is called when a peer comes up, and `ended` when one dies. */
 export function createPeers(
   context: Context,
   { id, peers }: { readonly id: number; readonly peers: readonly ReplicaId[] },
-  { started, ended }: { readonly started: () => void; readonly ended: (place: number) => void },
+  { started, ended }: { readonly started: () => void; readonly ended: (ordinal: number) => void },
 ): Peers {
   const others = peers.filter((peer) => peer.id !== id)
   const refs = new Map(others.map((peer) => [peer.id, context.actor<StoreProtocol>(peer.name)]))
@@ -53,11 +53,11 @@ export function createPeers(
 
   return {
     send(to, message) {
-      const place = placeOf(to)
-      if (!refs.has(place)) return
-      const queue = queues.get(place)
+      const ordinal = ordinalOf(to)
+      if (!refs.has(ordinal)) return
+      const queue = queues.get(ordinal)
       if (queue) queue.push(message)
-      else queues.set(place, [message])
+      else queues.set(ordinal, [message])
     },
     flush() {
       if (queues.size === 0) return
@@ -65,19 +65,19 @@ export function createPeers(
       queues = new Map()
       for (const [to, messages] of sending) {
         const ref = defined(refs.get(to), 'messages are queued for peers only')
-        for (const part of parts(messages)) ref.cast('raft', { messages: part })
+        for (const part of splitForCasts(messages)) ref.cast('raft', { messages: part })
       }
     },
     idOf: (name) => ids.get(name),
-    ref: (to) => refs.get(placeOf(to)),
+    ref: (to) => refs.get(ordinalOf(to)),
     get running() {
       return up.size + 1
     },
   }
 }
 
-/** Splits what is too much for one cast. */
-function parts(messages: readonly PeerMessage[]): PeerMessage[][] {
+/** Splits messages into groups that each fit into a cast. */
+function splitForCasts(messages: readonly PeerMessage[]): PeerMessage[][] {
   const all: PeerMessage[][] = []
   let part: PeerMessage[] = []
   let bytes = 0

@@ -1,15 +1,15 @@
 /**
- * Writes on their way into the log, and who waits for them. Commands that come in the same turn share a batch, that is one
- * log entry; the replica that was asked keeps the batch until it has been applied here, and answers then.
+ * Tracks writes from submission until they are applied. Commands submitted in the same round share a batch, which becomes one log entry.
+ * The replica that received them keeps the batch, and responds once it has applied it.
  *
- * The outcome is told exactly. A batch is offered to the leader of one term only (its fence), and that leader takes each
- * number once. So when an entry of a later term is applied here and the batch was not, it is in no log that counts and
- * never will be: a leader of the later term had every entry that could still be committed, and its entries come after
- * them. Such a batch is offered again, under a new number, without the client's knowing. Only where entries were passed
- * over (a snapshot) or nothing is heard at all is the outcome unknown: 'LeaderChanged'. What is not heard of for a while may never have
- * reached the leader, or its answer not this replica: it is sent again under the same number, which costs the leader nothing.
+ * A batch is offered to the leader of exactly one term, and that leader accepts each batch number once. Suppose that an entry of a later
+ * term is applied before the batch. The later leader had every entry that could still commit, and put its own after them, so the batch can
+ * never commit. It is then offered again under a new number, transparently to the client.
  *
- * States: open (takes commands) -> waiting (for a leader) -> offered (in a term) -> settled, or back to waiting.
+ * The outcome is unknown ('LeaderChanged') only if a snapshot skipped entries, or if nothing is heard for too long. Before that, the batch
+ * is resent under the same number in case it or its rejection was lost. The leader ignores duplicates.
+ *
+ * States: open (accepting commands) -> waiting (for a leader) -> offered (in a term) -> settled, or back to waiting.
  */
 import { defined } from '../base/assert.js'
 import { CodedError } from '../base/errors.js'
@@ -18,31 +18,31 @@ import { bounds } from './bounds.js'
 import { ByteWriter } from './bytes.js'
 import { type Command, encodeBatchId, encodeCommand } from './command.js'
 
-/** A batch as it travels. */
+/** An encoded batch. */
 export interface OfferedBatch {
   readonly number: number
   readonly data: Uint8Array
 }
 
-/** How a batch is offered: 'offered' in this term, or not now. */
+/** Hands a batch to the leader. Returns the leader's term, or 'notNow' if no leader can take it. */
 export type Offer = (batch: OfferedBatch) => { readonly type: 'offered'; readonly term: number } | { readonly type: 'notNow' }
 
 export interface Proposals {
-  /** Resolves when the command has been applied here. Rejects with code 'NoLeader' (not written) or 'LeaderChanged' (unknown). */
+  /** Resolves when this replica has applied the command. Rejects with code 'NoLeader' (not written) or 'LeaderChanged' (unknown). */
   submit(command: Command): Promise<Outcome>
-  /** Offers what waits, in order. */
+  /** Closes the open batch and offers the waiting batches, in order. */
   flush(offer: Offer): void
-  /** A batch was applied; does nothing unless it is one of ours. */
+  /** Resolves the commands of an applied batch, if this replica proposed it. */
   applied(batch: AppliedBatch): void
-  /** An entry of this term is about to be applied. */
+  /** Requeues the batches offered in earlier terms. Call it before applying the first entry of `term`. */
   termReached(term: number): void
-  /** The leader did not take these. */
+  /** Requeues batches that the leader rejected. */
   refused(life: number, numbers: readonly number[]): void
-  /** Entries were passed over: what was offered may be among them. */
-  passedOver(): void
-  /** To be called every so often: sends again, to the leader of its term alone, what went unheard of, and gives up on what has waited too long. */
+  /** Fails all offered batches as unknown, because an installed snapshot may or may not contain them. */
+  snapshotInstalled(): void
+  /** Resends batches that may have been lost, and fails those that have waited too long. Call it periodically. */
   expire(repeat: (batch: OfferedBatch, term: number) => void): void
-  /** Commands that wait for their outcome. */
+  /** The number of commands awaiting their outcome. */
   readonly pending: number
 }
 
@@ -53,11 +53,11 @@ interface Waiter {
 
 interface Batch {
   number: number
-  /** The encoded commands, without the batch's name. */
+  /** The encoded commands, without the batch header. */
   readonly commands: Uint8Array
   readonly waiters: readonly Waiter[]
   readonly since: number
-  /** The fence while offered. */
+  /** The term in which it was offered, or undefined while it is waiting. */
   term: number | undefined
   /** When it was last sent. */
   sentAt: number
@@ -65,14 +65,14 @@ interface Batch {
 
 export interface ProposalOptions {
   readonly replica: number
-  /** How often this replica was started: makes numbers unique for ever. */
+  /** Increases with every start of this replica, which makes batch ids unique across restarts. */
   readonly life: number
   readonly monotonic: () => number
   /** How long a batch may wait for a leader. */
   readonly noLeaderMs: number
-  /** When a batch that was offered and is not heard of is taken for lost on its way. */
+  /** How long an offered batch may go without a result before it is resent. */
   readonly lostMs: number
-  /** How long an offered batch may go unheard of. */
+  /** How long after submission an offered batch fails with an unknown outcome. */
   readonly unknownMs: number
 }
 
@@ -81,8 +81,8 @@ export function createProposals({ replica, life, monotonic, noLeaderMs, lostMs, 
   let openWaiters: Waiter[] = []
   let openSince = 0
   const writer = new ByteWriter(4096)
-  const naming = new ByteWriter(32)
-  /** By number, which is the order in which they are offered. */
+  const headerWriter = new ByteWriter(32)
+  /** Keyed by batch number, in the order in which they will be offered. */
   const waiting = new Map<number, Batch>()
   const offered = new Map<number, Batch>()
 
@@ -95,16 +95,16 @@ export function createProposals({ replica, life, monotonic, noLeaderMs, lostMs, 
   }
 
   function encode({ number, commands }: Batch): Uint8Array {
-    encodeBatchId(naming, { replica, life, number })
-    const name = naming.finish()
-    const data = new Uint8Array(name.length + commands.length)
-    data.set(name)
-    data.set(commands, name.length)
+    encodeBatchId(headerWriter, { replica, life, number })
+    const header = headerWriter.finish()
+    const data = new Uint8Array(header.length + commands.length)
+    data.set(header)
+    data.set(commands, header.length)
     return data
   }
 
-  /** A batch that is certain not to be written gets a new number: the old one must mean nothing any more. */
-  function again(batch: Batch): void {
+  /** Requeues a batch that is certain not to commit. It gets a new number, so that late messages about the old one are ignored. */
+  function requeue(batch: Batch): void {
     offered.delete(batch.number)
     batch.number = ++lastNumber
     batch.term = undefined
@@ -131,9 +131,9 @@ export function createProposals({ replica, life, monotonic, noLeaderMs, lostMs, 
     flush(offer) {
       close()
       for (const batch of [...waiting.values()]) {
-        const answer = offer({ number: batch.number, data: encode(batch) })
-        if (answer.type === 'notNow') return
-        batch.term = answer.term
+        const result = offer({ number: batch.number, data: encode(batch) })
+        if (result.type === 'notNow') return
+        batch.term = result.term
         batch.sentAt = monotonic()
         waiting.delete(batch.number)
         offered.set(batch.number, batch)
@@ -147,16 +147,16 @@ export function createProposals({ replica, life, monotonic, noLeaderMs, lostMs, 
       for (const [i, waiter] of batch.waiters.entries()) waiter.resolve(defined(outcomes[i], 'a batch has an outcome for each command'))
     },
     termReached(term) {
-      for (const batch of [...offered.values()]) if ((batch.term ?? term) < term) again(batch)
+      for (const batch of [...offered.values()]) if ((batch.term ?? term) < term) requeue(batch)
     },
     refused(ofLife, numbers) {
       if (ofLife !== life) return
       for (const number of numbers) {
         const batch = offered.get(number)
-        if (batch) again(batch)
+        if (batch) requeue(batch)
       }
     },
-    passedOver() {
+    snapshotInstalled() {
       for (const batch of [...offered.values()]) fail(batch, unknownOutcome('a snapshot replaced the log'))
     },
     expire(repeat) {

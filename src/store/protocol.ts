@@ -1,9 +1,9 @@
 /**
- * What a store replica can be asked: etcd's v3 key-value semantics as messages. Keys are strings in byte order of their
- * UTF-8 form; values are bytes. Revisions are integers; one revision per write transaction, shared by all its keys.
+ * The store's messages, which follow etcd's v3 key-value API. Keys are strings, ordered by their UTF-8 bytes, and values are bytes. Each
+ * writing transaction creates one revision, shared by all the keys that it changes.
  *
- * Any replica takes any call: a follower forwards writes and linearizable reads to the leader by itself, so a client
- * need only find one replica that runs.
+ * Any replica accepts any call. A follower forwards writes to the leader and confirms linearizable reads with it, so a client only needs to
+ * find one running replica.
  */
 import type { Protocol } from '../kernel/protocol.js'
 
@@ -11,17 +11,17 @@ import type { Protocol } from '../kernel/protocol.js'
 export interface KeyValue {
   readonly key: string
   readonly value: Uint8Array
-  /** Revision of the write that made the key, since it was last absent. */
+  /** The revision at which the key was last created. */
   readonly createRevision: number
-  /** Revision of the write that gave it this value. */
+  /** The revision of its last modification. */
   readonly modRevision: number
-  /** 1 at creation, one more for each write since. */
+  /** 1 at creation, and incremented by each write. */
   readonly version: number
   /** 0, or the lease the key is attached to. */
   readonly lease: number
 }
 
-/** Keys from `key` (included) to `end` (excluded); without `end` just `key`; `end: '\0'` means to the last key. */
+/** The half-open range [key, end). Without `end`, it selects only `key`. An `end` of '\0' means no upper bound. */
 export interface Range {
   readonly key: string
   readonly end?: string | undefined
@@ -33,36 +33,36 @@ export interface RangeParams extends Range {
   readonly limit?: number
   readonly keysOnly?: boolean
   readonly countOnly?: boolean
-  /** Order of the items; without it by key, ascending. `limit` cuts what is sorted. */
+  /** Default: by key, ascending. `limit` applies after sorting. */
   readonly sort?: RangeSort | undefined
-  /** Only items whose revisions lie within; `count` counts the others all the same (as etcd does). */
+  /** Filters by revision. As in etcd, `count` still includes the items that are filtered out. */
   readonly minModRevision?: number
   readonly maxModRevision?: number
   readonly minCreateRevision?: number
   readonly maxCreateRevision?: number
-  /** Without it the read is linearizable; with it the replica answers from what it has applied. */
+  /** Read the replica's local state, which may be stale. By default, reads are linearizable. */
   readonly serializable?: boolean
 }
 
-/** What items are sorted by; equal ones stay in order of their keys. */
+/** A sort order. Ties keep their key order. */
 export interface RangeSort {
   readonly by: 'key' | 'version' | 'createRevision' | 'modRevision' | 'value'
   readonly descending?: boolean
 }
 
 export interface RangeResult {
-  /** The store's revision when the answer was made (not the revision read at). */
+  /** The store's current revision, which may differ from the revision that was read. */
   readonly revision: number
   readonly items: readonly KeyValue[]
-  /** Whether keys were cut off, by `limit` or because an answer holds 4 MiB at most; StoreClient.range joins the latter. */
+  /** Whether items were omitted, because of `limit` or the 4 MiB response limit. StoreClient.range pages through the latter. */
   readonly more: boolean
-  /** Keys in the whole range, whatever the limit. */
+  /** The number of keys in the whole range, regardless of `limit`. */
   readonly count: number
 }
 
 /**
- * A condition on one key. An absent key has version, createRevision and modRevision 0; a comparison with its value fails,
- * whatever the operator (etcd's applyCompare).
+ * A condition on one key. An absent key has version, createRevision and modRevision 0, and comparing its value fails for every operator
+ * (etcd's applyCompare).
  */
 export interface Compare {
   readonly key: string
@@ -71,7 +71,7 @@ export interface Compare {
   readonly value: number | Uint8Array
 }
 
-/** A condition on every key of a range, or on the lease; that of an empty range is as that of an absent key. */
+/** A condition that must hold for every key of a range, and may also test the lease. An empty range is treated as an absent key. */
 export interface RangeCompare extends Range {
   readonly target: Compare['target'] | 'lease'
   readonly is: Compare['is']
@@ -81,10 +81,10 @@ export interface RangeCompare extends Range {
 export interface PutParams {
   readonly key: string
   readonly value: Uint8Array
-  /** The lease that the key lives by; 0 or absent: none. Code 'LeaseNotFound' when there is no such lease. */
+  /** The lease to attach the key to, or 0 for none. An unknown lease fails with code 'LeaseNotFound'. */
   readonly lease?: number
   readonly previous?: boolean
-  /** Keep the value, or the lease, that the key has. Code 'KeyNotFound' when it is absent. */
+  /** Keep the key's current value or lease. Fails with code 'KeyNotFound' if the key is absent. */
   readonly ignoreValue?: boolean
   readonly ignoreLease?: boolean
 }
@@ -94,14 +94,14 @@ export type Operation =
   | ({ readonly type: 'delete'; readonly previous?: boolean } & Range)
   | ({ readonly type: 'range' } & RangeParams)
 
-/** compare / then / else, applied as one (etcd Txn). */
+/** An atomic transaction (etcd's Txn): runs `success` if all comparisons hold, and otherwise `failure`. */
 export interface TxnParams {
   readonly compare: readonly Compare[]
   readonly success: readonly Operation[]
   readonly failure: readonly Operation[]
 }
 
-/** A transaction that may have others in it: all compares are decided before anything is written, and all is one revision. */
+/** A transaction that may contain others. All comparisons are evaluated before the first write, and all writes share one revision. */
 export interface NestedTxn {
   readonly compare: readonly RangeCompare[]
   readonly success: readonly NestedOperation[]
@@ -117,7 +117,7 @@ export type OperationResult =
 
 export interface TxnResult {
   readonly succeeded: boolean
-  /** The revision of this transaction; of the store, when it wrote nothing. */
+  /** The revision that the transaction created, or the store's current revision if it wrote nothing. */
   readonly revision: number
   readonly results: readonly OperationResult[]
 }
@@ -131,11 +131,11 @@ export interface NestedTxnResult {
 export type NestedResult = OperationResult | ({ readonly type: 'txn' } & NestedTxnResult)
 
 export interface WatchParams extends Range {
-  /** First revision to report; 0 or absent: only what comes after the watch was opened. */
+  /** The first revision to report. If 0 or absent, only changes after the watch opens are reported. */
   readonly startRevision?: number
   /** Also send the value before each change. */
   readonly previous?: boolean
-  /** Kinds of change that are not wanted. */
+  /** Event types to filter out. */
   readonly without?: readonly StoreEvent['type'][]
 }
 
@@ -147,10 +147,9 @@ export interface StoreEvent {
 }
 
 /**
- * What a watch sends. Events come in order of revision, never split within one revision, none twice, none left out
- * (etcd's watch guarantees). `revision` is what the watch has reached: with no events it is progress. The first item
- * of every watch is sent at once and tells that it is open. A watch from a compacted revision ends with code
- * 'Compacted' and details {compactRevision}.
+ * One message of a watch. As in etcd, events arrive in revision order, without gaps or duplicates, and a revision is never split across
+ * items. `revision` is the watch's position, so an item without events is a progress notification. The first item is sent immediately, to
+ * confirm that the watch is open. A watch from a compacted revision ends with code 'Compacted' and details {compactRevision}.
  */
 export interface WatchItem {
   readonly revision: number
@@ -160,7 +159,7 @@ export interface WatchItem {
 export interface ReplicaStatus {
   readonly id: number
   readonly name: string
-  /** A learner follows without a vote, or does not know yet that it has one. */
+  /** 'learner' is a non-voting member, or one that has not yet learned of its promotion. */
   readonly role: 'leader' | 'follower' | 'candidate' | 'pre-candidate' | 'learner'
   readonly term: number
   readonly leader: number
@@ -170,20 +169,20 @@ export interface ReplicaStatus {
   readonly revision: number
   readonly compactRevision: number
   readonly keys: number
-  /** Sum of the CRC-32Cs of all live keys and values at appliedIndex; equal on replicas at the same index. */
+  /** The sum of the checksums of all live keys at appliedIndex. Equal on replicas at the same index. */
   readonly hash: number
-  /** Keys and values of all versions that are kept, in bytes; what the quota is about. */
+  /** The size of all retained versions, which the quota limits. */
   readonly bytes: number
   readonly leases: number
   readonly alarms: readonly Alarm[]
 }
 
-/** A replica's role and leader after either has changed. */
+/** A replica's role and leader after a change of either. */
 export interface RoleChange extends Pick<ReplicaStatus, 'role' | 'term' | 'leader'> {
   readonly at: number
 }
 
-/** What inspection of a replica adds to its status. */
+/** The fields that inspection adds to a replica's status. */
 export interface RaftDetails {
   /** The member it voted for in this term, or 0. */
   readonly vote: number
@@ -192,32 +191,32 @@ export interface RaftDetails {
   readonly changes: readonly RoleChange[]
 }
 
-/** A time to live that keys are attached to; when it has passed the keys are deleted. */
+/** A request for a lease. When the lease expires, the keys attached to it are deleted. */
 export interface LeaseGrant {
-  /** 0: the store chooses one. */
+  /** 0 lets the store choose an id. */
   readonly id: number
-  /** Seconds; raised to what an election needs. */
+  /** In seconds. Raised to a minimum that outlasts an election. */
   readonly ttl: number
 }
 
-/** A lease as its keeper knows it. */
+/** A lease's status, as the leader sees it. */
 export interface LeaseTimes {
   readonly id: number
   /** Whole seconds left; -1 when there is no such lease. */
   readonly ttl: number
   readonly grantedTtl: number
-  /** In order; empty unless asked for. */
+  /** The attached keys, sorted. Empty unless requested. */
   readonly keys: readonly string[]
 }
 
-/** Something that stays wrong until somebody says that it is not any more (etcd Alarm). */
+/** An error condition that persists until it is disarmed (etcd's Alarm). */
 export interface Alarm {
   /** The replica that raised it. */
   readonly member: number
   readonly type: 'noSpace' | 'corrupt'
 }
 
-/** The hash of what reads at `hashRevision` see, equal on all replicas with the same compact revision (etcd HashKV). */
+/** A hash of the keyspace up to `hashRevision`, equal on all replicas with the same compact revision (etcd's HashKV). */
 export interface HashResult {
   readonly hash: number
   readonly hashRevision: number
@@ -225,23 +224,23 @@ export interface HashResult {
   readonly revision: number
 }
 
-/** One of Raft's members, and how far it is. */
+/** A Raft member and its replication progress. */
 export interface MemberStatus {
   readonly id: number
-  /** The replica that it stands at. */
+  /** The name of the replica that hosts it. */
   readonly name: string
-  /** 'joint': its vote counts until a change that is under way is over. */
+  /** 'joint': it votes only until the current membership change completes. */
   readonly role: 'voter' | 'learner' | 'joint'
-  /** As the leader knows it; absent elsewhere. */
+  /** Replication progress, which only the leader knows. */
   readonly matchIndex?: number
   readonly active?: boolean
 }
 
-/** Codes of the store's own answers. */
+/** The store's error codes. */
 export type StoreErrorCode =
-  /** failed: no leader was known long enough; nothing was written. */
+  /** Failed: no leader was found in time. Nothing was written. */
   | 'NoLeader'
-  /** unknown: the leader changed while a write was under way. */
+  /** Unknown: the write may or may not have been applied, typically because the leader changed. */
   | 'LeaderChanged'
   /** The revision is below the compact revision. */
   | 'Compacted'
@@ -249,70 +248,74 @@ export type StoreErrorCode =
   | 'FutureRevision'
   /** A malformed or oversized request. */
   | 'InvalidRequest'
-  /** There is no such lease, or not any more. */
+  /** The lease does not exist or has expired. */
   | 'LeaseNotFound'
-  /** A lease of this id is there already. */
+  /** A lease with this id already exists. */
   | 'LeaseExists'
-  /** ignoreValue or ignoreLease of a key that is absent. */
+  /** ignoreValue or ignoreLease was used on an absent key. */
   | 'KeyNotFound'
-  /** The quota is used up; nothing is written until space was made and the alarm disarmed. */
+  /** The quota is exhausted. Writes that need space fail until space is freed and the alarm is disarmed. */
   | 'NoSpace'
-  /** An answer of the users and roles (mvcc/auth.ts); details.reason names it. */
+  /** An error from users and roles (auth/auth.ts). */
   | 'AuthRefused'
-  /** failed: this replica does not lead. */
+  /** Failed: this replica is not the leader. */
   | 'NotLeader'
-  /** A change of the members that is not possible; details.reason names it. */
+  /** The membership change is not allowed. details.reason says why. */
   | 'MemberRefused'
 
-/** A store replica. Raft's own messages travel as casts between replicas. */
+/** The protocol of a store replica. Raft messages travel between replicas as casts. */
 export interface StoreProtocol extends Protocol {
   calls: {
     range: { params: RangeParams; result: RangeResult }
     txn: { params: TxnParams; result: TxnResult }
-    /** The store's revision, linearizable: every write acknowledged before the call is at or below it. */
+    /** Returns a linearizable revision: every write acknowledged before the call is at or below it. */
     readRevision: { params: Record<string, never>; result: { revision: number } }
     compact: { params: { revision: number }; result: { revision: number } }
     /** Rejects with 'LeaseExists'. */
     leaseGrant: { params: LeaseGrant; result: { readonly id: number; readonly ttl: number; readonly revision: number } }
-    /** Ends a lease and deletes its keys as one revision. Rejects with 'LeaseNotFound'. */
+    /** Revokes a lease and deletes its keys in one revision. Rejects with 'LeaseNotFound'. */
     leaseRevoke: { params: { readonly id: number }; result: { readonly revision: number } }
-    /** Gives a lease its whole time again; `ttl` -1 when there is no such lease. `local`: only if this replica leads, else 'NotLeader'. */
+    /** Renews a lease. `ttl` is -1 for an unknown lease. With `local`, a follower rejects with 'NotLeader' instead of forwarding. */
     leaseKeepAlive: {
       params: { readonly id: number; readonly local?: boolean }
       result: { readonly ttl: number; readonly revision: number }
     }
     leaseTimeToLive: { params: { readonly id: number; readonly keys?: boolean; readonly local?: boolean }; result: LeaseTimes }
     leases: { params: Record<string, never>; result: { readonly ids: readonly number[] } }
-    /** Raises or disarms alarms; of all members and types where 0 or absent. Resolves with those it changed, or with all for 'get'. */
+    /**
+     * Lists, raises or disarms alarms. An absent `member` (or 0) or `type` matches all. Returns the alarms that changed, or all for 'get'.
+     */
     alarm: {
       params: { readonly action: 'get' | 'raise' | 'disarm'; readonly member?: number; readonly type?: Alarm['type'] }
       result: { readonly alarms: readonly Alarm[] }
     }
-    /** The hash of this replica at a revision; 0 or absent: its newest. Codes 'Compacted' and 'FutureRevision'. */
+    /** Hashes this replica's keyspace at a revision, by default the newest. Rejects with 'Compacted' or 'FutureRevision'. */
     hash: { params: { readonly revision?: number }; result: HashResult }
     status: { params: Record<string, never>; result: ReplicaStatus }
-    /** The members as the leader knows them. */
+    /** Lists the members, as the leader sees them. */
     members: { params: Record<string, never>; result: { readonly members: readonly MemberStatus[] } }
     /**
-     * Removes the member at a replica for good, takes the replica in again as a new member, or makes a learner a voter. Resolves with the member when it
-     * has come about. Rejects with 'MemberRefused', and with 'NoLeader' when it cannot be told.
+     * Removes a replica's member, adds the replica back as a new member, or promotes its learner to voter. Resolves with the member id once
+     * the change is applied. Rejects with 'MemberRefused', or with 'NoLeader' if the outcome is unknown.
      */
     changeMember: {
       params: { readonly action: 'add' | 'remove' | 'promote'; readonly name: string }
       result: { readonly id: number }
     }
-    /** Makes the log short: a snapshot of this replica is taken soon, and what is before it given up. */
+    /** Schedules a snapshot of this replica, after which the log before it is dropped. */
     defragment: { params: Record<string, never>; result: { readonly walBytes: number } }
     transferLeadership: { params: { to?: number }; result: Record<string, never> }
   }
   casts: {
-    /** Encoded Raft messages, see store/replica. */
+    /** A batch of PeerMessages (peer-message.ts). */
     raft: { readonly messages: readonly unknown[] }
   }
   streams: {
     watch: { params: WatchParams; down: WatchItem; up: never }
-    /** Between replicas: the bytes of a stored snapshot at this Raft index, from byte `begin` on (default 0), see store/snapshots. */
-    /** A snapshot of the state as it is, linearizable, in the form of a snapshot file. */
+    /**
+     * `backup` streams a linearizable snapshot of the current state, in the snapshot file format.
+     * `snapshot` is for replicas: it streams the stored snapshot at a Raft index, from byte offset `begin` (see snapshots.ts).
+     */
     backup: { params: Record<string, never>; down: Uint8Array; up: never }
     snapshot: { params: { readonly index: number; readonly begin?: number }; down: Uint8Array; up: never }
   }

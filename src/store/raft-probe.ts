@@ -1,7 +1,6 @@
 /**
- * A look into a replica's Raft member from outside, for a stage that can have one (the simulator): what it holds after every round, in
- * memory and on its disk, for judges of Raft's promises; and the lever by which its members are changed. Without a probe none of this
- * costs anything.
+ * Lets the simulator observe a replica's Raft node after every round, in memory and on disk, so that checkers can verify Raft's safety
+ * properties. It also lets the simulator change the membership. Without a probe, none of this code runs.
  */
 import type { ConfigChange } from '../raft/membership.js'
 import type { RaftNode } from '../raft/node.js'
@@ -9,8 +8,8 @@ import type { LogStorage } from '../raft/storage.js'
 import type { Entry } from '../raft/types.js'
 import { crc32c } from './crc32c.js'
 
-/** One member as it is after a round. */
-export interface RaftView {
+/** The state of one member after a round. */
+interface RaftView {
   readonly id: number
   readonly role: 'follower' | 'preCandidate' | 'candidate' | 'leader' | 'learner'
   readonly term: number
@@ -19,10 +18,10 @@ export interface RaftView {
   readonly applied: number
   readonly firstIndex: number
   readonly lastIndex: number
-  /** What has just come into its log; of a new life, all of it. */
+  /** The entries just appended to its log. After a restart, the whole log. */
   readonly entries: readonly { readonly index: number; readonly term: number; readonly hash: number }[]
   readonly previousTerm?: number
-  /** Of the key space and the members, at `applied`. */
+  /** A digest of the keyspace and the membership at `applied`. */
   readonly stateHash: string
   readonly snapshot: { readonly index: number; readonly term: number }
   readonly durable: { readonly lastIndex: number; readonly term: number; readonly vote: number }
@@ -31,46 +30,49 @@ export interface RaftView {
 }
 
 export interface RaftProbe {
-  /** A replica has started. `change` asks for other members; false when it does not lead. */
+  /** Called when a replica starts. `change` proposes a membership change, and returns false if the replica is not the leader. */
   opened(id: number, change: (change: ConfigChange) => boolean): void
-  /** Whether anybody looks. */
+  /** Whether views are wanted. */
   readonly watched: boolean
-  /** Gets each view in which something is new, in order. */
+  /** Receives each changed view, in order. */
   observe(view: RaftView): void
 }
 
-interface Around {
+interface AppliedView {
   readonly applied: number
-  /** What has just come into its log, without gaps. */
+  /** The entries just appended to the log, without gaps. */
   readonly entries: readonly Entry[]
   readonly keyspace: { readonly revision: number; readonly hash: number }
 }
 
-export interface RaftLens extends Pick<RaftProbe, 'opened'> {
-  /** To be called after every round. */
-  show(around: Around): void
+export interface RaftReporter extends Pick<RaftProbe, 'opened'> {
+  /** Call after every round. */
+  report(current: AppliedView): void
 }
 
-/** Shows a probe the member of `node` when something of it has changed; `storage` is what its disk has. */
-export function createRaftLens(probe: RaftProbe, node: RaftNode, storage: LogStorage): RaftLens {
+/** Reports `node` to the probe whenever its state changes. `storage` is its durable log. */
+export function createRaftReporter(probe: RaftProbe, node: RaftNode, storage: LogStorage): RaftReporter {
   let last: readonly unknown[] = []
   return {
     opened: (id, change) => probe.opened(id, change),
-    show(around) {
+    report(current) {
       if (!probe.watched) return
-      const marks = marksOf(node, storage, around)
-      if (around.entries.length === 0 && marks.length === last.length && marks.every((mark, i) => mark === last[i])) return
-      last = marks
-      probe.observe(raftViewOf(node, storage, around))
+      const fingerprint = fingerprintOf(node, storage, current)
+      if (current.entries.length === 0 && fingerprint.length === last.length && fingerprint.every((value, i) => value === last[i])) return
+      last = fingerprint
+      probe.observe(raftViewOf(node, storage, current))
     },
   }
 }
 
-/** All that a view is made of but the entries: most rounds change none of it, and a view costs many times as much. */
-function marksOf(node: RaftNode, storage: LogStorage, { applied, keyspace }: Around): readonly unknown[] {
+/**
+ * Returns the values that a view depends on, apart from entries. Most rounds change none, and comparing them is far cheaper than building a
+ * view.
+ */
+function fingerprintOf(node: RaftNode, storage: LogStorage, { applied, keyspace }: AppliedView): readonly unknown[] {
   const { role, term, vote, log, members, progress } = node.inspect()
   const { hardState } = storage.initialState()
-  const marks: unknown[] = [
+  const fingerprint: unknown[] = [
     role,
     term,
     vote,
@@ -82,13 +84,12 @@ function marksOf(node: RaftNode, storage: LogStorage, { applied, keyspace }: Aro
     keyspace.revision,
     keyspace.hash,
   ]
-  marks.push(storage.snapshot()?.index, storage.snapshot()?.term, storage.lastIndex(), hardState.term, hardState.vote)
-  if (role === 'leader') for (const [peer, { match }] of progress) marks.push(peer, match)
-  return marks
+  fingerprint.push(storage.snapshot()?.index, storage.snapshot()?.term, storage.lastIndex(), hardState.term, hardState.vote)
+  if (role === 'leader') for (const [peer, { match }] of progress) fingerprint.push(peer, match)
+  return fingerprint
 }
 
-/** The member as it is now. */
-function raftViewOf(node: RaftNode, storage: LogStorage, { applied, entries, keyspace }: Around): RaftView {
+function raftViewOf(node: RaftNode, storage: LogStorage, { applied, entries, keyspace }: AppliedView): RaftView {
   const { id, role, term, vote, commit, firstIndex, lastIndex, members, progress } = node.status()
   const { hardState } = storage.initialState()
   const { index: snapshotIndex = 0, term: snapshotTerm = 0 } = storage.snapshot() ?? {}

@@ -1,8 +1,9 @@
 /**
- * Linearizable reads: all that wait when a round begins share one ReadIndex of the leader, and are answered once this replica
- * has applied that index. A read never joins a round that began before it. A round that is lost is begun again under
- * another name, and what a leader then says to the old name counts for nothing (reusing one gave etcd stale reads
- * after a pause, etcd-io/etcd #20418).
+ * Linearizable reads, using Raft's ReadIndex. All reads that are waiting when a round starts share one request to the leader, and complete
+ * once this replica has applied the returned index. A read never joins a round that started before it.
+ *
+ * A lost round is retried under a new context, and late responses to the old one are ignored. Reusing the context gave etcd stale reads
+ * after a pause (etcd-io/etcd #20418).
  */
 import { CodedError } from '../base/errors.js'
 
@@ -19,23 +20,23 @@ interface Round {
 }
 
 export interface Reads {
-  /** Resolves when the state of this replica is at least as new as anything acknowledged before the call. Rejects with 'NoLeader'. */
+  /** Resolves when this replica has applied every write acknowledged before the call. Rejects with 'NoLeader'. */
   wait(): Promise<void>
-  /** Begins a round if reads wait and none is under way. `ask` tells whether the question is on its way. */
-  flush(ask: (context: string) => boolean): void
-  /** The leader has answered. */
+  /** Starts a round if reads are waiting and none is in flight. `request` returns whether it sent the ReadIndex request. */
+  flush(request: (context: string) => boolean): void
+  /** Handles the leader's response to a round. */
   confirmed(context: string, index: number): void
-  /** Everything up to `index` is applied. */
+  /** Completes the reads that were waiting for `index` or less. */
   applied(index: number): void
-  /** To be called every so often: begins lost rounds again, gives up on what has waited too long. */
+  /** Retries a lost round, and fails reads that have waited too long. Call it periodically. */
   expire(): void
 }
 
 export interface ReadOptions {
-  /** Makes names of rounds unique for ever. */
+  /** Makes round contexts unique across replicas and restarts. */
   readonly prefix: string
   readonly monotonic: () => number
-  /** When a round without an answer is lost. */
+  /** How long a round may go unanswered before it is retried. */
   readonly lostMs: number
   readonly noLeaderMs: number
 }
@@ -45,15 +46,15 @@ export function createReads({ prefix, monotonic, lostMs, noLeaderMs }: ReadOptio
   let round: Round | undefined
   let rounds = 0
   let appliedIndex = 0
-  /** Rounds that are confirmed and wait for the state to get there; indexes ascend. */
+  /** Confirmed rounds whose index is not applied yet, in ascending order. */
   let behind: { readonly index: number; readonly waiters: readonly Waiter[] }[] = []
 
   return {
     wait: () => new Promise((resolve, reject) => waiting.push({ since: monotonic(), resolve, reject })),
-    flush(ask) {
+    flush(request) {
       if (round || waiting.length === 0) return
       const context = `${prefix}${++rounds}`
-      if (!ask(context)) return
+      if (!request(context)) return
       round = { context, begun: monotonic(), waiters: waiting }
       waiting = []
     },

@@ -1,22 +1,22 @@
-/** A replica at a glance, as it tells everybody who asks. */
+/** Builds a replica's response to a status request. */
 import { defined } from '../base/assert.js'
 import { isVoter } from '../raft/membership.js'
 import type { RaftStatus } from '../raft/node.js'
 import type { ReplicaId } from './peers.js'
 import type { ReplicaStatus } from './protocol.js'
-import { placeOf } from './repair/member-id.js'
+import { ordinalOf } from './repair/member-id.js'
 import type { StoreState } from './state.js'
 
-interface Around {
+interface AppliedView {
   readonly state: StoreState
   readonly applied: number
   readonly peers: readonly ReplicaId[]
 }
 
-export function replicaStatus(raft: RaftStatus, { state, applied, peers }: Around): ReplicaStatus {
+export function replicaStatus(raft: RaftStatus, { state, applied, peers }: AppliedView): ReplicaStatus {
   const { id, role, term, leader, commit, lastIndex, members } = raft
   const { name } = defined(
-    peers.find((peer) => peer.id === placeOf(id)),
+    peers.find((peer) => peer.id === ordinalOf(id)),
     'a replica is among its peers',
   )
   const { revision, compactRevision, keys, hash, bytes } = state.keyspace

@@ -1,17 +1,19 @@
 /**
- * One replica: the Raft core with a disk, peers and a key space around it. This is the one place that owns the order of
- * what Raft asks for (raft/node.ts):
+ * One store replica. It connects the pure Raft node (raft/node.ts) to the disk, the peers and the state machine, and is the only place that
+ * orders the effects in Raft's Ready:
  *
- *   messages            are sent at once
- *   entries, hard state go to the log; only when they are durable, the messages that promise them are sent
- *   committed entries   are durable here when they are handed out; they are applied in order, and answered
- *   read states         are answered once their index is applied
+ * - Messages are sent immediately.
+ * - Entries and hard state are written to the WAL. Responses that acknowledge them are sent only once they are durable.
+ * - Committed entries, which are already durable locally, are applied in order, and their proposers get the results.
+ * - Reads complete once their read index is applied.
  *
- * Everything that happens (a message, a tick, a proposal, a finished write) marks the replica dirty; one round per turn
- * then does all there is to do. Rounds do not wait for the disk: several writes may be under way, in order.
+ * Every input (a message, tick, proposal or finished write) schedules a round, which then does all pending work. Rounds do not wait for the
+ * disk, so several writes may be in flight, in order.
  *
- * Invariants: applied <= commit; the key space is the fold of the log up to applied; the log image (storage) is what
- * the WAL would be replayed to. Next: proposals.ts and reads.ts for the two ways of asking.
+ * Invariants: applied <= commit. The state is the result of applying the log up to `applied`. Raft's in-memory storage matches what
+ * replaying the WAL would produce.
+ *
+ * proposals.ts and reads.ts track the writes and reads in progress.
  */
 import { CodedError } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
@@ -23,7 +25,6 @@ import {
   type ConfState,
   confState,
   type Entry,
-  emptyHardState,
   type InstallSnapshot,
   type Message,
   noNode,
@@ -41,7 +42,6 @@ import { Leadership } from './leadership.js'
 import { createLessor, type Lessor } from './lease/lessor.js'
 import { createLogKeeper, type LogKeeper, noData } from './log-keeper.js'
 import { createLogWriter, type LogWriter } from './log-writer.js'
-import { mutated, raftMutantsOf } from './mutants.js'
 import type { Keyspace } from './mvcc/keyspace.js'
 import { createWatchHub, type WatchHub } from './mvcc/watch-hub.js'
 import { keepEntries, type PeerMessage } from './peer-message.js'
@@ -49,21 +49,21 @@ import { createPeers, type Peers } from './peers.js'
 import { createProposals, type Proposals } from './proposals.js'
 import type { RaftDetails, ReplicaStatus } from './protocol.js'
 import { RaftHistory } from './raft-history.js'
-import { createRaftLens, type RaftLens, type RaftProbe } from './raft-probe.js'
+import { createRaftReporter, type RaftProbe, type RaftReporter } from './raft-probe.js'
 import { createReads, type Reads } from './reads.js'
 import { type Admissions, createAdmissions } from './repair/admissions.js'
-import { lifeOf, memberAt, placeOf } from './repair/member-id.js'
-import { giveUpPlace } from './repair/start-anew.js'
+import { lifeOf, memberAt, ordinalOf } from './repair/member-id.js'
+import { retireMember } from './repair/restart.js'
 import { replicaStatus } from './replica-status.js'
 import { createSentSnapshots, type SentSnapshots } from './sent-snapshots.js'
 import { Slabs } from './slabs.js'
-import { createSnapshots, type SnapshotRange, type Snapshots } from './snapshots.js'
+import { type SnapshotRange, Snapshots } from './snapshots.js'
 import type { StoreState } from './state.js'
 import type { SnapshotMarker, Wal, WalState } from './wal.js'
 import type { WalRecord } from './wal-record.js'
 
-/** What a replica is made of: its disk, and what was found on it (open-replica.ts). */
-export interface Opened {
+/** A replica's disk and the state recovered from it (open-replica.ts). */
+export interface RecoveredReplica {
   readonly disk: Disk
   readonly wal: Wal
   readonly state: WalState
@@ -87,20 +87,20 @@ export class Replica {
   readonly #reads: Reads
   readonly #snapshots: Snapshots
   readonly #admissions: Admissions
-  /** This replica among Raft's members (repair/member-id.ts). */
+  /** This replica's Raft member id (repair/member-id.ts). */
   readonly #member: number
   readonly watches: WatchHub
   readonly lessor: Lessor
   readonly #applied: Applied
   readonly #keeper: LogKeeper
   readonly #leadership: Leadership
-  #dirty = false
-  readonly #lens: RaftLens | undefined
+  #isRoundScheduled = false
+  readonly #reporter: RaftReporter | undefined
   readonly #snapshotsSent: SentSnapshots
-  /** Where the log's entries lie. */
+  /** Memory for the log's entries. */
   readonly #slabs = new Slabs()
 
-  constructor(context: Context, settings: ReplicaSettings, { disk, wal, state, stored, probe }: Opened) {
+  constructor(context: Context, settings: ReplicaSettings, { disk, wal, state, stored, probe }: RecoveredReplica) {
     const { id, electionTicks, tickMs, noLeaderMs, unknownMs } = settings
     const monotonic = (): number => context.clock.monotonic()
     const { member } = state.identity
@@ -114,27 +114,22 @@ export class Replica {
     this.#wal = wal
     this.#applied = new Applied(stored, members, state.snapshot)
     this.#leadership = new Leadership(monotonic)
-    this.#storage = createMemoryStorage({
-      ...base,
-      hardState: mutated(settings.mutants, 'hard-state-forgotten') ? emptyHardState : state.hardState,
-      entries: state.entries,
-    })
+    this.#storage = createMemoryStorage({ ...base, hardState: state.hardState, entries: state.entries })
     this.#node = createRaftNode(
       {
         id: member,
         electionTicks,
         electionSpreadTicks: settings.electionSpreadTicks,
         asyncStorageWrites: true,
-        // A leader that is no member any more takes no proposals: somebody else has to lead.
+        // A removed leader accepts no proposals, so it must step down.
         stepDownOnRemoval: true,
         applied: this.#applied.index,
         leaderLossHint: settings.leaderLossHint,
-        mutants: raftMutantsOf(settings.mutants),
       },
       this.#storage,
       context.random.fork('raft'),
     )
-    this.#lens = probe && createRaftLens(probe, this.#node, this.#storage)
+    this.#reporter = probe && createRaftReporter(probe, this.#node, this.#storage)
     this.#snapshotsSent = createSentSnapshots(monotonic, (to, ok) => this.#node.reportSnapshot(to, ok))
     this.#instruments = createInstruments(context.metrics)
     this.#writer = createLogWriter(wal, {
@@ -148,18 +143,18 @@ export class Replica {
     this.#proposals = createProposals({ replica: id, life, monotonic, noLeaderMs, lostMs: electionTicks * tickMs, unknownMs })
     this.#forwarding = createForwarding({ id: member, life, node: this.#node, peers: this.#peers, slabs: this.#slabs })
     this.#reads = createReads({ prefix: `${id}.${life}.`, monotonic, lostMs: electionTicks * tickMs, noLeaderMs })
-    this.#snapshots = createSnapshots(context, disk, this.#peers, {
+    this.#snapshots = new Snapshots(context, disk, this.#peers, {
       taken: (marker) => this.#keeper.taken(marker, this.#snapshots),
       fetched: (message) => this.#snapshotFetched(message),
     })
     this.#admissions = createAdmissions({
       node: this.#node,
       peers: this.#peers,
-      others: settings.peers.map((peer) => peer.id).filter((place) => place !== id),
+      others: settings.peers.map((peer) => peer.id).filter((ordinal) => ordinal !== id),
       ticks: electionTicks,
-      replaced: () => giveUpPlace(context, disk, member),
+      replaced: () => retireMember(context, disk, member),
     })
-    this.watches = createWatchHub(() => this.keyspace, settings.mutants)
+    this.watches = createWatchHub(() => this.keyspace)
     this.lessor = createLessor({
       monotonic,
       leases: () => this.state.leases,
@@ -175,12 +170,12 @@ export class Replica {
     return this.#applied.state.keyspace
   }
 
-  /** All that the log has made so far. */
+  /** The applied state. */
   get state(): StoreState {
     return this.#applied.state
   }
 
-  /** The leader that this replica follows, or is; noNode when none is known. */
+  /** The current leader's member id, or noNode if unknown. */
   get leader(): number {
     return this.#leadership.leader
   }
@@ -189,29 +184,26 @@ export class Replica {
     return this.#applied.members
   }
 
-  /** Where a snapshot of the state as it is now stands in the log. */
+  /** Returns the log position of the applied state, for a snapshot of it. */
   marker(): SnapshotMarker {
     const { index, term, members } = this.#applied
     return { index, term, members }
   }
 
-  /** Takes a snapshot soon, whether one is due or not: the log before it is given up. */
+  /** Schedules a snapshot, and thereby a log truncation, even if none is due. */
   takeSnapshot(): void {
     this.#applied.bytesSinceSnapshot = Number.POSITIVE_INFINITY
-    this.#touch()
+    this.#scheduleRound()
   }
 
-  /** Its id among Raft's members. */
   get member(): number {
     return this.#member
   }
 
-  /** Raft's term. */
   get term(): number {
     return this.#node.inspect().term
   }
 
-  /** Raft's own view. */
   raftStatus(): RaftStatus {
     return this.#node.status()
   }
@@ -220,17 +212,16 @@ export class Replica {
     return this.#history.details(this.#node)
   }
 
-  /** The other replica of this id. */
+  /** Returns a reference to the other replica that hosts this member. */
   peer(id: number): ReturnType<Peers['ref']> {
     return this.#peers.ref(id)
   }
 
-  /** Bytes on disk. */
   get walBytes(): number {
     return this.#wal.size
   }
 
-  /** Begins to tick. */
+  /** Starts the replica's timers and its first round. */
   start(): void {
     this.#context.clock.every(this.#settings.tickMs, () => this.#tick())
     this.#context.clock.every(this.#settings.progressMs, () => {
@@ -242,64 +233,63 @@ export class Replica {
         quotaBytes: this.#settings.quotaBytes,
       })
     })
-    this.#lens?.opened(this.#settings.id, (change) => {
-      this.#touch()
+    this.#reporter?.opened(this.#settings.id, (change) => {
+      this.#scheduleRound()
       return this.#node.status().role === 'leader' && this.#node.proposeConfigChange(change) === 'ok'
     })
-    this.#show(this.#storage.entries(this.#storage.firstIndex(), this.#storage.lastIndex() + 1, Number.POSITIVE_INFINITY))
+    this.#reportToProbe(this.#storage.entries(this.#storage.firstIndex(), this.#storage.lastIndex() + 1, Number.POSITIVE_INFINITY))
     this.#campaignFirst()
-    this.#touch()
+    this.#scheduleRound()
   }
 
-  /** Resolves with what became of the command once it is applied here; rejects as Proposals.submit does. */
+  /** Resolves with the command's outcome once this replica has applied it. Rejects like Proposals.submit. */
   submit(command: Command): Promise<Outcome> {
-    this.#touch()
+    this.#scheduleRound()
     return this.#proposals.submit(command)
   }
 
-  /** Resolves when reading the key space is linearizable; rejects with code 'NoLeader'. */
+  /** Resolves when a read of the keyspace would be linearizable. Rejects with code 'NoLeader'. */
   readBarrier(): Promise<void> {
-    this.#touch()
+    this.#scheduleRound()
     return this.#reads.wait()
   }
 
-  /** Messages from the replica of this name; others' are passed over. */
+  /** Handles messages from the named actor. They are ignored unless it is a replica. */
   receive(from: string, messages: readonly PeerMessage[]): void {
     const sender = this.#peers.idOf(from)
     if (sender === undefined) return
     for (const message of messages) this.#receiveOne(sender, message)
-    this.#touch()
+    this.#scheduleRound()
   }
 
-  /** Sends the bytes of a snapshot to the replica of this name. */
+  /** Streams a stored snapshot to the named replica. */
   serveSnapshot(wanted: SnapshotRange, stream: Parameters<Snapshots['serve']>[1], to: string): Promise<void> {
     return this.#snapshots.serve(wanted, stream, () => this.#snapshotsSent.active(this.#peers.idOf(to) ?? noNode))
   }
 
-  /** Asks Raft to give the lead to a voter; listen with onLeaderChange for what comes of it. */
-  giveLeadTo(id: number): void {
+  /** Starts a leadership transfer to a voter. Use onChange() to learn the result. */
+  transferLeadership(id: number): void {
     this.#node.transferLeadership(id)
-    this.#touch()
+    this.#scheduleRound()
   }
 
-  /** Calls `listener` whenever another leader is known, or the configuration of the members has changed. */
+  /** Calls `listener` whenever a new leader is known or the membership changes. */
   onChange(listener: () => void): { cancel(): void } {
     return this.#leadership.onChange(listener)
   }
 
-  /** Asks for a change of the members. */
   proposeMembers(change: ConfigChange): void {
     this.#node.proposeConfigChange(change)
-    this.#touch()
+    this.#scheduleRound()
   }
 
   status(): ReplicaStatus {
     return replicaStatus(this.#node.status(), { state: this.state, applied: this.#applied.index, peers: this.#settings.peers })
   }
 
-  /** Lets go of the disk, once what is being written is written. */
+  /** Finishes pending writes and closes the disk. */
   async close(): Promise<void> {
-    // The commit index, if nothing was written since it moved.
+    // Persist the commit index, in case it moved after the last write.
     this.#writer.push({ records: [], mustSync: true, done: () => {} })
     await this.#writer.idle()
     await this.#wal.close()
@@ -311,24 +301,24 @@ export class Replica {
     this.#forwarding.tick()
     this.#proposals.expire(this.#forwarding.repeat)
     this.#reads.expire()
-    this.#snapshotsSent.giveUp(this.#settings.noLeaderMs)
+    this.#snapshotsSent.expire(this.#settings.noLeaderMs)
     this.#admissions.tick(this.#leadership.leaderlessMs() >= this.#settings.noLeaderMs)
     this.keyspace.trim()
     this.lessor.tick()
     if (this.#leadership.leaderlessMs() >= this.#settings.noLeaderMs)
       this.watches.closeAll(new CodedError('NoLeader', 'Cannot continue the watch: no leader is known'))
-    this.#touch()
+    this.#scheduleRound()
   }
 
   /**
-   * At the start there is nobody whose silence could be waited for: the voter with the lowest id asks for votes as soon as
-   * a majority runs. Where somebody leads already the others refuse, as they do to any candidate.
+   * Skips the election timeout at startup: the voter with the lowest id campaigns as soon as a majority is running. If there is already a
+   * leader, the others reject it like any other candidate.
    */
   #campaignFirst(): void {
     const { voters } = this.members
     if (this.leader !== noNode || this.#member !== voters[0] || this.#peers?.running * 2 <= voters.length) return
     this.#node.campaign()
-    this.#touch()
+    this.#scheduleRound()
   }
 
   // Messages.
@@ -341,7 +331,7 @@ export class Replica {
         this.#forwarding.refused(sender)
         return this.#proposals.refused(message.life, message.numbers)
       case 'snapshotResult':
-        // What this replica's disk has of it is damaged, or what it sent: another one helps in either case.
+        // The snapshot was damaged on this disk or in transit. A new one helps in either case.
         if (message.damaged) this.takeSnapshot()
         return this.#snapshotsSent.settle(sender, message.index, message.ok)
       case 'logLost':
@@ -353,17 +343,15 @@ export class Replica {
       case 'replaced':
         return this.#admissions.receive(sender, message)
       default:
-        if (message.to !== this.#member || placeOf(message.from) !== sender) return
+        if (message.to !== this.#member || ordinalOf(message.from) !== sender) return
         if (message.type === 'heartbeat' && this.#reportLostEntries(sender, message.commit)) return
-        return message.type === 'snapshot'
-          ? this.#snapshots.fetch(message)
-          : this.#node.step(keepEntries(message, this.#slabs, this.#settings.mutants))
+        return message.type === 'snapshot' ? this.#snapshots.fetch(message) : this.#node.step(keepEntries(message, this.#slabs))
     }
   }
 
   /**
-   * A heartbeat commits only entries that this replica has acknowledged. If they are missing, the disk has lost synced writes. Raft
-   * assumes that it cannot, and would fail an assertion at every heartbeat of this leader.
+   * A heartbeat commits only entries that this replica has acknowledged. If they are missing, the disk has lost synced writes. Raft assumes
+   * that this cannot happen, and would fail an assertion on every heartbeat from this leader.
    */
   #reportLostEntries(leader: number, commit: number): boolean {
     if (commit <= this.#applied.index) return false
@@ -379,7 +367,7 @@ export class Replica {
     this.#node.reportUnreachable(member)
     this.#node.leaderLost(member)
     this.#snapshotsSent.settle(peer, undefined, false)
-    this.#touch()
+    this.#scheduleRound()
   }
 
   #send(messages: readonly Message[]): void {
@@ -391,12 +379,12 @@ export class Replica {
 
   // Rounds.
 
-  #touch(): void {
-    if (this.#dirty) return
-    this.#dirty = true
-    // Not queueMicrotask(): on Node that costs several times as much.
+  #scheduleRound(): void {
+    if (this.#isRoundScheduled) return
+    this.#isRoundScheduled = true
+    // A promise, because queueMicrotask() is several times slower on Node.
     void Promise.resolve().then(() => {
-      this.#dirty = false
+      this.#isRoundScheduled = false
       if (this.#context.signal.aborted) return
       try {
         this.#round()
@@ -410,31 +398,28 @@ export class Replica {
     this.#proposals.flush((batch) => this.#forwarding.offer(batch))
     this.#reads.flush((context) => this.#node.readIndex(context) === 'ok')
     const before = this.keyspace.revision
-    while (this.#node.hasReady()) this.#handle(this.#node.ready())
+    while (this.#node.hasReady()) this.#handleReady(this.#node.ready())
     this.#forwarding.flush()
     this.#peers.flush()
     if (this.keyspace.revision !== before) this.watches.changed()
-    this.#show([])
-    this.#keeper.keep(this.#snapshots)
+    this.#reportToProbe([])
+    this.#keeper.snapshotIfDue(this.#snapshots)
   }
 
-  /** Shows the probe where things stand; `entries` have just come into the log. */
-  #show(entries: readonly Entry[]): void {
-    this.#lens?.show({ applied: this.#applied.index, entries, keyspace: this.keyspace })
+  /** Reports the current state to the probe, if there is one. `entries` were just appended to the log. */
+  #reportToProbe(entries: readonly Entry[]): void {
+    this.#reporter?.report({ applied: this.#applied.index, entries, keyspace: this.keyspace })
   }
 
-  #handle(ready: Ready): void {
-    if (ready.softState) this.#follow(ready.softState)
+  #handleReady(ready: Ready): void {
+    if (ready.softState) this.#onRoleChange(ready.softState)
     this.#send(ready.messages)
     for (const { context, index } of ready.readStates) this.#reads.confirmed(context, index)
     if (ready.snapshot) this.#install(ready.snapshot)
     if (ready.append) this.#persist(ready.append)
-    if (ready.append) this.#show(ready.append.entries)
-    if (ready.append && mutated(this.#settings.mutants, 'applies-before-commit'))
-      for (const entry of ready.append.entries) if (entry.index === this.#applied.index + 1) this.#apply(entry)
+    if (ready.append) this.#reportToProbe(ready.append.entries)
     if (!ready.apply) return
-    for (const entry of ready.apply.entries)
-      if (!mutated(this.#settings.mutants, 'applies-before-commit') || entry.index > this.#applied.index) this.#apply(entry)
+    for (const entry of ready.apply.entries) this.#apply(entry)
     for (const response of ready.apply.responses) this.#node.step(response)
     this.#reads.applied(this.#applied.index)
   }
@@ -454,12 +439,12 @@ export class Replica {
         if (hardState) this.#storage.setHardState(hardState)
         for (const response of responses)
           response.type === 'storageAppendResponse' || response.to === this.#member ? this.#node.step(response) : this.#send([response])
-        this.#touch()
+        this.#scheduleRound()
       },
     })
   }
 
-  #follow({ leader, role }: { readonly leader: number; readonly role: Role }): void {
+  #onRoleChange({ leader, role }: { readonly leader: number; readonly role: Role }): void {
     this.#history.record(this.#context.clock.now(), this.#node)
     const changed = this.#leadership.follow(leader)
     if (role !== 'leader') this.#snapshotsSent.clear()
@@ -472,32 +457,32 @@ export class Replica {
   }
 
   #apply(entry: Entry): void {
-    if (this.#applied.begins(entry)) this.#proposals.termReached(entry.term)
+    if (this.#applied.startsTerm(entry)) this.#proposals.termReached(entry.term)
     if (entry.type === 'config') {
-      this.#configure(entry)
+      this.#applyConfigChange(entry)
       this.#leadership.announce()
-    } else if (!(mutated(this.#settings.mutants, 'old-terms-passed-over') && entry.term < this.#node.status().term)) {
+    } else {
       const batch = applyEntry(this.state, entry)
       if (batch) {
         this.#instruments.applied(batch.outcomes.length)
         this.#proposals.applied(batch)
       }
     }
-    this.#applied.passed(entry)
+    this.#applied.advance(entry)
   }
 
-  #configure(entry: Entry): void {
+  #applyConfigChange(entry: Entry): void {
     this.#applied.members = this.#node.applyConfigChange(decodeConfigChange(entry.data))
     this.#admissions.applied(this.members)
-    // Who counts must be known at the next start: the commit index alone would be written with the next entry only, and before that a replica that
-    // is gone for ever could be asked for its vote again. What is applied is durable here.
+    // Sync the commit index now instead of with the next entry, so that this membership survives a restart. Otherwise the replica could
+    // again need the vote of a member that is gone for good. The entry itself is already durable.
     const { term, vote } = this.#node.status()
     this.#writer.push({ records: [], hardState: { term, vote, commit: entry.index }, mustSync: true, done: () => {} })
   }
 
   // Snapshots.
 
-  /** Hands Raft a snapshot that is stored here; it may turn out not to be needed any more. */
+  /** Passes a downloaded snapshot to Raft, which may have caught up without it. Returns whether the replica has reached its index. */
   #snapshotFetched(message: InstallSnapshot): boolean {
     this.#node.step(message)
     const before = this.#applied.index
@@ -508,7 +493,7 @@ export class Replica {
   #install(snapshot: InstallSnapshot['snapshot']): void {
     this.#applied.replace(this.#snapshots.install(snapshot), snapshot)
     this.state.leases.observer = this.lessor
-    this.#proposals.passedOver()
+    this.#proposals.snapshotInstalled()
     this.#reads.applied(snapshot.index)
     this.watches.changed()
     this.#context.log.info('Installed a snapshot', { index: snapshot.index })

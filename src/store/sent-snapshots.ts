@@ -1,40 +1,40 @@
 /**
- * Snapshots that a leader has sent to followers and not told Raft about yet: whether they arrived, or are given up on because nothing was heard
- * of them for too long. One for each place.
+ * Tracks the snapshots that a leader has offered to followers, at most one per replica, until it can report their success, failure or
+ * timeout to Raft.
  */
-import { placeOf } from './repair/member-id.js'
+import { ordinalOf } from './repair/member-id.js'
 
 export interface SentSnapshots {
-  /** The member was told of the snapshot at this index. */
+  /** Records that a member was offered the snapshot at `index`. */
   sent(member: number, index: number): void
-  /** Whoever stands at this place fetches it. */
-  active(place: number): void
-  /** It arrived there or did not; at another index than the one sent, or nothing sent, means nothing. */
-  settle(place: number, index: number | undefined, ok: boolean): void
-  /** Gives up on those of which nothing was heard for so long. */
-  giveUp(silentMs: number): void
+  /** Records download progress, which resets the timeout. */
+  active(ordinal: number): void
+  /** Reports the result to Raft. Ignored if no snapshot is pending, or if `index` is given and does not match. */
+  settle(ordinal: number, index: number | undefined, ok: boolean): void
+  /** Fails the transfers that have made no progress for `silentMs`. */
+  expire(silentMs: number): void
   clear(): void
 }
 
 export function createSentSnapshots(monotonic: () => number, report: (member: number, ok: boolean) => void): SentSnapshots {
   const pending = new Map<number, { readonly member: number; readonly index: number; heard: number }>()
 
-  function settle(place: number, index: number | undefined, ok: boolean): void {
-    const one = pending.get(place)
-    if (!one || (index !== undefined && index !== one.index)) return
-    pending.delete(place)
-    report(one.member, ok)
+  function settle(ordinal: number, index: number | undefined, ok: boolean): void {
+    const transfer = pending.get(ordinal)
+    if (!transfer || (index !== undefined && index !== transfer.index)) return
+    pending.delete(ordinal)
+    report(transfer.member, ok)
   }
 
   return {
-    sent: (member, index) => void pending.set(placeOf(member), { member, index, heard: monotonic() }),
-    active(place) {
-      const one = pending.get(place)
-      if (one) one.heard = monotonic()
+    sent: (member, index) => void pending.set(ordinalOf(member), { member, index, heard: monotonic() }),
+    active(ordinal) {
+      const transfer = pending.get(ordinal)
+      if (transfer) transfer.heard = monotonic()
     },
     settle,
-    giveUp(silentMs) {
-      for (const [place, { heard }] of pending) if (monotonic() - heard >= silentMs) settle(place, undefined, false)
+    expire(silentMs) {
+      for (const [ordinal, { heard }] of pending) if (monotonic() - heard >= silentMs) settle(ordinal, undefined, false)
     },
     clear: () => pending.clear(),
   }

@@ -1,22 +1,22 @@
 /**
- * Memory for bytes that are kept long: the entries of the log, and the values that lie in them. Small pieces stand side by side in slabs,
- * because a buffer of its own costs each of them more in the collection of garbage than all else that is done with it.
+ * A slab allocator for long-lived bytes: log entries, and the values that are views into them. Small allocations share a slab, because a
+ * separate buffer for each would cost more in garbage collection than everything else that is done with it.
  *
- * A slab is let go when no piece of it is used any more. Pieces that are dropped in the order in which they came, as a log's are, keep one
- * slab more than they need; whoever drops them in another order has to move what is left (mvcc/value-memory.ts).
+ * A slab is freed when nothing refers to it. If allocations are released in order, as log entries are, the overhead is one slab. Code that
+ * releases them in another order must move the survivors (mvcc/value-memory.ts).
  */
 import { assert } from '../base/assert.js'
 
 const slabBytesMin = 16 * 1024
 const slabBytesMax = 256 * 1024
-/** Pieces from this size on have a buffer of their own: the end of a slab that is left empty is smaller than this. */
+/** Allocations of at least this size get their own buffer, which limits the waste at the end of a slab. */
 const ownBytesMin = 32 * 1024
 /**
- * V8 counts what is in buffers as it counts its own heap, which is small here: it would look through all of it again and again only because values
- * come in. Shared buffers it does not count. With one slab in so many that it counts it still does so before much lies about that nobody uses.
+ * V8 counts ArrayBuffers towards heap pressure, so incoming values alone would trigger repeated full collections of a small heap. It does
+ * not count SharedArrayBuffers. Making every fourth slab an ArrayBuffer still triggers collection before much garbage builds up.
  */
 const countedEvery = 4
-/** More than the 64 MiB of new buffers at which V8 begins to collect in steps, and less than that at which it drops everything to collect at once. */
+/** Above the 64 MiB of new buffers at which V8 starts an incremental collection, and below its threshold for a blocking one. */
 const pressureBytes = 96 * 1024 * 1024
 
 export class Slabs {
@@ -24,9 +24,9 @@ export class Slabs {
   #used = 0
   #made = 0
 
-  /** Room for so many bytes, all zeros. */
+  /** Allocates `length` zeroed bytes. */
   take(length: number): Uint8Array {
-    // Without an explicit length, V8 would look the buffer's up at every access, which makes a checksum twenty times as slow.
+    // Without an explicit length, V8 would look up the buffer's length on every access, making checksums twenty times slower.
     if (length >= ownBytesMin) return new Uint8Array(this.#map(length), 0, length)
     if (this.#used + length > this.#slab.length) this.#begin(length)
     const start = this.#used
@@ -34,14 +34,14 @@ export class Slabs {
     return this.#slab.subarray(start, this.#used)
   }
 
-  /** A copy of the bytes. */
+  /** Copies `bytes` into slab memory. */
   keep(bytes: Uint8Array): Uint8Array {
     const kept = this.take(bytes.length)
     kept.set(bytes)
     return kept
   }
 
-  /** Small at first: most stores are. */
+  /** Starts a new slab. Sizes start small and double, because most stores are small. */
   #begin(length: number): void {
     const bytes = Math.min(slabBytesMax, Math.max(slabBytesMin, this.#slab.length * 2, length))
     assert(length <= bytes, 'a piece fits into a slab')
@@ -50,8 +50,8 @@ export class Slabs {
   }
 
   /**
-   * Memory that goes back to the machine when it is let go. V8 maps it for buffers that could grow; all others come from malloc, which keeps what it has
-   * had once in pieces between those that are still used.
+   * Allocates memory that returns to the OS when freed. V8 uses mmap for resizable buffers. Others come from malloc, which retains freed
+   * memory because of fragmentation.
    */
   #map(bytes: number): ArrayBufferLike {
     const Buffer = this.#made++ % countedEvery === 0 ? ArrayBuffer : SharedArrayBuffer
@@ -60,14 +60,14 @@ export class Slabs {
 }
 
 /**
- * Has garbage collected soon, in steps. Who has let go of much and then does little would keep it for hours: V8 begins only when
- * something new is made, and does not know how much lies in buffers.
+ * Triggers an incremental garbage collection. Otherwise a replica that frees much and then idles would hold the memory for hours: V8
+ * collects only on allocation, and does not know how much is in shared buffers.
  */
 export function collectSoon(): void {
   try {
-    // Never touched, so that it takes no memory.
+    // The buffer is never touched, so it uses no physical memory.
     new ArrayBuffer(pressureBytes)
   } catch {
-    // Where even that cannot be had V8 has collected already.
+    // If the allocation failed, V8 has already run a collection.
   }
 }

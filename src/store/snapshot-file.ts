@@ -1,7 +1,7 @@
 /**
- * A snapshot on disk and on its way to another replica: the same bytes. Frames of length:4 crc:4 payload, little endian,
- * each checksum going on from the one before; the first frame says of which index the snapshot is, the others are the
- * blocks of the state (mvcc/snapshot.ts). Written aside, synced and renamed, so a file under its name is whole.
+ * The snapshot format, which is the same on disk and in transit. It is a sequence of frames, `length:4 crc:4 payload`, little endian, in
+ * which each checksum continues from the previous one. The first frame is the SnapshotMarker, and the others are the state's blocks
+ * (mvcc/snapshot.ts). A file is written under a temporary name, synced and renamed, so a file with the final name is complete.
  */
 import { joinBytes } from '../base/bytes.js'
 import { CodedError } from '../base/errors.js'
@@ -17,20 +17,20 @@ const frameHeaderBytes = 8
 const formatVersion = 1
 const magic = 'TRPSNAP'
 
-/** Bytes that are read, or sent, at a time. */
+/** The size of the chunks in which a file is read and sent. */
 const chunkBytes = 512 * 1024
 
 export function snapshotName(index: number): string {
   return `snapshot-${String(index).padStart(16, '0')}.snap`
 }
 
-/** The index in a snapshot's file name; undefined when it is another file. */
+/** Parses the index from a snapshot's file name. Returns undefined for other files. */
 export function snapshotIndex(name: string): number | undefined {
   const match = /^snapshot-(\d{16})\.snap$/.exec(name)
   return match ? Number(match[1]) : undefined
 }
 
-/** Writes a snapshot's blocks to its file. Others get their turn between blocks. */
+/** Writes a snapshot file, yielding to other work between blocks. */
 export async function writeSnapshotFile(disk: Disk, marker: SnapshotMarker, blocks: Iterable<Uint8Array>): Promise<void> {
   const name = snapshotName(marker.index)
   const file = await disk.create(`${name}.tmp`)
@@ -43,7 +43,7 @@ export async function writeSnapshotFile(disk: Disk, marker: SnapshotMarker, bloc
   await disk.rename(`${name}.tmp`, name)
 }
 
-/** The bytes of a snapshot, a frame at a time. */
+/** Encodes a snapshot, one frame at a time. */
 export function* snapshotFrames(marker: SnapshotMarker, blocks: Iterable<Uint8Array>): Generator<readonly Uint8Array[], void, void> {
   let crc = 0
   const frame = (payload: Uint8Array): readonly Uint8Array[] => {
@@ -57,7 +57,7 @@ export function* snapshotFrames(marker: SnapshotMarker, blocks: Iterable<Uint8Ar
   for (const block of blocks) yield frame(block)
 }
 
-/** The bytes of a stored snapshot from `begin` on, a chunk at a time. Throws code 'FileNotFound'. */
+/** Reads a stored snapshot in chunks, from byte offset `begin`. Throws code 'FileNotFound'. */
 export async function* snapshotChunks(disk: Disk, index: number, begin = 0): AsyncGenerator<Uint8Array, void, void> {
   for (let offset = begin; ; ) {
     const chunk = await disk.read(snapshotName(index), offset, chunkBytes)
@@ -79,20 +79,20 @@ export async function loadSnapshotFile(disk: Disk, marker: SnapshotMarker): Prom
   return receiver.finish()
 }
 
-/** Takes a snapshot's bytes in chunks of any size, checks them and fills a state. */
+/** Verifies and loads a snapshot from chunks of any size. */
 export interface SnapshotReceiver {
   /** Throws code 'DataCorrupt'. */
   chunk(bytes: Uint8Array): void
-  /** Throws code 'DataCorrupt' unless the snapshot is whole. */
+  /** Returns the loaded state. Throws code 'DataCorrupt' if the snapshot is incomplete. */
   finish(): StoreState
-  /** What the snapshot says of itself, once that has come. */
+  /** The snapshot's marker, once its first frame has arrived. */
   readonly marker: SnapshotMarker | undefined
 }
 
-/** A receiver of the snapshot at this index and term; another one is refused. Without them it takes any. */
+/** If `wanted` is given, the receiver rejects a snapshot with another index or term. */
 export function createSnapshotReceiver(wanted?: Pick<SnapshotMarker, 'index' | 'term'>): SnapshotReceiver {
   let marker: Pick<SnapshotMarker, 'index' | 'term'> = wanted ?? { index: 0, term: 0 }
-  let told: SnapshotMarker | undefined
+  let received: SnapshotMarker | undefined
   const loader = createKeyspaceLoader()
   let rest: Uint8Array = new Uint8Array(0)
   let crc = 0
@@ -101,15 +101,15 @@ export function createSnapshotReceiver(wanted?: Pick<SnapshotMarker, 'index' | '
   function frame(payload: Uint8Array): void {
     if (begun) return loader.block(payload)
     begun = true
-    told = decodeMarker(payload)
-    const { index, term } = told
+    received = decodeMarker(payload)
+    const { index, term } = received
     if (wanted && (index !== wanted.index || term !== wanted.term)) throw corrupt(wanted, `the file has index ${index} and term ${term}`)
-    marker = told
+    marker = received
   }
 
   return {
     get marker() {
-      return told
+      return received
     },
     chunk(bytes) {
       rest = rest.length === 0 ? bytes : joinBytes([rest, bytes])
@@ -127,7 +127,7 @@ export function createSnapshotReceiver(wanted?: Pick<SnapshotMarker, 'index' | '
     },
     finish() {
       if (rest.length > 0) throw corrupt(marker, 'the file is truncated')
-      return new StoreState(loader.finish(), loader.beside as StateExtras | undefined)
+      return new StoreState(loader.finish(), loader.extras as StateExtras | undefined)
     },
   }
 }

@@ -1,14 +1,13 @@
 /**
- * Snapshots of a replica: taken of the own state every so many entries, so that the log can be cut; served to followers
- * that are behind the log; fetched from the leader when this replica is such a follower.
+ * Manages a replica's snapshots. It takes them so that the log can be truncated, serves them to followers that are behind the start of the
+ * log, and fetches one when this replica is such a follower.
  *
- * The follower fetches: Raft's InstallSnapshot message names the snapshot only, the receiver opens a stream for its bytes and
- * hands Raft the message once they are stored and loaded. So a slow follower slows nobody and half a snapshot is none. A stream that breaks
- * off is gone on with where it broke off, if Raft still offers the same snapshot: whoever sends the rest, the chain of checksums tells
- * whether it is the rest of what is here.
+ * Followers pull. Raft's InstallSnapshot message only names the snapshot. The follower streams its bytes, and passes the message to Raft
+ * once they are stored and loaded. A slow follower therefore delays nobody, and Raft never sees a partial snapshot. A broken download
+ * resumes if Raft offers the same index and term again, even from another leader: the chained checksums detect a mismatch.
  *
- * Order of taking one: file, then marker in the log, then the log is cut. Of installing one: file, then Raft, then marker.
- * A file without a marker is litter and is removed at the next start.
+ * Taking a snapshot writes the file, then the WAL marker, then truncates the log. Installing one writes the file, then updates Raft, then
+ * writes the marker. A file without a marker is removed at the next start.
  */
 import { assert } from '../base/assert.js'
 import { codeOf, messageOf } from '../base/errors.js'
@@ -30,88 +29,143 @@ import type { StoreState } from './state.js'
 import type { SnapshotMarker } from './wal.js'
 
 export interface SnapshotHooks {
-  /** Makes the marker durable, and then cuts the log as far as it wants. */
+  /** Makes the marker durable, and then truncates the log. */
   taken(marker: SnapshotMarker): Promise<void>
-  /** The snapshot that this message names is stored and loaded; returns whether Raft took it. */
+  /** Called when the snapshot that the message names is stored and loaded. Returns whether Raft accepted it. */
   fetched(message: InstallSnapshot): boolean
 }
 
-/** The bytes of a snapshot from `begin` on. */
+/** Selects a snapshot's bytes from offset `begin` on. */
 export interface SnapshotRange {
   readonly index: number
   readonly begin: number
 }
 
-/** A snapshot that is here in part: in a file written aside, and in its receiver. */
-interface Begun {
+/** A partly downloaded snapshot. Its first `bytes` are in a temporary file and in `receiver`. */
+interface PartialSnapshot {
   readonly index: number
   readonly term: number
   readonly receiver: SnapshotReceiver
   bytes: number
 }
 
-export interface Snapshots {
-  /** Begins to store the state at `marker`; returns false, and does nothing, while another one is being stored. */
-  take(marker: SnapshotMarker, state: StoreState): boolean
-  /** Fetches what the message names from the replica that sent it, unless something is being fetched. */
-  fetch(message: InstallSnapshot): void
-  /** The state of a fetched snapshot, to be used from now on. */
-  install(snapshot: Snapshot): StoreState
-  /** Sends the bytes of a stored snapshot. Throws code 'FileNotFound'. */
-  serve(wanted: SnapshotRange, stream: Stream<never, Uint8Array>, active: () => void): Promise<void>
-  /** Removes all files but the one of this index and those being sent. */
-  clean(keep: number): Promise<void>
-}
+export class Snapshots {
+  readonly #context: Context
+  readonly #disk: Disk
+  readonly #peers: Peers
+  readonly #hooks: SnapshotHooks
+  #isTaking = false
+  #isFetching = false
+  #installs = 0
+  #partial: PartialSnapshot | undefined
+  /** The downloaded state, while Raft decides whether to install it. */
+  #loaded: { readonly index: number; readonly state: StoreState } | undefined
+  /** The number of followers that are downloading each snapshot, by index. */
+  readonly #serving = new Map<number, number>()
 
-export function createSnapshots(context: Context, disk: Disk, peers: Peers, hooks: SnapshotHooks): Snapshots {
-  let taking = false
-  let fetching = false
-  let installs = 0
-  let begun: Begun | undefined
-  let loaded: { readonly index: number; readonly state: StoreState } | undefined
-  const serving = new Map<number, number>()
+  constructor(context: Context, disk: Disk, peers: Peers, hooks: SnapshotHooks) {
+    this.#context = context
+    this.#disk = disk
+    this.#peers = peers
+    this.#hooks = hooks
+  }
 
-  async function store(marker: SnapshotMarker, state: StoreState): Promise<void> {
-    const before = installs
+  /** Starts writing a snapshot of `state`. Returns false if one is already being written. */
+  take(marker: SnapshotMarker, state: StoreState): boolean {
+    if (this.#isTaking) return false
+    this.#isTaking = true
+    this.#context.spawn('take a snapshot', () =>
+      this.#write(marker, state).finally(() => {
+        this.#isTaking = false
+      }),
+    )
+    return true
+  }
+
+  /** Starts downloading the snapshot that the message names from its sender, unless a download is in progress. */
+  fetch(message: InstallSnapshot): void {
+    if (this.#isFetching) return
+    this.#isFetching = true
+    this.#context.spawn('fetch a snapshot', () =>
+      this.#receive(message).finally(() => {
+        this.#isFetching = false
+      }),
+    )
+  }
+
+  /** Returns the state of the snapshot that was just fetched, which replaces the replica's state. */
+  install({ index }: Snapshot): StoreState {
+    assert(this.#loaded?.index === index, `the snapshot at ${index} was fetched`)
+    this.#installs++
+    return this.#loaded.state
+  }
+
+  /** Streams a stored snapshot, calling `active` for each chunk. Throws code 'FileNotFound'. */
+  async serve({ index, begin }: SnapshotRange, stream: Stream<never, Uint8Array>, active: () => void): Promise<void> {
+    this.#serving.set(index, (this.#serving.get(index) ?? 0) + 1)
+    try {
+      for await (const chunk of snapshotChunks(this.#disk, index, begin)) {
+        active()
+        await stream.send(chunk)
+      }
+    } finally {
+      const left = (this.#serving.get(index) ?? 1) - 1
+      if (left > 0) this.#serving.set(index, left)
+      else this.#serving.delete(index)
+    }
+  }
+
+  /** Removes the snapshots older than index `keep`, except those being served. */
+  async clean(keep: number): Promise<void> {
+    for (const name of await this.#disk.list()) {
+      const index = snapshotIndex(name)
+      if (index !== undefined && index < keep && !this.#serving.has(index)) await this.#disk.remove(name)
+    }
+  }
+
+  async #write(marker: SnapshotMarker, state: StoreState): Promise<void> {
+    const installsBefore = this.#installs
     const { blocks, release } = takeSnapshot(state.keyspace, state.extras())
     try {
-      await writeSnapshotFile(disk, marker, blocks)
+      await writeSnapshotFile(this.#disk, marker, blocks)
     } finally {
       release()
     }
-    // One from the leader has come in between: it is newer.
-    if (installs === before) await hooks.taken(marker)
+    // Skip the marker if a newer snapshot from the leader was installed meanwhile.
+    if (this.#installs === installsBefore) await this.#hooks.taken(marker)
   }
 
-  async function receive(message: InstallSnapshot): Promise<void> {
+  /** Downloads a snapshot, offers it to Raft and reports the result to the sender. */
+  async #receive(message: InstallSnapshot): Promise<void> {
     const { snapshot, from } = message
     let ok = false
     let damaged = false
     try {
-      loaded = { index: snapshot.index, state: await download(snapshot, from) }
-      ok = hooks.fetched(message)
+      this.#loaded = { index: snapshot.index, state: await this.#download(snapshot, from) }
+      ok = this.#hooks.fetched(message)
     } catch (error) {
       damaged = codeOf(error) === 'DataCorrupt'
-      context.log.warn('A snapshot could not be fetched', { index: snapshot.index, from, error: messageOf(error) })
+      this.#context.log.warn('A snapshot could not be fetched', { index: snapshot.index, from, error: messageOf(error) })
     } finally {
-      loaded = undefined
+      this.#loaded = undefined
     }
-    peers.send(from, { type: 'snapshotResult', index: snapshot.index, ok, damaged })
-    peers.flush()
+    this.#peers.send(from, { type: 'snapshotResult', index: snapshot.index, ok, damaged })
+    this.#peers.flush()
   }
 
-  async function download(snapshot: Snapshot, from: number): Promise<StoreState> {
-    const leader = peers.ref(from)
+  async #download(snapshot: Snapshot, from: number): Promise<StoreState> {
+    const leader = this.#peers.ref(from)
     assert(leader, 'snapshots come from peers')
-    const name = snapshotName(snapshot.index)
     const { index, term } = snapshot
-    const part =
-      begun?.index === index && begun.term === term ? begun : { index, term, receiver: createSnapshotReceiver(snapshot), bytes: 0 }
-    if (begun && begun !== part) await disk.remove(`${snapshotName(begun.index)}.tmp`)
-    begun = undefined
-    const file = part.bytes > 0 ? await disk.open(`${name}.tmp`) : await disk.create(`${name}.tmp`)
+    const name = snapshotName(index)
+    const earlier = this.#partial
+    const isResumed = earlier?.index === index && earlier.term === term
+    const part = isResumed ? earlier : { index, term, receiver: createSnapshotReceiver(snapshot), bytes: 0 }
+    if (earlier && !isResumed) await this.#disk.remove(`${snapshotName(earlier.index)}.tmp`)
+    this.#partial = undefined
+    const file = part.bytes > 0 ? await this.#disk.open(`${name}.tmp`) : await this.#disk.create(`${name}.tmp`)
     try {
-      for await (const chunk of resumable(leader.stream('snapshot', { index, begin: part.bytes }, { credit: 8 }), part)) {
+      for await (const chunk of this.#resumable(leader.stream('snapshot', { index, begin: part.bytes }, { credit: 8 }), part)) {
         part.receiver.chunk(chunk)
         await file.append([chunk])
         part.bytes += chunk.length
@@ -121,69 +175,23 @@ export function createSnapshots(context: Context, disk: Disk, peers: Peers, hook
       await file.close()
     }
     const state = part.receiver.finish()
-    await disk.rename(`${name}.tmp`, name)
+    await this.#disk.rename(`${name}.tmp`, name)
     return state
   }
 
-  /** The stream; if it breaks off, and not what is done with it fails, the part is kept for the next attempt. */
-  async function* resumable(stream: AsyncIterable<Uint8Array>, part: Begun): AsyncGenerator<Uint8Array, void, void> {
+  /** Passes the stream through. If the stream fails, as opposed to its consumer, the partial download is kept for the next attempt. */
+  async *#resumable(stream: AsyncIterable<Uint8Array>, part: PartialSnapshot): AsyncGenerator<Uint8Array, void, void> {
     try {
       yield* stream
     } catch (error) {
-      begun = part
+      this.#partial = part
       throw error
     }
   }
-
-  return {
-    take(marker, state) {
-      if (taking) return false
-      taking = true
-      context.spawn('take a snapshot', () =>
-        store(marker, state).finally(() => {
-          taking = false
-        }),
-      )
-      return true
-    },
-    fetch(message) {
-      if (fetching) return
-      fetching = true
-      context.spawn('fetch a snapshot', () =>
-        receive(message).finally(() => {
-          fetching = false
-        }),
-      )
-    },
-    install({ index }) {
-      assert(loaded?.index === index, `the snapshot at ${index} was fetched`)
-      installs++
-      return loaded.state
-    },
-    async serve({ index, begin }, stream, active) {
-      serving.set(index, (serving.get(index) ?? 0) + 1)
-      try {
-        for await (const chunk of snapshotChunks(disk, index, begin)) {
-          active()
-          await stream.send(chunk)
-        }
-      } finally {
-        const left = (serving.get(index) ?? 1) - 1
-        if (left > 0) serving.set(index, left)
-        else serving.delete(index)
-      }
-    },
-    async clean(keep) {
-      for (const name of await disk.list()) {
-        const index = snapshotIndex(name)
-        if (index !== undefined && index < keep && !serving.has(index)) await disk.remove(name)
-      }
-    },
-  }
 }
 
-/** Removes what a crash left behind: files written aside, and snapshots of which the log knows nothing. For the start. */
-export async function removeLitter(disk: Disk, marker: SnapshotMarker | undefined): Promise<void> {
+/** Removes what a crash may have left behind: temporary files, and snapshots other than the log's. Called at startup. */
+export async function removeLeftovers(disk: Disk, marker: SnapshotMarker | undefined): Promise<void> {
   for (const name of await disk.list()) {
     const index = snapshotIndex(name)
     if (name.endsWith('.tmp') || (index !== undefined && index !== marker?.index)) await disk.remove(name)

@@ -1,20 +1,18 @@
-/**
- * All that the log makes: the key space, and what is beside it. A replica has one; a snapshot is one, stored.
- */
+/** The replicated state machine's data: the keyspace, leases, alarms, users and member records. A snapshot is a stored copy of it. */
 import { Auth, type AuthData } from './auth/auth.js'
 import { type Lease, Leases } from './lease/leases.js'
 import { Keyspace } from './mvcc/keyspace.js'
 import type { Alarm } from './protocol.js'
 
-/** What is known of a member besides its id, once somebody said so (etcd Member). */
+/** A member's attributes, as set through the etcd API (etcd's Member). */
 export interface MemberRecord {
   readonly id: number
-  /** '' until it has started. */
+  /** Empty until the member has started. */
   readonly name: string
   readonly peerUrls: readonly string[]
 }
 
-/** What is beside the key space as plain data, for snapshots. */
+/** Everything except the keyspace, as plain data for snapshots. */
 export interface StateExtras {
   readonly leases?: readonly Lease[]
   readonly alarms?: readonly Alarm[]
@@ -27,10 +25,10 @@ export class StoreState {
   readonly leases: Leases
   readonly auth: Auth
   #alarms: readonly Alarm[]
-  /** Members that differ from what the replica was started with. */
+  /** Records of the members whose attributes differ from the defaults. */
   readonly members: Map<number, MemberRecord>
 
-  /** An empty state, or one that was stored. */
+  /** Creates an empty state, or restores one from a snapshot's parts. */
   constructor(keyspace: Keyspace = new Keyspace(), extras: StateExtras = {}) {
     this.keyspace = keyspace
     this.leases = new Leases(extras.leases)
@@ -47,21 +45,21 @@ export class StoreState {
     return this.#alarms.some((alarm) => alarm.type === type)
   }
 
-  /** Raises an alarm; returns the ones that are new. */
+  /** Raises an alarm, unless it is already raised, and returns it. */
   raise(alarm: Alarm): readonly Alarm[] {
     if (this.#alarms.some(({ member, type }) => member === alarm.member && type === alarm.type)) return [alarm]
     this.#alarms = [...this.#alarms, alarm]
     return [alarm]
   }
 
-  /** Disarms alarms, those of every member for member 0; returns them. */
+  /** Disarms and returns the matching alarms. `member` 0 matches every member. */
   disarm({ member, type }: { readonly member: number; readonly type: Alarm['type'] | undefined }): readonly Alarm[] {
     const gone = this.#alarms.filter((one) => (member === 0 || one.member === member) && (type === undefined || one.type === type))
     this.#alarms = this.#alarms.filter((one) => !gone.includes(one))
     return gone
   }
 
-  /** What is beside the key space; undefined when there is nothing. */
+  /** Returns undefined if there is nothing to store besides the keyspace. */
   extras(): StateExtras | undefined {
     const auth = this.auth.data()
     const untouched = auth.revision === 1 && auth.users.length === 0 && auth.roles.length === 0

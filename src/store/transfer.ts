@@ -1,4 +1,4 @@
-/** Giving the lead away, from whatever replica it is asked. */
+/** Leadership transfer. A follower forwards the request to the leader. */
 import { defined } from '../base/assert.js'
 import { CodedError } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
@@ -6,8 +6,8 @@ import { noNode } from '../raft/types.js'
 import type { Replica } from './replica.js'
 
 /**
- * Gives the lead to a voter, by default the one with the longest log. Resolves when somebody else leads. Rejects with 'NoLeader' when
- * nobody took over within `timeoutMs`, 'InvalidRequest' for who is no voter.
+ * Transfers leadership to a voter, by default the active one with the longest log. Resolves when another member leads. Rejects with
+ * 'NoLeader' if none has taken over within `timeoutMs`, and with 'InvalidRequest' if the target is not a voter.
  */
 export async function transferLeadership(
   { clock }: Context,
@@ -21,7 +21,7 @@ export async function transferLeadership(
     return
   }
   const others = [...progress].filter(([other]) => other !== leader && members.voters.includes(other))
-  // A leader that has only just been elected has heard of nobody yet.
+  // Prefer active voters, but accept others: a newly elected leader has not heard from any yet.
   const [next] = others.sort(([, a], [, b]) => Number(b.recentActive) - Number(a.recentActive) || b.match - a.match)
   const target = to ?? next?.[0]
   if (target === leader) return
@@ -41,6 +41,6 @@ export async function transferLeadership(
       listening.cancel()
       resolve()
     })
-    replica.giveLeadTo(target)
+    replica.transferLeadership(target)
   })
 }

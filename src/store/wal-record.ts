@@ -1,21 +1,21 @@
 /**
- * The form of the write-ahead log on disk. Next: wal.ts, which writes and replays it.
+ * The on-disk format of the write-ahead log. wal.ts writes and replays it.
  *
- *   segment = header batch*          name wal-<sequence>.log
- *   header  = "TRPWAL" version:2 sequence:4 replica:4 chain:4 crc:4                   24 bytes
- *   batch   = length:4 crc:4 headcrc:4 payload                                        12 + length bytes
- *   payload = record*
- *   record  = type:1 ...                                                              see encodeRecord
+ * segment = header batch* (in a file named wal-<sequence>.log)
+ * header = "TRPWAL" version:2 sequence:4 replica:4 chain:4 crc:4
+ * batch = length:4 crc:4 headcrc:4 record*
+ * record = type:1 followed by its fields (see encodeRecord)
  *
- * A segment may end with zeros: room that was made ahead of the batches. Version 1 had no identity and no clock records and is still read.
+ * The numbers are sizes in bytes, and integers are little endian. A segment may end with preallocated zeros. Version 1, which has no
+ * identity or clock records, is still readable.
  *
- * Integers are little endian. A batch is what one sync made durable. `crc` is the CRC-32C of the payload, begun with the crc
- * of the batch before (`chain` in the header carries it across segments): a batch that is whole but stands in the wrong
- * place is refused too. `headcrc` covers length and crc, so that a damaged length is not taken for a torn tail.
+ * A batch holds what one sync made durable. `crc` is the CRC-32C of its records, seeded with the previous batch's crc, and the header's
+ * `chain` carries that across segments. An intact batch in the wrong position is therefore rejected too. `headcrc` covers length and crc,
+ * so that a damaged length is not mistaken for a torn tail.
  *
- * Torn or damaged: every batch is synced before the next one is written, so only the last batch of the last segment can
- * be torn, and what a crash leaves of it is too short or has a sector of zeros (nothing but zeros is ever written over). Anything
- * else that does not add up was damaged after it was acknowledged.
+ * Each batch is synced before the next is written, so only the last batch of the last segment can be torn by a crash. A torn batch is
+ * either too short or has a sector of zeros, because only zeros are ever overwritten. Any other mismatch is corruption of acknowledged
+ * data.
  */
 import { unreachable } from '../base/assert.js'
 import { CodedError } from '../base/errors.js'
@@ -24,39 +24,38 @@ import { ByteReader, ByteWriter } from './bytes.js'
 import { crc32c } from './crc32c.js'
 import type { Slabs } from './slabs.js'
 
-/** What the log is made of. */
 export type WalRecord =
-  /** The replica was started for the nth time. */
+  /** The number of times that the replica has started. */
   | { readonly type: 'start'; readonly count: number }
   | ({ readonly type: 'identity' } & Identity)
-  /** What the wall clock of the replica showed: entries before it were written no later. Milliseconds since the epoch. */
+  /** The replica's wall clock, in milliseconds since the epoch. The entries before this record were written no later. */
   | { readonly type: 'clock'; readonly timeMs: number }
   | { readonly type: 'hardState'; readonly hardState: HardState }
   | { readonly type: 'entry'; readonly entry: Entry }
-  /** A snapshot of the own state at an applied index is stored: what is below need not be replayed. */
+  /** A local snapshot is stored, so entries up to `index` need not be replayed. */
   | { readonly type: 'snapshotTaken'; readonly index: number; readonly term: number; readonly members: ConfState }
-  /** A snapshot from the leader is stored; it replaces the whole log. */
+  /** A snapshot from the leader is stored, and replaces the whole log. */
   | { readonly type: 'snapshotInstalled'; readonly index: number; readonly term: number; readonly members: ConfState }
 
-/** Whose log it is. */
+/** The owner of a log. */
 export interface Identity {
-  /** The id among Raft's members, which is never given to another disk. */
+  /** The Raft member id, which is never used with another disk. */
   readonly member: number
-  /** The cluster's name for itself; '' when it has none. */
+  /** The cluster's id, or '' if it has none. */
   readonly cluster: string
 }
 
 export const segmentHeaderBytes = 24
-export const batchHeaderBytes = 12
+const batchHeaderBytes = 12
 const sectorBytes = 512
-/** The version that is written. All from 1 on are read. */
+/** The version that is written. All earlier versions can be read. */
 export const walFormatVersion = 2
 const magic = [0x54, 0x52, 0x50, 0x57, 0x41, 0x4c]
 
 export interface SegmentHeader {
   readonly sequence: number
   readonly replica: number
-  /** Checksum of the last batch of the segment before. */
+  /** The checksum of the previous segment's last batch. */
   readonly chain: number
 }
 
@@ -64,7 +63,7 @@ export function segmentName(sequence: number): string {
   return `wal-${String(sequence).padStart(10, '0')}.log`
 }
 
-/** The sequence in a segment's name; undefined when it is another file. */
+/** Parses the sequence number from a segment's file name. Returns undefined for other files. */
 export function segmentSequence(name: string): number | undefined {
   const match = /^wal-(\d{10})\.log$/.exec(name)
   return match ? Number(match[1]) : undefined
@@ -82,7 +81,7 @@ export function encodeSegmentHeader({ sequence, replica, chain }: SegmentHeader)
   return out.finish()
 }
 
-/** The header of a segment; 'torn' when a crash may have left it so. Throws codes 'DataCorrupt' and 'FormatUnsupported'. */
+/** Returns 'torn' if a crash could explain a bad header. Otherwise throws code 'DataCorrupt' or 'FormatUnsupported'. */
 export function decodeSegmentHeader(name: string, bytes: Uint8Array): SegmentHeader | 'torn' {
   const head = bytes.subarray(0, segmentHeaderBytes)
   if (head.length < segmentHeaderBytes || head.every((byte) => byte === 0)) return 'torn'
@@ -96,7 +95,7 @@ export function decodeSegmentHeader(name: string, bytes: Uint8Array): SegmentHea
   return header
 }
 
-/** A batch's header for a payload in pieces. Returns it with the payload's checksum, which the next batch goes on from. */
+/** Encodes the header for a batch whose payload is in pieces. The returned `crc` seeds the next batch's checksum. */
 export function encodeBatchHeader(payload: readonly Uint8Array[], chain: number): { readonly head: Uint8Array; readonly crc: number } {
   let crc = chain
   let length = 0
@@ -118,7 +117,7 @@ export type BatchRead =
   | { readonly type: 'end' }
   | { readonly type: 'torn' }
 
-/** The batch at `offset` of a segment, its entries copied into `slabs`. Throws code 'DataCorrupt'. */
+/** Decodes the batch at `offset` of a segment, copying entry data into `slabs`. Throws code 'DataCorrupt'. */
 export function decodeBatch(name: string, bytes: Uint8Array, offset: number, chain: number, slabs: Slabs): BatchRead {
   if (offset === bytes.length) return { type: 'end' }
   if (bytes.length - offset < batchHeaderBytes) return { type: isZeros(bytes, offset) ? 'end' : 'torn' }
@@ -139,13 +138,13 @@ export function decodeBatch(name: string, bytes: Uint8Array, offset: number, cha
   return { type: 'batch', records: decodeRecords(bytes.subarray(start, end), slabs), crc, end }
 }
 
-/** Whether nothing but zeros stands from here to the end: room that was made and never used. */
+/** Whether the rest of the segment is zeros, that is, unused preallocated space. */
 function isZeros(bytes: Uint8Array, from: number): boolean {
   for (let at = from; at < bytes.length; at++) if (bytes[at] !== 0) return false
   return true
 }
 
-/** Whether some sector's share of [from, to) is all zeros, as after a crash before it was written. */
+/** Whether the part of [from, to) in some sector is all zeros, as when a crash kept that sector from being written. */
 function hasZeroSector(bytes: Uint8Array, from: number, to: number): boolean {
   for (let start = from; start < to; ) {
     const end = Math.min(to, (Math.floor(start / sectorBytes) + 1) * sectorBytes)
@@ -155,7 +154,7 @@ function hasZeroSector(bytes: Uint8Array, from: number, to: number): boolean {
   return false
 }
 
-/** Whether anything in [from, end) looks like a batch header: then what stands before it was synced, and is not torn. */
+/** Whether a valid batch header appears at or after `from`. If so, the bytes before it were synced and cannot be torn. */
 function batchFollows(bytes: Uint8Array, from: number): boolean {
   for (let at = from; at + batchHeaderBytes <= bytes.length; at++) {
     if (bytes[at] === 0 && bytes[at + 1] === 0 && bytes[at + 2] === 0 && bytes[at + 3] === 0) continue
@@ -175,7 +174,7 @@ const recordType = {
   clock: 8,
 } as const
 
-/** Appends a record to `out` and its bulk data, if any, as a piece of its own to `pieces`, so that entries are not copied. */
+/** Appends a record to `out`. A large entry's data goes into `pieces` instead, after the bytes so far, to avoid copying it. */
 export function encodeRecord(out: ByteWriter, pieces: Uint8Array[], record: WalRecord): void {
   switch (record.type) {
     case 'start':
@@ -232,7 +231,7 @@ function decodeRecord(reader: ByteReader, slabs: Slabs): WalRecord {
     case recordType.normalEntry:
     case recordType.configEntry: {
       const [index, term] = [reader.uint(), reader.uint()]
-      // A copy: a view would keep the whole segment in memory.
+      // Copy the data, because a view would keep the whole segment in memory.
       const data = slabs.keep(reader.blob())
       return { type: 'entry', entry: { index, term, type: type === recordType.normalEntry ? 'normal' : 'config', data } }
     }
@@ -249,7 +248,7 @@ function decodeRecord(reader: ByteReader, slabs: Slabs): WalRecord {
   }
 }
 
-/** The members of a cluster, in log records and snapshot files. */
+/** Encodes a Raft configuration, for log records and snapshot files. */
 export function encodeMembers(out: ByteWriter, { voters, votersOutgoing, learners, learnersNext, autoLeave }: ConfState): void {
   for (const ids of [voters, votersOutgoing, learners, learnersNext]) {
     out.uint(ids.length)
@@ -264,7 +263,7 @@ export function decodeMembers(reader: ByteReader): ConfState {
   return { voters: ids(), votersOutgoing: ids(), learners: ids(), learnersNext: ids(), autoLeave: reader.byte() === 1 }
 }
 
-/** A file was written by a later release. */
+/** The error for a file written by a later release. */
 export function unsupported(what: string, version: number, known: number): CodedError {
   return new CodedError('FormatUnsupported', `Cannot read ${what}: its format version is ${version}, this release reads up to ${known}`, {
     details: { version, known },

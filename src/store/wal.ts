@@ -1,15 +1,14 @@
 /**
- * The write-ahead log of one replica: one ordered stream of hard states and entries (votes and entries in separate streams
- * could be made durable in the wrong order, which loses committed entries), in segment files on a Disk. append() is a
- * group commit: whatever it is given becomes one batch and one sync. The form on disk is wal-record.ts's.
+ * A replica's write-ahead log, stored in segment files (wal-record.ts has the format). Hard states and entries share one ordered stream,
+ * because separate streams could become durable in the wrong order and lose committed entries. Each append() is one batch and one sync.
  *
  * Invariants:
- *   1. When append() has resolved, its records survive any crash.
- *   2. Each segment begins with the number of starts, the hard state and the newest snapshot marker, so that segments
- *      before it may be dropped once a snapshot covers their entries.
- *   3. Every start begins a new segment; a torn tail is cut before that, so only the last segment may have one.
+ * 1. Once append() has resolved, its records survive any crash.
+ * 2. Each segment starts with the start count, the identity, the hard state and the latest snapshot marker. Earlier segments can therefore
+ *    be dropped once a snapshot covers their entries.
+ * 3. Every start truncates a torn tail and then begins a new segment, so only the last segment can be torn.
  *
- * append() and drop() do not overlap with themselves. A failure of either leaves the log unusable: the replica must crash.
+ * Calls to append() must not overlap, nor must calls to drop(). If either fails, the log is unusable and the replica must crash.
  */
 import { CodedError, codeOf } from '../base/errors.js'
 import { type ConfState, type Entry, emptyHardState, type HardState } from '../raft/types.js'
@@ -29,20 +28,20 @@ import {
   type WalRecord,
 } from './wal-record.js'
 
-/** A snapshot that is stored beside the log. */
+/** Identifies a stored snapshot and its position in the log. */
 export interface SnapshotMarker {
   readonly index: number
   readonly term: number
   readonly members: ConfState
 }
 
-/** What the log said when it was opened. */
+/** The state recovered from the log. */
 export interface WalState {
   readonly hardState: HardState
-  /** Entries after the snapshot, without a gap. */
+  /** The consecutive entries after the snapshot. */
   readonly entries: readonly Entry[]
   readonly snapshot: SnapshotMarker | undefined
-  /** How often the replica has been started, this time included: 1 for a new log. Durable before openWal resolves. */
+  /** The number of starts including this one, so 1 for a new log. Durable before openWal resolves. */
   readonly starts: number
   readonly identity: Identity
 }
@@ -50,39 +49,39 @@ export interface WalState {
 export interface Wal {
   /** Writes records as one batch; resolves when they are durable. */
   append(records: readonly WalRecord[]): Promise<void>
-  /** Removes segments that hold no entry above `index`. A marker of a snapshot at or above it must be durable. */
+  /** Removes the leading segments that have no entry above `index`. A snapshot marker at or above `index` must already be durable. */
   drop(index: number): Promise<void>
-  /** Bytes in all segments. */
+  /** The total size of all segments, in bytes. */
   readonly size: number
   close(): Promise<void>
 }
 
 export interface WalOptions {
-  /** Whose log it is, by its place among the replicas: another replica's is refused. */
+  /** The replica's ordinal. A log of another replica is rejected. */
   readonly replica: number
-  /** The member that a new log is for. A log that is there says itself whose it is. Without it there must be one. */
+  /** The member id for a new log. An existing log keeps its own. If omitted, the log must already exist. */
   readonly member?: number
-  /** The cluster: another one's log is refused. Without it, or where the log names none, any is taken. */
+  /** The cluster's id. A log of another cluster is rejected. If either id is missing, any log is accepted. */
   readonly cluster?: string | undefined
-  /** A segment that has reached this size is followed by another. Default 16 MiB. */
+  /** The size at which a new segment is started. Default: 16 MiB. */
   readonly segmentBytesMax?: number
 }
 
 interface Segment {
   readonly sequence: number
-  /** Highest index of an entry in it; 0 when it has none. */
+  /** The highest entry index in the segment, or 0 if it has no entries. */
   lastIndex: number
   size: number
 }
 
 /**
- * Opens the log, made when there is none and `member` says for whom, and replays it. Throws 'DataCorrupt' for damage other than a torn
- * tail, 'DataForeign' for the log of another replica or cluster, 'FormatUnsupported' for that of a later release, and 'LogMissing'.
+ * Opens and replays the log, or creates it if there is none and `member` is set. Throws 'LogMissing', 'DataCorrupt' (damage other than a
+ * torn tail), 'DataForeign' (another replica's or cluster's log) or 'FormatUnsupported' (a later release's log).
  */
 export async function openWal(disk: Disk, options: WalOptions): Promise<{ wal: Wal; state: WalState }> {
   const { replica, member, cluster = '', segmentBytesMax = 16 * 1024 * 1024 } = options
   const replay = createReplay({ member: member ?? replica, cluster })
-  const { segments, chain } = await readSegments(disk, replica, replay, 'mend')
+  const { segments, chain } = await readSegments(disk, replica, replay, 'repair')
   const state = replay.finish()
   if (state.starts === 1 && member === undefined) throw new CodedError('LogMissing', 'Cannot open the log: no log files found')
   if (cluster !== '' && state.identity.cluster !== cluster)
@@ -92,7 +91,7 @@ export async function openWal(disk: Disk, options: WalOptions): Promise<{ wal: W
   return { wal, state }
 }
 
-/** What a log says, without writing anything: the torn tail is passed over. Throws as openWal does. `take` sees every record, in order. */
+/** Replays a log without modifying it, ignoring a torn tail. `take` receives every record in order. Throws like openWal. */
 export async function readWal(disk: Disk, replica: number | undefined, take: (record: WalRecord) => void): Promise<WalState> {
   const replay = createReplay({ member: replica ?? 0, cluster: '' })
   const all = {
@@ -102,7 +101,7 @@ export async function readWal(disk: Disk, replica: number | undefined, take: (re
       replay.record(record)
     },
   }
-  await readSegments(disk, replica, all, 'look')
+  await readSegments(disk, replica, all, 'read-only')
   return replay.finish()
 }
 
@@ -116,7 +115,7 @@ async function createWal(
   let { hardState, snapshot } = state
   let current: Segment
   let file: DiskFile
-  /** Bytes of the file for which there is room on the disk already. */
+  /** The preallocated size of the current file. */
   let reserved = 0
   const out = new ByteWriter(64 * 1024)
 
@@ -127,7 +126,7 @@ async function createWal(
       snapshot = { index: record.index, term: record.term, members: record.members }
   }
 
-  /** Adds a batch, with `before` in front of it, to the file and makes it durable. */
+  /** Durably appends one batch, preceded by the bytes in `before`. */
   async function write(records: readonly WalRecord[], before: readonly Uint8Array[]): Promise<void> {
     const pieces: Uint8Array[] = []
     for (const record of records) {
@@ -137,7 +136,7 @@ async function createWal(
     if (out.size > 0) pieces.push(out.finish())
     const { head, crc } = encodeBatchHeader(pieces, chain)
     const all = [...before, head, ...pieces]
-    await makeRoom(all.reduce((sum, { length }) => sum + length, file.size))
+    await preallocate(all.reduce((sum, { length }) => sum + length, file.size))
     if (file.appendDurably) await file.appendDurably(all)
     else {
       await file.append(all)
@@ -147,17 +146,17 @@ async function createWal(
     current.size = file.size
   }
 
-  /** Syncing bytes that stand where there were zeros before costs half of what it costs to make a file longer. */
-  async function makeRoom(end: number): Promise<void> {
+  /** Preallocates up to `end` and beyond. Syncing overwritten zeros costs half as much as syncing a file that grew. */
+  async function preallocate(end: number): Promise<void> {
     if (!file.reserve || end <= reserved) return
-    reserved = Math.max(end, Math.min(end + Math.max(roomBytesMin, Math.min(roomBytesMax, end)), segmentBytesMax))
+    reserved = Math.max(end, Math.min(end + Math.max(preallocateBytesMin, Math.min(preallocateBytesMax, end)), segmentBytesMax))
     await file.reserve(reserved).catch((error) => {
-      // There may be room for the batch all the same: append() tells.
+      // The batch itself may still fit. If not, append() fails.
       if (codeOf(error) !== 'DiskFull') throw error
     })
   }
 
-  async function begin(sequence: number): Promise<void> {
+  async function startSegment(sequence: number): Promise<void> {
     file = await disk.create(segmentName(sequence))
     reserved = 0
     current = { sequence, lastIndex: 0, size: 0 }
@@ -168,17 +167,17 @@ async function createWal(
     await write([{ type: 'start', count: state.starts }, identity, { type: 'hardState', hardState }, ...marker], [header])
   }
 
-  await begin(found.next)
+  await startSegment(found.next)
   return {
     get size() {
       return segments.reduce((sum, segment) => sum + segment.size, 0)
     },
     async append(records) {
-      // A batch of nothing would read as the room behind the log's end.
+      // An empty batch would be read as the end of the log.
       if (records.length === 0) return
       if (current.size >= segmentBytesMax) {
         const full = file
-        await begin(current.sequence + 1)
+        await startSegment(current.sequence + 1)
         await full.truncate(full.size)
         await full.close()
       }
@@ -198,7 +197,7 @@ async function readSegments(
   disk: Disk,
   replica: number | undefined,
   replay: Pick<Replay, 'record'>,
-  mode: 'mend' | 'look',
+  mode: 'repair' | 'read-only',
 ): Promise<{ segments: Segment[]; chain: number }> {
   const sequences = (await disk.list()).map(segmentSequence).filter((sequence) => sequence !== undefined)
   const segments: Segment[] = []
@@ -212,7 +211,7 @@ async function readSegments(
     const header = decodeSegmentHeader(name, bytes)
     if (header === 'torn') {
       if (!isLast) throw damaged(name, 'its header is missing')
-      if (mode === 'mend') await disk.remove(name)
+      if (mode === 'repair') await disk.remove(name)
       break
     }
     if (replica !== undefined && header.replica !== replica)
@@ -224,9 +223,9 @@ async function readSegments(
       replay.record(record)
     })
     chain = end.chain
-    // What stands in the last segment may have been read from the machine's memory only (its writer died before the sync, or the sync failed,
-    // after which another one would succeed and do nothing), and is built upon from now on.
-    if (isLast && mode === 'mend') {
+    // Rewrite the last segment, because it may exist only in the page cache: its writer may have died before the sync, or the sync failed,
+    // after which another sync would succeed without writing anything.
+    if (isLast && mode === 'repair') {
       await replaceFile(disk, name, [bytes.subarray(0, end.offset)])
       segment.size = end.offset
     }
@@ -235,7 +234,7 @@ async function readSegments(
   return { segments, chain: chain ?? 0 }
 }
 
-/** Gives the records of one segment to `take`; returns where its last whole batch ends, and the checksum of that. */
+/** Passes a segment's records to `take`. Returns the end offset and checksum of its last complete batch. */
 function readBatches(
   { name, bytes, chain, isLast, slabs }: { name: string; bytes: Uint8Array; chain: number; isLast: boolean; slabs: Slabs },
   take: (record: WalRecord) => void,
@@ -260,14 +259,14 @@ interface Replay {
   finish(): WalState
 }
 
-function createReplay(unknown: Identity): Replay {
-  let identity = unknown
+function createReplay(defaults: Identity): Replay {
+  let identity = defaults
   let hardState = emptyHardState
   let snapshot: SnapshotMarker | undefined
   let starts = 0
   let entries: Entry[] = []
 
-  /** A later entry replaces those from its index on. A gap before it is closed by a later snapshot, or found in the end. */
+  /** A new entry replaces all entries from its index on. A gap before it must be covered by a snapshot, which finish() checks. */
   function entry(added: Entry): void {
     const first = entries[0]?.index ?? added.index
     const at = added.index - first
@@ -288,7 +287,7 @@ function createReplay(unknown: Identity): Replay {
         case 'entry':
           return entry(record.entry)
         case 'identity':
-          identity = { member: record.member, cluster: record.cluster || unknown.cluster }
+          identity = { member: record.member, cluster: record.cluster || defaults.cluster }
           return
         case 'clock':
           return
@@ -311,9 +310,9 @@ function createReplay(unknown: Identity): Replay {
   }
 }
 
-/** Room that is made ahead of the batches: as much again as there is, within these bounds. */
-const roomBytesMin = 64 * 1024
-const roomBytesMax = 1024 * 1024
+/** The bounds of a preallocation, which otherwise doubles the file. */
+const preallocateBytesMin = 64 * 1024
+const preallocateBytesMax = 1024 * 1024
 
 function damaged(name: string, why: string): CodedError {
   return new CodedError('DataCorrupt', `Cannot read "${name}": ${why}`, { details: { file: name } })

@@ -1,16 +1,16 @@
-/** Compare and swap on a value: the value is what it was, and everything has changed since. With the real store's transactions. */
+/** The ABA problem, on the real store's transactions: a compare-and-swap succeeds because a value was changed and changed back. */
 import type { Protocol } from '../kernel/protocol.js'
 import { mustHold } from '../sim/scenarios/scenario.js'
 import { createStoreClient } from '../store/client.js'
 import type { Compare, KeyValue } from '../store/protocol.js'
-import { actorOf, enter } from './actors.js'
-import { createJudge, type Lesson } from './lesson.js'
+import { actorOf, startActors } from './actors.js'
+import { createChecker, type Lesson } from './lesson.js'
 
 interface PlumberProtocol extends Protocol {
   calls: {
-    /** Reads the top of the stack and what is below it. */
+    /** Reads the top of the stack and the item below it. */
     look: { params: Record<string, never>; result: Record<string, never> }
-    /** Takes off the top that was looked at; false when somebody was faster. */
+    /** Pops the item that `look` read. `popped` is empty if the compare-and-swap fails. */
     pop: { params: Record<string, never>; result: { readonly popped: string } }
     push: { params: { readonly item: string }; result: Record<string, never> }
   }
@@ -29,18 +29,18 @@ export const aba: Lesson = {
   hints: ['run-to txn', 'run-to call push', 'run-to violation', 'back 1', 'list'],
   repair:
     "Compare modRevision, the revision of the key's last write. It increases with every write and never repeats. Kubernetes exposes it as resourceVersion.",
-  cast: 'store',
+  topology: 'store',
   seed: '1',
   diagram: { actors: ['cluster', 'ann', 'ben', 'store-1'], types: ['call', 'result'], methods: ['look', 'pop', 'push', 'txn'] },
-  async play(hand, { buggy }) {
-    const { context, replicas } = hand
-    const judge = createJudge(hand)
+  async run(sim, { buggy }) {
+    const { context, replicas } = sim
+    const checker = createChecker(sim)
     const store = createStoreClient(context, replicas)
-    await hand.leader()
-    await enter(hand, { ann: plumberOf(buggy, replicas), ben: plumberOf(buggy, replicas) })
+    await sim.leader()
+    await startActors(sim, { ann: plumberOf(buggy, replicas), ben: plumberOf(buggy, replicas) })
     const [ann, ben] = [context.actor<PlumberProtocol>('ann'), context.actor<PlumberProtocol>('ben')]
     for (const item of ['c', 'b', 'a']) await ben.call('push', { item })
-    // Ann has seen a above b. Then Ben takes both and puts a back.
+    // Ann reads a on top of b. Then Ben pops both and pushes a again.
     await ann.call('look', {})
     for (let i = 0; i < 2; i++) {
       await ben.call('look', {})
@@ -50,7 +50,7 @@ export const aba: Lesson = {
     const { popped } = await ann.call('pop', {})
     const top = decode((await store.range({ key: 'top' })).items[0]?.value)
     if (popped === 'a' && top !== 'c')
-      judge.broken(
+      checker.report(
         {
           invariant: 'StackIsWhole',
           objects: ['key top'],
@@ -58,7 +58,7 @@ export const aba: Lesson = {
         },
         'ann',
       )
-    mustHold(judge.violations)
+    mustHold(checker.violations)
   },
 }
 

@@ -1,36 +1,36 @@
-/** The checker of lessons in which there must be one child at most: watches them where nothing is late, at the store. */
+/** The checker for lessons in which a parent must have at most one child. It watches the store directly, which never lags. */
 
 import { sleep } from '../base/clock.js'
+import type { ScenarioContext } from '../sim/scenario-context.js'
 import { observeObjects } from '../sim/scenarios/observer.js'
-import type { Stagehand } from '../sim/stagehand.js'
-import type { Judge } from './lesson.js'
+import type { Checker } from './lesson.js'
 
 interface Children {
   readonly namespace: string
   readonly labels: Readonly<Record<string, string>>
-  /** Who makes them, as far as one can tell; a child's field manager tells better. */
+  /** The actor to blame if a child has no field manager. */
   readonly by: string
 }
 
-/** Long enough for what was written to be seen. */
+/** Long enough for a write to reach the watch. */
 const seenMs = 100
 
-/** Tells the judge of each child that is one too many. Resolves when it watches; close() when it has seen all that was written. */
+/** Reports each surplus child. Resolves once the watch is open, and close() resolves once it has seen all writes. */
 export async function watchChildren(
-  hand: Stagehand,
-  judge: Judge,
+  sim: ScenarioContext,
+  checker: Checker,
   { namespace, labels, by }: Children,
 ): Promise<{ close(): Promise<void> }> {
   const alive = new Set<string>()
   let open = true
-  observeObjects(hand, ({ type, object }) => {
+  observeObjects(sim, ({ type, object }) => {
     if (!open || object.kind !== 'ConfigMap' || object.metadata.namespace !== namespace) return
     if (Object.entries(labels).some(([key, value]) => object.metadata.labels?.[key] !== value)) return
     const { name, resourceVersion, managedFields } = object.metadata
     if (type === 'DELETED') alive.delete(name)
     else alive.add(name)
     if (type === 'ADDED' && alive.size > 1)
-      judge.broken(
+      checker.report(
         {
           invariant: 'AtMostOneChild',
           objects: [...alive].map((child) => `ConfigMap ${namespace}/${child}`),
@@ -40,10 +40,10 @@ export async function watchChildren(
         managedFields?.[0]?.manager ?? by,
       )
   })
-  await sleep(hand.context.clock, seenMs)
+  await sleep(sim.context.clock, seenMs)
   return {
     async close() {
-      await sleep(hand.context.clock, seenMs)
+      await sleep(sim.context.clock, seenMs)
       open = false
     },
   }

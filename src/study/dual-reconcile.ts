@@ -1,4 +1,4 @@
-/** Two copies of one controller run at the same time, each right by itself: both see that something is missing, and both make it. */
+/** Two replicas of one controller run at once. Each is correct alone, but both see that a child is missing and both create it. */
 import type { ConfigMap } from '../api/types/core-v1.js'
 import { sleep } from '../base/clock.js'
 import { createInformer } from '../client/informer.js'
@@ -6,9 +6,9 @@ import { configMaps } from '../client/resources.js'
 import { isAlreadyExists } from '../client/status-error.js'
 import type { NoProtocol } from '../kernel/protocol.js'
 import { mustHold } from '../sim/scenarios/scenario.js'
-import { actorOf, clientOf, enter } from './actors.js'
+import { actorOf, clientOf, startActors } from './actors.js'
 import { watchChildren } from './children.js'
-import { createJudge, type Lesson } from './lesson.js'
+import { createChecker, type Lesson } from './lesson.js'
 
 const namespace = 'default'
 const labels = { owner: 'parent' }
@@ -21,21 +21,21 @@ export const dualReconcile: Lesson = {
   hints: ['run-to ADDED', 'list', 'run-to POST', 'run-to violation'],
   repair:
     "Derive the child's name from the parent's, and treat 409 AlreadyExists as success. Leader election only makes the race rarer: see the lesson lease-and-pause.",
-  cast: 'api',
+  topology: 'api',
   seed: '1',
   diagram: { actors: ['first', 'second', 'apiserver'], types: ['call', 'result', 'failure'], methods: ['request'] },
-  async play(hand, { buggy }) {
-    const judge = createJudge(hand)
-    const children = await watchChildren(hand, judge, { namespace, labels, by: 'second' })
-    await enter(hand, { first: controllerOf(buggy), second: controllerOf(buggy) })
-    await sleep(hand.context.clock, 200)
-    await hand.client.create(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'parent', namespace } })
-    await sleep(hand.context.clock, 500)
+  async run(sim, { buggy }) {
+    const checker = createChecker(sim)
+    const children = await watchChildren(sim, checker, { namespace, labels, by: 'second' })
+    await startActors(sim, { first: controllerOf(buggy), second: controllerOf(buggy) })
+    await sleep(sim.context.clock, 200)
+    await sim.client.create(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'parent', namespace } })
+    await sleep(sim.context.clock, 500)
     await children.close()
-    const { items } = await hand.client.list(configMaps, { namespace, labelSelector: 'owner=parent' })
+    const { items } = await sim.client.list(configMaps, { namespace, labelSelector: 'owner=parent' })
     if (items.length === 0)
-      judge.broken({ invariant: 'ChildIsMade', objects: ['ConfigMap default/parent'], message: 'no child was created' }, 'first')
-    mustHold(judge.violations)
+      checker.report({ invariant: 'ChildIsMade', objects: ['ConfigMap default/parent'], message: 'no child was created' }, 'first')
+    mustHold(checker.violations)
   },
 }
 
@@ -50,7 +50,7 @@ function controllerOf(buggy: boolean) {
       try {
         await client.create(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata })
       } catch (error) {
-        // The other one was faster: what was wanted is there.
+        // AlreadyExists means that the other controller created the child first.
         if (!isAlreadyExists(error)) throw error
       }
     }

@@ -1,6 +1,6 @@
 /**
- * Two workers take turns by a Lease. One is paused, as by a garbage collection or a stopped virtual machine, while it holds it; when it
- * goes on it does not know that time has passed. (Kleppmann, "How to do distributed locking", 2016.) With real Leases at the real API.
+ * Two workers coordinate through a real Lease. The holder is paused, as by a garbage collection or a suspended VM, and resumes without
+ * knowing that its lease has expired (Kleppmann, "How to do distributed locking", 2016).
  */
 import type { Lease } from '../api/types/coordination-v1.js'
 import type { ConfigMap } from '../api/types/core-v1.js'
@@ -12,12 +12,12 @@ import { formatMicroTime, parseTime } from '../client/time.js'
 import type { Context } from '../kernel/context.js'
 import type { Protocol } from '../kernel/protocol.js'
 import { mustHold } from '../sim/scenarios/scenario.js'
-import { actorOf, clientOf, enter } from './actors.js'
-import { createJudge, type Lesson } from './lesson.js'
+import { actorOf, clientOf, startActors } from './actors.js'
+import { createChecker, type Lesson } from './lesson.js'
 
 interface WorkerProtocol extends Protocol {
   calls: {
-    /** Takes the lease as soon as it is free, thinks, and writes the ledger. False when it was told that it is too late. */
+    /** Acquires the lease, waits for `thinkMs` and writes the ledger. `written` is false if the write was fenced off. */
     work: { params: { readonly thinkMs: number }; result: { readonly written: boolean } }
   }
   casts: Record<never, never>
@@ -39,7 +39,7 @@ export const leaseAndPause: Lesson = {
   hints: ['run-to fault', 'run-to over: pause', 'list', 'run-to violation'],
   repair:
     'Use a fencing token: each holder gets an increasing number (here leaseTransitions), the ledger stores the highest one, and writes with a lower one are rejected. Sending the resourceVersion makes the check and the write atomic.',
-  cast: 'api',
+  topology: 'api',
   seed: '1',
   diagram: {
     actors: ['cluster', 'slow', 'quick', 'apiserver'],
@@ -47,21 +47,21 @@ export const leaseAndPause: Lesson = {
     methods: ['request', 'work'],
     without: /^GET|namespaces\/default\/leases/,
   },
-  async play(hand, { buggy }) {
-    const { context, client, stage } = hand
-    const judge = createJudge(hand)
+  async run(sim, { buggy }) {
+    const { context, client, faultTarget } = sim
+    const checker = createChecker(sim)
     await client.create(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'ledger', namespace }, data: { token: '0' } })
-    await enter(hand, { slow: workerOf(buggy), quick: workerOf(buggy) })
+    await startActors(sim, { slow: workerOf(buggy), quick: workerOf(buggy) })
     const slow = context.actor<WorkerProtocol>('slow').call('work', { thinkMs: 300 })
-    await hand.until('slow holds the lease', async () => (await client.get(leases, 'turn', { namespace })).spec?.holderIdentity === 'slow')
-    await stage.faults.fault('slow', { id: 'pause', layer: 'actor', type: 'pause' })
+    await sim.until('slow holds the lease', async () => (await client.get(leases, 'turn', { namespace })).spec?.holderIdentity === 'slow')
+    await faultTarget.faults.fault('slow', { id: 'pause', layer: 'actor', type: 'pause' })
     const { written } = await context.actor<WorkerProtocol>('quick').call('work', { thinkMs: 10 })
     const after = await client.get(configMaps, 'ledger', { namespace })
-    await stage.faults.heal('slow', 'pause')
+    await faultTarget.faults.heal('slow', 'pause')
     await slow
     const last = await client.get(configMaps, 'ledger', { namespace })
     if (!written || last.data?.['by'] !== after.data?.['by'])
-      judge.broken(
+      checker.report(
         {
           invariant: 'OneHolderWrites',
           objects: ['ConfigMap default/ledger'],
@@ -70,7 +70,7 @@ export const leaseAndPause: Lesson = {
         },
         'slow',
       )
-    mustHold(judge.violations)
+    mustHold(checker.violations)
   },
 }
 
@@ -89,7 +89,7 @@ function workerOf(buggy: boolean) {
   })
 }
 
-/** Waits until the lease is free or was not renewed in time; the answer is the count of its transitions, this one included. */
+/** Waits until the lease is free or expired, and acquires it. Returns the new leaseTransitions, which is the fencing token. */
 async function takeLease({ self, clock }: Context, client: Client): Promise<number> {
   for (;;) {
     const now = clock.now()
@@ -121,11 +121,11 @@ async function takeLease({ self, clock }: Context, client: Client): Promise<numb
 interface Entry {
   readonly by: string
   readonly token: number
-  /** Whether the ledger refuses an older token than it has seen. */
+  /** Whether to reject a token that is lower than the ledger's. */
   readonly fenced: boolean
 }
 
-/** Writes the ledger; false when it has seen a newer token. */
+/** Writes the ledger. Returns false if the write is fenced off by a higher token. */
 async function write(client: Client, { by, token, fenced }: Entry): Promise<boolean> {
   for (;;) {
     const ledger: ConfigMap = await client.get(configMaps, 'ledger', { namespace })

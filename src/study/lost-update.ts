@@ -1,12 +1,12 @@
-/** Two tellers add to one account: who writes what it read a moment ago, unconditionally, wipes out what the other wrote meanwhile. */
+/** Two tellers deposit into one account. An unconditional read-modify-write overwrites the other teller's concurrent deposit. */
 import type { ConfigMap } from '../api/types/core-v1.js'
 import { configMaps } from '../client/resources.js'
 import { isConflict } from '../client/status-error.js'
 import type { Protocol } from '../kernel/protocol.js'
+import type { ScenarioContext } from '../sim/scenario-context.js'
 import { mustHold } from '../sim/scenarios/scenario.js'
-import type { Stagehand } from '../sim/stagehand.js'
-import { actorOf, clientOf, enter } from './actors.js'
-import { createJudge, type Judge, type Lesson } from './lesson.js'
+import { actorOf, clientOf, startActors } from './actors.js'
+import { type Checker, createChecker, type Lesson } from './lesson.js'
 
 interface TellerProtocol extends Protocol {
   calls: { deposit: { params: { readonly amount: number }; result: Record<string, never> } }
@@ -26,25 +26,25 @@ export const lostUpdate: Lesson = {
   hints: ['run-to PUT /api/v1', 'object ConfigMap account', 'run-to violation'],
   repair:
     'Send the resourceVersion that was read. The API server rejects a stale update with 409 Conflict, and the client reads again and retries. If the change does not depend on the old value, use a patch.',
-  cast: 'api',
+  topology: 'api',
   seed: '1',
   diagram: { actors: ['ann', 'ben', 'apiserver'], types: ['call', 'result'], methods: ['request', 'deposit'] },
-  async play(hand, { buggy }) {
-    await hand.client.create(configMaps, account(0, 'nobody'))
-    await enter(hand, Object.fromEntries(Object.keys(deposits).map((teller) => [teller, tellerOf(buggy)])))
-    const judge = createJudge(hand)
+  async run(sim, { buggy }) {
+    await sim.client.create(configMaps, account(0, 'nobody'))
+    await startActors(sim, Object.fromEntries(Object.keys(deposits).map((teller) => [teller, tellerOf(buggy)])))
+    const checker = createChecker(sim)
     const over = new AbortController()
-    audit(hand, judge, over.signal)
-    const { context } = hand
+    audit(sim, checker, over.signal)
+    const { context } = sim
     await Promise.all(Object.entries(deposits).map(([teller, amount]) => context.actor<TellerProtocol>(teller).call('deposit', { amount })))
     const expected = Object.values(deposits).reduce((sum, amount) => sum + amount, 0)
-    const { data } = await hand.client.get(configMaps, name, { namespace })
-    await hand.until(
+    const { data } = await sim.client.get(configMaps, name, { namespace })
+    await sim.until(
       'the auditor has seen the last write',
-      async () => judge.violations.length > 0 || Number(data?.['balance']) === expected,
+      async () => checker.violations.length > 0 || Number(data?.['balance']) === expected,
     )
     over.abort()
-    mustHold(judge.violations)
+    mustHold(checker.violations)
   },
 }
 
@@ -77,8 +77,8 @@ function tellerOf(buggy: boolean) {
   })
 }
 
-/** Sees every version of the account: each must add what its teller was given to the one before. */
-function audit({ client, context }: Stagehand, judge: Judge, signal: AbortSignal): void {
+/** Watches the account, and checks that each version adds its teller's deposit to the previous balance. */
+function audit({ client, context }: ScenarioContext, checker: Checker, signal: AbortSignal): void {
   context.spawn('auditor', async () => {
     let before: number | undefined
     for await (const { object } of await client.watch(configMaps, { namespace, fieldSelector: `metadata.name=${name}`, signal })) {
@@ -86,7 +86,7 @@ function audit({ client, context }: Stagehand, judge: Judge, signal: AbortSignal
       const by = object.data?.['by'] ?? ''
       const amount = deposits[by] ?? 0
       if (before !== undefined && balance !== before + amount)
-        judge.broken(
+        checker.report(
           {
             invariant: 'NoLostUpdate',
             objects: [`ConfigMap ${namespace}/${name}`],

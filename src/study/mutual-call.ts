@@ -1,12 +1,14 @@
-/** Two accounts pay each other at the same time; each handles one thing at a time, and waits for the other within it. */
+/**
+ * Two accounts pay each other at the same time. Each handles one request at a time and calls the other from its handler, so they deadlock.
+ */
 import { sleep } from '../base/clock.js'
 import { codeOf } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
 import type { Protocol } from '../kernel/protocol.js'
+import type { ScenarioContext } from '../sim/scenario-context.js'
 import { mustHold } from '../sim/scenarios/scenario.js'
-import type { Stagehand } from '../sim/stagehand.js'
-import { actorOf, enter } from './actors.js'
-import { createJudge, type Judge, type Lesson } from './lesson.js'
+import { actorOf, startActors } from './actors.js'
+import { type Checker, createChecker, type Lesson } from './lesson.js'
 
 interface AccountProtocol extends Protocol {
   calls: {
@@ -19,9 +21,9 @@ interface AccountProtocol extends Protocol {
 }
 
 const initial = 100
-/** What a payment takes by itself: longer than any message travels. */
+/** The local processing time of a payment. It exceeds any message latency. */
 const paperworkMs = 5
-/** What a payment may take. */
+/** The timeout of a payment. */
 const timeoutMs = 5_000
 
 export const mutualCall: Lesson = {
@@ -32,15 +34,15 @@ export const mutualCall: Lesson = {
   hints: ['run-to received call pay', 'state ann', 'run-to 3s', 'state ann', 'state ben'],
   repair:
     'Do not block your own queue while calling another actor. Finish the local work, release the queue, and handle the response when it arrives. Acquiring resources in a fixed order also prevents deadlock.',
-  cast: 'none',
+  topology: 'none',
   seed: '1',
   diagram: { actors: ['cluster', 'ann', 'ben'], types: ['call', 'result', 'failure'] },
-  async play(hand, { buggy }) {
-    const { context } = hand
-    const judge = createJudge(hand)
-    await enter(hand, { ann: accountOf(buggy), ben: accountOf(buggy) })
+  async run(sim, { buggy }) {
+    const { context } = sim
+    const checker = createChecker(sim)
+    await startActors(sim, { ann: accountOf(buggy), ben: accountOf(buggy) })
     const over = new AbortController()
-    lookForDeadlocks(hand, judge, over.signal)
+    lookForDeadlocks(sim, checker, over.signal)
     const pay = (from: string, to: string, amount: number) =>
       context
         .actor<AccountProtocol>(from)
@@ -52,14 +54,17 @@ export const mutualCall: Lesson = {
     const failures = await Promise.all([pay('ann', 'ben', 30), pay('ben', 'ann', 20)])
     over.abort()
     for (const code of failures)
-      if (code !== undefined && judge.violations.length === 0)
-        judge.broken({ invariant: 'PaymentsEnd', objects: ['actor ann', 'actor ben'], message: `a payment failed with ${code}` }, 'cluster')
+      if (code !== undefined && checker.violations.length === 0)
+        checker.report(
+          { invariant: 'PaymentsEnd', objects: ['actor ann', 'actor ben'], message: `a payment failed with ${code}` },
+          'cluster',
+        )
     if (failures.every((code) => code === undefined)) {
       const balances = await Promise.all(['ann', 'ben'].map((name) => context.actor<AccountProtocol>(name).call('balance', {})))
       if (balances[0]?.balance !== initial - 10 || balances[1]?.balance !== initial + 10)
-        judge.broken({ invariant: 'MoneyIsKept', objects: ['actor ann', 'actor ben'], message: JSON.stringify(balances) }, 'cluster')
+        checker.report({ invariant: 'MoneyIsKept', objects: ['actor ann', 'actor ben'], message: JSON.stringify(balances) }, 'cluster')
     }
-    mustHold(judge.violations)
+    mustHold(checker.violations)
   },
 }
 
@@ -67,7 +72,7 @@ function accountOf(buggy: boolean) {
   return actorOf<AccountProtocol>((context: Context) => {
     let balance = initial
     let busy: Promise<unknown> = Promise.resolve()
-    /** One after the other: what an actor is often thought to do by itself. */
+    /** Runs work serially. Actors do not do this by themselves: their async handlers interleave. */
     const inTurn = <T>(work: () => Promise<T>): Promise<T> => {
       const done = busy.then(work)
       busy = done.catch(() => {})
@@ -104,13 +109,13 @@ function accountOf(buggy: boolean) {
   })
 }
 
-/** What the host sees: a circle of calls of which each is outstanding for a second or more. */
-function lookForDeadlocks({ context, insight }: Stagehand, judge: Judge, signal: AbortSignal): void {
+/** Polls the host's deadlock detector, which finds cycles of calls that have each been pending for a second or more. */
+function lookForDeadlocks({ context, insight }: ScenarioContext, checker: Checker, signal: AbortSignal): void {
   context.spawn('deadlocks', async () => {
-    while (!signal.aborted && judge.violations.length === 0) {
+    while (!signal.aborted && checker.violations.length === 0) {
       const [cycle] = insight.deadlocks()
       if (cycle)
-        judge.broken(
+        checker.report(
           {
             invariant: 'NoDeadlock',
             objects: cycle.map(({ caller }) => `actor ${caller}`),

@@ -1,21 +1,21 @@
 /**
- * A worker always goes on with the most urgent job. A lowly job holds the disk that the most urgent one waits for; jobs in between,
- * which need no disk, keep the lowly one from ever letting it go. (Lampson and Redell, 1980; Mars Pathfinder, 1997.)
+ * A worker always runs the most urgent runnable job. A low-priority job holds the disk that a high-priority job needs, and medium-priority
+ * jobs keep it from finishing (Lampson and Redell, 1980; Mars Pathfinder, 1997).
  */
 import { sleep } from '../base/clock.js'
 import type { Context } from '../kernel/context.js'
 import type { Protocol } from '../kernel/protocol.js'
 import { mustHold } from '../sim/scenarios/scenario.js'
-import { actorOf, enter } from './actors.js'
-import { createJudge, type Lesson } from './lesson.js'
+import { actorOf, startActors } from './actors.js'
+import { createChecker, type Lesson } from './lesson.js'
 
 interface Job {
   readonly name: string
-  /** The higher the more urgent. */
+  /** A higher number is more urgent. */
   readonly priority: number
-  /** How many pieces of work it is. */
+  /** The job's length, in time slices of `pieceMs`. */
   readonly pieces: number
-  /** Whether it needs the disk, from its first piece to its last. */
+  /** Whether the job holds the disk for its whole run. */
   readonly disk: boolean
 }
 
@@ -26,7 +26,7 @@ interface WorkerProtocol extends Protocol {
 }
 
 const pieceMs = 5
-/** What the urgent job may take: its own pieces, the lowly one's that are left, and as much again. */
+/** The urgent job's deadline: more than twice its own length plus that of the low-priority job. */
 const boundMs = 100
 
 export const priorityInversion: Lesson = {
@@ -37,13 +37,13 @@ export const priorityInversion: Lesson = {
   hints: ['run-to call run name urgent', 'state worker', 'run-to 60ms', 'state worker', 'run-to violation'],
   repair:
     'Use priority inheritance: a job that holds a resource runs at the priority of the most urgent job waiting for it. Alternatively, never hold a resource while you can be preempted.',
-  cast: 'none',
+  topology: 'none',
   seed: '1',
   diagram: { actors: ['cluster', 'worker'], types: ['call', 'result'], methods: ['run'] },
-  async play(hand, { buggy }) {
-    const { context } = hand
-    const judge = createJudge(hand)
-    await enter(hand, { worker: workerOf(buggy) })
+  async run(sim, { buggy }) {
+    const { context } = sim
+    const checker = createChecker(sim)
+    await startActors(sim, { worker: workerOf(buggy) })
     const worker = context.actor<WorkerProtocol>('worker')
     const run = (job: Job) => worker.call('run', job)
     const lowly = run({ name: 'lowly', priority: 1, pieces: 6, disk: true })
@@ -55,7 +55,7 @@ export const priorityInversion: Lesson = {
     const between = Array.from({ length: 8 }, (_, i) => run({ name: `middling-${i + 1}`, priority: 2, pieces: 6, disk: false }))
     await Promise.race([urgent, sleep(context.clock, boundMs)])
     if (!done)
-      judge.broken(
+      checker.report(
         {
           invariant: 'UrgentIsSoon',
           objects: ['job urgent'],
@@ -64,7 +64,7 @@ export const priorityInversion: Lesson = {
         'worker',
       )
     await Promise.all([lowly, urgent, ...between])
-    mustHold(judge.violations)
+    mustHold(checker.violations)
   },
 }
 
@@ -81,7 +81,7 @@ function workerOf(buggy: boolean) {
     const isBlocked = (job: Running) => job.disk && holder !== undefined && holder !== job
     const urgency = (job: Running): number =>
       !buggy && job === holder ? Math.max(job.priority, ...jobs.filter(isBlocked).map(({ priority }) => priority)) : job.priority
-    /** The most urgent of those that can go on; of equals the one that came first. */
+    /** Returns the most urgent runnable job. On a tie, the oldest wins. */
     const next = (): Running | undefined =>
       jobs
         .filter((job) => !isBlocked(job))

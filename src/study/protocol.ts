@@ -2,7 +2,7 @@
 import type { WireError } from '../base/errors.js'
 import type { Visibility } from '../trace/focus.js'
 
-export interface Catalogue {
+export interface Catalog {
   readonly lessons: readonly { readonly name: string; readonly title: string; readonly bug: string; readonly repair: string }[]
   readonly scenarios: readonly { readonly name: string; readonly description: string }[]
 }
@@ -42,5 +42,5 @@ export interface Position {
   readonly added: string
 }
 
-/** The catalogue comes first. Each command then gets one position or one error, and the session survives the error. */
-export type StudyReply = { readonly catalogue: Catalogue } | { readonly position: Position } | { readonly error: WireError }
+/** The catalog comes first. Each command then gets one position or one error, and the session survives the error. */
+export type StudyReply = { readonly catalogue: Catalog } | { readonly position: Position } | { readonly error: WireError }

@@ -1,19 +1,19 @@
 /**
- * One member of a Raft cluster as a small actor: the real core (src/raft) in it, and a gate behind it. What the core wants sent waits
- * at the gate until the director lets it pass or throws it away, so that a story can be told message by message. Its disk outlives it.
+ * A small actor around the real Raft core (src/raft). Its outgoing messages wait at a gate until the lesson delivers or drops them, so that
+ * a scenario can be scripted message by message. Its storage survives a crash.
  */
 import { codeOf } from '../base/errors.js'
 import type { RaftEntry, RaftObservation } from '../chaos/invariants/raft.js'
 import type { Context } from '../kernel/context.js'
 import type { Protocol } from '../kernel/protocol.js'
 import { createMemoryStorage, type MemoryStorage } from '../raft/memory-storage.js'
-import type { RaftMutant } from '../raft/mutants.js'
-import { createRaftNode, type RaftNode } from '../raft/node.js'
+import type { RaftNode } from '../raft/node.js'
 import { confState, type Entry, type Message } from '../raft/types.js'
+import type { Components } from '../sim/mutants/load.js'
 import { actorOf } from './actors.js'
 
-/** Which messages at a gate: of this type, to this member. */
-export interface AtGate {
+/** Selects the queued messages of one type for one member. */
+interface AtGate {
   readonly message: Message['type']
   readonly to: number
 }
@@ -21,14 +21,14 @@ export interface AtGate {
 export interface MemberProtocol extends Protocol {
   calls: {
     campaign: { params: Record<string, never>; result: Record<string, never> }
-    /** Sends those at the gate, to where they go, and resolves when they have been handled there; the number of them. */
+    /** Sends the selected messages. Resolves with their number once the receiver has handled them. */
     deliver: { params: AtGate; result: { readonly messages: number } }
     drop: { params: { readonly message?: Message['type'] }; result: Record<string, never> }
-    /** Forgets what is not on the disk, and takes no part until it starts. */
+    /** Loses all volatile state, and ignores messages until `start`. */
     crash: { params: Record<string, never>; result: Record<string, never> }
     start: { params: Record<string, never>; result: Record<string, never> }
     look: { params: Record<string, never>; result: RaftObservation }
-    /** A message of Raft's, from member to member. */
+    /** A Raft message from another member. */
     raft: { params: Message; result: Record<string, never> }
   }
   casts: Record<never, never>
@@ -38,10 +38,10 @@ export interface MemberProtocol extends Protocol {
 export const nameOf = (id: number): string => `s${id}`
 
 const voters = [1, 2, 3, 4, 5]
-/** What all have in common when the story begins: one entry of term 1, committed. */
+/** Every member starts with one committed entry from term 1. */
 const firstEntry: Entry = { index: 1, term: 1, type: 'normal', data: new Uint8Array() }
 
-export function memberOf(id: number, mutants: readonly RaftMutant[]) {
+export function memberOf(id: number, { createRaftNode }: Components) {
   const disk = createMemoryStorage({
     hardState: { term: 1, vote: 0, commit: 1 },
     members: confState(voters),
@@ -49,7 +49,7 @@ export function memberOf(id: number, mutants: readonly RaftMutant[]) {
   })
   return actorOf<MemberProtocol>((context: Context) => {
     const begin = (): RaftNode =>
-      createRaftNode({ id, preVote: false, checkQuorum: false, messageBytesMax: 0, mutants }, disk, context.random.fork('raft'))
+      createRaftNode({ id, preVote: false, checkQuorum: false, messageBytesMax: 0 }, disk, context.random.fork('raft'))
     let node: RaftNode | undefined = begin()
     let gate: Message[] = []
     let incarnation = 1
@@ -72,9 +72,9 @@ export function memberOf(id: number, mutants: readonly RaftMutant[]) {
         campaign: () => act((running) => running.campaign()),
         raft: (message) => act((running) => running.step(message)),
         async deliver({ message, to }) {
-          const isMeant = (one: Message) => one.type === message && one.to === to
-          const passing = gate.filter(isMeant)
-          gate = gate.filter((one) => !isMeant(one))
+          const isSelected = (one: Message) => one.type === message && one.to === to
+          const passing = gate.filter(isSelected)
+          gate = gate.filter((one) => !isSelected(one))
           for (const one of passing) {
             const sent = context.actor<MemberProtocol>(nameOf(to)).call('raft', one)
             await sent.catch((error) => {
@@ -101,13 +101,20 @@ export function memberOf(id: number, mutants: readonly RaftMutant[]) {
       },
       inspect: () => {
         const { role, term, commit, entries } = observationOf(id, { node, disk, incarnation, timeMs: context.clock.monotonic() })
-        return { alive: node !== undefined, role, term, commit, terms: entries?.map((entry) => entry.term), gate: gate.map(toldOf) }
+        return {
+          alive: node !== undefined,
+          role,
+          term,
+          commit,
+          terms: entries?.map((entry) => entry.term),
+          gate: gate.map(describeMessage),
+        }
       },
     }
   })
 }
 
-function toldOf({ type, to }: Message): string {
+function describeMessage({ type, to }: Message): string {
   return `${type} to ${nameOf(to)}`
 }
 
@@ -118,7 +125,7 @@ interface Held {
   readonly timeMs: number
 }
 
-/** What Raft's monitor is told of it. One that is down shows what its disk has. */
+/** Builds an observation for the Raft monitor. A crashed member shows its stored state. */
 function observationOf(id: number, { node, disk, incarnation, timeMs }: Held): RaftObservation {
   const stored = disk.entries(disk.firstIndex(), disk.lastIndex() + 1, Number.POSITIVE_INFINITY)
   const entries: RaftEntry[] = stored.map(({ index, term, data }) => ({ index, term, hash: `${term}/${data.byteLength}` }))

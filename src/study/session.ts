@@ -1,7 +1,7 @@
-/** Carries out the commands of protocol.ts on a stepper, one at a time. */
+/** Executes the commands of protocol.ts on a stepper, one at a time. */
 import { CodedError } from '../base/errors.js'
 import { replayLine } from '../sim/replay-line.js'
-import { scenarios } from '../sim/scenarios/catalogue.js'
+import { scenarios } from '../sim/scenarios/catalog.js'
 import { steppableRun } from '../sim/stepper/run-spec.js'
 import type { Steppable } from '../sim/stepper/session.js'
 import { createStepper, type Stepper } from '../sim/stepper/stepper.js'
@@ -9,14 +9,14 @@ import type { Turn } from '../sim/timeline.js'
 import type { TraceRecord } from '../trace/event.js'
 import { isIncident, isVisible, type Visibility } from '../trace/focus.js'
 import { packTrace } from '../trace/pack.js'
-import { lessonOf, lessons } from './catalogue.js'
-import { steppableLesson } from './play.js'
-import type { Catalogue, Position, RunChoice, StudyCommand } from './protocol.js'
+import { lessonOf, lessons } from './catalog.js'
+import type { Catalog, Position, RunChoice, StudyCommand } from './protocol.js'
+import { steppableLesson } from './run-lesson.js'
 
 const recordsMax = 200_000
 const branchesMax = 32
 
-export const catalogue: Catalogue = {
+export const catalogue: Catalog = {
   lessons: lessons.map(({ name, title, bug, repair }) => ({ name, title, bug: bug.about, repair })),
   scenarios: scenarios.map(({ name, description }) => ({ name, description })),
 }

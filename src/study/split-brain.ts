@@ -1,24 +1,24 @@
 /**
- * A leader is cut off from the others, who elect another. For a while there are two; that is no harm as long as the old one can do
- * nothing. With the real store: three replicas, two clients, and a leader that goes on answering.
+ * The leader of three real store replicas is partitioned, and the others elect a new one. Two leaders are harmless only if the old one
+ * cannot serve requests. With the bug, it keeps serving reads.
  */
 import { sleep } from '../base/clock.js'
 import { codeOf } from '../base/errors.js'
 import { createHistoryRecorder } from '../chaos/history.js'
+import { checkStoreHistory } from '../chaos/invariants/check-store.js'
 import { recordStore } from '../chaos/invariants/recorded-store.js'
 import type { RecordedEvent, StoreInput, StoreOutput, StoreWatchRequest } from '../chaos/invariants/store-history.js'
-import { judgeStore } from '../chaos/invariants/store-judge.js'
 import type { Context } from '../kernel/context.js'
 import type { Protocol } from '../kernel/protocol.js'
+import type { ScenarioContext } from '../sim/scenario-context.js'
 import { mustHold } from '../sim/scenarios/scenario.js'
-import type { Stagehand } from '../sim/stagehand.js'
 import { createStoreClient } from '../store/client.js'
-import { actorOf, enter } from './actors.js'
-import { createJudge, type Lesson } from './lesson.js'
+import { actorOf, startActors } from './actors.js'
+import { createChecker, type Lesson } from './lesson.js'
 
 interface ClientProtocol extends Protocol {
   calls: {
-    /** Reads through these replicas only; '' when nobody answered. */
+    /** Reads through these replicas only. The value is '' if none responds. */
     read: { params: { readonly replicas: readonly string[] }; result: { readonly value: string } }
     write: { params: { readonly replicas: readonly string[]; readonly value: string }; result: Record<string, never> }
   }
@@ -27,7 +27,7 @@ interface ClientProtocol extends Protocol {
 }
 
 const key = 'x'
-/** What a client waits for one answer: some elections. */
+/** The timeout of one request. It is long enough for several elections. */
 const patienceMs = 3_000
 
 type Recorder = ReturnType<typeof createHistoryRecorder<StoreInput, StoreOutput, StoreWatchRequest, RecordedEvent>>
@@ -43,7 +43,7 @@ export const splitBrain: Lesson = {
   hints: ['run-to cut', 'state store-1', 'state store-2', 'run-to violation', 'back 1', 'list'],
   repair:
     'A leader confirms its leadership with a majority before serving a read (ReadIndex), and steps down if it loses contact with the majority (CheckQuorum). Clients of an isolated replica must then wait: consistency costs availability.',
-  cast: 'store',
+  topology: 'store',
   replicas: 3,
   mutants: ['leader-never-steps-down', 'read-unconfirmed'],
   seed: '1',
@@ -52,27 +52,27 @@ export const splitBrain: Lesson = {
     types: ['call', 'result', 'failure'],
     methods: ['range', 'txn', 'read', 'write'],
   },
-  async play(hand, _options) {
-    const { context, replicas } = hand
-    const judge = createJudge(hand)
+  async run(sim, _options) {
+    const { context, replicas } = sim
+    const checker = createChecker(sim)
     const recorder: Recorder = createHistoryRecorder(() => context.clock.monotonic())
-    await enter(hand, { left: clientOf(recorder), right: clientOf(recorder) })
+    await startActors(sim, { left: clientOf(recorder), right: clientOf(recorder) })
     const [left, right] = [context.actor<ClientProtocol>('left'), context.actor<ClientProtocol>('right')]
-    const old = await hand.leader()
+    const old = await sim.leader()
     const others = replicas.filter((name) => name !== old)
     await right.call('write', { replicas: [old], value: 'one' })
-    const heal = await cut(hand, old, others)
+    const heal = await cut(sim, old, others)
     await right.call('write', { replicas: others, value: 'two' })
-    // The write was acknowledged: from here on nobody may read anything else.
+    // The write was acknowledged, so no later read may return the old value.
     const { value } = await left.call('read', { replicas: [old] })
     if (value === 'one')
-      judge.broken(
+      checker.report(
         { invariant: 'Linearizable', objects: [`key ${key}`], message: `${old} returned "one" after the write of "two" was acknowledged` },
         old,
       )
     await heal()
-    await hand.until('both sides agree', async () => (await left.call('read', { replicas })).value === 'two')
-    mustHold([...judge.violations, ...judgeStore(recorder.history()).violations])
+    await sim.until('both sides agree', async () => (await left.call('read', { replicas })).value === 'two')
+    mustHold([...checker.violations, ...checkStoreHistory(recorder.history()).violations])
   },
 }
 
@@ -100,9 +100,12 @@ function clientOf(recorder: Recorder) {
   })
 }
 
-/** Nothing gets from `one` to the others or back; clients reach everybody. Resolves with what heals it, when another leads. */
-async function cut({ stage, context }: Stagehand, one: string, others: readonly string[]): Promise<() => Promise<void>> {
-  const { faults } = stage
+/**
+ * Partitions `one` from the other replicas, but not from the clients, and waits for a new election. Returns a function that heals the
+ * partition.
+ */
+async function cut({ faultTarget, context }: ScenarioContext, one: string, others: readonly string[]): Promise<() => Promise<void>> {
+  const { faults } = faultTarget
   const fault = (peers: readonly string[]) => ({ id: 'partition', layer: 'message', type: 'cut', peers }) as const
   await faults.fault(one, fault(others))
   for (const other of others) await faults.fault(other, fault([one]))

@@ -1,6 +1,6 @@
 /**
- * A controller keeps a cache of what there is, and looks into it before it makes what is missing. The cache is a moment behind; who
- * forgets that makes everything twice. With real informers, and the real note of one's own writes (KEP-5647).
+ * A controller checks its informer cache before it creates a missing child. The cache lags behind the controller's own write, so it creates
+ * the child twice. The fix uses the real read-your-writes tracker (KEP-5647).
  */
 import type { ConfigMap } from '../api/types/core-v1.js'
 import { sleep } from '../base/clock.js'
@@ -8,15 +8,15 @@ import { blindTrust, createReadYourWrites } from '../client/consistency.js'
 import { createInformer } from '../client/informer.js'
 import { configMaps } from '../client/resources.js'
 import type { Protocol } from '../kernel/protocol.js'
+import type { ScenarioContext } from '../sim/scenario-context.js'
 import { mustHold } from '../sim/scenarios/scenario.js'
-import type { Stagehand } from '../sim/stagehand.js'
-import { actorOf, clientOf, enter } from './actors.js'
+import { actorOf, clientOf, startActors } from './actors.js'
 import { watchChildren } from './children.js'
-import { createJudge, type Lesson } from './lesson.js'
+import { createChecker, type Lesson } from './lesson.js'
 
 interface ControllerProtocol extends Protocol {
   calls: {
-    /** Makes what is missing; false when it cannot know yet, and must be asked again. */
+    /** Creates the child if it is missing. `done` is false if the cache is stale and the caller must retry. */
     reconcile: { params: Record<string, never>; result: { readonly done: boolean } }
     synced: { params: Record<string, never>; result: Record<string, never> }
   }
@@ -26,7 +26,7 @@ interface ControllerProtocol extends Protocol {
 
 const namespace = 'default'
 const labels = { owner: 'parent' }
-/** How far behind the controller's view is, in milliseconds. */
+/** How far the controller's watch lags, in milliseconds. */
 const lagMs = 300
 
 export const staleCache: Lesson = {
@@ -37,29 +37,29 @@ export const staleCache: Lesson = {
   hints: ['run-to POST', 'run-to reconcile', 'state controller', 'run-to violation'],
   repair:
     'Record the resourceVersion of each write, and reconcile the object again only when the cache has reached it. Listing from the API server on every reconcile also works, but costs more.',
-  cast: 'api',
+  topology: 'api',
   seed: '1',
   diagram: { actors: ['cluster', 'controller', 'apiserver'], types: ['call', 'result', 'item'], methods: ['request', 'reconcile', 'open'] },
-  async play(hand, { buggy }) {
-    await enter(hand, { controller: controllerOf(buggy) })
-    const controller = hand.context.actor<ControllerProtocol>('controller')
+  async run(sim, { buggy }) {
+    await startActors(sim, { controller: controllerOf(buggy) })
+    const controller = sim.context.actor<ControllerProtocol>('controller')
     await controller.call('synced', {})
-    await lag(hand)
-    const judge = createJudge(hand)
-    const children = await watchChildren(hand, judge, { namespace, labels, by: 'controller' })
-    // Asked twice, as by two events that come one after the other.
+    await lag(sim)
+    const checker = createChecker(sim)
+    const children = await watchChildren(sim, checker, { namespace, labels, by: 'controller' })
+    // Reconcile twice, as two events in quick succession would.
     for (let round = 0; round < 2; round++)
-      await hand.until('the controller has reconciled', async () => (await controller.call('reconcile', {})).done)
-    await sleep(hand.context.clock, 2 * lagMs)
+      await sim.until('the controller has reconciled', async () => (await controller.call('reconcile', {})).done)
+    await sleep(sim.context.clock, 2 * lagMs)
     await children.close()
-    mustHold(judge.violations)
+    mustHold(checker.violations)
   },
 }
 
-/** What the controller watches reaches it late: a slow network, a busy API server. */
-async function lag({ stage }: Stagehand): Promise<void> {
+/** Delays the controller's watch, as a slow network or a busy API server would. */
+async function lag({ faultTarget }: ScenarioContext): Promise<void> {
   const fault = { id: 'lag', layer: 'api', type: 'lagging', requests: { actor: ['controller'] }, lagMs, scope: 'allowed' } as const
-  await stage.faults.fault('apiserver', fault)
+  await faultTarget.faults.fault('apiserver', fault)
 }
 
 function controllerOf(buggy: boolean) {

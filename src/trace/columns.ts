@@ -1,13 +1,10 @@
-/**
- * A run as columns of text, one for each actor, for terminals and pagers: what MIT's 6.5840 does with its logs (dslogs).
- * Each line is one event in its actor's column; colours tell topics apart.
- */
+/** Formats a run as text with one column per actor, like the dslogs tool of MIT 6.5840. Each line is one event, coloured by topic. */
 import { isMessage, type TraceRecord, titleOf } from './event.js'
 import type { Run } from './run.js'
 import { topicOf } from './topic.js'
 
 export interface ColumnsOptions {
-  /** Characters in a line. Default 200. */
+  /** The line width in characters. Default: 200. */
   readonly width?: number
   /** Whether to colour with ANSI escapes. */
   readonly colour?: boolean
@@ -16,7 +13,7 @@ export interface ColumnsOptions {
 const timeWidth = 12
 const columnWidthMin = 7
 
-/** SGR codes of topics. */
+/** The ANSI SGR code of each topic. */
 const colours: Readonly<Record<string, string>> = {
   call: '34',
   result: '36',
@@ -31,14 +28,14 @@ const colours: Readonly<Record<string, string>> = {
   life: '1',
 }
 
-/** The run as text; what does not fit its column runs on to the right. */
+/** Formats a run. Text that does not fit its column overflows to the right. */
 export function formatColumns(run: Run, options: ColumnsOptions = {}): string {
   const names = run.actors.map(({ name }) => name)
   const rows = run.records.map((record, i) => ({ at: record.at, column: run.actorOf[i] ?? 0, text: wordsOf(record), code: codeOf(record) }))
   return layColumns(names, rows, options)
 }
 
-/** One line of a column; `code` is an SGR code. */
+/** One line of output. `code` is an ANSI SGR code. */
 export interface Row {
   /** Milliseconds. */
   readonly at: number
@@ -47,7 +44,7 @@ export interface Row {
   readonly code: string | undefined
 }
 
-/** Rows in their columns, under the columns' names. */
+/** Lays out rows in their columns, under a header of column names. */
 export function layColumns(names: readonly string[], rows: readonly Row[], { width = 200, colour = false }: ColumnsOptions = {}): string {
   const wide = Math.max(columnWidthMin, Math.floor((width - timeWidth) / Math.max(1, names.length)))
   const paint = (text: string, code: string | undefined) => (colour && code ? `\u001b[${code}m${text}\u001b[0m` : text)
@@ -73,7 +70,7 @@ function wordsOf(record: TraceRecord): string {
   return words.join(' ')
 }
 
-/** Names over their columns: in one line where they fit, else each in a line of its own with strokes to the columns before. */
+/** Returns the header: one line if the names fit, and otherwise one line per name, with bars for the earlier columns. */
 function headOf(names: readonly string[], column: number): string[] {
   const space = ' '.repeat(timeWidth)
   if (names.every(({ length }) => length < column)) return [`${space}${names.map((name) => name.padEnd(column)).join('')}`.trimEnd()]

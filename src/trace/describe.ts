@@ -1,30 +1,30 @@
 /**
- * What a message is about, for readers of a trace: the objects it names and one line of detail. It knows the shapes of
- * the two protocols that all goes through, the API server's and the store's, by their fields alone; of anything else it
- * shows the plain fields.
+ * Summarizes a message for a trace: the objects that it refers to, and one line of detail. It recognizes the API server's and the store's
+ * protocols by their fields. For any other message it lists the scalar fields.
  */
+import { isRecord } from '../base/records.js'
 import type { Envelope } from '../kernel/envelope.js'
-import type { Asked, Description } from '../kernel/recording.js'
+import type { Description, RecordedRequest } from '../kernel/recording.js'
 import { objectOfKey, objectOfPath, resourceOfPath } from './object-key.js'
 
 type Fields = Readonly<Record<string, unknown>>
 
 const detailCharsMax = 200
 const objectsMax = 16
-/** A body that is longer is not looked into. */
+/** A larger body is not parsed. */
 const bodyBytesMax = 512 * 1024
 
-/** Describes a message; `asked` is what it answers. */
-export function describe(envelope: Envelope, asked: Asked | undefined): Description {
+/** Describes a message. For a response or a stream item, the second argument is its request. */
+export function describe(envelope: Envelope, origin: RecordedRequest | undefined): Description {
   switch (envelope.type) {
     case 'call':
     case 'open':
     case 'cast':
       return finish(primitive(envelope.params) ?? request(envelope.method, fieldsOf(envelope.params)))
     case 'result':
-      return finish(primitive(envelope.result) ?? answer(fieldsOf(envelope.result), asked))
+      return finish(primitive(envelope.result) ?? response(fieldsOf(envelope.result), origin))
     case 'item':
-      return finish(bytesOnly(envelope.item) ?? item(fieldsOf(envelope.item), asked))
+      return finish(bytesOnly(envelope.item) ?? item(fieldsOf(envelope.item), origin))
     case 'failure':
       return finish({ detail: `${envelope.error.code}: ${envelope.error.message}` })
     case 'close':
@@ -48,13 +48,13 @@ function primitive(value: unknown): Description | undefined {
   return detail === undefined ? bytesOnly(value) : { detail }
 }
 
-/** Such as a chunk of a backup. Listing its indexes as fields would block the actor for seconds. */
+/** Describes raw bytes, such as a backup chunk, by their size. Listing their indexes as fields would block the actor for seconds. */
 function bytesOnly(value: unknown): Description | undefined {
   return value instanceof Uint8Array ? { detail: `${value.byteLength} bytes` } : undefined
 }
 
 function fieldsOf(value: unknown): Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Fields) : {}
+  return isRecord(value) ? value : {}
 }
 
 function listOf(value: unknown): readonly Fields[] {
@@ -82,23 +82,23 @@ function transaction(params: Fields): Description {
   return { objects, detail: compares.length > 0 ? `if ${compares.join(' and ')}: ${writes}` : writes }
 }
 
-/** One message between replicas: `append +2 term 3 prevIndex 41 commit 40`. */
+/** Describes one Raft message, as in `append +2 term 3 prevIndex 41 commit 40`. */
 function peerMessage({ type, from: _from, to: _to, entries, ...rest }: Fields): string {
   const count = Array.isArray(entries) && entries.length > 0 ? ` +${entries.length}` : ''
   return `${type}${count} ${plainFields(rest)}`
 }
 
-function answer(result: Fields, asked: Asked | undefined): Description {
+function response(result: Fields, origin: RecordedRequest | undefined): Description {
   const { status, body, headers } = result
   if (typeof status === 'number' && headers !== undefined) {
-    const path = pathOf(asked)
-    const named = asked?.objects || path === undefined || resourceOfPath(path) === undefined ? [] : objectsInBody(body, path)
+    const path = pathOf(origin)
+    const named = origin?.objects || path === undefined || resourceOfPath(path) === undefined ? [] : objectsInBody(body, path)
     return { ...(named.length > 0 ? { objects: named } : {}), detail: String(status) }
   }
   return { detail: plainFields(result) }
 }
 
-function item(fields: Fields, asked: Asked | undefined): Description {
+function item(fields: Fields, origin: RecordedRequest | undefined): Description {
   const { events, revision, head, bytes } = fields
   if (Array.isArray(events)) {
     const changes = listOf(events).map(({ type, item: changed }) => ({ type, key: String(fieldsOf(changed)['key']) }))
@@ -106,17 +106,17 @@ function item(fields: Fields, asked: Asked | undefined): Description {
     return { objects: changes.flatMap(({ key }) => objectOfKey(key) ?? []), detail: `revision ${revision}${detail ? `: ${detail}` : ''}` }
   }
   if (head !== undefined) return { detail: `head ${fieldsOf(head)['status']}` }
-  const path = pathOf(asked)
+  const path = pathOf(origin)
   if (bytes instanceof Uint8Array && path !== undefined) return watchEvents(bytes, path)
   return { detail: plainFields(fields) }
 }
 
-function pathOf(asked: Asked | undefined): string | undefined {
-  const path = fieldsOf(asked?.params)['path']
+function pathOf(origin: RecordedRequest | undefined): string | undefined {
+  const path = fieldsOf(origin?.params)['path']
   return typeof path === 'string' ? path : undefined
 }
 
-/** A frame of a watch: one JSON event a line. */
+/** Describes a watch frame, which has one JSON event per line. */
 function watchEvents(bytes: Uint8Array, path: string): Description {
   const events = text(bytes)
     .split('\n')
@@ -147,7 +147,7 @@ function text(bytes: Uint8Array): string {
   return bytes.byteLength > bodyBytesMax ? '' : new TextDecoder().decode(bytes)
 }
 
-/** The object in a text that is JSON; undefined for any other. */
+/** Parses a JSON object, and returns undefined for any other text. */
 function json(line: string): Fields | undefined {
   if (!line.startsWith('{')) return undefined
   try {
@@ -163,7 +163,7 @@ function plain(value: unknown): string | undefined {
     case 'boolean':
       return String(value)
     case 'string': {
-      // A store's range may end at the key '\0'; a control character has no place in a line.
+      // Escape control characters, such as the '\0' that ends an unbounded store range.
       const shown = value.replaceAll(/\p{Cc}/gu, '\\0')
       return shown.length > 80 ? `${shown.slice(0, 79)}…` : shown
     }
@@ -172,7 +172,7 @@ function plain(value: unknown): string | undefined {
   }
 }
 
-/** `name value` of the fields that are a number, text or truth; of lists their length. */
+/** Formats the scalar fields as `name value`, and lists by their length. */
 function plainFields(fields: Fields): string {
   return Object.entries(fields)
     .flatMap(([name, value]) => {

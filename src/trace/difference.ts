@@ -1,23 +1,23 @@
 /**
- * Where two runs part: the first record in which they are not the same. Two runs of one seed and one program do not;
- * two of one seed and two programs show here what the change did first.
+ * Finds the first record in which two runs differ. Runs of the same seed and program never differ. After a code change, the first
+ * difference shows the change's earliest effect.
  */
 import { type TraceRecord, titleOf } from './event.js'
 
 export interface Divergence {
-  /** Position of the first records that differ; records before it are the same in both. */
+  /** The index of the first records that differ. */
   readonly at: number
-  /** Undefined where that run is over. */
+  /** Undefined if that run has ended. */
   readonly a: TraceRecord | undefined
   readonly b: TraceRecord | undefined
-  /** Which fields of the two differ. */
+  /** The fields that differ. */
   readonly fields: readonly string[]
 }
 
-/** What makes two records the same, in order of what tells most. */
+/** The fields to compare, most informative first. */
 const compared = ['actor', 'incarnation', 'kind', 'peer', 'type', 'method', 'id', 'objects', 'detail', 'at', 'clock'] as const
 
-/** The first difference; undefined when the runs are the same. `ignore` names fields that do not count, such as 'at'. */
+/** Returns the first difference, or undefined if the runs are equal. `ignore` lists fields to skip, such as 'at'. */
 export function firstDivergence(
   a: readonly TraceRecord[],
   b: readonly TraceRecord[],
@@ -38,7 +38,6 @@ function same(a: unknown, b: unknown): boolean {
   return a.length === b.length && a.every((value, i) => value === b[i])
 }
 
-/** The divergence in lines for people. */
 export function formatDivergence({ at, a, b, fields }: Divergence): string {
   const line = (record: TraceRecord | undefined) =>
     record ? `${record.at.toFixed(3)} ms ${record.actor}#${record.incarnation} ${titleOf(record)}${detailOf(record)}` : 'end of the run'

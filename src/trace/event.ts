@@ -1,14 +1,17 @@
 /**
- * One record of a trace: something that happened in one incarnation of one actor, with its vector clock. What writes
- * and reads them as files is file.ts; what makes them out of a running stage is recorder.ts.
+ * The trace format. A record is one event in one incarnation of an actor, with its vector clock. recorder.ts creates records, and file.ts
+ * reads and writes them.
  */
 import type { Envelope } from '../kernel/envelope.js'
 
 export const traceKinds = ['sent', 'received', 'started', 'ready', 'crashed', 'stopped', 'note', 'violation', 'fault'] as const
 
 /**
- * 'crashed': the incarnation ended and was not asked to; 'stopped': it was. 'note': something to know of the recording
- * itself. 'violation': a checker or the scenario found that a promise was broken. 'fault': what chaos did to the actor.
+ * - crashed: the incarnation ended without being asked to stop.
+ * - stopped: it ended after being asked to stop.
+ * - note: information about the recording itself.
+ * - violation: a checker or the scenario found a violation.
+ * - fault: a fault was injected into the actor.
  */
 export type TraceKind = (typeof traceKinds)[number]
 
@@ -17,27 +20,27 @@ export interface TraceRecord {
   readonly at: number
   readonly actor: string
   readonly incarnation: number
-  /** The actor's place in vector clocks; -1 for what is no actor's. */
+  /** The actor's index in vector clocks, or -1 if the record belongs to no actor. */
   readonly slot: number
   readonly kind: TraceKind
-  /** Vector clock by slot, the actor's own entry included, after the event. An incarnation's own entries are above its predecessor's. */
+  /** The vector clock after the event, indexed by slot. An incarnation's own entries are higher than those of its predecessor. */
   readonly clock: readonly number[]
-  /** Of 'sent' and 'received': the other actor. */
+  /** For 'sent' and 'received', the other actor. */
   readonly peer?: string
   readonly type?: Envelope['type']
-  /** The method, or for answers and items that of what they belong to. */
+  /** The method. For a response or a stream item, that of its request. */
   readonly method?: string
   /** The envelope's id: the sender's counter on its link. */
   readonly id?: number
-  /** Of 'received': the sender's own clock entry when it sent; with `peer` it names the sending. */
+  /** For 'received', the sender's own clock entry at the send. Together with `peer`, it identifies the send. */
   readonly sent?: number
-  /** The call or stream it belongs to: NAME:COUNT of who asked. */
+  /** The call or stream that the message belongs to, as the caller's NAME:COUNT. */
   readonly request?: string
-  /** W3C trace-context span, when the work has one. */
+  /** The W3C trace-context span, if there is one. */
   readonly span?: string
-  /** Keys of the objects that it names: 'pods/default/web-1'. */
+  /** The keys of the objects that the message refers to, such as 'pods/default/web-1'. */
   readonly objects?: readonly string[]
-  /** One line for readers. */
+  /** A one-line summary. */
   readonly detail?: string
 }
 
@@ -56,11 +59,11 @@ export interface TracePresentation {
 export interface TraceHeader extends TracePresentation {
   readonly troupeTrace: 1
   readonly source: 'simulation' | 'cluster'
-  /** What `at` counts from, in milliseconds since 1970. */
+  /** The origin of `at`, in milliseconds since 1970. */
   readonly epochMs: number
-  /** Of a simulation. */
+  /** Set for a simulation. */
   readonly seed?: string
-  /** Of a cluster. */
+  /** The name of a live cluster. */
   readonly name?: string
 }
 
@@ -69,18 +72,17 @@ export interface TraceFile {
   readonly records: readonly TraceRecord[]
 }
 
-/** Where a trace comes from, in a few words. */
+/** Describes where a trace was recorded. */
 export function originOf({ source, seed, name }: TraceHeader): string {
   if (source === 'simulation') return `Simulated run, seed ${seed ?? ''}`
   return name === undefined ? 'Run on threads' : `Cluster ${name}`
 }
 
-/** Whether the record is of a message. */
 export function isMessage({ kind }: TraceRecord): boolean {
   return kind === 'sent' || kind === 'received'
 }
 
-/** The record in a few words: `sent result request to kubelet-node-1`. */
+/** Returns a short title, such as `sent result request to kubelet-node-1`. */
 export function titleOf({ kind, type, method, peer, detail }: TraceRecord): string {
   if (kind !== 'sent' && kind !== 'received') return detail ? `${kind}: ${detail}` : kind
   return `${kind} ${type ?? ''}${method ? ` ${method}` : ''} ${kind === 'sent' ? 'to' : 'from'} ${peer ?? ''}`

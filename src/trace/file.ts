@@ -1,42 +1,40 @@
 /**
- * Traces as files: NDJSON, a header line and then one record a line, in the order in which they were recorded. Reading
- * refuses what it does not know for certain: another version, another shape, half a line.
+ * Reads and writes trace files. A file is NDJSON: a header line, and then one line per record in recording order. The reader rejects other
+ * versions, malformed records and truncated lines.
  */
 import { CodedError } from '../base/errors.js'
 import { type TraceFile, type TraceHeader, type TraceRecord, traceKinds } from './event.js'
 
-/** The version that is written and read. */
-export const traceVersion = 1
+const traceVersion = 1
 
-/** The header's line, without its end. */
+/** Formats the header line, without the newline. */
 export function formatHeader(header: TraceHeader): string {
   return JSON.stringify(header)
 }
 
-/** A record's line, without its end. Fields stand in one order: equal records are equal lines. */
+/** Formats a record's line, without the newline. The field order is fixed, so equal records give equal lines. */
 export function formatRecord(record: TraceRecord): string {
   const { at, actor, incarnation, slot, kind, peer, type, method, id, sent, request, span, objects, detail, clock } = record
   return JSON.stringify({ at, actor, incarnation, slot, kind, peer, type, method, id, sent, request, span, objects, detail, clock })
 }
 
-/** A whole trace as text. */
 export function formatTrace({ header, records }: TraceFile): string {
   const lines = [formatHeader(header)]
   for (const record of records) lines.push(formatRecord(record))
   return `${lines.join('\n')}\n`
 }
 
-/** Throws code 'TraceVersion' for another version and 'TraceDamaged' for anything that is no trace. */
+/** Throws code 'TraceVersion' for another format version, and 'TraceDamaged' for malformed input. */
 export function parseTrace(text: string): TraceFile {
   const lines = text.split('\n')
-  // The last line ends too: a file that was cut in the middle of a line is damaged.
+  // Every line ends in a newline, so a missing one means that the file was truncated.
   if (lines.pop() !== '') throw damaged(lines.length + 1, 'the final newline is missing')
   const header = parseHeader(lines[0] ?? '')
   return { header, records: lines.slice(1).map((line, i) => parseRecord(line, i + 2)) }
 }
 
-/** The header in the first line of a trace. */
-export function parseHeader(line: string): TraceHeader {
+/** Parses the first line of a trace. */
+function parseHeader(line: string): TraceHeader {
   const header = parseLine(line, 1)
   const version = header['troupeTrace']
   if (version === undefined) throw damaged(1, 'the header has no "troupeTrace" field')
@@ -49,8 +47,8 @@ export function parseHeader(line: string): TraceHeader {
   return header as unknown as TraceHeader
 }
 
-/** The record in one line; `number` is the line's, for the error. */
-export function parseRecord(line: string, number: number): TraceRecord {
+/** Parses one record. `number` is the line number, for error messages. */
+function parseRecord(line: string, number: number): TraceRecord {
   const record = parseLine(line, number)
   for (const [name, is] of Object.entries(required))
     if (!is(record[name])) throw damaged(number, `"${name}" is ${record[name] === undefined ? 'missing' : JSON.stringify(record[name])}`)

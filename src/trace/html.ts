@@ -1,18 +1,14 @@
-/**
- * One HTML file with a run and the viewer in it: no network, nothing beside it. The viewer's program is in viewer/; what
- * is here is the page around it. `script` is that program as one text (drivers/viewer-script.ts makes it).
- */
+/** Exports a run as one self-contained HTML file that includes the viewer (viewer/) and needs no network. */
 import { originOf, type TraceFile } from './event.js'
 import { packTrace } from './pack.js'
 
 export interface HtmlOptions {
-  /** The viewer's program. */
+  /** The viewer's bundled script, from drivers/viewer-script.ts. */
   readonly script: string
   /** A second run, to be compared with the first. */
   readonly other?: TraceFile
 }
 
-/** The page. */
 export function formatHtml(file: TraceFile, { script, other }: HtmlOptions): string {
   const runs = [file, ...(other ? [other] : [])].map(packTrace)
   const title = file.header.title ?? originOf(file.header)

@@ -1,4 +1,4 @@
-/** A log as columns of text, one for each actor that says something, in the form of columns.ts. */
+/** Formats a log as text with one column per actor, in the layout of columns.ts. */
 import type { LogLevel } from '../base/log.js'
 import { type ColumnsOptions, layColumns } from './columns.js'
 
@@ -10,10 +10,10 @@ export interface LogLine {
   readonly text: string
 }
 
-/** SGR codes of levels. */
+/** The ANSI SGR code of each level. */
 const colours: Readonly<Record<LogLevel, string | undefined>> = { debug: '90', info: undefined, warn: '1;33', error: '1;31' }
 
-/** Columns stand in the order of actors' names. Lines are shown in the order given. */
+/** Columns are sorted by actor name, and lines keep their order. */
 export function formatLogColumns(lines: readonly LogLine[], options: ColumnsOptions = {}): string {
   const names = [...new Set(lines.map(({ actor }) => actor))].sort()
   const columns = new Map(names.map((name, column) => [name, column]))

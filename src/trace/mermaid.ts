@@ -1,19 +1,18 @@
 /**
- * Mermaid sequence diagram (mermaid.js.org/syntax/sequenceDiagram.html): messages that arrived as arrows in order of
- * arrival, starts, deaths, faults and violations as notes. Such a diagram is for some dozens of messages: what is above
- * the bound is left out, and the diagram says so.
+ * Exports a run as a Mermaid sequence diagram (mermaid.js.org/syntax/sequenceDiagram.html). Delivered messages become arrows, in order of
+ * arrival. Lifecycle events, faults and violations become notes. The format suits a few dozen messages, so a longer run is truncated with a
+ * note.
  */
 import { type TraceRecord, titleOf } from './event.js'
 import type { Run } from './run.js'
 
 export interface MermaidOptions {
-  /** Arrows and notes at most. Default 200; Mermaid itself refuses texts above 50,000 characters. */
+  /** The most arrows and notes. Default: 200. Mermaid rejects diagrams of more than 50,000 characters. */
   readonly linesMax?: number
 }
 
 const labelCharsMax = 80
 
-/** The run as a Mermaid sequence diagram. */
 export function formatMermaid(run: Run, { linesMax = 200 }: MermaidOptions = {}): string {
   const body: { readonly text: string; readonly actors: readonly string[] }[] = []
   let left = 0
@@ -40,7 +39,7 @@ function lineOf(run: Run, i: number, record: TraceRecord): { text: string; actor
   if (kind === 'sent') return undefined
   if (kind === 'received') {
     if ((run.partner[i] ?? -1) < 0) return undefined
-    // Solid: asks for something. Dashed: answers. Cross: fails.
+    // A request is a solid arrow, a response is dashed, and a failure ends in a cross.
     const arrow = type === 'failure' ? '--x' : type === 'call' || type === 'open' ? '->>' : type === 'cast' ? '-)' : '-->>'
     const text = [type, method, record.detail].filter((part) => part !== undefined).join(' ')
     return { text: `${idOf(peer)}${arrow}${idOf(actor)}: ${label(text)}`, actors: [peer, actor] }
@@ -48,7 +47,7 @@ function lineOf(run: Run, i: number, record: TraceRecord): { text: string; actor
   return { text: `note over ${idOf(actor)}: ${label(titleOf(record))}`, actors: [actor] }
 }
 
-/** Mermaid takes letters, digits and underscores for certain. */
+/** Only letters, digits and underscores are safe in Mermaid identifiers. */
 function idOf(name: string): string {
   return `a_${name.replace(/[^A-Za-z0-9]/g, '_')}`
 }

@@ -1,30 +1,29 @@
 /**
- * A trace in a form that a page can carry: columns of small numbers, each text once, each clock as what changed since the
- * actor's record before. A tenth of the NDJSON; unpack() gives the very same records back.
+ * A compact, lossless encoding of a trace for the HTML export, about a tenth the size of the NDJSON. It is columnar, interns strings, and
+ * stores each clock as a delta from the actor's previous record.
  */
 import { type TraceFile, type TraceHeader, type TraceRecord, traceKinds } from './event.js'
 
 const textFields = ['actor', 'peer', 'type', 'method', 'request', 'span', 'detail'] as const
 
-/** Column arrays are as long as the trace; texts are indexes into `texts`, -1 where there is none. */
+/** Each column has one element per record. A string is an index into `texts`, or -1 if it is absent. */
 export interface PackedTrace {
   readonly header: TraceHeader
   readonly texts: readonly string[]
-  /** Microseconds since the record before. */
+  /** Microseconds since the previous record. */
   readonly at: readonly number[]
   readonly kind: readonly number[]
   readonly incarnation: readonly number[]
   readonly slot: readonly number[]
-  /** -1 where there is none. */
+  /** -1 if absent. */
   readonly id: readonly number[]
   readonly sent: readonly number[]
   readonly text: Readonly<Record<(typeof textFields)[number], readonly number[]>>
   readonly objects: readonly (readonly number[])[]
-  /** Slot and entry of each entry that changed, in turn; preceded by the clock's length where that changed (as -length). */
+  /** The changed entries, as alternating slots and values. If the clock's length changed, the negated length comes first. */
   readonly clock: readonly (readonly number[])[]
 }
 
-/** Packs a trace. */
 export function packTrace({ header, records }: TraceFile): PackedTrace {
   const texts = new Map<string, number>()
   const indexOf = (text: string | undefined): number => {
@@ -70,7 +69,7 @@ function changeOf(before: readonly number[], clock: readonly number[]): number[]
   return change
 }
 
-/** The records again. */
+/** The inverse of packTrace. */
 export function unpackTrace(packed: PackedTrace): TraceFile {
   const { header, texts } = packed
   const previous = new Map<string, readonly number[]>()

@@ -1,11 +1,12 @@
 /**
- * Chrome trace events as JSON, which ui.perfetto.dev and chrome://tracing open: one track for each actor, an instant
- * slice for each event, a flow arrow for each message, an async span for each incarnation and each call (spans of one
- * actor overlap, so they are async), and two counters for each actor: messages on their way to it, and calls that it
- * has not answered yet. A request's whole way is one stack of spans: the call as its caller sees it, in it its handling by
- * the callee, in that the calls made for it (spans.ts). Times are microseconds.
+ * Exports a run as Chrome trace event JSON, for ui.perfetto.dev and chrome://tracing. Times are in microseconds.
  *
- * Format: "Trace Event Format", Google, 2016; s/t/f flows, b/e async, C counters, M metadata.
+ * Each actor has a track and two counters: its pending messages and its open calls. Each event is a slice, and each message is a flow
+ * arrow. Incarnations and calls are async spans, because an actor's spans overlap. A request forms one stack of spans: the caller's call,
+ * the callee's handling, and the calls made on its behalf (spans.ts).
+ *
+ * The format is Google's "Trace Event Format" (2016). The phases are s/t/f for flows, b/e for async spans, C for counters and M for
+ * metadata.
  */
 import { type TraceRecord, titleOf } from './event.js'
 import { clockOf, type Run } from './run.js'
@@ -21,10 +22,9 @@ interface ChromeEvent {
 }
 
 const pid = 1
-/** Slices must have a length to hold a flow's end; a microsecond is what times are told to. */
+/** A slice needs a length to anchor a flow. One microsecond is the trace's resolution. */
 const sliceMicros = 1
 
-/** The run as Chrome trace JSON. */
 export function formatPerfetto(run: Run): string {
   const events: ChromeEvent[] = [
     { ph: 'M', name: 'process_name', pid, tid: 0, ts: 0, args: { name: run.header.name ?? `seed ${run.header.seed ?? ''}` } },
@@ -61,7 +61,7 @@ function argsOf(run: Run, i: number): Record<string, unknown> {
   return { kind, incarnation, peer, id, request, objects: objects?.join(' '), detail, clock: clockOf(run, i) }
 }
 
-/** A flow begins and ends within the slices of its message; only messages that arrived have one. */
+/** Adds one end of a message's flow arrow. Only delivered messages have one. */
 function flow(events: ChromeEvent[], run: Run, i: number, tid: number): void {
   const record = run.records[i] as TraceRecord
   const partner = run.partner[i] ?? -1
@@ -79,12 +79,12 @@ interface OpenSpan {
   readonly id: number
 }
 
-/** Async spans: incarnations from start to death, calls from their sending to what settles them, their handling in between. */
+/** Emits async spans for incarnations, for calls until they settle, and for the handling of calls. */
 function createSpans(
   events: ChromeEvent[],
   requests: ReadonlyMap<string, Span>,
 ): { see(record: TraceRecord, tid: number): void; close(last: TraceRecord | undefined): void } {
-  /** Those of one id lie in each other, as a stack: what is not the innermost cannot end before those in it. */
+  /** Spans with the same id are nested, so they must end innermost first. */
   const stacks = new Map<number, string[]>()
   const open = new Map<string, OpenSpan>()
   const calls = new Map<string, Set<string>>()
@@ -101,7 +101,7 @@ function createSpans(
     const span = open.get(key)
     if (!span) return
     const stack = stacks.get(span.id) ?? []
-    // What was still under way in it is not shown any longer than it.
+    // End the spans that are still open inside this one.
     for (let inner = stack.pop(); inner !== undefined; inner = stack.pop()) {
       const one = open.get(inner)
       open.delete(inner)
@@ -115,10 +115,10 @@ function createSpans(
     see(record, tid) {
       const { kind, type, actor, incarnation, request } = record
       const ts = micros(record)
-      const isAnswer = type === 'result' || type === 'failure'
+      const isResponse = type === 'result' || type === 'failure'
       if (kind === 'started') begin(actor, `${actor}#${incarnation}`, 'incarnation', tid, ts)
       else if (kind === 'crashed' || kind === 'stopped') {
-        // Its calls died with it.
+        // The actor's pending calls end with it.
         for (const call of calls.get(actor) ?? []) end(call, ts)
         calls.delete(actor)
         end(actor, ts)
@@ -129,8 +129,8 @@ function createSpans(
         calls.set(actor, (calls.get(actor) ?? new Set()).add(request))
       } else if (request && kind === 'received' && type === 'call')
         begin(handling(request), `${actor} handles it`, 'call', tid, ts, request, { request })
-      else if (request && kind === 'sent' && isAnswer) end(handling(request), ts)
-      else if (request && ((kind === 'received' && isAnswer) || (kind === 'sent' && type === 'cancel'))) {
+      else if (request && kind === 'sent' && isResponse) end(handling(request), ts)
+      else if (request && ((kind === 'received' && isResponse) || (kind === 'sent' && type === 'cancel'))) {
         end(request, ts)
         calls.get(actor)?.delete(request)
       }
@@ -141,7 +141,7 @@ function createSpans(
   }
 }
 
-/** Counters: messages that were sent to an actor and are not handled yet, and calls it has taken and not answered. */
+/** Emits two counters per actor: messages sent to it but not yet handled, and calls received but not yet completed. */
 function createCounters(events: ChromeEvent[]): { see(run: Run, i: number, tid: number): void } {
   const waiting = new Map<number, number>()
   const open = new Map<number, number>()

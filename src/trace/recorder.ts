@@ -1,20 +1,20 @@
 /**
- * Makes records out of what a stage tells of its actors. A stage knows of an actor's start and death, the actor itself
- * of its messages; joined here, an actor's records are in order and each has the vector clock that holds at it.
+ * Converts a host's events to trace records. The host reports lifecycle events, and each actor reports its messages. The recorder merges
+ * them, so that an actor's records are in order and each has the actor's current vector clock.
  */
 import { CodedError } from '../base/errors.js'
 import type { Address } from '../kernel/address.js'
-import type { RecordedEvent, StageEvent } from '../kernel/recording.js'
+import type { HostTraceEvent, RecordedEvent } from '../kernel/recording.js'
 import type { TraceKind, TraceRecord } from './event.js'
 
 export interface TraceRecorder {
-  /** What the stage tells. */
-  stage(event: StageEvent): void
-  /** Something that is no message and no start or death. `actor` need not be one: then it stands beside all of them. */
+  /** Records an event from the host. */
+  stage(event: HostTraceEvent): void
+  /** Records a note, a violation or a fault. If `actor` is not a known actor, the record gets its own column. */
   mark(kind: 'note' | 'violation' | 'fault', at: number, actor: string, detail: string): void
 }
 
-/** `emit` gets each record in turn. */
+/** Calls `emit` with each record, in order. */
 export function createTraceRecorder(emit: (record: TraceRecord) => void): TraceRecorder {
   const actors = new Map<string, { readonly address: Address; readonly slot: number; readonly clock: readonly number[] }>()
   const lifecycle = (kind: TraceKind, at: number, address: Address, slot: number, detail?: string): void => {
@@ -58,12 +58,15 @@ function recordOf(event: RecordedEvent, { name: actor, incarnation }: Address, s
   return { at: micros(at), actor, incarnation, slot, kind, ...rest }
 }
 
-/** Times are told to the microsecond: what is below is noise on threads and would only lengthen files. */
+/** Rounds to the microsecond. Finer digits are noise on threads, and would only make files longer. */
 function micros(at: number): number {
   return Math.round(at * 1000) / 1000
 }
 
-/** A recorder that keeps all it gets, up to `recordsMax`; beyond that it throws 'TraceTooLong', because a trace with a hole lies. */
+/**
+ * Returns a recorder that keeps all records in memory. After `recordsMax` it throws 'TraceTooLong', because a trace with gaps would
+ * mislead.
+ */
 export function keepTrace(recordsMax = 2_000_000): TraceRecorder & { readonly records: readonly TraceRecord[] } {
   const records: TraceRecord[] = []
   const recorder = createTraceRecorder((record) => {

@@ -1,77 +1,77 @@
 /**
- * A run: its records in an order that respects happened-before, its actors, which receiving belongs to which sending,
- * and vector clocks that count recorded events. All exports and the viewer read this.
+ * Indexes a trace for the exports and the viewer: it sorts the records causally, lists the actors, pairs sends with receives, and renumbers
+ * the vector clocks.
  *
- * A record's own clock counts every event of an actor and jumps with every incarnation; here entry `a` of an event's
- * clock is the number of events of actor `a` that are in the run and that it knew of. Event x happened before event y
- * exactly when y's entry for x's actor is at least x's index (Mattern 1988, theorem 2).
+ * A record's own clock counts all of an actor's events, and jumps with each incarnation. In a Run, entry `a` of an event's clock is the
+ * number of actor `a`'s recorded events in its causal past. Event x happened before event y exactly if y's entry for x's actor is at least
+ * x's index (Mattern 1988, theorem 2).
  */
 import type { TraceHeader, TraceRecord } from './event.js'
 
-export interface RunActor {
+interface RunActor {
   readonly name: string
   readonly slot: number
-  /** Its events, by position in Run.records, in order. */
+  /** The indexes of the actor's records in Run.records, in order. */
   readonly events: readonly number[]
 }
 
 export interface Run {
   readonly header: TraceHeader
   readonly records: readonly TraceRecord[]
-  /** In order of slot; what is no actor's has a place behind them. */
+  /** Sorted by slot. Columns that are not actors come last. */
   readonly actors: readonly RunActor[]
-  /** Index in `actors` of each record. */
+  /** For each record, the index of its actor in `actors`. */
   readonly actorOf: Int32Array
-  /** Of each record its number among its actor's, from 1. */
+  /** For each record, its position among its actor's records, from 1. */
   readonly indexOf: Int32Array
-  /** Of a sending its receiving, of a receiving its sending; -1 where there is none in the run. */
+  /** For a send, the index of its receive, and vice versa. -1 if the run has none. */
   readonly partner: Int32Array
-  /** Entry `a` of the clock of record `i`, at [i * actors.length + a]. */
+  /** The renumbered clocks. Entry `a` for record `i` is at [i * actors.length + a]. */
   readonly known: Int32Array
 }
 
-/** Reads a run out of its records, in whatever order the actors' batches came. */
+/** Builds a Run. The actors' batches of records may be interleaved in any order. */
 export function readRun(header: TraceHeader, recorded: readonly TraceRecord[]): Run {
   const records = inCausalOrder(recorded)
-  const { actors, actorOf, indexOf } = castOf(records)
+  const { actors, actorOf, indexOf } = indexActors(records)
   return { header, records, actors, actorOf, indexOf, partner: partnersOf(records), known: clocksOf(records, actors, actorOf, indexOf) }
 }
 
-/** Names a sending in the whole run. */
-const sendingKey = (name: string, count: number): string => `${name}:${count}`
+/** Identifies a send within a run. */
+const sendKey = (name: string, count: number): string => `${name}:${count}`
 
 function ownCount({ clock, slot }: TraceRecord): number {
   return clock[slot] ?? 0
 }
 
 /**
- * By time, but no receiving before its sending: clocks of threads differ by microseconds, and batches come when they
- * come. Each actor's own order is kept.
+ * Sorts records by time, but keeps each actor's own order and never puts a receive before its send. This is needed because thread clocks
+ * differ by microseconds and batches arrive in any order.
  */
 function inCausalOrder(recorded: readonly TraceRecord[]): readonly TraceRecord[] {
-  const sendings = new Set<string>()
-  for (const record of recorded) if (record.kind === 'sent') sendings.add(sendingKey(record.actor, ownCount(record)))
-  const told = new Set<string>()
+  const sends = new Set<string>()
+  for (const record of recorded) if (record.kind === 'sent') sends.add(sendKey(record.actor, ownCount(record)))
+  const emitted = new Set<string>()
   const awaited = ({ kind, peer = '', sent }: TraceRecord): string | undefined => {
     if (kind !== 'received' || sent === undefined) return undefined
-    const key = sendingKey(peer, sent)
-    return sendings.has(key) && !told.has(key) ? key : undefined
+    const key = sendKey(peer, sent)
+    return sends.has(key) && !emitted.has(key) ? key : undefined
   }
   let last = Number.NEGATIVE_INFINITY
   const inOrder = recorded.every((record) => {
     const ok = record.at >= last && awaited(record) === undefined
     last = record.at
-    if (record.kind === 'sent') told.add(sendingKey(record.actor, ownCount(record)))
+    if (record.kind === 'sent') emitted.add(sendKey(record.actor, ownCount(record)))
     return ok
   })
   if (inOrder) return recorded
-  told.clear()
-  return mergeByTime(recorded, told, awaited)
+  emitted.clear()
+  return mergeByTime(recorded, emitted, awaited)
 }
 
 function mergeByTime(
   recorded: readonly TraceRecord[],
-  told: Set<string>,
+  emitted: Set<string>,
   awaited: (record: TraceRecord) => string | undefined,
 ): readonly TraceRecord[] {
   const queues = new Map<string, { readonly records: TraceRecord[]; next: number }>()
@@ -91,13 +91,13 @@ function mergeByTime(
       if (awaited(head) === undefined) best = earlier(best, queue, head)
       else blocked = earlier(blocked, queue, head)
     }
-    // Nobody free: the records contradict each other, which only a damaged trace does. Time decides.
+    // Every queue is blocked only in a damaged trace. Fall back to time order.
     const chosen = best ?? blocked
     const record = chosen?.records[chosen.next]
     if (!chosen || !record) break
     chosen.next++
     ordered.push(record)
-    if (record.kind === 'sent') told.add(sendingKey(record.actor, ownCount(record)))
+    if (record.kind === 'sent') emitted.add(sendKey(record.actor, ownCount(record)))
   }
   return ordered
 }
@@ -116,7 +116,7 @@ function earlier<Q extends { readonly records: readonly TraceRecord[]; readonly 
   return best && other && other.at <= head.at ? best : queue
 }
 
-function castOf(records: readonly TraceRecord[]): Pick<Run, 'actors' | 'actorOf' | 'indexOf'> {
+function indexActors(records: readonly TraceRecord[]): Pick<Run, 'actors' | 'actorOf' | 'indexOf'> {
   const found = new Map<string, { name: string; slot: number; events: number[] }>()
   for (const [i, { actor, slot }] of records.entries()) {
     const known = found.get(actor)
@@ -137,10 +137,10 @@ function castOf(records: readonly TraceRecord[]): Pick<Run, 'actors' | 'actorOf'
 
 function partnersOf(records: readonly TraceRecord[]): Int32Array {
   const partner = new Int32Array(records.length).fill(-1)
-  const sendings = new Map<string, number>()
-  for (const [i, record] of records.entries()) if (record.kind === 'sent') sendings.set(sendingKey(record.actor, ownCount(record)), i)
+  const sends = new Map<string, number>()
+  for (const [i, record] of records.entries()) if (record.kind === 'sent') sends.set(sendKey(record.actor, ownCount(record)), i)
   for (const [i, { kind, peer = '', sent }] of records.entries()) {
-    const from = kind === 'received' && sent !== undefined ? sendings.get(sendingKey(peer, sent)) : undefined
+    const from = kind === 'received' && sent !== undefined ? sends.get(sendKey(peer, sent)) : undefined
     if (from === undefined) continue
     partner[i] = from
     partner[from] = i
@@ -148,11 +148,11 @@ function partnersOf(records: readonly TraceRecord[]): Int32Array {
   return partner
 }
 
-/** Renumbers clocks: the highest event of each actor whose own count is at most the entry. */
+/** Renumbers the clocks: each entry becomes the index of that actor's last event whose own count is at most the entry. */
 function clocksOf(records: readonly TraceRecord[], actors: readonly RunActor[], actorOf: Int32Array, indexOf: Int32Array): Int32Array {
   const width = actors.length
   const known = new Int32Array(records.length * width)
-  // Only messages are counted by their actor; a start or a death has the count of the message before it.
+  // An actor's clock counts only messages. A lifecycle event has the count of the message before it.
   const counts = actors.map(({ events }) => {
     const messages = events.filter((i) => records[i]?.kind === 'sent' || records[i]?.kind === 'received')
     return { own: messages.map((i) => ownCount(records[i] as TraceRecord)), index: messages.map((i) => indexOf[i] ?? 0) }
@@ -176,7 +176,7 @@ function clocksOf(records: readonly TraceRecord[], actors: readonly RunActor[], 
   return known
 }
 
-/** Position of the last of the ascending `values` that is at most `value`; -1 when there is none. */
+/** Returns the index of the last of the ascending `values` that is at most `value`, or -1. */
 function lastAtMost(values: readonly number[], value: number): number {
   let low = 0
   let high = values.length
@@ -188,7 +188,7 @@ function lastAtMost(values: readonly number[], value: number): number {
   return low - 1
 }
 
-/** The clock of record `i` as names and counts, without zeros. */
+/** Returns the clock of record `i`, keyed by actor name and without zeros. */
 export function clockOf({ actors, known }: Run, i: number): Record<string, number> {
   const clock: Record<string, number> = {}
   for (const [a, { name }] of actors.entries()) {

@@ -1,21 +1,21 @@
 /**
- * A part of a trace, for diagrams: some actors, some kinds of messages, some time. What is left is a trace again; its clocks are
- * renumbered like any other's (run.ts), so that happened-before holds among what is left.
+ * Filters a trace by actor, message type, method and time, for diagrams. The result is a valid trace, and happened-before still holds among
+ * its records once run.ts has renumbered the clocks.
  */
 import type { Envelope } from '../kernel/envelope.js'
 import { isMessage, type TraceFile, type TraceRecord } from './event.js'
 
 export interface Selection {
-  /** A message is kept when both its ends are among them. What stands beside the actors, as a violation, is kept in any case. */
+  /** A message is kept if both its ends are listed. Violations and faults that belong to no actor are always kept. */
   readonly actors: readonly string[]
   readonly types?: readonly Envelope['type'][]
   readonly methods?: readonly string[]
-  /** Messages in whose line of detail this is found are left out, with all that answers them. */
+  /** Drops the messages whose detail matches, together with the other messages of their request. */
   readonly without?: RegExp
-  /** Milliseconds of the trace's clock. */
+  /** Milliseconds on the trace's clock. */
   readonly fromMs?: number
   readonly toMs?: number
-  /** Whether actors' starts and deaths are kept. Default false. */
+  /** Whether to keep lifecycle events. Default: false. */
   readonly lives?: boolean
 }
 

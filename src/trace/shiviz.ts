@@ -1,18 +1,14 @@
 /**
- * ShiViz log (Beschastnikh et al., "Visualizing Distributed System Executions", TOSEM 2020): two lines an event. ShiViz
- * reads it with this regular expression, which is also the first line of what it may be given together with the log:
- *
- *   (?<host>\S+) (?<clock>\{.*\})\n(?<event>.*)
- *
- * ShiViz wants each host's own entries to be 1, 2, 3, ..., which the run's renumbered clocks are.
+ * Exports a run as a ShiViz log (Beschastnikh et al., "Visualizing Distributed System Executions", TOSEM 2020), with two lines per event.
+ * ShiViz requires each host's own clock entries to be 1, 2, 3 and so on, which holds for a Run's renumbered clocks.
  */
 import { titleOf } from './event.js'
 import { clockOf, type Run } from './run.js'
 
-/** What ShiViz's "log parsing regular expression" field gets; test it with flags `gm`. */
+/** The value for ShiViz's "log parsing regular expression" field. Use it with the flags `gm`. */
 export const shivizRegex = '(?<host>\\S+) (?<clock>\\{.*\\})\\n(?<event>.*)'
 
-/** The run as a ShiViz log; its first two lines are the regular expression and the empty line that ends it. */
+/** Formats a run. The log starts with the regular expression and an empty line, which ShiViz accepts in an uploaded file. */
 export function formatShiviz(run: Run): string {
   const lines = [shivizRegex, '']
   for (const [i, record] of run.records.entries()) {

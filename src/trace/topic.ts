@@ -1,7 +1,7 @@
-/** Topics of records, by which they are coloured and filtered. */
+/** A record's topic selects its colour and its filter. */
 import { isMessage, type TraceRecord } from './event.js'
 
-/** The type of a message's envelope; 'life' for what is no message. */
+/** Returns the envelope type of a message, and 'life' for any other record. */
 export function topicOf(record: TraceRecord): string {
   return isMessage(record) ? (record.type ?? 'cast') : 'life'
 }

@@ -1,11 +1,13 @@
 /** Wraps a user's actor as an instance of a kernel behaviour. */
+
 import { sleep } from '../base/clock.js'
 import { CodedError, codeOf, fromWire, messageOf } from '../base/errors.js'
+import { callback, custom } from '../base/schema.js'
 import type { Instance, Received } from '../kernel/behaviour.js'
 import type { CallOptions, Context } from '../kernel/context.js'
 import type { Protocol } from '../kernel/protocol.js'
 import type { Enter } from '../sim/own-actor.js'
-import { atLeast, callable, check, checkOptions, scenarioName } from './definition.js'
+import { atLeast, check, checkOptions, scenarioName } from './definition.js'
 import type { ActorContext, Environment, StableStorage, WorkerDefinition } from './types.js'
 
 /** The port behind one actor's stable storage. */
@@ -130,11 +132,12 @@ export async function startWorker(
 }
 
 function checkHandlers(name: string, handlers: object): void {
-  check(`The return value of actor "${name}"`, handlers, [
-    'an object of message handlers',
-    (value) => typeof value === 'object' && value !== null,
-  ])
-  for (const [method, handler] of Object.entries(handlers)) check(`Handler "${method}" of actor "${name}"`, handler, callable)
+  check(
+    `The return value of actor "${name}"`,
+    handlers,
+    custom('an object of message handlers', (value) => typeof value === 'object' && value !== null),
+  )
+  for (const [method, handler] of Object.entries(handlers)) check(`Handler "${method}" of actor "${name}"`, handler, callback)
 }
 
 /** A message without a handler is a programming error. Only the scenario's call gets 'NoSuchMethod', because it may be checking for that. */

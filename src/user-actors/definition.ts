@@ -1,5 +1,22 @@
 /** Builds and validates the definition of a system. Definitions are plain objects, so any copy of the package can run them. */
 import { CodedError, messageOf } from '../base/errors.js'
+import {
+  anyObject,
+  anything,
+  callback,
+  custom,
+  type FieldSchemas,
+  formatPath,
+  integer,
+  number,
+  object,
+  oneOf,
+  type Problem,
+  parse,
+  type Schema,
+  string,
+  where,
+} from '../base/schema.js'
 import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
 import { problemOfExpectedCrashes } from '../sim/crash-watch.js'
 import type { TracePresentation } from '../trace/event.js'
@@ -13,32 +30,31 @@ import type {
   WorkerOptions,
 } from './types.js'
 
-export type Rule = readonly [expected: string, holds: (value: unknown) => boolean]
+export const atLeast = (min: number): Schema<number> =>
+  where(number, `a number of at least ${min}`, (value) => Number.isFinite(value) && value >= min)
+export const positiveInteger = integer(1, Number.POSITIVE_INFINITY, 'a positive integer')
 
-export const text: Rule = ['a string', (value) => typeof value === 'string']
-export const callable: Rule = ['a function', (value) => typeof value === 'function']
-export const atLeast = (min: number): Rule => [`a number of at least ${min}`, (value) => Number.isFinite(value) && Number(value) >= min]
-export const positiveInteger: Rule = ['a positive integer', (value) => Number.isInteger(value) && Number(value) > 0]
-export const signalRule: Rule = ['an AbortSignal', (value) => typeof (value as AbortSignal | null)?.aborted === 'boolean']
-const oneOf = (...values: readonly unknown[]): Rule => [`one of ${values.join(', ')}`, (value) => values.includes(value)]
 const typeOf = (value: unknown): unknown => (value as { type?: unknown } | undefined)?.type
-const object: Rule = ['an object', (value) => typeof value === 'object' && value !== null && !Array.isArray(value)]
+const childName = where(string, 'a letter followed by up to 62 letters, digits, "-" or "_"', (name) => /^[a-z][\w-]{0,62}$/i.test(name))
+const childDefinition = custom('made by worker() or supervisor()', (child) => typeOf(child) === 'worker' || typeOf(child) === 'supervisor')
+
+function invalid(what: string, { value, message }: Problem): CodedError {
+  const got = typeof value === 'function' ? 'a function' : typeof value === 'number' ? value : JSON.stringify(value)
+  return new CodedError('InvalidOption', `${what} ${message}, got ${got}`)
+}
 
 /** Throws 'InvalidOption'. */
-export function check(what: string, value: unknown, [expected, holds]: Rule): void {
-  if (holds(value)) return
-  const got = typeof value === 'function' ? 'a function' : typeof value === 'number' ? value : JSON.stringify(value)
-  throw new CodedError('InvalidOption', `${what} must be ${expected}, got ${got}`)
+export function check(what: string, value: unknown, schema: Schema<unknown>): void {
+  parse(schema, value, (problem) => invalid(what, problem))
 }
 
 /** Checks the options that are set, and rejects unknown ones. */
-export function checkOptions(caller: string, options: object, rules: Readonly<Record<string, Rule | undefined>>): void {
-  check(`${caller}: the options`, options, object)
-  for (const [name, value] of Object.entries(options)) {
-    if (!Object.hasOwn(rules, name))
-      throw new CodedError('InvalidOption', `${caller}: unknown option "${name}"; valid options: ${Object.keys(rules).join(', ')}`)
-    if (value !== undefined && rules[name]) check(`${caller}: ${name}`, value, rules[name])
-  }
+export function checkOptions(caller: string, options: object, schemas: FieldSchemas): void {
+  parse(object(schemas), options, (problem) =>
+    problem.type === 'unknown-field'
+      ? new CodedError('InvalidOption', `${caller}: unknown option "${problem.name}"; valid options: ${problem.known.join(', ')}`)
+      : invalid(`${caller}: ${formatPath(problem.path) || 'the options'}`, problem),
+  )
 }
 
 export function checkSignal(signal: AbortSignal | undefined): void {
@@ -47,8 +63,8 @@ export function checkSignal(signal: AbortSignal | undefined): void {
 
 /** An actor as the child of a supervisor. */
 export function worker<Config = undefined>(actor: Actor<Config>, options: WorkerOptions<Config> = {}): WorkerDefinition {
-  check('worker(): the actor', actor, callable)
-  checkOptions('worker()', options, { config: undefined, restart: oneOf('permanent', 'transient', 'temporary') })
+  check('worker(): the actor', actor, callback)
+  checkOptions('worker()', options, { config: anything, restart: oneOf('permanent', 'transient', 'temporary') })
   try {
     return { ...structuredClone(options), type: 'worker', actor }
   } catch (error) {
@@ -58,16 +74,10 @@ export function worker<Config = undefined>(actor: Actor<Config>, options: Worker
 
 /** Starts its children in order, and restarts them when they exit. The keys are their names, which are unique in the system. */
 export function supervisor(children: SupervisorDefinition['children'], options: SupervisorOptions = {}): SupervisorDefinition {
-  check('supervisor(): the children', children, object)
+  check('supervisor(): the children', children, anyObject)
   for (const [name, child] of Object.entries(children)) {
-    check('supervisor(): a name', name, [
-      'a letter followed by up to 62 letters, digits, "-" or "_"',
-      () => /^[a-z][\w-]{0,62}$/i.test(name),
-    ])
-    check(`supervisor(): "${name}"`, child, [
-      'made by worker() or supervisor()',
-      () => typeOf(child) === 'worker' || typeOf(child) === 'supervisor',
-    ])
+    check('supervisor(): a name', name, childName)
+    check(`supervisor(): "${name}"`, child, childDefinition)
   }
   const strategy = oneOf('one-for-one', 'rest-for-one', 'one-for-all')
   checkOptions('supervisor()', options, { strategy, maxRestarts: atLeast(0), periodMs: atLeast(1), restartDelayMs: atLeast(0) })
@@ -80,9 +90,19 @@ const reservedNames = [scenarioName, 'cluster', 'root', 'troupe']
 
 /** A supervision tree and the scenario to run against it. Make it a module's default export. */
 export function defineSystem(options: SystemOptions): SystemDefinition {
-  checkOptions('defineSystem()', options, { title: text, question: text, root: undefined, scenario: undefined, expectedCrashes: undefined })
-  check('defineSystem(): root', options.root, ['made by supervisor()', (root) => typeOf(root) === 'supervisor'])
-  check('defineSystem(): scenario', options.scenario, callable)
+  checkOptions('defineSystem()', options, {
+    title: string,
+    question: string,
+    root: anything,
+    scenario: anything,
+    expectedCrashes: anything,
+  })
+  check(
+    'defineSystem(): root',
+    options.root,
+    custom('made by supervisor()', (root) => typeOf(root) === 'supervisor'),
+  )
+  check('defineSystem(): scenario', options.scenario, callback)
   const taken = new Set(reservedNames)
   for (const [name] of descendantsOf(options.root)) {
     if (taken.has(name))

@@ -1,4 +1,5 @@
 /** The faults that a scenario can inject, and a record of which of them acted. */
+import { custom } from '../base/schema.js'
 import type { ActorFault, MessageFault } from '../kernel/faults.js'
 import type { FaultHost } from '../kernel/host.js'
 import { checkName } from './behaviour.js'
@@ -37,7 +38,11 @@ export function createFaults(names: readonly string[], faults: FaultHost, log: F
   const unreliable =
     (type: 'drop' | 'duplicate') =>
     async (from: Names, to: Names, probability = 1) => {
-      check(`${type}(): the probability`, probability, ['from 0 to 1', () => probability >= 0 && probability <= 1])
+      check(
+        `${type}(): the probability`,
+        probability,
+        custom('from 0 to 1', () => probability >= 0 && probability <= 1),
+      )
       return inject(`${type}() of casts from ${from} to ${to}`, [list(from), { layer: 'message', type, peers: list(to), probability }])
     }
   const cut = (from: Names, to: Names): Part => [list(from), { layer: 'message', type: 'cut', peers: list(to) }]

@@ -1,7 +1,9 @@
 /** Starts a system's tree and runs its scenario. The same code drives threads and the simulator. */
+
 import { type Clock, sleep, type Timer } from '../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import { createRandom } from '../base/random.js'
+import { callback } from '../base/schema.js'
 import type { Behaviour } from '../kernel/behaviour.js'
 import type { Context } from '../kernel/context.js'
 import type { FaultHost } from '../kernel/host.js'
@@ -9,7 +11,7 @@ import type { NoProtocol } from '../kernel/protocol.js'
 import type { Supervisor, TreeNode } from '../kernel/supervision/supervisor.js'
 import type { RejectionScope } from '../sim/own-actor.js'
 import { checkName, createEnvironment } from './behaviour.js'
-import { atLeast, callable, check, checkOptions, type Launch, role, scenarioName, supervisorSpec, workersOf } from './definition.js'
+import { atLeast, check, checkOptions, type Launch, role, scenarioName, supervisorSpec, workersOf } from './definition.js'
 import { awaitCrashReports, drain } from './drain.js'
 import { createFaults, type FaultLog } from './faults.js'
 import type { Environment, System, SystemDefinition } from './types.js'
@@ -126,7 +128,7 @@ function warnOfMissingHandlers(ref: ReturnType<Environment['actor']>, host: Scen
 }
 
 async function until({ clock }: Context, what: string, holds: () => unknown, options: { readonly timeoutMs?: number }): Promise<void> {
-  check('until(): the second argument', holds, callable)
+  check('until(): the second argument', holds, callback)
   checkOptions('until()', options, { timeoutMs: atLeast(0) })
   const { timeoutMs = 10_000 } = options
   const deadline = clock.monotonic() + timeoutMs

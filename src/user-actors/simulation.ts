@@ -19,13 +19,13 @@ export function systemScenario(definition: SystemDefinition, rejectionScope: Rej
     name: definition.title ?? 'actors',
     description: [...workers.keys()].join(', '),
     presentation: presentationOf(definition),
-    cast: 'none',
+    topology: 'none',
     takesNoPlan: true,
     exhaustible: true,
     own: (onUnchecked) =>
       [...workers.keys()].map((name) => ownActor(name, reportingTimers(rejectionScope, `Actor "${name}"`, onUnchecked))),
     expectedCrashes: definition.expectedCrashes,
-    async play({ supervisor, stage, join, recordFault, warn }, { seed, explore, onUnchecked = () => {} }) {
+    async run({ supervisor, faultTarget, join, recordFault, warn }, { seed, explore, onUnchecked = () => {} }) {
       const scenario: SystemDefinition['scenario'] = (system) => {
         explore?.()
         return definition.scenario(system)
@@ -34,7 +34,7 @@ export function systemScenario(definition: SystemDefinition, rejectionScope: Rej
       const scope = reportingTimers(rejectionScope, 'The scenario', onUnchecked)
       const value = await runScenario(
         { ...definition, scenario },
-        { seed, launch, supervisor, faults: stage.faults, join, recordFault, warn, onUnchecked, rejectionScope: scope },
+        { seed, launch, supervisor, faults: faultTarget.faults, join, recordFault, warn, onUnchecked, rejectionScope: scope },
       )
       onValue?.(value)
     },

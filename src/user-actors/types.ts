@@ -5,7 +5,7 @@ import type { Random } from '../base/random.js'
 import type { ExpectedCrash } from '../sim/crash-watch.js'
 
 /** Message handlers by name. Each takes the message and the sender's name. Other messages are handled while one awaits. */
-export type Handlers = Record<string, (message: never, from: string) => unknown>
+type Handlers = Record<string, (message: never, from: string) => unknown>
 
 /** Runs at every start and restart of an actor. Its local variables are the state that a crash loses. */
 export type Actor<Config = undefined, H extends Handlers = Handlers> = (context: ActorContext, config: Config) => H | Promise<H>

@@ -1,6 +1,6 @@
 import { test } from 'tap'
 import { regexOf } from '../../src/api/regex.js'
-import { schemaValue } from '../../src/api/validation/apiextensions/schema-value.js'
+import { validateSchemaValue } from '../../src/api/validation/apiextensions/schema-value.js'
 import { FieldPath } from '../../src/api/validation/field-path.js'
 
 test("a schema's pattern matches as in Go", async (t) => {
@@ -15,7 +15,7 @@ test("a schema's pattern matches as in Go", async (t) => {
     // A backtracking engine would never finish.
     ['^(a+)+$', 'aaa', `${'a'.repeat(100)}b`],
   ]) {
-    const errors = (value) => schemaValue(value, { type: 'string', pattern }, new FieldPath('v')).length
+    const errors = (value) => validateSchemaValue(value, { type: 'string', pattern }, new FieldPath('v')).length
     t.strictSame([errors(valid), errors(invalid)], [0, 1], pattern)
   }
 })

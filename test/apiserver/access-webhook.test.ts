@@ -1,4 +1,4 @@
-/** A webhook that is asked what users may, among the other authorizers, over real HTTPS. */
+/** The authorization webhook in the authorizer chain, over real HTTPS. */
 import t, { type Test } from 'tap'
 import type { AccessWebhookSettings, AuthorizerSettings } from '../../src/apiserver/authz/protocol.js'
 import { createFrontWorld, type FrontWorld } from '../support/front-world.js'
@@ -10,30 +10,30 @@ t.setTimeout(60_000)
 const own: readonly AuthorizerSettings[] = [{ type: 'Node' }, { type: 'RBAC' }]
 const users = ['jane', 'joe'].map((name) => ({ token: name, user: { name, uid: `uid-${name}`, groups: ['dev'] } }))
 
-interface Answer {
+interface ReviewStatus {
   readonly allowed?: boolean
   readonly denied?: boolean
   readonly reason?: string
 }
 
-interface Asked {
+interface Fixture {
   readonly world: FrontWorld
-  /** Specs of the reviews that came. */
+  /** The specs of the reviews that the webhook received. */
   readonly specs: Loose[]
-  /** The answer to a request of jane's: code, and message or text. */
+  /** Sends a request as `user`. Returns the status code, and the Status message or the body. */
   as(user: string, method: string, path: string, body?: object, headers?: Record<string, string>): Promise<readonly [number, string]>
 }
 
 async function start(
   t: Test,
-  judge: (spec: Loose) => Answer | undefined,
+  decide: (spec: Loose) => ReviewStatus | undefined,
   { order = 'last', ...settings }: Partial<AccessWebhookSettings> & { readonly order?: 'first' | 'last' } = {},
-): Promise<Asked> {
+): Promise<Fixture> {
   const specs: Loose[] = []
   const url = await serve(t, (_request, body) => {
     const review = JSON.parse(body) as Loose
     specs.push(review.spec)
-    const status = judge(review.spec)
+    const status = decide(review.spec)
     return status && { ...review, status }
   })
   const webhook: AccessWebhookSettings = {
@@ -67,10 +67,10 @@ async function start(
 
 const pods = '/api/v1/namespaces/default/pods'
 const secrets = '/api/v1/namespaces/default/secrets'
-const allowsPods = ({ resourceAttributes }: Loose): Answer =>
+const allowsPods = ({ resourceAttributes }: Loose): ReviewStatus =>
   resourceAttributes?.resource === 'pods' ? { allowed: true } : { allowed: false, reason: 'pods alone' }
 
-t.test('it is asked when nobody else has said yes, and remembered', async (t) => {
+t.test('the webhook is called if no earlier authorizer allows the request, and its response is cached', async (t) => {
   const { as, specs, world } = await start(t, allowsPods)
   const list = `${pods}?fieldSelector=spec.nodeName%3Dn&labelSelector=app%20in%20(a,b),!old`
   t.match(await as('jane', 'GET', list), [200])
@@ -98,17 +98,17 @@ t.test('it is asked when nobody else has said yes, and remembered', async (t) =>
     },
   ])
   t.match(await as('jane', 'GET', list), [200])
-  t.equal(specs.length, 1, 'the same question is not asked twice')
-  const who = 'secrets is forbidden: User "jane" cannot list resource "secrets" in API group "" in the namespace "default": pods alone'
-  t.same(await as('jane', 'GET', secrets), [403, who])
-  const asked = specs.length
+  t.equal(specs.length, 1, 'an identical review is served from the cache')
+  const message = 'secrets is forbidden: User "jane" cannot list resource "secrets" in API group "" in the namespace "default": pods alone'
+  t.same(await as('jane', 'GET', secrets), [403, message])
+  const reviewCount = specs.length
   t.equal((await world.request('GET', secrets)).status, 200)
-  t.equal(specs.length, asked, "nobody is asked about the system's masters")
+  t.equal(specs.length, reviewCount, 'system:masters bypasses the webhook')
   t.match(await as('jane', 'GET', '/metrics'), [403])
   t.same(specs.at(-1)?.nonResourceAttributes, { path: '/metrics', verb: 'get' })
 })
 
-t.test('its no is final for those who come after it', async (t) => {
+t.test('a denial stops the later authorizers', async (t) => {
   const grant = (world: FrontWorld) =>
     world.request('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', {
       headers: { 'content-type': 'application/json' },
@@ -118,7 +118,7 @@ t.test('its no is final for those who come after it', async (t) => {
         subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: 'jane' }],
       }),
     })
-  const denies = (): Answer => ({ denied: true, reason: 'never' })
+  const denies = (): ReviewStatus => ({ denied: true, reason: 'never' })
   for (const order of ['first', 'last'] as const) {
     const { as, world } = await start(t, denies, { order })
     t.equal((await grant(world)).status, 201)
@@ -126,7 +126,7 @@ t.test('its no is final for those who come after it', async (t) => {
   }
 })
 
-t.test('questions that come up on the way wait for it too', async (t) => {
+t.test('impersonation, access reviews and CEL authorizer checks also use the webhook', async (t) => {
   const { as, specs, world } = await start(t, ({ user, resourceAttributes, nonResourceAttributes }) => {
     if (nonResourceAttributes) return { allowed: false }
     if (resourceAttributes.verb?.startsWith('impersonate')) return { allowed: user === 'jane' && resourceAttributes.verb === 'impersonate' }
@@ -178,24 +178,24 @@ t.test('questions that come up on the way wait for it too', async (t) => {
   t.match(await make('b', 'secrets'), [422, /not yours/])
 })
 
-t.test('without an answer', async (t) => {
-  const answer = (): undefined => undefined
-  const { as, world } = await start(t, answer)
+t.test('a failing webhook causes a 500 for requests that need it', async (t) => {
+  const noResponse = (): undefined => undefined
+  const { as, world } = await start(t, noResponse)
   t.match(await as('jane', 'GET', pods), [
     500,
     /^Internal Server Error: "\/api\/v1\/namespaces\/default\/pods": Post "https:.*status 404\n$/,
   ])
   t.equal((await world.request('GET', pods)).status, 200)
-  t.match(await as('jane', 'GET', '/api'), [200], 'what RBAC allows needs nobody else')
-  const strict = await start(t, answer, { onError: 'Deny', order: 'first' })
+  t.match(await as('jane', 'GET', '/api'), [200], 'a request that RBAC allows does not need the webhook')
+  const strict = await start(t, noResponse, { onError: 'Deny', order: 'first' })
   t.match(await strict.as('jane', 'GET', '/api'), [500])
 })
 
-t.test('conditions keep it from being asked', async (t) => {
+t.test('match conditions skip the webhook', async (t) => {
   const conditions = ['has(request.resourceAttributes)', "request.resourceAttributes.namespace == 'default' && 'dev' in request.groups"]
   const { as, specs } = await start(t, () => ({ allowed: true }), { conditions })
   t.match(await as('jane', 'GET', pods), [200])
   t.match(await as('jane', 'GET', pods.replace('default', 'other')), [403])
   t.equal(specs.length, 1)
-  t.match(await as('jane', 'GET', '/metrics'), [403], 'one that is false is enough, whatever the others come to')
+  t.match(await as('jane', 'GET', '/metrics'), [403], 'one false condition skips the webhook, even if another fails to evaluate')
 })

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { answerCall, answerStream } from '../../src/apiserver/pipeline/actor-requests.js'
+import { serveCall, serveStream } from '../../src/apiserver/pipeline/actor-requests.js'
 
 t.test('a proxied body that breaks fails the request with a coded error, which does not crash the actor', async (t) => {
   async function* chunks() {
@@ -8,8 +8,9 @@ t.test('a proxied body that breaks fails the request with a coded error, which d
   }
   const pipeline = { serveAs: async () => ({ type: 'stream', status: 200, headers: {}, chunks: chunks() }) }
   const request = { method: 'GET', path: '/apis/example.com/v1/things' }
+  const user = { name: 'a', groups: [] }
   const received = { from: { role: 'controller', name: 'a' }, signal: new AbortController().signal }
   const stream = { closed: new Promise(() => {}), send: async () => {} }
-  await t.rejects(answerCall(pipeline, request, received), { name: 'CodedError', code: 'ActorDown' })
-  await t.rejects(answerStream(pipeline, request, stream, received), { name: 'CodedError', code: 'ActorDown' })
+  await t.rejects(serveCall(pipeline, user, request, received), { name: 'CodedError', code: 'ActorDown' })
+  await t.rejects(serveStream(pipeline, user, request, stream, received), { name: 'CodedError', code: 'ActorDown' })
 })

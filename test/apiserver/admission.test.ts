@@ -1,4 +1,4 @@
-/** Admission: what it fills in and what it refuses, in upstream's words. */
+/** The built-in admission plugins: their defaults, and their rejections with upstream's messages. */
 import t from 'tap'
 import type { User } from '../../src/apiserver/pipeline/request.js'
 import { createResourceWorld, type Loose, patchHeaders, type ResourceWorld } from '../support/resource-world.js'
@@ -19,7 +19,7 @@ async function worldWithAccount(): Promise<ResourceWorld> {
   return world
 }
 
-t.test('a pod gets its account, token, priority and tolerations', async (t) => {
+t.test('a Pod gets its service account, token, priority and tolerations', async (t) => {
   const world = await worldWithAccount()
   const { spec } = await world.must(201, 'POST', pods, podOf('p'))
   const [volume] = spec.volumes
@@ -56,7 +56,7 @@ t.test('a pod gets its account, token, priority and tolerations', async (t) => {
   t.equal(without.spec.priority, 2000001000)
 })
 
-t.test('what pods are refused for', async (t) => {
+t.test('a Pod is rejected for a missing service account or class, or for setting computed fields', async (t) => {
   const world = await worldWithAccount()
   const refused = async (spec: object) => (await world.must(403, 'POST', pods, podOf('p', spec))).message
   t.equal(
@@ -75,7 +75,7 @@ t.test('what pods are refused for', async (t) => {
   )
 })
 
-t.test('limit ranges give defaults and hold their bounds', async (t) => {
+t.test('LimitRanges apply defaults and enforce bounds', async (t) => {
   const world = await worldWithAccount()
   const item = { type: 'Container', default: { cpu: '200m' }, defaultRequest: { cpu: '100m' }, min: { cpu: '50m' }, max: { cpu: '1' } }
   await world.must(201, 'POST', '/api/v1/namespaces/default/limitranges', { metadata: { name: 'l' }, spec: { limits: [item] } })
@@ -98,7 +98,7 @@ t.test('limit ranges give defaults and hold their bounds', async (t) => {
   await world.must(200, 'PUT', `${pods}/${metadata.name}/resize`, resized('1'))
 })
 
-t.test('a quota is never overdrawn, by however many at once', async (t) => {
+t.test('concurrent creates never exceed a quota', async (t) => {
   const world = await worldWithAccount()
   const quotas = '/api/v1/namespaces/default/resourcequotas'
   const hard = { pods: '5', 'requests.cpu': '1' }
@@ -109,12 +109,12 @@ t.test('a quota is never overdrawn, by however many at once', async (t) => {
   })
   await world.must(200, 'PUT', `${quotas}/q/status`, { ...quota, status: { hard, used: { pods: '0', 'requests.cpu': '0' } } })
   const resources = { requests: { cpu: '100m' } }
-  const asked = await Promise.all(
+  const requested = await Promise.all(
     Array.from({ length: 12 }, (_, i) => world.ask('POST', pods, podOf(`p${i}`, { containers: [{ name: 'c', image: 'i', resources }] }))),
   )
-  t.equal(asked.filter(({ code }) => code === 201).length, 5)
+  t.equal(requested.filter(({ code }) => code === 201).length, 5)
   t.match(
-    asked.find(({ code }) => code === 403)?.body.message,
+    requested.find(({ code }) => code === 403)?.body.message,
     /^pods "p\d+" is forbidden: exceeded quota: q, requested: pods=1, used: pods=5, limited: pods=5$/,
   )
   t.same((await world.must(200, 'GET', `${quotas}/q`)).status.used, { pods: '5', 'requests.cpu': '500m' })
@@ -124,7 +124,7 @@ t.test('a quota is never overdrawn, by however many at once', async (t) => {
   )
 })
 
-t.test('a kubelet writes what is its own', async (t) => {
+t.test('a kubelet can write only its own objects', async (t) => {
   const world = await worldWithAccount()
   const as = (method: string, path: string, body?: unknown) => world.ask(method, path, body, { user: kubelet })
   const node = await as('POST', '/api/v1/nodes', { metadata: { name: 'n1', labels: { 'kubernetes.io/hostname': 'n1' } } })
@@ -142,7 +142,7 @@ t.test('a kubelet writes what is its own', async (t) => {
   t.equal((await as('POST', leases, { metadata: { name: 'n2' } })).code, 403)
 })
 
-t.test('claims get the default class and what is in use is protected', async (t) => {
+t.test('a claim gets the default StorageClass and the protection finalizer', async (t) => {
   const world = await createResourceWorld()
   const classes = '/apis/storage.k8s.io/v1/storageclasses'
   const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' }
@@ -153,7 +153,7 @@ t.test('claims get the default class and what is in use is protected', async (t)
   t.same(made.metadata.finalizers, ['kubernetes.io/pvc-protection'])
 })
 
-t.test('pods are bound, evicted and deleted with grace', async (t) => {
+t.test('Pods can be bound, evicted and deleted gracefully', async (t) => {
   const world = await worldWithAccount()
   const pod = await world.must(201, 'POST', pods, podOf('p', { terminationGracePeriodSeconds: 30 }, { labels: { app: 'a' } }))
   t.equal(
@@ -199,26 +199,26 @@ t.test('pods are bound, evicted and deleted with grace', async (t) => {
   await setBudget(1)
   t.equal((await world.must(201, 'POST', `${pods}/p/eviction`, { ...eviction, apiVersion: 'policy/v1beta1' })).status, 'Success')
   t.match((await world.must(200, 'GET', `${budgets}/b`)).status, { disruptionsAllowed: 0, disruptedPods: { p: String } })
-  const going = (await world.ask('GET', `${pods}/p`)).body as Loose
-  t.equal(going.metadata.uid, pod.metadata.uid)
-  t.ok(going.metadata.deletionTimestamp, 'the kubelet has its grace period to end it')
-  t.ok(going.status.conditions.some((one: Loose) => one.type === 'DisruptionTarget'))
+  const terminating = (await world.ask('GET', `${pods}/p`)).body as Loose
+  t.equal(terminating.metadata.uid, pod.metadata.uid)
+  t.ok(terminating.metadata.deletionTimestamp, 'the Pod is terminating for its grace period')
+  t.ok(terminating.status.conditions.some((one: Loose) => one.type === 'DisruptionTarget'))
   await world.must(200, 'DELETE', `${pods}/p`, { gracePeriodSeconds: 0 })
   t.equal((await world.ask('GET', `${pods}/p`)).code, 404)
 })
 
-t.test('a token is asked for by whom and for what', async (t) => {
+t.test('a TokenRequest passes its account, audiences and lifetime to the signer', async (t) => {
   const claims: Loose[] = []
   const world = await createResourceWorld({
-    signToken: async (asked) => {
-      claims.push(asked)
+    signToken: async (requested) => {
+      claims.push(requested)
       return { token: 'signed', expirationMs: 1_767_229_200_000 }
     },
   })
   const accounts = '/api/v1/namespaces/default/serviceaccounts'
   const account = await world.must(201, 'POST', accounts, { metadata: { name: 'sa' } })
-  const answer = await world.must(201, 'POST', `${accounts}/sa/token`, { spec: { audiences: ['a'], expirationSeconds: 600 } })
-  t.match(answer, { kind: 'TokenRequest', status: { token: 'signed', expirationTimestamp: '2026-01-01T01:00:00Z' } })
+  const issued = await world.must(201, 'POST', `${accounts}/sa/token`, { spec: { audiences: ['a'], expirationSeconds: 600 } })
+  t.match(issued, { kind: 'TokenRequest', status: { token: 'signed', expirationTimestamp: '2026-01-01T01:00:00Z' } })
   t.same(claims, [
     { namespace: 'default', serviceAccount: { name: 'sa', uid: account.metadata.uid }, audiences: ['a'], expirationSeconds: 600 },
   ])

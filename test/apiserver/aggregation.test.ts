@@ -1,4 +1,4 @@
-/** What is beside the plain way of a request to an extension server: connections taken over, redirects, several versions, what starts with the cluster. */
+/** Edge cases of the aggregation layer: upgrades, redirects, multiple versions and the local APIServices. */
 import { once } from 'node:events'
 import type { IncomingMessage, RequestListener } from 'node:http'
 import { createServer, request } from 'node:https'
@@ -8,13 +8,13 @@ import t, { type Test } from 'tap'
 import type { ApiGroup } from '../../src/api/discovery/documents.js'
 import { type DiscoveredServer, withGroups } from '../../src/apiserver/aggregation/discovery.js'
 import { CodedError } from '../../src/base/errors.js'
-import { createPki } from '../../src/cluster/drivers/pki.js'
+import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { createApiStage, until } from '../support/api-stage.js'
 import { createResourceWorld, type Loose } from '../support/resource-world.js'
 
 const apiServices = '/apis/apiregistration.k8s.io/v1/apiservices'
 
-t.test('the group-versions that are served here have their APIServices from the start', async (t) => {
+t.test('built-in group-versions have APIServices from startup', async (t) => {
   const world = await createResourceWorld()
   const { items } = await world.must(200, 'GET', apiServices)
   const of = (name: string): Loose => items.find(({ metadata }: Loose) => metadata.name === name)
@@ -27,7 +27,7 @@ t.test('the group-versions that are served here have their APIServices from the 
   t.notOk(of('v1.apiregistration.k8s.io'))
 })
 
-t.test('groups of others stand among those that are here by their priority', (t) => {
+t.test('extension groups are sorted among the local groups by priority', (t) => {
   const group = (name: string): ApiGroup => ({
     name,
     versions: [{ groupVersion: `${name}/v1`, version: 'v1' }],
@@ -63,13 +63,13 @@ t.test('groups of others stand among those that are here by their priority', (t)
   t.end()
 })
 
-t.test('a server that begins to listen after the first look is found soon', async (t) => {
+t.test('a server that starts listening after the first probe soon becomes available', async (t) => {
   let listens = false
-  let looks = 0
+  let probes = 0
   const world = await createResourceWorld({
     outbound: {
       async request() {
-        looks++
+        probes++
         if (!listens) throw new CodedError('OutboundFailed', 'Cannot reach it', { details: { reason: 'connect: connection refused' } })
         return { status: 200, body: '{}' }
       },
@@ -93,16 +93,16 @@ t.test('a server that begins to listen after the first look is found soon', asyn
 
   listens = false
   await world.pass(60_000)
-  looks = 0
+  probes = 0
   await world.pass(600_000)
-  t.ok(looks > 0 && looks <= 25 * 5, `${looks} looks in ten minutes at one that stays away: five each time, half a minute apart`)
+  t.ok(probes > 0 && probes <= 25 * 5, `${probes} probes of an unavailable server in ten minutes: expected five every 30 seconds`)
   world.stop()
 })
 
-/** An API server with an extension server behind it, which serves the group `other`. */
-async function beside(t: Test, answer: RequestListener, takeOver: (request: IncomingMessage, socket: Duplex) => void) {
+/** Starts an API server with an extension server for the group `other`. */
+async function withExtensionServer(t: Test, onRequest: RequestListener, onUpgrade: (request: IncomingMessage, socket: Duplex) => void) {
   const pki = createPki({ clusterName: 'other', dnsNames: ['other.default.svc'], ipAddresses: [] })
-  const server = createServer({ key: pki.serverKey, cert: pki.serverCertificate }, answer).on('upgrade', takeOver)
+  const server = createServer({ key: pki.serverKey, cert: pki.serverCertificate }, onRequest).on('upgrade', onUpgrade)
   await new Promise<void>((resolve) => server.listen(0, '0.0.0.0', resolve))
   const stage = await createApiStage()
   t.teardown(async () => {
@@ -131,17 +131,17 @@ async function beside(t: Test, answer: RequestListener, takeOver: (request: Inco
   const upgraded = (): Promise<Duplex> =>
     new Promise((resolve, reject) => {
       const headers = { connection: 'Upgrade', upgrade: 'talk/1' }
-      const asking = request({ port, host: '127.0.0.1', path: '/apis/other/v1/stream', headers, ...identity })
-      asking.on('upgrade', (_response, socket) => resolve(socket))
-      asking.on('response', ({ statusCode }) => reject(new Error(`no upgrade but ${statusCode}`)))
-      asking.on('error', reject)
-      asking.end()
+      const upgrade = request({ port, host: '127.0.0.1', path: '/apis/other/v1/stream', headers, ...identity })
+      upgrade.on('upgrade', (_response, socket) => resolve(socket))
+      upgrade.on('response', ({ statusCode }) => reject(new Error(`no upgrade but ${statusCode}`)))
+      upgrade.on('error', reject)
+      upgrade.end()
     })
   return { stage, server, upgraded }
 }
 
-t.test('connections are handed over, redirects are not followed', async (t) => {
-  const { stage, upgraded } = await beside(
+t.test('upgrades are proxied, and redirects are rejected', async (t) => {
+  const { stage, upgraded } = await withExtensionServer(
     t,
     ({ url = '' }, response) => {
       if (url.includes('/elsewhere')) return void response.writeHead(302, { location: 'https://example.com/' }).end()
@@ -158,14 +158,14 @@ t.test('connections are handed over, redirects are not followed', async (t) => {
   })
   const socket = await upgraded()
   socket.write('hello')
-  const [said] = await once(socket, 'data')
+  const [echo] = await once(socket, 'data')
   socket.destroy()
-  t.equal(String(said), 'kubernetes-admin says hello')
+  t.equal(String(echo), 'kubernetes-admin says hello')
 })
 
-t.test('a server that breaks off, or says what is no HTTP, harms nobody else', async (t) => {
+t.test('a connection reset or a malformed response from the server affects only that request', async (t) => {
   const connections: Socket[] = []
-  const { stage, server, upgraded } = await beside(
+  const { stage, server, upgraded } = await withExtensionServer(
     t,
     ({ url = '', socket }, response) => {
       if (url.includes('/odd')) return void socket.end('HTTP/1.1 099 Odd\r\nContent-Length: 0\r\n\r\n')
@@ -173,7 +173,7 @@ t.test('a server that breaks off, or says what is no HTTP, harms nobody else', a
     },
     (_request, socket) => {
       socket.write('HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: talk/1\r\n\r\n')
-      // A reset and not an end: it is an error to who holds the other side.
+      // A reset, unlike a normal close, raises an error on the peer's socket.
       socket.once('data', () => {
         for (const one of connections) one.resetAndDestroy()
       })

@@ -1,6 +1,6 @@
 /**
- * Server-side apply against a model of who owns what: three managers apply parts of one object in any order, and values,
- * owners and conflicts are exactly what the model says. For a built-in kind and for a custom one with maps and keyed lists.
+ * Tests server-side apply against a model of field ownership. Three managers apply parts of one object in random order, and the values,
+ * owners and conflicts must match the model. It runs for a built-in kind, and for a custom kind with maps and keyed lists.
  */
 import fc from 'fast-check'
 import t, { type Test } from 'tap'
@@ -21,8 +21,8 @@ interface Step {
   readonly force: boolean
 }
 
-/** How the four fields are written in an object of a kind, and what a conflict calls them. */
-interface Stage {
+/** Maps the model's four fields to an object of one kind, and to their paths in conflict errors. */
+interface KindAdapter {
   readonly path: string
   readonly write: (values: Values) => object
   readonly read: (object: Loose) => Values
@@ -31,20 +31,20 @@ interface Stage {
 
 const defined = (values: object): Values => JSON.parse(JSON.stringify(values)) as Values
 
-const configMap: Stage = {
+const configMap: KindAdapter = {
   path: '/api/v1/namespaces/default/configmaps/x',
   write: ({ a, ...data }) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name: 'x', ...(a ? { labels: { a } } : {}) },
-    // Empty it would be a field of its own, with an owner.
+    // An empty `data` would be an owned field itself.
     ...(Object.keys(defined(data)).length > 0 ? { data } : {}),
   }),
   read: ({ metadata, data }) => defined({ a: metadata.labels?.a, ...data }),
   names: { a: '.metadata.labels.a', b: '.data.b', c: '.data.c', d: '.data.d' },
 }
 
-const widget: Stage = {
+const widget: KindAdapter = {
   path: '/apis/example.com/v1/widgets/x',
   write: ({ a, b, c, d }) => ({
     apiVersion: 'example.com/v1',
@@ -63,12 +63,12 @@ const widget: Stage = {
   names: { a: '.spec.a', b: '.spec.map.b', c: '.spec.list[k="c"].v', d: '.spec.list[k="d"].v' },
 }
 
-/** Values and their owners. */
+/** The expected values and their owners. */
 class Model {
   readonly values = new Map<Field, string>()
   readonly owners = new Map<Field, Set<string>>()
 
-  /** The fields that others own and would lose, each with who they are. */
+  /** Returns "owner field" for each field that the step would take from another manager. */
   conflicts({ manager, values }: Step): string[] {
     return fields.flatMap((field) => {
       const value = values[field]
@@ -102,7 +102,7 @@ const steps = fc.array(
   { minLength: 1, maxLength: 12 },
 )
 
-/** What the only owner no longer applies goes, and leaves an empty container that is applied. */
+/** A field is removed when its only owner stops applying it, leaving an empty applied container. */
 const emptying: Step[] = [
   { manager: 'one', values: { d: '1' }, force: false },
   { manager: 'one', values: {}, force: false },
@@ -112,36 +112,36 @@ function value(): fc.Arbitrary<string> {
   return fc.constantFrom('1', '2')
 }
 
-async function play(t: Test, world: ResourceWorld, stage: Stage, run: readonly Step[]): Promise<void> {
+async function runSteps(t: Test, world: ResourceWorld, adapter: KindAdapter, run: readonly Step[]): Promise<void> {
   const model = new Model()
-  await world.ask('DELETE', stage.path)
+  await world.ask('DELETE', adapter.path)
   for (const step of run) {
-    const url = `${stage.path}?fieldManager=${step.manager}&force=${step.force}`
-    const asked = await world.ask('PATCH', url, stage.write(step.values), apply)
+    const url = `${adapter.path}?fieldManager=${step.manager}&force=${step.force}`
+    const response = await world.ask('PATCH', url, adapter.write(step.values), apply)
     const conflicts = model.conflicts(step)
     if (conflicts.length > 0 && !step.force) {
-      const told = (asked.body.details?.causes ?? []).map(({ field, message }: Loose) => {
-        const name = fields.find((one) => stage.names[one] === field)
+      const reported = (response.body.details?.causes ?? []).map(({ field, message }: Loose) => {
+        const name = fields.find((one) => adapter.names[one] === field)
         return `${/conflict with "(\w+)"/.exec(message)?.[1]} ${name}`
       })
-      if (asked.code !== 409 || told.sort().join() !== conflicts.sort().join())
-        throw new Error(`conflicts are ${conflicts.join()}, told was ${asked.code} ${asked.body.message}`)
+      if (response.code !== 409 || reported.sort().join() !== conflicts.sort().join())
+        throw new Error(`conflicts are ${conflicts.join()}, told was ${response.code} ${response.body.message}`)
       continue
     }
-    if (asked.code > 201) throw new Error(`${asked.code} ${asked.body.message}`)
+    if (response.code > 201) throw new Error(`${response.code} ${response.body.message}`)
     model.take(step)
-    const [found, wanted] = [stage.read(asked.body), Object.fromEntries(model.values)]
+    const [found, wanted] = [adapter.read(response.body), Object.fromEntries(model.values)]
     if (!t.same(found, wanted)) throw new Error(`${JSON.stringify(found)} is not ${JSON.stringify(wanted)}`)
-    const again = await world.ask('PATCH', url, stage.write(step.values), apply)
-    if (again.body.metadata.resourceVersion !== asked.body.metadata.resourceVersion) throw new Error('the same apply changed something')
+    const again = await world.ask('PATCH', url, adapter.write(step.values), apply)
+    if (again.body.metadata.resourceVersion !== response.body.metadata.resourceVersion) throw new Error('the same apply changed something')
   }
 }
 
-for (const [name, stage] of [
+for (const [name, adapter] of [
   ['a built-in kind', configMap],
   ['a custom kind', widget],
 ] as const)
-  t.test(`whoever applies what, ${name} has the values and owners that follow`, async (t) => {
+  t.test(`for any sequence of applies, ${name} has the values and owners of the model`, async (t) => {
     const world = await createResourceWorld()
     t.teardown(() => world.stop())
     const text = { type: 'string' }
@@ -150,12 +150,12 @@ for (const [name, stage] of [
     await define(world, { spec: { a: text, map: { type: 'object', additionalProperties: text }, list } })
     t.comment(`TROUPE_SEED=${seed}`)
     await fc.assert(
-      fc.asyncProperty(steps, (run) => play(t, world, stage, run)),
+      fc.asyncProperty(steps, (run) => runSteps(t, world, adapter, run)),
       { seed, numRuns: 25, examples: [[emptying]] },
     )
   })
 
-t.test('an empty map that is applied has an owner, though a built-in kind does not keep it', async (t) => {
+t.test('an applied empty map has an owner, although a built-in kind does not store it', async (t) => {
   const world = await createResourceWorld()
   t.teardown(() => world.stop())
   const empty = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'x' }, data: {} }

@@ -1,4 +1,4 @@
-/** Auditing: what a policy wants of which request, what an event says, and that it reaches a file or another server. */
+/** Audit logging: policy evaluation, the contents of events, and the file and webhook backends. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { createBackend } from '../../src/apiserver/audit/backend.js'
 import type { AuditEvent } from '../../src/apiserver/audit/event.js'
-import { judge } from '../../src/apiserver/audit/policy.js'
+import { evaluatePolicy } from '../../src/apiserver/audit/policy.js'
 import type { AuditLogSettings, AuditPolicy, AuditRule } from '../../src/apiserver/audit/protocol.js'
 import { truncating } from '../../src/apiserver/audit/truncate.js'
 import { openAuditLog } from '../../src/apiserver/drivers/audit-log.js'
@@ -40,9 +40,9 @@ const eventsOf = (name: string): AuditEvent[] =>
     .split('\n')
     .map((line) => JSON.parse(line) as AuditEvent)
 
-t.test('the first rule that fits decides', async (t) => {
+t.test('the first matching rule sets the level', async (t) => {
   const level = (rule: Partial<AuditRule>, method: string, path: string, user = { name: 'jane', groups: ['dev'] }): string =>
-    judge(policyOf({ level: 'Request', ...rule }), requestInfo(method, path, new URLSearchParams()), user).level
+    evaluatePolicy(policyOf({ level: 'Request', ...rule }), requestInfo(method, path, new URLSearchParams()), user).level
   const pod = '/api/v1/namespaces/web/pods/p'
   const cases: [Partial<AuditRule>, string, string, boolean][] = [
     [{}, 'GET', pod, true],
@@ -73,7 +73,7 @@ t.test('the first rule that fits decides', async (t) => {
     t.equal(level(rule, method, path), fits ? 'Request' : 'None', `${JSON.stringify(rule)} ${path}`)
 })
 
-t.test('a server writes what its policy wants', async (t) => {
+t.test('the server logs events according to its policy', async (t) => {
   const policy: AuditPolicy = {
     rules: [
       { level: 'None', nonResourceURLs: ['/healthz*', '/version'] },
@@ -133,7 +133,7 @@ t.test('a server writes what its policy wants', async (t) => {
   t.same(
     secrets.map(({ stage }) => stage),
     ['ResponseComplete'],
-    'a stage that is left out',
+    'an omitted stage is not logged',
   )
   t.match(secrets[0], { level: 'Request', requestObject: { metadata: { generateName: 's-' } }, responseObject: undefined })
   t.notOk(
@@ -155,7 +155,7 @@ t.test('a server writes what its policy wants', async (t) => {
       },
       { user: { username: '' }, responseStatus: { code: 401, reason: 'Unauthorized' } },
     ],
-    'who is refused is recorded as well',
+    'rejected requests are logged too',
   )
   t.match(of('namespaces', 'list').at(-1), { user: { username: 'kubernetes-admin' }, impersonatedUser: { username: 'jane' } })
   t.same(
@@ -174,18 +174,18 @@ t.test('the log is rotated', async (t) => {
   const line = `${'x'.repeat(700_000)}\n`
   for (let i = 0; i < 5; i++) {
     await log.append(line)
-    // Names of rotated files have the millisecond in them.
+    // Backup names have millisecond resolution.
     const at = Date.now()
     await until('the clock has moved', () => Date.now() > at)
   }
   await log.close()
   const files = readdirSync(directory).filter((name) => name.startsWith('rotated'))
   t.same(files.filter((name) => /^rotated-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}\.log\.gz$/.test(name)).length, 2, 'two backups, compressed')
-  t.equal(readFileSync(settings.path).length, line.length, 'and the file itself')
+  t.equal(readFileSync(settings.path).length, line.length, 'the current file has only the last line')
   await t.rejects(openAuditLog(logTo('rotated.log/below')), { code: 'AuditLogFailed', message: /Cannot write the audit log/ })
 })
 
-t.test('batches, bounds and losses', async (t) => {
+t.test('backends batch, block or drop events according to their mode', async (t) => {
   const clock = createSystemClock({ unref: true })
   const log = createLogger(
     'x',
@@ -202,8 +202,8 @@ t.test('batches, bounds and losses', async (t) => {
     sent.push(events.map(({ auditID }) => auditID))
   }
   const backend = createBackend({ ...options, sink, batching: { mode: 'batch', bufferEvents: 3, batchEventsMax: 10, batchWaitMs: 60_000 } })
-  for (const id of ['a', 'b', 'c', 'd']) t.equal(backend.record(event(id)), undefined, 'nobody waits')
-  t.equal(lost, 1, 'what the buffer cannot hold')
+  for (const id of ['a', 'b', 'c', 'd']) t.equal(backend.record(event(id)), undefined, 'batch mode does not block')
+  t.equal(lost, 1, 'the event that overflows the buffer is dropped')
   await backend.flush()
   t.same(sent, [['a', 'b', 'c']])
   let open = () => {}
@@ -212,20 +212,20 @@ t.test('batches, bounds and losses', async (t) => {
   let isTaken = false
   const taken = blocking.record(event('e'))?.then(() => void (isTaken = true))
   await Promise.resolve()
-  t.notOk(isTaken, 'a request waits')
+  t.notOk(isTaken, 'blocking mode waits for the sink')
   open()
   await taken
   const failing = async () => Promise.reject(new Error('full'))
   const batching = { bufferEvents: 3, batchEventsMax: 1, batchWaitMs: 0 }
   await createBackend({ ...options, sink: failing, batching: { mode: 'blocking', ...batching } }).record(event('f'))
-  t.equal(lost, 2, 'blocking: lost, and the request goes on')
+  t.equal(lost, 2, 'in blocking mode, the event is lost and the request continues')
   await t.rejects(
     createBackend({ ...options, sink: failing, batching: { mode: 'blocking-strict', ...batching } }).record(event('g')) ??
       Promise.resolve(),
   )
 })
 
-t.test('what is too large loses its objects, or goes', async (t) => {
+t.test('an oversized event is truncated or dropped', async (t) => {
   const batches: (readonly AuditEvent[])[] = []
   let lost = 0
   const bounds = { eventBytesMax: 200, batchBytesMax: 250 }
@@ -243,11 +243,11 @@ t.test('what is too large loses its objects, or goes', async (t) => {
     event('d'),
   ])
   t.same(batches[0], [event('a', { annotations: { 'audit.k8s.io/truncated': 'true' } })])
-  t.match(batches[1], [{ auditID: 'c' }, { auditID: 'd' }], 'no batch is larger than it may be')
+  t.match(batches[1], [{ auditID: 'c' }, { auditID: 'd' }], 'batches are split at the size limit')
   t.equal(lost, 1)
 })
 
-t.test('events are sent to another server, again when it fails', async (t) => {
+t.test('the webhook backend sends events and retries on failure', async (t) => {
   const lists: { items: AuditEvent[] }[] = []
   let failures = 2
   const server = createServer((request, response) => {

@@ -1,4 +1,4 @@
-/** Ways to tell who asks besides certificates: an OpenID issuer, a webhook, a front proxy, tokens of the old form. */
+/** Authenticators other than client certificates: OIDC, the token webhook, the front proxy and legacy tokens. */
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, X509Certificate } from 'node:crypto'
 import { request as httpsRequest } from 'node:https'
 import { exportJWK, SignJWT } from 'jose'
@@ -7,7 +7,7 @@ import { userOfClaims } from '../../src/apiserver/authn/claims.js'
 import { userOfFrontProxy } from '../../src/apiserver/authn/front-proxy.js'
 import type { FrontProxySettings, JwtAuthenticator } from '../../src/apiserver/authn/protocol.js'
 import type { Claims } from '../../src/apiserver/ports/crypto.js'
-import { issueCertificate } from '../../src/cluster/drivers/x509.js'
+import { issueCertificate } from '../../src/pki/drivers/x509.js'
 import { until } from '../support/cluster.js'
 import { createFrontWorld, type FrontWorld } from '../support/front-world.js'
 import { pki, serve } from '../support/review-server.js'
@@ -23,15 +23,15 @@ async function whoAmI(world: FrontWorld, token: string): Promise<{ status: numbe
   return { status, user: json?.status?.userInfo }
 }
 
-t.test('an OpenID issuer', async (t) => {
+t.test("OIDC tokens are verified with the issuer's keys", async (t) => {
   const keys = [0, 1].map(() => generateKeyPairSync('rsa', { modulusLength: 2048 }))
   const published = [0]
-  let jwksAsked = 0
+  let jwksFetches = 0
   let issuer = ''
   issuer = await serve(t, ({ url }) => {
     if (url === '/.well-known/openid-configuration') return { issuer, jwks_uri: `${issuer}/keys` }
     if (url !== '/keys') return undefined
-    jwksAsked++
+    jwksFetches++
     return jwks
   })
   const jwk = async (i: number) => ({ ...(await exportJWK(keys[i]?.publicKey as KeyObject)), kid: `k${i}`, alg: 'RS256', use: 'sig' })
@@ -63,24 +63,24 @@ t.test('an OpenID issuer', async (t) => {
   t.match(known, { status: 201, user: { username: 'oidc:jane', groups: ['g:dev', 'system:authenticated'] } })
   t.equal((await whoAmI(world, await sign({ aud: 'other' }))).status, 401, 'another audience')
   t.equal((await whoAmI(world, await sign({ exp: 1 }))).status, 401, 'an expired token')
-  t.equal((await whoAmI(world, await sign({ tenant: 'b' }))).status, 401, 'a claim that must be another')
-  t.equal((await whoAmI(world, await sign({ preferred: undefined }))).status, 401, 'no name')
-  t.equal((await whoAmI(world, await sign({}, 0, 'RS512'))).status, 401, 'a signature that is not taken')
+  t.equal((await whoAmI(world, await sign({ tenant: 'b' }))).status, 401, 'a required claim with the wrong value')
+  t.equal((await whoAmI(world, await sign({ preferred: undefined }))).status, 401, 'no username claim')
+  t.equal((await whoAmI(world, await sign({}, 0, 'RS512'))).status, 401, 'an algorithm that is not allowed')
   const parts = (await sign({})).split('.')
   t.equal((await whoAmI(world, `${parts[0]}.${parts[1]}.${randomBytes(256).toString('base64url')}`)).status, 401, 'a forged signature')
-  const asked = jwksAsked
+  const calls = jwksFetches
   jwks = { keys: [await jwk(0), await jwk(1)] }
   await new Promise((resolve) => setTimeout(resolve, 1_050))
-  t.equal((await whoAmI(world, await sign({}, 1))).status, 201, 'a key that is new at the issuer')
-  t.equal(jwksAsked, asked + 1, 'for which it was asked once')
+  t.equal((await whoAmI(world, await sign({}, 1))).status, 201, 'a key that the issuer has just added')
+  t.equal(jwksFetches, calls + 1, 'the keys were fetched once more')
   const reviewed = await world.request('POST', '/apis/authentication.k8s.io/v1/tokenreviews', {
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', spec: { token: await sign({}) } }),
   })
-  t.match(reviewed.json.status, { authenticated: true, user: { username: 'oidc:jane' } }, 'TokenReview knows it as well')
+  t.match(reviewed.json.status, { authenticated: true, user: { username: 'oidc:jane' } }, 'TokenReview accepts the token too')
 })
 
-t.test('claims become users', async (t) => {
+t.test('claim mappings produce the user', async (t) => {
   const settings: JwtAuthenticator = {
     issuer: { url: 'https://x', audiences: ['c'] },
     claimMappings: { username: { claim: 'email', prefix: '' }, groups: { claim: 'roles', prefix: '' } },
@@ -105,14 +105,14 @@ t.test('claims become users', async (t) => {
   })
 })
 
-t.test('claims become users by expressions', async (t) => {
+t.test('CEL expressions produce and validate the user', async (t) => {
   const issuer = { url: 'https://x', audiences: ['c'] }
   const of = (claims: Claims, given: Omit<JwtAuthenticator, 'issuer' | 'signingAlgorithms'>) =>
     userOfClaims({ ...given, issuer, signingAlgorithms: ['RS256'] })({ aud: 'c', exp: 100, sub: 'jane', ...claims }, 50)
   const username = { expression: "claims.sub + '@x'" }
   const groups = (expression: string) => ({ claimMappings: { username, groups: { expression } } })
   t.same(of({ roles: 'a,b' }, groups("claims.roles.split(',')")), { name: 'jane@x', groups: ['a', 'b'] })
-  t.same(of({ roles: ['a', ''] }, groups('claims.roles')), { name: 'jane@x', groups: ['a'] }, 'what is empty is left out')
+  t.same(of({ roles: ['a', ''] }, groups('claims.roles')), { name: 'jane@x', groups: ['a'] }, 'empty strings are dropped')
   t.same(of({ roles: null }, groups('claims.roles')), { name: 'jane@x', groups: [] })
   t.match(of({ roles: [1] }, groups('claims.roles')), /expression must return a string or a list of strings/)
   t.match(
@@ -153,15 +153,15 @@ t.test('claims become users by expressions', async (t) => {
     expression: "!user.username.startsWith('system:') && !user.groups.exists(g, g.startsWith('system:'))",
     message: 'reserved',
   }
-  const judged = { claimMappings: { username: { claim: 'sub', prefix: '' } }, userValidationRules: [user] }
-  t.match(of({}, judged), { name: 'jane' })
-  t.match(of({ sub: 'system:admin' }, judged), /error evaluating user info validation rule: validation expression .* failed: reserved/)
+  const validated = { claimMappings: { username: { claim: 'sub', prefix: '' } }, userValidationRules: [user] }
+  t.match(of({}, validated), { name: 'jane' })
+  t.match(of({ sub: 'system:admin' }, validated), /error evaluating user info validation rule: validation expression .* failed: reserved/)
 })
 
-t.test('a webhook', async (t) => {
-  let asked = 0
+t.test('the token webhook authenticates bearer tokens', async (t) => {
+  let calls = 0
   const url = await serve(t, (request, body) => {
-    asked++
+    calls++
     const { spec } = JSON.parse(body) as { spec: { token: string; audiences: string[] } }
     t.equal(request.headers.authorization, 'Bearer its-own')
     const user = { username: 'hook', uid: '7', groups: ['h'], extra: { scopes: ['x'] } }
@@ -178,14 +178,14 @@ t.test('a webhook', async (t) => {
     user: { username: 'hook', uid: '7', groups: ['h', 'system:authenticated'], extra: { scopes: ['x'] } },
   })
   t.equal((await whoAmI(world, 'good')).status, 201)
-  t.equal(asked, 1, 'an answer is remembered')
+  t.equal(calls, 1, 'a success is cached')
   t.equal((await whoAmI(world, 'bad')).status, 401)
   t.equal((await whoAmI(world, 'bad')).status, 401)
-  t.equal(asked, 2, 'a refusal too')
-  t.equal((await whoAmI(world, 'elsewhere')).status, 401, 'a token for others')
+  t.equal(calls, 2, 'a rejection is cached too')
+  t.equal((await whoAmI(world, 'elsewhere')).status, 401, 'a token for another audience')
 })
 
-t.test('a front proxy', async (t) => {
+t.test('only an allowed front proxy can set the user by headers', async (t) => {
   const settings: FrontProxySettings = {
     ca: pki.caCertificate,
     allowedNames: ['proxy'],
@@ -196,7 +196,7 @@ t.test('a front proxy', async (t) => {
   }
   const world = await createFrontWorld({ api: { frontProxy: settings } })
   t.teardown(() => world.close())
-  const ask = (pair: { cert: string; key: string }, headers: Record<string, string | string[]>) =>
+  const send = (pair: { cert: string; key: string }, headers: Record<string, string | string[]>) =>
     new Promise<{ status: number; name: string; groups: string[]; extra: unknown }>((resolve, reject) => {
       const request = httpsRequest(
         {
@@ -224,29 +224,29 @@ t.test('a front proxy', async (t) => {
       request.end('{"apiVersion":"authentication.k8s.io/v1","kind":"SelfSubjectReview"}')
     })
   const headers = { 'x-remote-user': 'jane', 'x-remote-group': ['a', 'b'], 'x-remote-extra-acme.com%2fproject': 'p' }
-  t.match(await ask(clientOf('proxy'), headers), {
+  t.match(await send(clientOf('proxy'), headers), {
     status: 201,
     name: 'jane',
     groups: ['a', 'b', 'system:authenticated'],
     extra: { 'acme.com/project': ['p'] },
   })
-  t.match(await ask(clientOf('stranger'), headers), { status: 403 }, 'a name that is not allowed is nobody: anonymous')
-  t.match(await ask(clientOf('proxy'), {}), { status: 403 }, 'a proxy is no user itself')
+  t.match(await send(clientOf('stranger'), headers), { status: 403 }, 'a proxy whose name is not allowed is anonymous')
+  t.match(await send(clientOf('proxy'), {}), { status: 403 }, "a proxy's certificate is not a user")
   const admin = { cert: world.pki.adminCertificate, key: world.pki.adminKey }
-  t.match(await ask(admin, headers), { status: 201, name: 'kubernetes-admin' }, 'headers of anybody else are not believed')
+  t.match(await send(admin, headers), { status: 201, name: 'kubernetes-admin' }, 'headers from an ordinary client are ignored')
   const namesake = clientOf('proxy', world.pki, 'troupe-front-ca')
-  t.match(await ask(namesake, headers), { status: 201, name: 'proxy' }, 'nor those of a user who is called as a proxy is')
-  const spoken = (certificate: Parameters<typeof userOfFrontProxy>[0]['certificate']) =>
+  t.match(await send(namesake, headers), { status: 201, name: 'proxy' }, "even if the client has the proxy's name")
+  const userFor = (certificate: Parameters<typeof userOfFrontProxy>[0]['certificate']) =>
     userOfFrontProxy({ certificate, headers: { 'x-remote-user': 'x' }, values: () => [] }, { ...settings, allowedNames: [] })
   t.match(
-    spoken({ commonName: 'any', organizations: [], fingerprint: '', expiresAt: 0, vouchedFor: 'both' }),
+    userFor({ commonName: 'any', organizations: [], fingerprint: '', expiresAt: 0, signedFor: 'both' }),
     { name: 'x' },
-    'no names: any',
+    'an empty allowedNames allows any name',
   )
-  t.equal(spoken('untrusted'), undefined)
+  t.equal(userFor('untrusted'), undefined)
 })
 
-/** A client's certificate of the front proxies' CA. */
+/** Issues a client certificate, by default from the front-proxy CA. */
 function clientOf(commonName: string, authority = pki, name = 'troupe-elsewhere-ca'): { cert: string; key: string } {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const issuer = new X509Certificate(authority.caCertificate)
@@ -264,7 +264,7 @@ function clientOf(commonName: string, authority = pki, name = 'troupe-elsewhere-
   return { cert, key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() }
 }
 
-t.test('tokens of the old form', async (t) => {
+t.test('a legacy service account token is valid while its Secret holds it', async (t) => {
   const world = await createFrontWorld()
   t.teardown(() => world.close())
   const json = { 'content-type': 'application/json' }
@@ -293,7 +293,7 @@ t.test('tokens of the old form', async (t) => {
   const body = JSON.stringify({ metadata, type: 'kubernetes.io/service-account-token', data })
   t.equal((await world.request('POST', '/api/v1/namespaces/default/secrets', { headers: json, body })).status, 201)
   t.match(await whoAmI(world, token), { status: 201, user: { username: 'system:serviceaccount:default:default', uid } })
-  t.equal((await whoAmI(world, await sign())).status, 401, 'another signature over the same is not the one that is held')
+  t.equal((await whoAmI(world, await sign())).status, 401, 'a token with the same claims but another signature is rejected')
 
   const secret = '/api/v1/namespaces/default/secrets/old'
   const bound = await world.request('POST', '/api/v1/namespaces/default/serviceaccounts/default/token', {
@@ -321,15 +321,15 @@ t.test('tokens of the old form', async (t) => {
       /^the token in secret default\/old for service account default\/default has been marked invalid[.] Use tokens from the TokenRequest API/,
   })
   await label({ 'kubernetes.io/legacy-token-invalid-since': null })
-  for (const one of tokens) t.equal((await whoAmI(world, one)).status, 201, 'it counts again')
+  for (const one of tokens) t.equal((await whoAmI(world, one)).status, 201, 'the token is valid again')
   const tracking = '/api/v1/namespaces/kube-system/configmaps/kube-apiserver-legacy-service-account-token-tracking'
   t.match((await world.request('GET', tracking)).json.data, { since: /^\d{4}-\d\d-\d\d$/ })
 
   await world.request('DELETE', secret)
-  for (const one of tokens) t.equal((await whoAmI(world, one)).status, 401, 'it dies with its Secret')
+  for (const one of tokens) t.equal((await whoAmI(world, one)).status, 401, 'deleting the Secret invalidates the token')
 })
 
-t.test('what is off is off', async (t) => {
+t.test('disabled authenticators reject their credentials', async (t) => {
   const world = await createFrontWorld({ api: { bootstrapTokens: false, anonymous: false, formerIssuers: ['https://old'] } })
   t.teardown(() => world.close())
   const data = Object.fromEntries(

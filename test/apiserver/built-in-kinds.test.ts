@@ -1,6 +1,6 @@
 /**
- * Built-in kinds, answered as kube-apiserver 1.36 does: built-in-kinds.jsonl holds requests and what it said to them, whole objects,
- * messages and warnings, without what is another each time. Requests of one case follow each other.
+ * Compares responses for built-in kinds with those of kube-apiserver 1.36. built-in-kinds.jsonl holds the requests and the recorded
+ * objects, messages and warnings, without volatile fields. The requests of a case run in order.
  */
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -21,7 +21,7 @@ const cases = readFileSync(resolve(import.meta.dirname, '../../../test/apiserver
   .map((line) => JSON.parse(line) as Recorded)
 const volatile = ['uid', 'clusterIP', 'clusterIPs', 'resourceVersion', 'creationTimestamp', 'lastPhaseTransitionTime', 'time']
 
-/** The object as it was recorded: with managedFields where these are what the case is about. */
+/** Strips the volatile fields. managedFields are kept only if the recording has them. */
 function plain(object: Loose, recorded: Loose): Loose {
   const left = recorded?.metadata?.managedFields ? volatile : [...volatile, 'managedFields']
   return JSON.parse(JSON.stringify(object, (name, value) => (left.includes(name) ? undefined : value)))
@@ -33,11 +33,11 @@ for (const { title, steps } of cases)
     t.teardown(() => world.stop())
     for (const { request, answer } of steps) {
       const [method, path, body, patch] = request
-      const { code, body: said, warnings } = await world.ask(method, path, body, patch && patchHeaders(patch))
-      const causes = said.details?.causes?.length
-      const told = { message: said.message?.replace(/in record \([^)]*\)/, 'in record'), ...(causes ? { causes } : {}) }
+      const { code, body: responseBody, warnings } = await world.ask(method, path, body, patch && patchHeaders(patch))
+      const causes = responseBody.details?.causes?.length
+      const failure = { message: responseBody.message?.replace(/in record \([^)]*\)/, 'in record'), ...(causes ? { causes } : {}) }
       t.same(
-        { code, ...(warnings.length > 0 ? { warnings } : {}), ...(code < 300 ? { object: plain(said, answer.object) } : told) },
+        { code, ...(warnings.length > 0 ? { warnings } : {}), ...(code < 300 ? { object: plain(responseBody, answer.object) } : failure) },
         answer,
         `${method} ${path} ${JSON.stringify(body)}`,
       )

@@ -1,4 +1,4 @@
-/** ClusterTrustBundles and PodCertificateRequests: what they demand, in kube-apiserver 1.36's words, and who may write them. */
+/** Validation and authorization of ClusterTrustBundles and PodCertificateRequests, with kube-apiserver 1.36's messages. */
 import t from 'tap'
 import { disabledTables } from '../../src/api/generated/disabled.js'
 import { builtinRegistry } from '../../src/api/registry.js'
@@ -10,7 +10,7 @@ import { createResourceWorld, type Loose, patchHeaders } from '../support/resour
 
 const beta = '/apis/certificates.k8s.io/v1beta1'
 const anna: User = { name: 'anna', groups: ['system:authenticated'] }
-/** Everybody but Anna may everything; she may what is named here. */
+/** Anna has only the permissions in `may`. All other users have every permission. */
 const createWorld = (may: readonly string[] = []) =>
   createResourceWorld({
     registry: builtinRegistry({ apisOn: Object.keys(disabledTables) }),
@@ -18,7 +18,7 @@ const createWorld = (may: readonly string[] = []) =>
     authorize: ({ user, verb, resource, name }) => user.name !== anna.name || may.includes(`${verb} ${resource} ${name}`),
   })
 
-t.test('a ClusterTrustBundle holds certificates that may sign others, and its name tells its signer', async (t) => {
+t.test('a ClusterTrustBundle must hold CA certificates and be named after its signer', async (t) => {
   const world = await createWorld(['attest signers example.com/*'])
   const values = await trustAnchors()
   const path = `${beta}/clustertrustbundles`
@@ -41,13 +41,13 @@ t.test('a ClusterTrustBundle holds certificates that may sign others, and its na
   t.match(
     await update({ metadata: { finalizers: ['example.com/f'] } }),
     { metadata: { finalizers: ['example.com/f'] } },
-    'its owners are no word of it',
+    'changing finalizers needs no attest permission',
   )
   await world.must(201, 'POST', path, { metadata: { name: 'free' }, spec: { trustBundle: values.anchor } }, { user: anna })
   world.stop()
 })
 
-t.test('a PodCertificateRequest shows that it has the key, and is answered once with a certificate for it', async (t) => {
+t.test('a PodCertificateRequest must prove possession of its key, and is issued once, for that key', async (t) => {
   const world = await createWorld(['sign signers example.com/signer'])
   const values = await podCertificates('pod-uid', world.context.clock.now())
   const path = `${beta}/namespaces/default/podcertificaterequests`
@@ -72,8 +72,8 @@ t.test('a PodCertificateRequest shows that it has the key, and is answered once 
   t.same(made.spec, { ...good.spec, pkixPublicKey: null, proofOfPossession: null })
   const changed = await refusals('PodCertificateRequest, changed', world, ['PUT', `${path}/r`], made, values)
   t.strictSame(changed.said, changed.expected)
-  const told = await refusals('PodCertificateRequest, its status', world, ['PUT', `${path}/r/status`], made, values)
-  t.strictSame(told.said, told.expected)
+  const status = await refusals('PodCertificateRequest, its status', world, ['PUT', `${path}/r/status`], made, values)
+  t.strictSame(status.said, status.expected)
 
   const issued = {
     conditions: [{ type: 'Issued', status: 'True', reason: 'R', message: 'm', lastTransitionTime: values.from }],
@@ -87,8 +87,8 @@ t.test('a PodCertificateRequest shows that it has the key, and is answered once 
     code: 422,
     message: /spec\.signerName: Forbidden: User "anna" is not permitted to "sign" for signer "other\.com\/s"$/,
   })
-  const answered = await world.must(200, 'PUT', `${path}/r/status`, { ...made, status: issued }, { user: anna })
-  const later = await refusals('PodCertificateRequest, issued', world, ['PUT', `${path}/r/status`], answered, values)
+  const updated = await world.must(200, 'PUT', `${path}/r/status`, { ...made, status: issued }, { user: anna })
+  const later = await refusals('PodCertificateRequest, issued', world, ['PUT', `${path}/r/status`], updated, values)
   t.strictSame(later.said, later.expected)
   t.same(
     (await world.must(200, 'GET', `${path}?fieldSelector=spec.podName=p,spec.nodeName=n1,spec.signerName=other.com/s`)).items.length,
@@ -97,7 +97,7 @@ t.test('a PodCertificateRequest shows that it has the key, and is answered once 
   world.stop()
 })
 
-t.test('a kubelet asks for certificates in the name of Pods that it runs', async (t) => {
+t.test('a kubelet can request certificates only for its own Pods', async (t) => {
   const world = await createWorld()
   const kubelet: User = { name: 'system:node:n1', groups: ['system:nodes', 'system:authenticated'] }
   const uidOf = async (path: string, object: object): Promise<string> => (await world.must(201, 'POST', path, object)).metadata.uid
@@ -110,30 +110,33 @@ t.test('a kubelet asks for certificates in the name of Pods that it runs', async
   const names = { signerName: 'example.com/signer', podName: 'p', serviceAccountName: 'default', nodeName: 'n1' }
   const good = { ...names, podUID, serviceAccountUID, nodeUID, stubPKCS10Request: request }
   const path = `${beta}/namespaces/default/podcertificaterequests`
-  const said = async (change: object): Promise<string> => {
+  const outcome = async (change: object): Promise<string> => {
     const object = { metadata: { generateName: 'r-' }, spec: { ...good, ...change } }
     const { code, body } = await world.ask('POST', path, object, { user: kubelet })
     return code < 300 ? '' : `${code} ${String(body.message).replace(/^.*is forbidden: /, '')}`
   }
-  t.equal(await said({}), '')
-  t.equal(await said({ nodeName: 'n2' }), '403 PodCertificateRequest.Spec.NodeName="n2", which is not the requesting node "n1"')
+  t.equal(await outcome({}), '')
+  t.equal(await outcome({ nodeName: 'n2' }), '403 PodCertificateRequest.Spec.NodeName="n2", which is not the requesting node "n1"')
   t.match(
-    await said({ nodeUID: 'x' }),
+    await outcome({ nodeUID: 'x' }),
     /^500 PodCertificateRequest for pod "default\/p" names node UID "x", inconsistent with the running node/,
   )
   t.equal(
-    await said({ podName: 'none' }),
+    await outcome({ podName: 'none' }),
     '500 while retrieving pod "default/none" named in the PodCertificateRequest: pod "none" not found',
   )
   t.match(
-    await said({ podUID: 'x' }),
+    await outcome({ podUID: 'x' }),
     /^500 PodCertificateRequest for pod "default\/p" contains pod UID \("x"\) which differs from running pod/,
   )
   t.match(
-    await said({ serviceAccountName: 'x' }),
+    await outcome({ serviceAccountName: 'x' }),
     /^403 .* contains serviceAccountName \("x"\) that differs from running pod \("default"\)$/,
   )
-  t.match(await said({ serviceAccountUID: 'x' }), /^500 .* names service account UID "x", which differs from the running service account/)
+  t.match(
+    await outcome({ serviceAccountUID: 'x' }),
+    /^500 .* names service account UID "x", which differs from the running service account/,
+  )
   const { metadata } = (await world.must(200, 'GET', path)).items[0]
   t.match(
     (await world.ask('DELETE', `${path}/${metadata.name}`, undefined, { user: kubelet })).body.message,

@@ -1,4 +1,4 @@
-/** Custom resources as their definitions have them: what is kept, filled in, refused and shown, and what becomes of both. */
+/** Custom resources: pruning, defaulting, validation, versions and printing, and the life cycle of their CRDs. */
 import t, { type Test } from 'tap'
 import { aggregatedDiscovery } from '../../src/api/discovery/documents.js'
 import { tableOf } from '../../src/apiserver/response/table.js'
@@ -30,14 +30,14 @@ async function worldOf(t: Test, options?: DefinitionOptions): Promise<ResourceWo
   return world
 }
 
-/** What is wrong with a spec: `field: message` of each cause; the spec as stored when nothing is. */
-async function judged(world: ResourceWorld, spec: unknown): Promise<unknown> {
+/** Creates an object with this spec as a dry run. Returns `field: message` for each error, or the resulting spec if it is valid. */
+async function validate(world: ResourceWorld, spec: unknown): Promise<unknown> {
   const { code, body } = await world.ask('POST', `${path}?dryRun=All`, widget('a', spec))
   if (code === 201) return body.spec
   return (body.details?.causes ?? [body]).map((cause: Loose) => `${cause.field}: ${cause.message}`).sort()
 }
 
-t.test('what the schema does not know is pruned, and told to who wants to know', async (t) => {
+t.test('unknown fields are pruned, with warnings or strict errors', async (t) => {
   const world = await worldOf(t, {
     spec: {
       a: text,
@@ -61,7 +61,7 @@ t.test('what the schema does not know is pruned, and told to who wants to know',
   )
 })
 
-t.test('a body must say itself what it is', async (t) => {
+t.test('a body must have the right kind and apiVersion', async (t) => {
   const world = await worldOf(t)
   const { kind: _kind, ...kindless } = widget('a')
   t.match(await world.ask('POST', path, kindless), {
@@ -78,7 +78,7 @@ t.test('a body must say itself what it is', async (t) => {
   })
 })
 
-t.test('defaults are filled in, also for objects from before they were', async (t) => {
+t.test('defaults are applied, also to objects stored before the default existed', async (t) => {
   const world = await worldOf(t, {
     spec: {
       a: text,
@@ -88,14 +88,14 @@ t.test('defaults are filled in, also for objects from before they were', async (
     },
   })
   const made = await world.must(201, 'POST', path, widget('a', { a: null, n: null, d: null }))
-  t.same(made.spec, { n: null, d: 'x', o: { i: 5 } }, 'null stands for nothing where it is not allowed')
+  t.same(made.spec, { n: null, d: 'x', o: { i: 5 } }, 'null means unset in a field that is not nullable')
   const later = definitionOf({ spec: { n: { ...text, nullable: true }, late: { ...text, default: 'now' } } })
   await world.must(200, 'PATCH', named, { spec: later.spec }, merge)
   const read = await world.must(200, 'GET', `${path}/a`)
-  t.same(read.spec, { late: 'now', n: null }, 'as if it were written today')
+  t.same(read.spec, { late: 'now', n: null }, 'a read applies the current schema')
 })
 
-t.test('each keyword of a schema refuses in its own words', async (t) => {
+t.test('each schema keyword has its own error message', async (t) => {
   const world = await worldOf(t, {
     spec: {
       s: { ...text, minLength: 2, maxLength: 4, pattern: '^[a-z]+$' },
@@ -130,22 +130,22 @@ t.test('each keyword of a schema refuses in its own words', async (t) => {
     ],
     [{ not: 7 }, ['<nil>: Invalid value: "": "spec.not" must not validate the schema (not)']],
   ] as const)
-    t.same(await judged(world, spec), wrong, JSON.stringify(spec))
+    t.same(await validate(world, spec), wrong, JSON.stringify(spec))
   const good = { e: 'a', f: '1.2.3.4', i: 'any', s: 'abc', x: 4 }
-  t.same(await judged(world, good), good)
+  t.same(await validate(world, good), good)
 })
 
-t.test('resources within resources have a kind and metadata of their own', async (t) => {
+t.test('embedded resources have their kind and metadata validated', async (t) => {
   const world = await worldOf(t, {
     spec: { t: { type: 'object', 'x-kubernetes-embedded-resource': true, 'x-kubernetes-preserve-unknown-fields': true } },
   })
-  t.same(await judged(world, { t: {} }), ['spec.t.apiVersion: Required value', 'spec.t.kind: Required value'])
+  t.same(await validate(world, { t: {} }), ['spec.t.apiVersion: Required value', 'spec.t.kind: Required value'])
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { labels: { a: 'b' }, odd: 1 }, spec: { any: 1 } }
-  t.same(await judged(world, { t: pod }), { t: { ...pod, metadata: { labels: { a: 'b' } } } })
-  t.match(await judged(world, { t: { ...pod, metadata: { labels: { 'a b': 'c' } } } }), [/^spec.t.metadata.labels: Invalid value: "a b"/])
+  t.same(await validate(world, { t: pod }), { t: { ...pod, metadata: { labels: { a: 'b' } } } })
+  t.match(await validate(world, { t: { ...pod, metadata: { labels: { 'a b': 'c' } } } }), [/^spec.t.metadata.labels: Invalid value: "a b"/])
 })
 
-t.test('sets and maps hold nothing twice', async (t) => {
+t.test('set and map lists reject duplicates', async (t) => {
   const map = {
     type: 'array',
     'x-kubernetes-list-type': 'map',
@@ -153,13 +153,13 @@ t.test('sets and maps hold nothing twice', async (t) => {
     items: objectOf({ k: text }, { required: ['k'] }),
   }
   const world = await worldOf(t, { spec: { set: { type: 'array', 'x-kubernetes-list-type': 'set', items: text }, map } })
-  t.same(await judged(world, { set: ['a', 'a', 'a', 'b'], map: [{ k: 'x' }, { k: 'y' }, { k: 'x' }] }), [
+  t.same(await validate(world, { set: ['a', 'a', 'a', 'b'], map: [{ k: 'x' }, { k: 'y' }, { k: 'x' }] }), [
     'spec.map[2]: Duplicate value: {"k":"x"}',
     'spec.set[1]: Duplicate value: "a"',
   ])
 })
 
-t.test('what has not changed may stay when the schema has become stricter', async (t) => {
+t.test('validation ratcheting allows unchanged values under a stricter schema', async (t) => {
   const items = (v: object) => ({
     type: 'array',
     'x-kubernetes-list-type': 'map',
@@ -189,14 +189,14 @@ t.test('what has not changed may stay when the schema has become stricter', asyn
   await world.must(422, 'PATCH', `${path}/a`, { spec: { l: ['long', 'x'] } }, merge)
 })
 
-t.test('status and scale are doors of their own', async (t) => {
+t.test('the status and scale subresources update only their own fields', async (t) => {
   const scale = { specReplicasPath: '.spec.size', statusReplicasPath: '.status.size', labelSelectorPath: '.status.selector' }
   const world = await worldOf(t, { spec: { size: { type: 'integer' }, a: text }, version: { subresources: { status: {}, scale } } })
   const made = await world.must(201, 'POST', path, widget('a', { size: 1 }, { status: { size: 9 } }))
-  t.notOk('status' in made, 'status is not made with the object')
+  t.notOk('status' in made, 'a create drops the status')
   const change = { metadata: { labels: { a: 'b' } }, spec: { size: 7 }, status: { size: 3, selector: 'a=b' } }
-  const told = await world.must(200, 'PATCH', `${path}/a/status`, change, merge)
-  t.match(told, { metadata: { generation: 1, labels: undefined }, spec: { size: 1 }, status: { size: 3 } })
+  const patched = await world.must(200, 'PATCH', `${path}/a/status`, change, merge)
+  t.match(patched, { metadata: { generation: 1, labels: undefined }, spec: { size: 1 }, status: { size: 3 } })
   await world.must(200, 'PATCH', `${path}/a/status`, { metadata: { labels: { '-': 'not looked at' } } }, merge)
   t.match(await world.must(200, 'GET', `${path}/a/scale`), {
     kind: 'Scale',
@@ -207,7 +207,7 @@ t.test('status and scale are doors of their own', async (t) => {
   const now = await world.must(200, 'GET', `${path}/a`)
   t.match(now, { metadata: { generation: 2 }, spec: { size: 4 } })
   await world.must(200, 'PATCH', `${path}/a/scale`, { spec: { replicas: 4 } }, merge)
-  t.equal((await world.must(200, 'GET', `${path}/a`)).metadata.generation, 2, 'the same size is no change')
+  t.equal((await world.must(200, 'GET', `${path}/a`)).metadata.generation, 2, 'scaling to the same size is a no-op')
   t.same(
     now.metadata.managedFields.map(({ subresource }: Loose) => subresource),
     ['scale', undefined, 'status'],
@@ -223,7 +223,7 @@ t.test('status and scale are doors of their own', async (t) => {
   })
 })
 
-t.test('versions differ in what their schemas know, and are read by all', async (t) => {
+t.test("an object can be read in every served version, pruned by that version's schema", async (t) => {
   const version = (name: string, storage: boolean, properties: object, more = {}) => ({
     name,
     served: true,
@@ -250,11 +250,7 @@ t.test('versions differ in what their schemas know, and are read by all', async 
   await world.must(404, 'GET', `${path}/a`)
   const before = await world.must(200, 'GET', '/apis/example.com/v2/widgets/a')
   const after = await world.must(200, 'PATCH', '/apis/example.com/v2/widgets/a', {}, merge)
-  t.not(
-    after.metadata.resourceVersion,
-    before.metadata.resourceVersion,
-    'a write that changes nothing stores the object in its new version',
-  )
+  t.not(after.metadata.resourceVersion, before.metadata.resourceVersion, 'a no-op write migrates the object to the new storage version')
   t.equal(
     (await world.must(200, 'PATCH', '/apis/example.com/v2/widgets/a', {}, merge)).metadata.resourceVersion,
     after.metadata.resourceVersion,
@@ -265,7 +261,7 @@ t.test('versions differ in what their schemas know, and are read by all', async 
   })
 })
 
-t.test('columns follow JSON paths', async (t) => {
+t.test('printer columns evaluate their JSONPaths', async (t) => {
   const column = (type: string, jsonPath: string) => ({ name: jsonPath, type, jsonPath })
   const additionalPrinterColumns = [
     column('string', '.spec.s'),
@@ -295,7 +291,7 @@ t.test('columns follow JSON paths', async (t) => {
   t.equal(table.columnDefinitions.length, 10)
 })
 
-t.test('fields can be selected by where the definition says so', async (t) => {
+t.test("field selectors support the CRD's selectableFields", async (t) => {
   const selectableFields = [{ jsonPath: '.spec.colour' }, { jsonPath: '.spec.size' }]
   const world = await worldOf(t, { spec: { colour: text, size: { type: 'integer' } }, version: { selectableFields } })
   for (const [name, spec] of [
@@ -315,7 +311,7 @@ t.test('fields can be selected by where the definition says so', async (t) => {
   })
 })
 
-t.test('a name belongs to one definition, until that is gone', async (t) => {
+t.test('a CRD with conflicting names is established only after its rival is deleted', async (t) => {
   const world = await worldOf(t, { names: { shortNames: ['w'] } })
   const rival = definitionOf({ plural: 'wodgets', names: { shortNames: ['w', 'wo'] } })
   await world.must(201, 'POST', definitionsPath, rival)
@@ -331,7 +327,7 @@ t.test('a name belongs to one definition, until that is gone', async (t) => {
   await world.must(200, 'GET', '/apis/example.com/v1/wodgets')
 })
 
-t.test('a definition goes when its last object has gone', async (t) => {
+t.test('a deleted CRD remains until its last object is gone', async (t) => {
   const world = await worldOf(t)
   await world.must(201, 'POST', path, { ...widget('held'), metadata: { name: 'held', finalizers: ['example.com/hold'] } })
   await world.must(201, 'POST', path, widget('free'))
@@ -349,7 +345,7 @@ t.test('a definition goes when its last object has gone', async (t) => {
   await world.must(404, 'GET', path)
 })
 
-t.test('the aggregated discovery names the group of custom kinds, in the order of names', async (t) => {
+t.test('aggregated discovery lists custom groups in name order', async (t) => {
   const world = await worldOf(t, { version: { subresources: { status: {} } } })
   const spec = { ...definitionOf().spec, group: 'a.example.com' } as Loose
   await world.must(201, 'POST', definitionsPath, { ...definitionOf(), metadata: { name: 'widgets.a.example.com' }, spec })
@@ -365,26 +361,26 @@ t.test('the aggregated discovery names the group of custom kinds, in the order o
   ])
 })
 
-t.test('a watch ends when the definition says something else, or is gone', async (t) => {
+t.test("a watch ends when the CRD's spec changes or the CRD is deleted", async (t) => {
   const world = await worldOf(t, { spec: { a: text } })
   const watcher = await world.watch(`${path}?watch=1`)
   await world.must(200, 'PATCH', named, { metadata: { labels: { a: 'b' } } }, merge)
   await world.pass(5_000)
   await world.must(201, 'POST', path, widget('a'))
-  t.match(await watcher.next(), [{ type: 'ADDED' }], 'a label is nothing that a client has seen')
+  t.match(await watcher.next(), [{ type: 'ADDED' }], 'a label change does not end the watch')
   await world.must(200, 'PUT', named, { ...(await world.must(200, 'GET', named)), spec: definitionOf({ spec: { a: text, b: text } }).spec })
   await world.must(201, 'POST', path, widget('b'))
   const later = await world.watch(`${path}?watch=1`)
   await later.next(2)
   t.match(await world.until(watcher.rest()), { events: [{ type: 'ADDED', object: { metadata: { name: 'b' } } }], error: undefined })
   await world.must(201, 'POST', path, widget('c'))
-  t.match(await later.next(), [{ type: 'ADDED' }], 'one that began later goes on')
+  t.match(await later.next(), [{ type: 'ADDED' }], 'a watch started after the change continues')
   await world.must(200, 'DELETE', named)
   const { events, error } = await world.until(later.rest())
   t.same(
     events.map(({ type }) => type),
     ['DELETED', 'DELETED', 'DELETED'],
-    'it sees the objects go',
+    'the watch sees the objects deleted',
   )
   t.equal(error, undefined)
 })

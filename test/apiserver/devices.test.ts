@@ -1,4 +1,4 @@
-/** resource.k8s.io: what is demanded of devices and claims, in kube-apiserver 1.36's words, and who may write what of them. */
+/** Validation and field-level authorization in resource.k8s.io, with kube-apiserver 1.36's messages. */
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import t from 'tap'
@@ -13,16 +13,16 @@ import { createResourceWorld, patchHeaders } from '../support/resource-world.js'
 const registry = () => builtinRegistry({ apisOn: Object.keys(disabledTables) })
 const recorded = sectionsOf(readFileSync(resolve(import.meta.dirname, '../../../test/apiserver/devices.jsonl'), 'utf8'))
 
-t.test('what is wrong with an object is said in upstream’s words', async (t) => {
+t.test("validation errors match upstream's", async (t) => {
   const world = await createResourceWorld({ registry: registry() })
   for (const { section, cases } of recorded) t.strictSame(await saidOf(world.ask, section, cases), cases, section.title)
   world.stop()
 })
 
-t.test('who writes a claim needs rights for admin access, for its allocation, and for what drivers say', async (t) => {
-  let judge: Authorizer['authorize'] = () => ({ allowed: true, reason: '' })
-  const world = await createResourceWorld({ decide: (attributes) => judge(attributes) })
-  judge = createAuthorizer(world.resources.lookup).authorize
+t.test("writing a claim's admin access, allocation or device status needs extra permissions", async (t) => {
+  let authorize: Authorizer['authorize'] = () => ({ allowed: true, reason: '' })
+  const world = await createResourceWorld({ decide: (attributes) => authorize(attributes) })
+  authorize = createAuthorizer(world.resources.lookup).authorize
   const group = '/apis/resource.k8s.io/v1/namespaces/default'
   const claims = `${group}/resourceclaims`
   const rbac = '/apis/rbac.authorization.k8s.io/v1'
@@ -34,18 +34,18 @@ t.test('who writes a claim needs rights for admin access, for its allocation, an
     await world.must(201, 'POST', `${rbac}/clusterrolebindings`, { metadata: { name: verb }, roleRef, subjects })
   }
   const label = (value: string) => ({ metadata: { labels: { 'resource.kubernetes.io/admin-access': value } } })
-  const said = async (method: string, path: string, body: object, user: User): Promise<string> => {
-    const { code, body: answer } = await world.ask(method, path, body, { user, ...(method === 'PATCH' ? patchHeaders('merge') : {}) })
-    return code < 300 ? '' : String(answer.message).replace(/^.*? is invalid: /s, '')
+  const errorOf = async (method: string, path: string, body: object, user: User): Promise<string> => {
+    const { code, body: response } = await world.ask(method, path, body, { user, ...(method === 'PATCH' ? patchHeaders('merge') : {}) })
+    return code < 300 ? '' : String(response.message).replace(/^.*? is invalid: /s, '')
   }
   const writer: User = { name: 'writer', groups: [] }
   const admin = { devices: { requests: [{ name: 'one', exactly: { deviceClassName: 'gpu', adminAccess: true } }] } }
   const needsLabel =
     'spec.devices.requests[0].adminAccess: Forbidden: admin access to devices requires the `resource.kubernetes.io/admin-access: true` label on the containing namespace'
-  t.equal(await said('POST', claims, { metadata: { name: 'a' }, spec: admin }, writer), needsLabel)
-  t.equal(await said('POST', `${group}/resourceclaimtemplates`, { metadata: { name: 'a' }, spec: { spec: admin } }, writer), needsLabel)
+  t.equal(await errorOf('POST', claims, { metadata: { name: 'a' }, spec: admin }, writer), needsLabel)
+  t.equal(await errorOf('POST', `${group}/resourceclaimtemplates`, { metadata: { name: 'a' }, spec: { spec: admin } }, writer), needsLabel)
   await world.must(200, 'PATCH', '/api/v1/namespaces/default', label('true'), patchHeaders('merge'))
-  t.equal(await said('POST', claims, { metadata: { name: 'a' }, spec: admin }, writer), '')
+  t.equal(await errorOf('POST', claims, { metadata: { name: 'a' }, spec: admin }, writer), '')
   await world.must(200, 'PATCH', '/api/v1/namespaces/default', label('false'), patchHeaders('merge'))
 
   const result = { request: 'one', driver: 'gpu.example.com', pool: 'p', device: 'd' }
@@ -53,15 +53,15 @@ t.test('who writes a claim needs rights for admin access, for its allocation, an
   const allocation = (more: object = {}) => ({ status: { allocation: { devices: { results: [{ ...result, ...more }] }, nodeSelector } } })
   const status = `${claims}/a/status`
   t.equal(
-    await said('PATCH', status, allocation(), writer),
+    await errorOf('PATCH', status, allocation(), writer),
     'status.allocation: Forbidden: changing status.allocation or status.reservedFor requires resource="resourceclaims/binding", verb="patch" permission: resourceclaims.resource.k8s.io is forbidden: User "writer" cannot patch resource "resourceclaims/binding" in API group "resource.k8s.io" at the cluster scope',
   )
   await may('writer', 'resourceclaims/binding', 'patch', [])
   t.match(
-    await said('PATCH', status, allocation({ adminAccess: true }), writer),
+    await errorOf('PATCH', status, allocation({ adminAccess: true }), writer),
     /^status.allocation.devices.results\[0\].adminAccess: Forbidden/,
   )
-  t.equal(await said('PATCH', status, allocation(), writer), '')
+  t.equal(await errorOf('PATCH', status, allocation(), writer), '')
 
   const of = (driver: string) => ({ status: { devices: [{ driver, pool: 'p', device: 'd' }] } })
   const driverOn = (node: string): User => ({
@@ -71,19 +71,23 @@ t.test('who writes a claim needs rights for admin access, for its allocation, an
   })
   const needs = (verbs: string, user: string, verb: string): string =>
     `status.devices: Forbidden: changing status.devices requires resource="resourceclaims/driver", verb="[${verbs}]" permission: resourceclaims.resource.k8s.io "gpu.example.com" is forbidden: User "${user}" cannot ${verb} resource "resourceclaims/driver" in API group "resource.k8s.io" in the namespace "default"`
-  t.equal(await said('PATCH', status, of('gpu.example.com'), writer), needs('arbitrary-node:patch', 'writer', 'arbitrary-node:patch'))
+  t.equal(await errorOf('PATCH', status, of('gpu.example.com'), writer), needs('arbitrary-node:patch', 'writer', 'arbitrary-node:patch'))
   const { name } = driverOn('n')
   const both = 'associated-node:patch arbitrary-node:patch'
-  t.equal(await said('PATCH', status, of('gpu.example.com'), driverOn('n')), needs(both, name, 'associated-node:patch'))
+  t.equal(await errorOf('PATCH', status, of('gpu.example.com'), driverOn('n')), needs(both, name, 'associated-node:patch'))
   await may(name, 'resourceclaims/driver', 'associated-node:patch', ['gpu.example.com'])
-  t.match(await said('PATCH', status, of('gpu.example.com'), driverOn('m')), /cannot arbitrary-node:patch/, 'not on its node')
-  t.match(await said('PATCH', status, of('other.example.com'), driverOn('n')), /^\[?status.devices: Forbidden/, 'not its devices')
-  t.equal(await said('PATCH', status, of('gpu.example.com'), driverOn('n')), '')
+  t.match(await errorOf('PATCH', status, of('gpu.example.com'), driverOn('m')), /cannot arbitrary-node:patch/, 'a driver on another node')
+  t.match(
+    await errorOf('PATCH', status, of('other.example.com'), driverOn('n')),
+    /^\[?status.devices: Forbidden/,
+    "another driver's devices",
+  )
+  t.equal(await errorOf('PATCH', status, of('gpu.example.com'), driverOn('n')), '')
 
   await world.must(200, 'PATCH', `${claims}/a`, { metadata: { finalizers: ['a/b'] } }, patchHeaders('merge'))
   await world.must(200, 'DELETE', `${claims}/a`)
   const late = 'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set'
   const users = { status: { reservedFor: [{ resource: 'pods', name: 'p', uid: 'u' }] } }
-  t.equal(await said('PATCH', status, users, writer), `status.reservedFor: Forbidden: ${late}`)
+  t.equal(await errorOf('PATCH', status, users, writer), `status.reservedFor: Forbidden: ${late}`)
   world.stop()
 })

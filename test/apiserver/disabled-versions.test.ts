@@ -1,4 +1,4 @@
-/** API versions that are off by default, when they are on: other forms of kinds that v1 has, over one store. */
+/** API versions that are off by default. When enabled, they serve the same stored objects as v1. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { decodeBody } from '../../src/api/codec/body.js'
@@ -13,13 +13,13 @@ import { createResourceWorld, patchHeaders } from '../support/resource-world.js'
 
 const registry = builtinRegistry({ apisOn: Object.keys(disabledTables) })
 
-t.test('every kind is the same in its versions: there, and there and back', { skip: noReference }, async (t) => {
+t.test('every kind converts between its versions and round-trips', { skip: noReference }, async (t) => {
   const published = (kind: Kind): KubeObject => {
     const file = reference('k8s-1.36', 'api-roundtrip', `${kind.group}.${kind.version}.${kind.kind}.json`) ?? ''
     return decodeBody(readFileSync(file), 'json', { gvk: kind, schema: kind.schema }, registry, 'Strict').object
   }
   const wire = (object: KubeObject, kind: Kind): unknown => JSON.parse(JSON.stringify(toWire(object, kind.schema)))
-  // The files number what they hold by its place in the message, which is another in another version.
+  // The fixtures use each field's protobuf number as its value, and those differ between versions.
   const form = (object: KubeObject, kind: Kind): unknown =>
     JSON.parse(JSON.stringify(wire(object, kind), (_key, value: unknown) => (typeof value === 'number' ? 0 : value)))
   let compared = 0
@@ -40,7 +40,7 @@ t.test('every kind is the same in its versions: there, and there and back', { sk
   t.equal(compared, 18)
 })
 
-t.test('what is made in a beta version is read in v1, and the other way round', async (t) => {
+t.test('an object written in a beta version can be read in v1, and vice versa', async (t) => {
   const world = await createResourceWorld({ registry })
   const [beta, stable] = ['v1beta1', 'v1'].map((version) => `/apis/resource.k8s.io/${version}/namespaces/default/resourceclaims`)
   const watcher = await world.watch(`${beta}?watch=1&resourceVersion=0`)
@@ -85,7 +85,7 @@ t.test('what is made in a beta version is read in v1, and the other way round', 
   world.stop()
 })
 
-t.test('who manages a field is known in every version', async (t) => {
+t.test('field ownership carries across versions', async (t) => {
   const world = await createResourceWorld({ registry })
   const claim = (version: string, requests: object[]) => ({
     apiVersion: `resource.k8s.io/${version}`,
@@ -107,7 +107,7 @@ t.test('who manages a field is known in every version', async (t) => {
   world.stop()
 })
 
-t.test('a version may be the only one of its group that is served', async (t) => {
+t.test('a beta version works when v1 is disabled', async (t) => {
   const world = await createResourceWorld({
     registry: builtinRegistry({ apisOn: ['resource.k8s.io/v1beta1'], apisOff: ['resource.k8s.io/v1'] }),
   })

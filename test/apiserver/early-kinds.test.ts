@@ -1,4 +1,4 @@
-/** Kinds that are in alpha and beta versions only: what they demand, in kube-apiserver 1.36's words, and how they live. */
+/** Kinds that exist only in alpha and beta versions, with kube-apiserver 1.36's validation messages. */
 import t from 'tap'
 import { disabledTables } from '../../src/api/generated/disabled.js'
 import { builtinRegistry } from '../../src/api/registry.js'
@@ -8,7 +8,7 @@ import { createResourceWorld, patchHeaders } from '../support/resource-world.js'
 const createWorld = () => createResourceWorld({ registry: builtinRegistry({ apisOn: Object.keys(disabledTables) }) })
 const merge = patchHeaders('merge')
 
-t.test('a LeaseCandidate says of which versions it is', async (t) => {
+t.test('LeaseCandidates are validated and served in both versions', async (t) => {
   const world = await createWorld()
   const path = '/apis/coordination.k8s.io/v1beta1/namespaces/default/leasecandidates'
   const good = {
@@ -27,7 +27,7 @@ t.test('a LeaseCandidate says of which versions it is', async (t) => {
   world.stop()
 })
 
-t.test('a StorageVersion’s status says what API servers agree on', async (t) => {
+t.test("a StorageVersion's status is validated and written only through the subresource", async (t) => {
   const world = await createWorld()
   const path = '/apis/internal.apiserver.k8s.io/v1alpha1/storageversions'
   const server = { apiServerID: 'a', encodingVersion: 'apps/v1', decodableVersions: ['apps/v1', 'v1beta1'], servedVersions: ['apps/v1'] }
@@ -37,9 +37,9 @@ t.test('a StorageVersion’s status says what API servers agree on', async (t) =
   const fresh = await refusals('StorageVersion', world, ['POST', path], good)
   t.strictSame(fresh.said, fresh.expected)
   const made = await world.must(201, 'POST', path, good)
-  t.same(made.status, {}, 'it is the servers’ to write')
-  const told = await refusals('StorageVersion, its status', world, ['PUT', `${path}/apps.deployments/status`], { ...made, status })
-  t.strictSame(told.said, told.expected)
+  t.same(made.status, {}, 'a create drops the status')
+  const statusUpdate = await refusals('StorageVersion, its status', world, ['PUT', `${path}/apps.deployments/status`], { ...made, status })
+  t.strictSame(statusUpdate.said, statusUpdate.expected)
   await world.must(200, 'PUT', `${path}/apps.deployments/status`, { ...made, status })
   const kept = await world.must(200, 'PATCH', `${path}/apps.deployments`, { status: null, metadata: { labels: { a: 'b' } } }, merge)
   t.match(kept, { metadata: { labels: { a: 'b' } }, status })

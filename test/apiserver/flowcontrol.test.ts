@@ -1,4 +1,4 @@
-/** Flow control: whose turn it is, how many at once, and what a server with priority and fairness shows of it. */
+/** Flow control: FlowSchema matching, seat allocation, fair queuing, max-in-flight, and their metrics and dumps. */
 import { request as httpsRequest } from 'node:https'
 import t from 'tap'
 import type { FlowSchema } from '../../src/api/types/flowcontrol-v1.js'
@@ -10,16 +10,16 @@ import { dealHand, QueueSet, type Queuing, type Refusal, type Release } from '..
 import type { User } from '../../src/apiserver/pipeline/request.js'
 import { requestInfo } from '../../src/apiserver/pipeline/router.js'
 import type { Clock } from '../../src/base/clock.js'
+import { createMetrics } from '../../src/base/metrics.js'
 import { createRandom } from '../../src/base/random.js'
-import type { Reply } from '../../src/http/listener.js'
-import { createMetrics } from '../../src/telemetry/metrics.js'
+import type { HttpResponse } from '../../src/http/listener.js'
 import { until } from '../support/cluster.js'
 import { createFrontWorld, type FrontWorld } from '../support/front-world.js'
 
 t.setTimeout(60_000)
 
-/** A clock that stands until it is moved. */
-function standingClock(): Clock & { move(ms: number): void } {
+/** A clock that advances only through move(). */
+function manualClock(): Clock & { move(ms: number): void } {
   let now = 0
   const timers = new Set<{ at: number; run: () => void }>()
   const after = (delayMs: number, run: () => void) => {
@@ -44,7 +44,7 @@ function standingClock(): Clock & { move(ms: number): void } {
 
 const info = (method: string, path: string) => requestInfo(method, path, new URLSearchParams())
 
-t.test('the schema of a request', async (t) => {
+t.test('requests match the expected FlowSchema and flow', async (t) => {
   const schemas = inOrder(flowControlObjects.filter(({ kind }) => kind === 'FlowSchema') as unknown as FlowSchema[])
   const of = (name: string, groups: string[], method: string, path: string): string => {
     const user: User = { name, groups: [...groups, 'system:authenticated'] }
@@ -77,15 +77,18 @@ t.test('the schema of a request', async (t) => {
     }) as FlowSchema
   const anybody: User = { name: 'x', groups: [] }
   t.notOk(matches(rule({ resources: ['pods'], namespaces: ['*'] }), info('GET', '/api/v1/nodes/n'), anybody))
-  t.notOk(matches(rule({ resources: ['*'], namespaces: ['*'] }), info('GET', '/api/v1/nodes/n'), anybody), 'not cluster-scoped')
+  t.notOk(
+    matches(rule({ resources: ['*'], namespaces: ['*'] }), info('GET', '/api/v1/nodes/n'), anybody),
+    'a rule without clusterScope does not match a cluster-scoped request',
+  )
   t.ok(matches(rule({ resources: ['*'], clusterScope: true }), info('GET', '/api/v1/nodes/n'), anybody))
   t.notOk(
     matches(rule({ resources: ['pods'], namespaces: ['a'] }), info('GET', '/api/v1/namespaces/a/pods/p/status'), anybody),
-    'not its subresource',
+    'a rule for a resource does not match its subresource',
   )
 })
 
-t.test('seats are shared out', async (t) => {
+t.test('seats are divided by shares and lent by demand', async (t) => {
   const level = (name: string, shares: number, lendablePercent = 0, borrowingLimitPercent?: number) => ({
     apiVersion: 'flowcontrol.apiserver.k8s.io/v1' as const,
     kind: 'PriorityLevelConfiguration' as const,
@@ -107,12 +110,12 @@ t.test('seats are shared out', async (t) => {
   })
   const at = (demand: Record<string, number>) => Object.fromEntries(currentLimits(limits, new Map(Object.entries(demand)), 100))
   const loaded = at({ a: 90, b: 0, c: 0 })
-  t.ok((loaded.a ?? 0) >= 50 && loaded.b === 30 && (loaded.c ?? 0) >= 6, 'what others lend goes to who wants it, but not what they keep')
-  t.same(at({ a: 100, b: 100, c: 100 }), { a: 10, b: 30, c: 60 }, 'when all want much everybody has its own')
-  t.ok(Object.values(loaded).reduce((x, y) => x + y) <= 102, 'no more than there are, but for rounding')
+  t.ok((loaded.a ?? 0) >= 50 && loaded.b === 30 && (loaded.c ?? 0) >= 6, 'a busy level borrows only the lendable seats')
+  t.same(at({ a: 100, b: 100, c: 100 }), { a: 10, b: 30, c: 60 }, 'under full load each level gets its nominal seats')
+  t.ok(Object.values(loaded).reduce((x, y) => x + y) <= 102, 'the total is within rounding of the limit')
 })
 
-t.test('hands are dealt without a card twice', async (t) => {
+t.test('a dealt hand has no duplicate cards', async (t) => {
   const seed = process.env['TROUPE_SEED'] ?? '1'
   const random = createRandom(seed)
   for (let i = 0; i < 200; i++) {
@@ -141,8 +144,8 @@ const leave = ({ seat }: { seat?: Release | Refusal }) => {
   seat()
 }
 
-t.test('flows take turns', async (t) => {
-  const clock = standingClock()
+t.test('a flooding flow does not starve another', async (t) => {
+  const clock = manualClock()
   const set = new QueueSet(clock, 1, { ...queuing, queueLengthLimit: 10 })
   const first = enter(set, 'flood', 0n)
   const floods = Array.from({ length: 6 }, () => enter(set, 'flood', 0n))
@@ -151,17 +154,17 @@ t.test('flows take turns', async (t) => {
   clock.move(10)
   leave(first)
   await turn()
-  t.ok(one.seat, 'who came last, of another flow, is next')
+  t.ok(one.seat, "the other flow's request is next, although it arrived last")
   t.notOk(floods[0]?.seat)
   clock.move(10)
   leave(one)
   await turn()
-  t.ok(floods[0]?.seat && !floods[1]?.seat, 'then the others in order, one at a time')
+  t.ok(floods[0]?.seat && !floods[1]?.seat, 'then the flood continues in order, one request at a time')
   t.equal(set.executing, 1)
 })
 
-t.test('bounds, times and cancellations', async (t) => {
-  const clock = standingClock()
+t.test('queues enforce their length, timeout and cancellation', async (t) => {
+  const clock = manualClock()
   const set = new QueueSet(clock, 1, queuing)
   const busy = enter(set, 'a', 0n)
   const abort = new AbortController()
@@ -176,7 +179,7 @@ t.test('bounds, times and cancellations', async (t) => {
   t.same([set.executing, set.waiting], [1, 0])
   leave(busy)
   leave(busy)
-  t.equal(set.executing, 0, 'a seat is given back once')
+  t.equal(set.executing, 0, 'releasing a seat twice frees it once')
   t.same(set.counts, { dispatched: 1, rejected: 1, timedOut: 2, cancelled: 1 })
   const none = new QueueSet(clock, 1, undefined)
   enter(none, 'a', 0n)
@@ -186,33 +189,33 @@ t.test('bounds, times and cancellations', async (t) => {
   const stranded = enter(shrinking, 'a', 3n)
   shrinking.configure(2, { ...queuing, queues: 2 })
   await turn()
-  t.type(stranded.seat, 'function', 'more seats and fewer queues: who waited goes on')
+  t.type(stranded.seat, 'function', 'a waiting request is dispatched after a reconfiguration')
 })
 
-t.test('two bounds alone', async (t) => {
+t.test('max-in-flight limits reads and writes separately', async (t) => {
   const metrics = createMetrics()
   const control = createMaxInFlight({ fairness: false, readsMax: 1, writesMax: 1 }, metrics)
   let open: () => void = () => {}
   const gate = new Promise<void>((resolve) => (open = resolve))
-  const done: Reply = { type: 'whole', status: 200, headers: {}, body: '' }
-  const ask = (method: string, path: string, groups: string[] = []) =>
+  const done: HttpResponse = { type: 'whole', status: 200, headers: {}, body: '' }
+  const send = (method: string, path: string, groups: string[] = []) =>
     control.handle({ incoming: {} as never, info: info(method, path), user: { name: 'x', groups }, headers: {} }, async () => {
       await gate
       return done
     })
-  const read = ask('GET', '/api/v1/nodes/n')
-  t.match(await ask('GET', '/api/v1/nodes/n'), { status: 429, headers: { 'retry-after': '1' }, body: /^Too many requests/ })
-  const write = ask('POST', '/api/v1/namespaces')
-  t.match(await ask('DELETE', '/api/v1/namespaces/x'), { status: 429 })
-  const [master, watch] = [ask('GET', '/api/v1/nodes', ['system:masters']), ask('GET', '/api/v1/watch/nodes')]
+  const read = send('GET', '/api/v1/nodes/n')
+  t.match(await send('GET', '/api/v1/nodes/n'), { status: 429, headers: { 'retry-after': '1' }, body: /^Too many requests/ })
+  const write = send('POST', '/api/v1/namespaces')
+  t.match(await send('DELETE', '/api/v1/namespaces/x'), { status: 429 })
+  const [master, watch] = [send('GET', '/api/v1/nodes', ['system:masters']), send('GET', '/api/v1/watch/nodes')]
   control.gauge()
   t.match(metrics.text(), /apiserver_current_inflight_requests\{request_kind="readOnly"\} 2/)
   open()
   for (const one of [read, write, master, watch]) t.match(await one, { status: 200 })
-  t.match(await ask('GET', '/api/v1/nodes/n'), { status: 200 }, 'there is room again')
+  t.match(await send('GET', '/api/v1/nodes/n'), { status: 200 }, 'requests succeed again after the load')
 })
 
-/** A POST that has begun; end() sends its body. */
+/** Starts a POST whose body is sent only by end(). */
 function slowRequest({ port, pki }: FrontWorld, token: string): { end(): void; readonly status: Promise<number> } {
   const body = '{"metadata":{"name":"slow"}}'
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json', 'content-length': body.length }
@@ -229,7 +232,7 @@ function slowRequest({ port, pki }: FrontWorld, token: string): { end(): void; r
   return { end: () => void request.end(body), status }
 }
 
-t.test('a server with priority and fairness', async (t) => {
+t.test('the server applies priority and fairness and reports it', async (t) => {
   const world = await createFrontWorld({
     api: { flowControl: { fairness: true, readsMax: 400, writesMax: 200 } },
     staticTokens: [{ token: 'jane', user: { name: 'jane', groups: [] } }],
@@ -246,12 +249,12 @@ t.test('a server with priority and fairness', async (t) => {
   const schemas = await list('flowschemas')
   const uid = (items: typeof levels, name: string) => items.find(({ metadata }) => metadata.name === name)?.metadata.uid
   const jane = { as: 'nobody' as const, headers: { authorization: 'Bearer jane' } }
-  const asked = await world.request('GET', '/version', jane)
-  t.equal(asked.headers['x-kubernetes-pf-flowschema-uid'], uid(schemas, 'global-default'))
-  t.equal(asked.headers['x-kubernetes-pf-prioritylevel-uid'], uid(levels, 'global-default'))
+  const version = await world.request('GET', '/version', jane)
+  t.equal(version.headers['x-kubernetes-pf-flowschema-uid'], uid(schemas, 'global-default'))
+  t.equal(version.headers['x-kubernetes-pf-prioritylevel-uid'], uid(levels, 'global-default'))
   t.equal((await world.request('GET', '/api/v1/nodes')).headers['x-kubernetes-pf-flowschema-uid'], uid(schemas, 'exempt'))
 
-  // A level of her own without a single seat to spare: while she waits for one, others go on.
+  // Give jane her own level with a single seat. While it is taken, other users are unaffected.
   const json = { 'content-type': 'application/json' }
   const post = (resource: string, body: object) =>
     world.request('POST', `${path}/${resource}`, { headers: json, body: JSON.stringify(body) })
@@ -272,14 +275,14 @@ t.test('a server with priority and fairness', async (t) => {
     subjects: [{ kind: 'User', apiGroup: 'rbac.authorization.k8s.io', name: 'jane' }],
   }
   await world.request('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', { headers: json, body: JSON.stringify(binding) })
-  // A request whose body does not come holds the seat.
+  // A request that is waiting for its body holds the seat.
   const slow = slowRequest(world, 'jane')
   const refused = await until('she is refused', async () => {
     const answer = await world.request('GET', '/api/v1/namespaces/default/configmaps/none', jane)
     return answer.status === 429 && answer
   })
   t.match(refused, { headers: { 'retry-after': '1', 'x-kubernetes-pf-flowschema-uid': String }, text: /^Too many requests/ })
-  t.equal((await world.request('GET', '/api/v1/nodes')).status, 200, 'nobody else is')
+  t.equal((await world.request('GET', '/api/v1/nodes')).status, 200, 'other users are not rejected')
   slow.end()
   await until(
     'her seat is free again',
@@ -299,10 +302,10 @@ t.test('a server with priority and fairness', async (t) => {
   t.equal((await world.request('GET', '/debug/api_priority_and_fairness/nonsense')).status, 404)
   t.equal((await world.request('GET', '/configz')).status, 200)
   const watch = await world.request('GET', '/api/v1/namespaces/default/configmaps?watch=1&timeoutSeconds=1', jane)
-  t.equal(watch.status, 200, 'a watch gives its seat back when it has begun')
+  t.equal(watch.status, 200, 'a watch succeeds with a single seat')
 })
 
-t.test('a server without priority and fairness has no part of it', async (t) => {
+t.test('with priority and fairness off, there are no APF headers or dumps', async (t) => {
   const world = await createFrontWorld({ api: { flowControl: { fairness: false, readsMax: 400, writesMax: 200 } } })
   t.teardown(() => world.close())
   const { headers } = await world.request('GET', '/api/v1/nodes')
@@ -310,7 +313,7 @@ t.test('a server without priority and fairness has no part of it', async (t) => 
   t.equal((await world.request('GET', '/debug/api_priority_and_fairness/dump_queues')).status, 404)
 })
 
-t.test('a FlowSchema tells whether its priority level is there, whoever controls the flow', async (t) => {
+t.test("a FlowSchema's Dangling condition follows its priority level", async (t) => {
   const world = await createFrontWorld()
   t.teardown(() => world.close())
   const path = '/apis/flowcontrol.apiserver.k8s.io/v1'
@@ -332,7 +335,7 @@ t.test('a FlowSchema tells whether its priority level is there, whoever controls
   await until('it is gone', async () => (await missing())['own'] === 'True')
 })
 
-t.test('a server that stops ends watches and finishes what it works on', async (t) => {
+t.test('at shutdown, watches end and requests in flight complete', async (t) => {
   const world = await createFrontWorld({ staticTokens: [{ token: 'jane', user: { name: 'jane', groups: ['system:masters'] } }] })
   const watch = world.request('GET', '/api/v1/namespaces/default/configmaps?watch=1&timeoutSeconds=60')
   const slow = slowRequest(world, 'jane')
@@ -341,8 +344,8 @@ t.test('a server that stops ends watches and finishes what it works on', async (
     return /verb="WATCH"/.test(text)
   })
   const closed = world.close(5_000)
-  t.equal((await watch).status, 200, 'the watch ends, and is whole')
+  t.equal((await watch).status, 200, 'the watch ends normally')
   slow.end()
   await closed
-  t.match(await slow.status, 201, 'what had begun is answered')
+  t.match(await slow.status, 201, 'the request in flight gets its response')
 })

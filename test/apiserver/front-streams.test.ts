@@ -1,4 +1,4 @@
-/** Connections that are taken over: port-forward in its three forms, exec over SPDY as older kubectl speaks it, and proxies. */
+/** Upgraded and proxied connections: the three port-forward protocols, exec over SPDY, and the proxy subresource. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer as createHttpServer } from 'node:http'
@@ -19,7 +19,7 @@ import { playKubelet } from '../support/played-kubelet.js'
 
 const encoder = new TextEncoder()
 
-/** A web server in a pod: reports what it was asked. */
+/** A web server in a Pod that echoes each request. */
 const web = createHttpServer((request, response) => {
   if (request.url === '/page')
     return void response
@@ -96,7 +96,7 @@ async function start(): Promise<FrontWorld> {
   return world
 }
 
-/** What comes back over a connection to a forwarded port. */
+/** Sends text to a forwarded port and returns the reply. */
 function talk(port: number, text: string): Promise<string> {
   return new Promise((resolve, reject) => {
     let answer = ''
@@ -136,7 +136,7 @@ async function forwarded(kubectl: string, kubeconfig: string, run: (port: number
   })
   await run(port)
   const refused = Number(/127\.0\.0\.1:(\d+) -> 81/.exec(stdout)?.[1])
-  // kubectl closes what it cannot forward without reading it, which the other side may see as a reset.
+  // kubectl closes a connection that it cannot forward without reading it, so the client may see a reset.
   await talk(refused, 'x').catch(() => {})
   const ended = once(child, 'close')
   child.kill()
@@ -144,15 +144,22 @@ async function forwarded(kubectl: string, kubeconfig: string, run: (port: number
   return stderr
 }
 
-t.test('the dictionary is the one that clients have', async (t) => {
+t.test("the SPDY dictionary matches the clients'", async (t) => {
   t.equal(spdyDictionary.length, 1423)
   const compression = createHeaderCompression(spdyDictionary)
   const packed = await compression.compress(encoder.encode('content-type'))
-  t.strictSame([...packed.subarray(2, 6)], [0xe3, 0xc6, 0xa7, 0xc2], 'its checksum is in every first frame')
+  t.strictSame([...packed.subarray(2, 6)], [0xe3, 0xc6, 0xa7, 0xc2], "the first compressed frame has the dictionary's checksum")
   compression.close()
 })
 
-t.test('streams', { skip: noKubectl() }, async (t) => {
+t.test('SPDY headers stop being inflated at their limit', async (t) => {
+  const [sender, receiver] = [createHeaderCompression(spdyDictionary), createHeaderCompression(spdyDictionary)]
+  t.teardown(() => [sender, receiver].map((one) => one.close()))
+  t.equal((await receiver.decompress(await sender.compress(new Uint8Array(1000)), 1000)).length, 1000)
+  await t.rejects(receiver.decompress(await sender.compress(new Uint8Array(1 << 24)), 1000), /larger than 1000 bytes/)
+})
+
+t.test('port-forward and exec', { skip: noKubectl() }, async (t) => {
   const world = await start()
   t.teardown(() => world.close())
 
@@ -165,7 +172,7 @@ t.test('streams', { skip: noKubectl() }, async (t) => {
     t.match(stderr, /error forwarding port 81 to pod p: connection refused/)
   })
 
-  t.test('kubectl speaks SPDY when WebSockets are turned off', async (t) => {
+  t.test('kubectl uses SPDY when WebSockets are turned off', async (t) => {
     for (const name of ['KUBECTL_REMOTE_COMMAND_WEBSOCKETS', 'KUBECTL_PORT_FORWARD_WEBSOCKETS']) {
       process.env[name] = 'false'
       t.teardown(() => delete process.env[name])
@@ -206,7 +213,7 @@ t.test('streams', { skip: noKubectl() }, async (t) => {
     const forward = new PortForward(config)
     const input = new PassThrough()
     let output = ''
-    const answered = new Promise<void>((resolve) => {
+    const echoed = new Promise<void>((resolve) => {
       const sink = new Writable({
         write(chunk: Buffer, _encoding, done) {
           output += chunk.toString()
@@ -219,7 +226,7 @@ t.test('streams', { skip: noKubectl() }, async (t) => {
         t.teardown(() => (socket as { close(): void }).close())
       })
     })
-    await answered
+    await echoed
     t.equal(output, 'PING')
   })
 })
@@ -251,14 +258,14 @@ t.test('proxies', async (t) => {
     t.match(await world.request('HEAD', `${pods}/http:p:8080/proxy/`), { status: 200, text: '' })
   })
 
-  t.test('what is no HTTP is not handed on', async (t) => {
+  t.test('a malformed response causes a 503', async (t) => {
     t.match(await world.request('GET', `${pods}/p:8081/proxy/`), {
       status: 503,
-      json: { message: 'error trying to reach service: Cannot read the response: a header is malformed' },
+      json: { message: /^error trying to reach service: Cannot read the response: Parse Error: .*header/i },
     })
   })
 
-  t.test('redirects and links lead through the proxy', async (t) => {
+  t.test('redirects and links are rewritten to go through the proxy', async (t) => {
     const bare = await world.request('GET', `${pods}/p:8080/proxy?x=1`)
     t.match(bare, { status: 301, headers: { location: `${pods}/p:8080/proxy/?x=1` } })
     t.match(await world.request('GET', `${pods}/p:8080/proxy/away`), { status: 302, headers: { location: `${pods}/p:8080/proxy/page` } })
@@ -269,7 +276,7 @@ t.test('proxies', async (t) => {
     )
   })
 
-  t.test('a service leads to one of its pods', async (t) => {
+  t.test('a Service proxy reaches one of its Pods', async (t) => {
     const services = '/api/v1/namespaces/default/services'
     t.equal((await post(services, { metadata: { name: 's' }, spec: { ports: [{ name: 'web', port: 80, targetPort: 8080 }] } })).status, 201)
     t.match((await world.request('GET', `${services}/s:web/proxy/`)).json, {
@@ -294,7 +301,7 @@ t.test('proxies', async (t) => {
     t.match((await world.request('GET', `${pods}/p:81/proxy/`)).json, { code: 503, message: /^error trying to reach service: / })
   })
 
-  t.test('an upgrade is handed through, and ends with its client', async (t) => {
+  t.test('an upgrade is proxied, and closes when its client does', async (t) => {
     const answer = await new Promise<string>((resolve, reject) => {
       const request = https.request({
         host: '127.0.0.1',

@@ -1,4 +1,7 @@
-/** Paths, forms, rules and tokens: what the front half decides without a socket. */
+/**
+ * Unit tests of the API server's request pipeline, without sockets: path parsing, content negotiation, RBAC, impersonation and health
+ * checks.
+ */
 import t from 'tap'
 import type { KubeObject } from '../../src/api/meta/object.js'
 import { ApiError } from '../../src/api/meta/status.js'
@@ -14,10 +17,11 @@ import { deadlineOf } from '../../src/apiserver/pipeline/deadline.js'
 import type { User } from '../../src/apiserver/pipeline/request.js'
 import { requestInfo, resolve } from '../../src/apiserver/pipeline/router.js'
 import { negotiate } from '../../src/apiserver/response/negotiation.js'
-import { healthAnswer } from '../../src/apiserver/routes/health.js'
+import { serveHealth } from '../../src/apiserver/routes/health.js'
 import { serverChecks } from '../../src/apiserver/routes/server-checks.js'
 import type { Change, Lookup } from '../../src/apiserver/watch-cache/lookup.js'
-import { controllerNames } from '../../src/cluster/topology.js'
+import { controllerAccounts } from '../../src/cluster/topology/controllers.js'
+import { controllerNames } from '../../src/controllers/catalog.js'
 
 const registry = builtinRegistry()
 const none = new URLSearchParams()
@@ -33,7 +37,7 @@ function statusOf(run: () => unknown): ApiError['status'] | undefined {
   }
 }
 
-t.test('requestInfo() reads verb, resource and name off the path', async (t) => {
+t.test('requestInfo() parses the verb, resource and name from the path', async (t) => {
   const of = (method: string, url: string) => {
     const [path = '', query = ''] = url.split('?')
     const { type, verb, group, version, resource, subresource, namespace, name, rest } = requestInfo(
@@ -43,7 +47,7 @@ t.test('requestInfo() reads verb, resource and name off the path', async (t) => 
     )
     return type === 'path' ? `${verb} ${path}` : [verb, `${group}/${version}`, resource, subresource, namespace, name, rest].join('|')
   }
-  // The table of upstream's requestinfo_test.go, and what it leaves out.
+  // The cases of upstream's requestinfo_test.go, and some more.
   const cases: [string, string, string][] = [
     ['GET', '/api/v1/namespaces', 'list|/v1|namespaces||||'],
     ['GET', '/api/v1/namespaces/other', 'get|/v1|namespaces||other|other|'],
@@ -71,7 +75,7 @@ t.test('requestInfo() reads verb, resource and name off the path', async (t) => 
   for (const [method, url, expected] of cases) t.equal(of(method, url), expected, `${method} ${url}`)
 })
 
-t.test('resolve() finds the kind, and refuses what it does not have', async (t) => {
+t.test('resolve() finds the kind, and rejects unknown paths and unsupported methods', async (t) => {
   const at = (method: string, path: string) => {
     const target = resolve(requestInfo(method, path, none), method, registry)
     if (!target) return 'nowhere'
@@ -114,7 +118,7 @@ t.test('resolve() finds the kind, and refuses what it does not have', async (t) 
     )
 })
 
-t.test('negotiate() takes the first clause that can be served', async (t) => {
+t.test('negotiate() picks the first Accept clause that can be served', async (t) => {
   const of = (accept: string, { pretty = null as string | null, agent = '', table = true, watch = false, builtIn = true } = {}) =>
     negotiate({ accept, 'user-agent': agent }, pretty, { table, watch, builtIn })
   const table = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json;as=Table;v=v1beta1;g=meta.k8s.io,application/json'
@@ -137,8 +141,8 @@ t.test('negotiate() takes the first clause that can be served', async (t) => {
     },
   )
   t.strictSame(of(table).transform, { as: 'Table', version: 'v1' })
-  t.equal(of(table, { table: false }).transform, undefined, 'a kind without a table falls to the plain clause')
-  t.equal(of('application/json;q=0.1, application/yaml').format, 'yaml', 'quality comes before order')
+  t.equal(of(table, { table: false }).transform, undefined, 'a kind without a table falls back to the plain clause')
+  t.equal(of('application/json;q=0.1, application/yaml').format, 'yaml', 'the q value takes precedence over the order')
   t.equal(of('application/json; charset=utf-8').format, 'json')
   t.equal(of('application/json', { agent: 'curl/8' }).pretty, true)
   t.equal(of('application/json', { agent: 'curl/8', pretty: 'false' }).pretty, false)
@@ -195,13 +199,20 @@ t.test('ruleAllows() and uncovered()', async (t) => {
   const paths = { verbs: ['get'], nonResourceURLs: ['/healthz', '/apis/*'] }
   t.ok(ruleAllows(paths, { user, verb: 'get', path: '/apis/x/y' }))
   t.notOk(ruleAllows(paths, { user, verb: 'get', path: '/healthz/ping' }))
-  t.notOk(ruleAllows(rule(['*'], { verbs: ['*'] }), { user, verb: 'get', path: '/healthz' }), 'a resource rule says nothing of paths')
+  t.notOk(
+    ruleAllows(rule(['*'], { verbs: ['*'] }), { user, verb: 'get', path: '/healthz' }),
+    'a resource rule does not match non-resource URLs',
+  )
   t.strictSame(uncovered([rule(['*'])], [rule(['a', 'b/c'])]), [])
-  t.strictSame(uncovered([rule(['a'], { resourceNames: ['x'] })], [rule(['a'])]), [rule(['a'])], 'one name does not cover all')
+  t.strictSame(
+    uncovered([rule(['a'], { resourceNames: ['x'] })], [rule(['a'])]),
+    [rule(['a'])],
+    'a rule for one name does not cover all names',
+  )
   t.strictSame(compactRules(uncovered([], [rule(['a'], { verbs: ['get', 'list'] })])), [rule(['a'], { verbs: ['get', 'list'] })])
 })
 
-/** A Lookup over these objects, which can be changed. */
+/** A Lookup over these objects. put() adds an object and notifies the subscribers. */
 function lookupOf(objects: KubeObject[]): Lookup & { put(object: KubeObject): void } {
   const plural = (kind: string) => `${kind.toLowerCase()}s`
   const listeners: ((change: Change) => void)[] = []
@@ -236,12 +247,12 @@ const pods = (verb: string, namespace: string, more = {}) => ({
   resource: { group: '', version: 'v1', resource: 'pods', subresource: '', namespace, name: '', ...more },
 })
 
-t.test('the authorizer answers by the roles bound to the user', async (t) => {
+t.test('the authorizer decides by the roles bound to the user', async (t) => {
   const lookup = lookupOf(policyObjects())
   const authorizer = createAuthorizer(lookup)
   const bob: User = { name: 'bob', groups: ['system:authenticated'] }
   t.notOk(authorizer.authorize({ user: bob, ...pods('list', 'n') }).allowed)
-  t.ok(authorizer.authorize({ user: bob, verb: 'get', path: '/apis' }).allowed, 'everybody who is known may discover')
+  t.ok(authorizer.authorize({ user: bob, verb: 'get', path: '/apis' }).allowed, 'every authenticated user may use discovery')
   t.notOk(
     authorizer.authorize({ user: { name: 'system:anonymous', groups: ['system:unauthenticated'] }, verb: 'get', path: '/apis' }).allowed,
   )
@@ -251,14 +262,14 @@ t.test('the authorizer answers by the roles bound to the user', async (t) => {
   t.strictSame(
     authorizer.authorize({ user: bob, ...pods('list', 'n') }),
     { allowed: true, reason: 'RBAC: allowed by RoleBinding "bobs/n" of ClusterRole "view" to User "bob"' },
-    'a change counts at once; view is put together from what it selects',
+    'a new binding applies at once, and view includes its aggregated roles',
   )
   t.notOk(authorizer.authorize({ user: bob, ...pods('list', 'other') }).allowed)
   t.notOk(authorizer.authorize({ user: bob, ...pods('delete', 'n') }).allowed)
 
   lookup.put(binding('accounts', { kind: 'ServiceAccount', name: 'sa', namespace: 'a' }, 'admin'))
   const sa: User = { name: 'system:serviceaccount:a:sa', groups: [] }
-  t.ok(authorizer.authorize({ user: sa, ...pods('delete', 'b') }).allowed, 'admin holds edit, which holds view')
+  t.ok(authorizer.authorize({ user: sa, ...pods('delete', 'b') }).allowed, 'admin includes edit, which includes view')
   t.ok(authorizer.authorize({ user: sa, ...pods('get', 'b', { subresource: 'log' }) }).allowed)
 
   lookup.put(binding('broken', { kind: 'Group', name: 'g' }, 'missing'))
@@ -267,21 +278,21 @@ t.test('the authorizer answers by the roles bound to the user', async (t) => {
   t.ok(
     authorizer.authorize({ user: { name: 'system:node:n1', groups: ['system:nodes'] }, ...pods('create', 'n', { subresource: '' }) })
       .allowed,
-    'a node holds system:node',
+    'a node has the permissions of system:node',
   )
 })
 
-t.test('every controller of the cluster has a service account that bootstrap roles are bound to', async (t) => {
+t.test('every controller has a service account with bootstrap roles bound to it', async (t) => {
   const authorizer = createAuthorizer(lookupOf(policyObjects()))
   for (const name of controllerNames) {
-    const user = userOfSender({ role: 'controller', name, incarnation: 1 })
+    const user = userOfSender({ role: 'controller', name, incarnation: 1 }, controllerAccounts)
     const rules = authorizer.rulesFor(user, '').filter(({ resources }) => resources && !resources.some((one) => /^selfsubject/.test(one)))
     t.ok(rules.length > 0, `${name} is ${user.name}`)
   }
-  t.match(userOfSender({ role: 'scheduler', name: 'scheduler', incarnation: 3 }), { name: 'system:kube-scheduler' })
+  t.match(userOfSender({ role: 'scheduler', name: 'scheduler', incarnation: 3 }, controllerAccounts), { name: 'system:kube-scheduler' })
 })
 
-t.test("forbidden texts are upstream's", async (t) => {
+t.test("Forbidden messages match upstream's", async (t) => {
   const user = { name: 'bob', groups: [] }
   t.equal(
     forbiddenRequest({ user, ...pods('get', 'n', { name: 'x', subresource: 'log' }) }, '').message,
@@ -297,7 +308,7 @@ t.test("forbidden texts are upstream's", async (t) => {
   })
 })
 
-t.test('nobody grants what they do not hold', async (t) => {
+t.test('users cannot grant permissions that they do not hold', async (t) => {
   const lookup = lookupOf([...policyObjects(), binding('bobs', { kind: 'User', name: 'bob' }, 'view', 'n')])
   const check = createEscalationCheck(createAuthorizer(lookup), lookup)
   const bob: User = { name: 'bob', groups: ['system:authenticated'] }
@@ -325,7 +336,7 @@ t.test('nobody grants what they do not hold', async (t) => {
   )
 })
 
-t.test('impersonation is allowed name by name', async (t) => {
+t.test('impersonation is authorized for each user and group name', async (t) => {
   const objects = policyObjects()
   const role: KubeObject = {
     apiVersion: `${rbac}/v1`,
@@ -353,7 +364,7 @@ t.test('impersonation is allowed name by name', async (t) => {
       code: 403,
       message: 'users "root" is forbidden: User "bob" cannot impersonate resource "users" in API group "" at the cluster scope',
     },
-    'the way that last went well is tried first',
+    'the mode that last succeeded is tried first',
   )
   t.match(refusal({ 'impersonate-user': 'eve', 'impersonate-group': 'dev|ops' }), { code: 403, message: /^groups "ops" is forbidden/ })
   t.match(refusal({ 'impersonate-group': 'dev' }), {
@@ -373,10 +384,10 @@ t.test('impersonation is allowed name by name', async (t) => {
     'example.org/key': ['v', 'w'],
   })
   const masters = as({ 'impersonate-user': 'u', 'impersonate-group': 'system:masters' }, admin)
-  t.match(masters, { user: { groups: ['system:masters'] }, constraint: undefined }, 'only the legacy mode lets anybody become a master')
+  t.match(masters, { user: { groups: ['system:masters'] }, constraint: undefined }, 'only the legacy mode can impersonate system:masters')
 })
 
-t.test('impersonation may be allowed for some requests only', async (t) => {
+t.test('impersonation can be limited to certain requests', async (t) => {
   const role: KubeObject = {
     apiVersion: `${rbac}/v1`,
     kind: 'ClusterRole',
@@ -415,7 +426,7 @@ function impersonationBy(lookup: Parameters<typeof createAuthorizer>[0]) {
   return { as }
 }
 
-t.test('health answers as upstream does', async (t) => {
+t.test("the health endpoints respond as upstream's do", async (t) => {
   const checks = [
     { name: 'ping', of: ['livez'], check: () => {} },
     {
@@ -428,7 +439,7 @@ t.test('health answers as upstream does', async (t) => {
   ] as const
   const at = async (url: string) => {
     const [path = '', query = ''] = url.split('?')
-    const answer = await healthAnswer(path, new URLSearchParams(query), checks)
+    const answer = await serveHealth(path, new URLSearchParams(query), checks)
     return answer?.type === 'bytes' ? [answer.code, new TextDecoder().decode(answer.body)] : []
   }
   t.strictSame(await at('/livez'), [500, '[+]ping ok\n[-]poststarthook/x failed: reason withheld\nlivez check failed\n'])
@@ -444,8 +455,8 @@ t.test('health answers as upstream does', async (t) => {
   let now = 0
   const readiness = { isReady: false, checkOpen: () => {} }
   const own = serverChecks({ refresh: async () => {} }, readiness, { monotonic: () => now }, 1000)
-  const codeAt = async (path: string) => ((await healthAnswer(path, new URLSearchParams(), own)) as { code: number }).code
-  t.same([await codeAt('/livez'), await codeAt('/readyz')], [200, 500], 'it lives while it may still start')
+  const codeAt = async (path: string) => ((await serveHealth(path, new URLSearchParams(), own)) as { code: number }).code
+  t.same([await codeAt('/livez'), await codeAt('/readyz')], [200, 500], 'the server is live but not ready during the startup grace period')
   now = 1000
   t.equal(await codeAt('/livez'), 500)
 })

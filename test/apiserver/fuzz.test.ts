@@ -1,10 +1,10 @@
 /**
- * The API server under requests that nobody in their senses would send: each is answered, in time, and none by an accident.
- * TROUPE_SEED repeats a run, TROUPE_FUZZ_RUNS makes it longer (default 400 requests).
+ * Fuzzes the API server with malformed requests. Each must get a response in time, without an internal error being logged. TROUPE_SEED
+ * repeats a run, and TROUPE_FUZZ_RUNS sets the number of requests (default: 400).
  */
 import fc from 'fast-check'
 import t from 'tap'
-import type { Incoming, Reply } from '../../src/http/listener.js'
+import type { HttpRequest, HttpResponse } from '../../src/http/listener.js'
 import { definitionOf, definitionsPath } from '../support/definitions.js'
 import { createFrontWorld, type FrontWorld } from '../support/front-world.js'
 import { type FuzzRequest, fuzzRequests, widgetDefinition } from './fuzz/requests.js'
@@ -13,11 +13,11 @@ t.setTimeout(600_000)
 
 const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 const runs = Number(process.env['TROUPE_FUZZ_RUNS'] ?? 400)
-/** Far more than any request takes, however slow the machine. */
+/** Far longer than any request takes, even on a slow machine. */
 const hangsMs = 20_000
 const admin = { name: 'system:admin', groups: ['system:masters', 'system:authenticated'] }
 
-function incomingOf({ method, url, headers, body }: FuzzRequest): Incoming & { readonly abort: () => void } {
+function toHttpRequest({ method, url, headers, body }: FuzzRequest): HttpRequest & { readonly abort: () => void } {
   const closing = new AbortController()
   const bytes = new TextEncoder().encode(body)
   return {
@@ -36,8 +36,8 @@ function incomingOf({ method, url, headers, body }: FuzzRequest): Incoming & { r
   }
 }
 
-async function answerOf(world: FrontWorld, request: FuzzRequest): Promise<Reply> {
-  const incoming = incomingOf(request)
+async function send(world: FrontWorld, request: FuzzRequest): Promise<HttpResponse> {
+  const incoming = toHttpRequest(request)
   let timer: ReturnType<typeof setTimeout> | undefined
   const late = new Promise<never>((_resolve, reject) => {
     timer = setTimeout(() => reject(new Error('no answer')), hangsMs)
@@ -46,12 +46,12 @@ async function answerOf(world: FrontWorld, request: FuzzRequest): Promise<Reply>
     return await Promise.race([world.pipeline.serveAs(admin, incoming), late])
   } finally {
     clearTimeout(timer)
-    // What streams is not read: only that it began matters.
+    // A streamed body is not read. It is enough that the response started.
     incoming.abort()
   }
 }
 
-t.test('whatever is asked, there is an answer and no accident', async (t) => {
+t.test('every request gets a response, and none causes an unexpected error', async (t) => {
   const world = await createFrontWorld()
   t.teardown(() => world.close())
   t.comment(`TROUPE_SEED=${seed} TROUPE_FUZZ_RUNS=${runs}`)
@@ -62,10 +62,10 @@ t.test('whatever is asked, there is an answer and no accident', async (t) => {
   t.equal(status, 201)
   await fc.assert(
     fc.asyncProperty(fuzzRequests, async (request) => {
-      const reply = await answerOf(world, request)
-      const accident = world.logs.splice(0).find(({ level }) => level === 'error')
-      if (accident) throw new Error(`${accident.message}: ${JSON.stringify(accident)}`)
-      if (reply.type === 'cut') throw new Error('cut off')
+      const response = await send(world, request)
+      const logged = world.logs.splice(0).find(({ level }) => level === 'error')
+      if (logged) throw new Error(`${logged.message}: ${JSON.stringify(logged)}`)
+      if (response.type === 'cut') throw new Error('cut off')
     }),
     { seed, numRuns: runs },
   )

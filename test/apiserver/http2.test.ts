@@ -5,18 +5,18 @@ import { connect as connectTls } from 'node:tls'
 import { type Test, test } from 'tap'
 import { warningHeaders } from '../../src/apiserver/pipeline/warnings.js'
 import { Feed, later, over } from '../../src/base/feed.js'
-import { createPki } from '../../src/cluster/drivers/pki.js'
+import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { httpListener } from '../../src/http/drivers/http.js'
-import type { Incoming, Listening, ListenOptions, Reply } from '../../src/http/listener.js'
+import type { HttpRequest, HttpResponse, Listening, ListenOptions } from '../../src/http/listener.js'
 
 const pki = createPki({ clusterName: 'x', dnsNames: [], ipAddresses: ['127.0.0.1'] })
 
-interface Stage {
+interface Fixture {
   readonly session: ClientHttp2Session
   readonly listening: Listening
 }
 
-async function listen(t: Test, serve: ListenOptions['serve'], more: Partial<ListenOptions> = {}): Promise<Stage> {
+async function listen(t: Test, serve: ListenOptions['serve'], more: Partial<ListenOptions> = {}): Promise<Fixture> {
   const { serverCertificate: certificate, serverKey: key, caCertificate: clientCa } = pki
   const listening = await httpListener.listen({ host: '127.0.0.1', port: 0, certificate, key, clientCa, serve, ...more })
   const session = connect(`https://127.0.0.1:${listening.port}`, { ca: clientCa })
@@ -28,18 +28,18 @@ async function listen(t: Test, serve: ListenOptions['serve'], more: Partial<List
   return { session, listening }
 }
 
-interface Asked {
+interface Received {
   readonly head: Readonly<Record<string, unknown>>
   readonly body: Buffer
 }
 
-function ask(session: ClientHttp2Session, headers: OutgoingHttpHeaders, body?: Uint8Array): Promise<Asked> {
+function send(session: ClientHttp2Session, headers: OutgoingHttpHeaders, body?: Uint8Array): Promise<Received> {
   const stream = session.request(headers, { endStream: body === undefined })
   if (body) stream.end(body)
-  return answerTo(stream)
+  return receive(stream)
 }
 
-async function answerTo(stream: ClientHttp2Stream): Promise<Asked> {
+async function receive(stream: ClientHttp2Stream): Promise<Received> {
   let head = {}
   stream.on('response', (headers) => {
     head = headers
@@ -49,35 +49,35 @@ async function answerTo(stream: ClientHttp2Stream): Promise<Asked> {
   return { head, body: Buffer.concat(chunks) }
 }
 
-const whole = (body: string | Uint8Array, headers = {}): Reply => ({ type: 'whole', status: 200, headers, body })
+const whole = (body: string | Uint8Array, headers = {}): HttpResponse => ({ type: 'whole', status: 200, headers, body })
 
-test('requests and answers of any size, many at a time', async (t) => {
-  const seen: Incoming[] = []
+test('concurrent requests and responses of any size are transferred intact', async (t) => {
+  const seen: HttpRequest[] = []
   const { session } = await listen(t, async (incoming) => {
     seen.push(incoming)
     return whole(await incoming.body(), { 'X-Twice': ['a', 'b'] })
   })
   const bodies = [0, 1, 20_000, 3_000_000].map((size) => Buffer.alloc(size, 'x'))
-  const asked = { ':method': 'POST', ':path': '/a?b=c', cookie: ['a=1', 'b=2'], 'x-many': ['1', '2'] }
-  const answers = await Promise.all(bodies.map((body) => ask(session, asked, body)))
-  for (const [i, { head, body }] of answers.entries()) {
+  const requestHeaders = { ':method': 'POST', ':path': '/a?b=c', cookie: ['a=1', 'b=2'], 'x-many': ['1', '2'] }
+  const responses = await Promise.all(bodies.map((body) => send(session, requestHeaders, body)))
+  for (const [i, { head, body }] of responses.entries()) {
     t.match(head, { ':status': 200, 'content-length': String(bodies[i]?.length), 'x-twice': 'a, b', date: /GMT$/ })
     t.ok(body.equals(bodies[i] as Buffer))
   }
   t.match(seen[0], { method: 'POST', url: '/a?b=c', headers: { host: /^127/, cookie: 'a=1; b=2', 'x-many': '1, 2' }, remote: /^127/ })
   t.strictSame(seen[0]?.values('x-many'), ['1', '2'])
-  const head = await ask(session, { ':method': 'HEAD', ':path': '/' })
+  const head = await send(session, { ':method': 'HEAD', ':path': '/' })
   t.match([head.head['content-length'], head.body.length], ['0', 0])
 })
 
-test('a body of another length than was told is not taken for the whole', async (t) => {
+test('a body that does not match its Content-Length is an error', async (t) => {
   const { session } = await listen(t, async (incoming) => whole(await incoming.body().catch(() => 'half')))
-  const told = (length: number) => ask(session, { ':method': 'POST', ':path': '/', 'content-length': length }, Buffer.from('12345'))
-  t.match(await told(5), { head: { ':status': 200 } })
-  for (const length of [4, 6]) await t.rejects(told(length), { code: 'ERR_HTTP2_STREAM_ERROR' })
+  const withLength = (length: number) => send(session, { ':method': 'POST', ':path': '/', 'content-length': length }, Buffer.from('12345'))
+  t.match(await withLength(5), { head: { ':status': 200 } })
+  for (const length of [4, 6]) await t.rejects(withLength(length), { code: 'ERR_HTTP2_STREAM_ERROR' })
 })
 
-test('a body that is too large is refused before it has come', async (t) => {
+test('an oversized body is rejected before it is sent', async (t) => {
   const { session } = await listen(t, async (incoming) => {
     const error = await incoming.body().then(
       () => undefined,
@@ -85,13 +85,13 @@ test('a body that is too large is refused before it has come', async (t) => {
     )
     return { type: 'whole', status: error.status.code, headers: {}, body: error.status.reason }
   })
-  const asked = { ':method': 'POST', ':path': '/', 'content-length': 2 ** 30 }
-  const stream = session.request(asked, { endStream: false })
-  const { head, body } = await answerTo(stream)
+  const requestHeaders = { ':method': 'POST', ':path': '/', 'content-length': 2 ** 30 }
+  const stream = session.request(requestHeaders, { endStream: false })
+  const { head, body } = await receive(stream)
   t.match([head[':status'], String(body)], [413, 'RequestEntityTooLarge'])
 })
 
-test('streams come as they are made, and end with who is gone', async (t) => {
+test('a streamed response is sent incrementally, and aborted on error or cancellation', async (t) => {
   const gone: AbortSignal[] = []
   const { session } = await listen(t, async ({ url, signal }) => {
     gone.push(signal)
@@ -103,11 +103,11 @@ test('streams come as they are made, and end with who is gone', async (t) => {
     }
     return url === '/cut' ? { type: 'cut' } : { type: 'stream', status: 200, headers: {}, chunks: chunks() }
   })
-  t.equal(String((await ask(session, { ':path': '/' })).body), 'one!')
+  t.equal(String((await send(session, { ':path': '/' })).body), 'one!')
   for (const path of ['/breaks', '/cut']) {
     const stream = session.request({ ':path': path })
-    await t.rejects(answerTo(stream), { code: 'ERR_HTTP2_STREAM_ERROR' })
-    t.equal(stream.rstCode, constants.NGHTTP2_INTERNAL_ERROR, 'the client sees that it is not whole')
+    await t.rejects(receive(stream), { code: 'ERR_HTTP2_STREAM_ERROR' })
+    t.equal(stream.rstCode, constants.NGHTTP2_INTERNAL_ERROR, 'the client sees that the response is incomplete')
   }
   const stream = session.request({ ':path': '/stays' })
   await new Promise((resolve) => stream.once('data', resolve))
@@ -115,7 +115,7 @@ test('streams come as they are made, and end with who is gone', async (t) => {
   const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve))
   stream.close(constants.NGHTTP2_CANCEL)
   await aborted
-  t.equal(String((await ask(session, { ':path': '/' })).body), 'one!', 'the others go on')
+  t.equal(String((await send(session, { ':path': '/' })).body), 'one!', 'other requests on the connection still work')
 })
 
 class Numbers extends Feed<string> {
@@ -140,7 +140,7 @@ class Numbers extends Feed<string> {
   }
 }
 
-test('a feed is taken from as long as it has something, and closed whoever ends it', async (t) => {
+test('a feed is drained, and closed exactly once however it ends', async (t) => {
   const feeds: Numbers[] = []
   const { session } = await listen(t, async () => {
     feeds.push(new Numbers())
@@ -152,13 +152,13 @@ test('a feed is taken from as long as it has something, and closed whoever ends 
     return { stream, feed: feeds.at(-1) as Numbers }
   }
   const ended = await open()
-  const answer = answerTo(ended.stream)
+  const response = receive(ended.stream)
   ended.feed.add(1, 2)
   ended.feed.add(3, 0)
-  t.equal(String((await answer).body), '123')
+  t.equal(String((await response).body), '123')
   const broken = await open()
   broken.feed.add(1, new Error('broken'))
-  await t.rejects(answerTo(broken.stream))
+  await t.rejects(receive(broken.stream))
   const left = await open()
   left.stream.close(constants.NGHTTP2_CANCEL)
   while (left.feed.closed === 0) await new Promise((resolve) => setImmediate(resolve))
@@ -187,12 +187,12 @@ test('a closing server ends a watch, cuts any other stream, and finishes a respo
     return whole('done')
   })
   const watch = session.request({ ':path': '/watch' })
-  const watched = answerTo(watch)
+  const watched = receive(watch)
   await new Promise((resolve) => watch.once('response', resolve))
   const log = session.request({ ':path': '/log' })
-  const cut = t.rejects(answerTo(log), /NGHTTP2_INTERNAL_ERROR/, 'an incomplete log does not look complete')
+  const cut = t.rejects(receive(log), /NGHTTP2_INTERNAL_ERROR/, 'an incomplete log does not look complete')
   await once(log, 'response')
-  const slow = ask(session, { ':path': '/' })
+  const slow = send(session, { ':path': '/' })
   await new Promise((resolve) => session.ping(resolve))
   const closed = listening.close(60_000)
   t.equal(String((await watched).body), 'begun', 'a watch ends normally')
@@ -206,21 +206,21 @@ test("settings are upstream's, and headers may span several frames", async (t) =
   const { session } = await listen(t, async ({ headers }) => whole('', { echo: headers['large'], 'transfer-encoding': 'chunked' }))
   const large = '~'.repeat(50_000)
   const many = Array.from({ length: 200 }, String)
-  t.equal((await ask(session, { ':path': '/', large, many })).head['echo'], large)
+  t.equal((await send(session, { ':path': '/', large, many })).head['echo'], large)
   t.match(session.remoteSettings, { maxConcurrentStreams: 100, initialWindowSize: 262_144, maxHeaderListSize: 1_048_576 })
 })
 
 test('a large unread response does not block other requests on the connection', async (t) => {
   const { session } = await listen(t, async ({ url }) => whole(url === '/large' ? Buffer.alloc(30_000_000) : 'small'))
   await once(session.request({ ':path': '/large' }), 'response')
-  t.equal(String((await ask(session, { ':path': '/' })).body), 'small')
+  t.equal(String((await send(session, { ':path': '/' })).body), 'small')
 })
 
 test('an idle connection is closed, but not while a request is open', async (t) => {
-  const slow = () => new Promise<Reply>((resolve) => setTimeout(resolve, 1_200, whole('done')))
+  const slow = () => new Promise<HttpResponse>((resolve) => setTimeout(resolve, 1_200, whole('done')))
   const { session } = await listen(t, slow, { idleTimeoutMs: 1_000 })
   const goaway = once(session, 'goaway')
-  t.equal(String((await ask(session, { ':path': '/' })).body), 'done')
+  t.equal(String((await send(session, { ':path': '/' })).body), 'done')
   t.equal((await goaway)[0], constants.NGHTTP2_NO_ERROR)
 })
 
@@ -237,7 +237,7 @@ test('HTTP/1.1: a request that arrives while the server is busy is not lost to t
   t.match(String(await socket.toArray()), /200 OK/)
 })
 
-test('HTTP/1.1: a large request that arrives before the previous response has drained is answered', async (t) => {
+test('HTTP/1.1: a large request that arrives before the previous response has drained is served', async (t) => {
   let arrived = () => {}
   const { listening } = await listen(t, async (incoming) => {
     if (incoming.method === 'GET') return whole(Buffer.alloc(20_000_000))

@@ -1,4 +1,4 @@
-/** Lists that are made of the bytes of earlier ones say what those do that are made anew. */
+/** A list spliced from an earlier encoding must equal one encoded from scratch. */
 import fc from 'fast-check'
 import t from 'tap'
 import type { Served } from '../../src/apiserver/pipeline/request.js'
@@ -11,7 +11,7 @@ const serve = (text: string): Served => ({ object: {} as Served['object'], json:
 const textOf = (served: Served): string => served.json()
 const read = (list: string | Uint8Array): string => (typeof list === 'string' ? list : new TextDecoder().decode(list))
 
-t.test('whatever changes between two lists, the second is right', async (t) => {
+t.test('a list is encoded correctly after any sequence of changes', async (t) => {
   const change = fc.record({
     type: fc.constantFrom('add', 'replace', 'remove', 'move', 'rename'),
     at: fc.nat(1000),
@@ -23,10 +23,10 @@ t.test('whatever changes between two lists, the second is right', async (t) => {
       let head = '{"items":['
       for (const round of [[], ...rounds]) {
         for (const { type, at, text } of round) {
-          const place = at % (items.length + 1)
+          const index = at % (items.length + 1)
           if (type === 'rename') head = `${JSON.stringify(text)}:[`
-          else if (type === 'move') items = [...items.slice(place), ...items.slice(0, place)]
-          else items = items.toSpliced(place, type === 'add' ? 0 : 1, ...(type === 'remove' ? [] : [serve(text)]))
+          else if (type === 'move') items = [...items.slice(index), ...items.slice(0, index)]
+          else items = items.toSpliced(index, type === 'add' ? 0 : 1, ...(type === 'remove' ? [] : [serve(text)]))
         }
         const expected = `${head}${items.map(textOf).join(',')}]}\n`
         if (read(listBytes(head, items, textOf)) !== expected) return false
@@ -38,16 +38,16 @@ t.test('whatever changes between two lists, the second is right', async (t) => {
   t.pass('no counterexample')
 })
 
-t.test('what has not changed is not encoded again', async (t) => {
-  const asked: Served[] = []
+t.test('unchanged items are not encoded again', async (t) => {
+  const encoded: Served[] = []
   const count = (served: Served): string => {
-    asked.push(served)
+    encoded.push(served)
     return textOf(served)
   }
   const items = Array.from({ length: 100 }, (_, i) => serve(`item ${i}`))
   const list = listBytes('[', items, count)
-  t.equal(listBytes('[', [...items], count), list, 'the very same bytes')
+  t.equal(listBytes('[', [...items], count), list, 'an unchanged list reuses the same buffer')
   const other = serve('other')
   listBytes('{[', items.with(50, other), count)
-  t.same(asked.slice(items.length), [other])
+  t.same(encoded.slice(items.length), [other])
 })

@@ -1,4 +1,4 @@
-/** What a kubelet may write, and whom certificates may be asked for, in upstream's words. */
+/** NodeRestriction and the CSR subject restrictions, with upstream's messages. */
 import t from 'tap'
 import { CertificateRequestError, certificateSubjectOf } from '../../src/api/meta/certificate-request.js'
 import type { User } from '../../src/apiserver/pipeline/request.js'
@@ -11,7 +11,7 @@ const kubelet: User = { name: 'system:node:n1', groups: ['system:nodes', 'system
 const mirror = { annotations: { 'kubernetes.io/config.mirror': 'x' } }
 
 interface Kubelet extends ResourceWorld {
-  /** The message of a refused request of n1's kubelet; '' for one that is let in. */
+  /** Sends a request as n1's kubelet. Returns the error message, or '' if it is admitted. */
   refused(method: string, path: string, body?: unknown): Promise<string>
   readonly nodeUid: string
 }
@@ -23,9 +23,9 @@ async function worldOfKubelet(): Promise<Kubelet> {
   return {
     ...world,
     nodeUid: body.metadata.uid,
-    async refused(method, path, asked) {
-      const answer = await world.ask(method, path, asked, { user: kubelet })
-      return answer.code < 300 ? '' : answer.body.message
+    async refused(method, path, sent) {
+      const response = await world.ask(method, path, sent, { user: kubelet })
+      return response.code < 300 ? '' : response.body.message
     },
   }
 }
@@ -35,7 +35,7 @@ const podOf = (name: string, spec: object = {}, metadata: object = {}) => ({
   spec: { nodeName: 'n1', containers: [{ name: 'c', image: 'i' }], ...spec },
 })
 
-t.test('static Pods are told of, and of nothing that the API has', async (t) => {
+t.test('a kubelet can create only mirror Pods that reference no API objects', async (t) => {
   const world = await worldOfKubelet()
   const owner = { apiVersion: 'v1', kind: 'Node', name: 'n1', uid: world.nodeUid, controller: true }
   const create = (spec: object, owners: readonly object[] = [owner]): Promise<string> =>
@@ -67,7 +67,7 @@ t.test('static Pods are told of, and of nothing that the API has', async (t) => 
   t.equal(await create(volume({ hostPath: { path: '/' } })), '')
 })
 
-t.test("a node's own Pods and node", async (t) => {
+t.test('a kubelet can make only limited changes to its own Pods and Node', async (t) => {
   const world = await worldOfKubelet()
   for (const nodeName of ['n1', 'n2']) await world.must(201, 'POST', pods, podOf(`on-${nodeName}`, { nodeName }))
   const { refused } = world
@@ -127,36 +127,36 @@ t.test("a node's own Pods and node", async (t) => {
   )
 })
 
-t.test('tokens for Pods on the node, for whom the Pod names', async (t) => {
+t.test('a kubelet can request tokens only for its Pods and their audiences', async (t) => {
   const world = await createResourceWorld({ signToken: async () => ({ token: 'x', expirationMs: 0 }), authorize: () => false })
   await world.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
   const projected = { sources: [{ serviceAccountToken: { path: 't', audience: 'vault' } }] }
   const pod = await world.must(201, 'POST', pods, podOf('p', { volumes: [{ name: 'v', projected }] }))
-  const ask = async (spec: Loose): Promise<string> => {
+  const requestToken = async (spec: Loose): Promise<string> => {
     const path = '/api/v1/namespaces/default/serviceaccounts/default/token'
     const { code, body } = await world.ask('POST', path, { spec: { audiences: [], ...spec } }, { user: kubelet })
     return code === 201 ? '' : body.message
   }
   const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: pod.metadata.uid }
-  t.equal(await ask({ boundObjectRef }), '', 'the volume that all have')
-  t.equal(await ask({ boundObjectRef, audiences: ['vault'] }), '')
+  t.equal(await requestToken({ boundObjectRef }), '', 'the default audience of the standard token volume')
+  t.equal(await requestToken({ boundObjectRef, audiences: ['vault'] }), '')
   t.match(
-    await ask({ boundObjectRef, audiences: ['other'] }),
+    await requestToken({ boundObjectRef, audiences: ['other'] }),
     /audience "other" not found in pod spec volume, system:node:n1 is not authorized to request tokens for this audience$/,
   )
-  t.match(await ask({ boundObjectRef, audiences: ['a', 'b'] }), /node may only request 0 or 1 audiences$/)
-  t.match(await ask({}), /node requested token not bound to a pod$/)
-  t.match(await ask({ boundObjectRef: { ...boundObjectRef, uid: '' } }), /node requested token with a pod binding without a uid$/)
+  t.match(await requestToken({ boundObjectRef, audiences: ['a', 'b'] }), /node may only request 0 or 1 audiences$/)
+  t.match(await requestToken({}), /node requested token not bound to a pod$/)
+  t.match(await requestToken({ boundObjectRef: { ...boundObjectRef, uid: '' } }), /node requested token with a pod binding without a uid$/)
   t.match(
-    await ask({ boundObjectRef: { ...boundObjectRef, uid: 'x' } }),
+    await requestToken({ boundObjectRef: { ...boundObjectRef, uid: 'x' } }),
     /the UID in the bound object reference \(x\) does not match the UID in record/,
   )
-  t.equal(await ask({ boundObjectRef: { ...boundObjectRef, name: 'none' } }), 'pods "none" not found')
+  t.equal(await requestToken({ boundObjectRef: { ...boundObjectRef, name: 'none' } }), 'pods "none" not found')
 })
 
 const requestFor = async (name: string): Promise<string> => (await createRequest(name)).request
 
-t.test('whom certificates may be asked for', async (t) => {
+t.test('CSR subjects are restricted', async (t) => {
   const world = await worldOfKubelet()
   const spec = (request: string, signerName: string) => ({
     metadata: { name: 'c' },
@@ -182,18 +182,18 @@ t.test('whom certificates may be asked for', async (t) => {
   )
 })
 
-t.test('subjects of requests are read', async (t) => {
+t.test('the subject of a certificate request is parsed', async (t) => {
   t.strictSame(certificateSubjectOf(await requestFor('CN=Zoë, O=a, O=b, OU=c')), { commonName: 'Zoë', organizations: ['a', 'b'] })
   t.strictSame(certificateSubjectOf(await requestFor('OU=c')), { commonName: '', organizations: [] })
   const good = await requestFor('CN=a')
   const pem = atob(good).split('\n')
   for (const cut of [1, 20]) {
     const broken = [pem[0], (pem[1] ?? '').slice(0, 4 * cut), pem.at(-1) || pem.at(-2)].join('\n')
-    t.throws(() => certificateSubjectOf(btoa(broken)), CertificateRequestError, `cut after ${cut}`)
+    t.throws(() => certificateSubjectOf(btoa(broken)), CertificateRequestError, `truncated after ${cut}`)
   }
 })
 
-t.test('Pods have the labels of their zone and region', async (t) => {
+t.test("a bound Pod gets its node's zone and region labels", async (t) => {
   const world = await createResourceWorld()
   await world.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
   const labels = { 'topology.kubernetes.io/zone': 'z', 'topology.kubernetes.io/region': 'r', other: 'o' }

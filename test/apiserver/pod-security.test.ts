@@ -1,8 +1,8 @@
-/** PodSecurity at the door: what namespaces' labels refuse and warn of, and who is exempt. */
+/** The PodSecurity admission plugin: enforcement, warnings and exemptions. */
 import t from 'tap'
 import { privilegedPolicy } from '../../src/api/pod-security/policy.js'
 import type { Attributes } from '../../src/apiserver/admission/attributes.js'
-import type { AdmissionWorld } from '../../src/apiserver/admission/plugin.js'
+import type { AdmissionContext } from '../../src/apiserver/admission/plugin.js'
 import { createPodSecurity } from '../../src/apiserver/admission/pod-security.js'
 import { createResourceWorld, type Loose, patchHeaders, type ResourceWorld } from '../support/resource-world.js'
 
@@ -22,7 +22,7 @@ const pod = (name: string, spec: object = {}, container: object = {}) => ({
   spec: { containers: [{ name: 'c', image: 'i', ...container }], ...spec },
 })
 
-t.test('what is enforced is refused, what is only warned of is let in', async (t) => {
+t.test('the enforce level rejects a Pod, and the warn level only warns', async (t) => {
   const world = await worldWith({ enforce: 'baseline', 'enforce-version': 'v1.30', warn: 'restricted' })
   const refused = await world.must(403, 'POST', pods, pod('p', { hostPID: true }))
   t.equal(refused.message, 'pods "p" is forbidden: violates PodSecurity "baseline:v1.30": host namespaces (hostPID=true)')
@@ -35,7 +35,7 @@ t.test('what is enforced is refused, what is only warned of is let in', async (t
   t.strictSame(
     (await world.ask('PATCH', `${pods}/p`, { metadata: { labels: { a: 'b' } } }, patchHeaders('merge'))).warnings,
     [],
-    'no new image',
+    'an update without a new image is not checked',
   )
   const debug = { spec: { ephemeralContainers: [{ name: 'd', image: 'i', securityContext: { privileged: true } }] } }
   t.match(
@@ -46,7 +46,7 @@ t.test('what is enforced is refused, what is only warned of is let in', async (t
   await world.must(201, 'POST', '/api/v1/namespaces/default/pods', pod('p', { hostPID: true }))
 })
 
-t.test('templates are warned of and never refused', async (t) => {
+t.test('Pod templates get warnings and are never rejected', async (t) => {
   const world = await worldWith({ enforce: 'baseline' })
   const template = { metadata: { labels: { a: 'b' } }, spec: pod('', { hostNetwork: true }).spec }
   const deployment = { metadata: { name: 'd' }, spec: { selector: { matchLabels: { a: 'b' } }, template } }
@@ -58,14 +58,14 @@ t.test('templates are warned of and never refused', async (t) => {
   t.match((await world.ask('POST', '/apis/batch/v1/namespaces/n/cronjobs', cron)).warnings, [/hostNetwork=true/])
 })
 
-t.test('bad labels are refused, and a stricter level tells of the Pods that are there', async (t) => {
+t.test('invalid labels are rejected, and a stricter level warns about existing Pods', async (t) => {
   const world = await worldWith({})
   for (const name of ['b', 'a']) await world.must(201, 'POST', pods, pod(name, { hostPID: true }))
   await world.must(201, 'POST', pods, pod('c', {}, { ports: [{ containerPort: 80, hostPort: 80 }] }))
   const label = (code: number, given: Record<string, string>): Promise<Loose> =>
-    world.ask('PATCH', '/api/v1/namespaces/n', { metadata: { labels: labels(given) } }, patchHeaders('merge')).then((answer) => {
-      t.equal(answer.code, code)
-      return answer
+    world.ask('PATCH', '/api/v1/namespaces/n', { metadata: { labels: labels(given) } }, patchHeaders('merge')).then((response) => {
+      t.equal(response.code, code)
+      return response
     })
   t.equal(
     (await label(422, { enforce: 'none' })).body.message,
@@ -83,8 +83,8 @@ t.test('namespaces, users and runtime classes can be exempt', async (t) => {
   const defaults = { ...privilegedPolicy, enforce: { level: 'baseline', version: 'latest' } as const }
   const exemptions = { namespaces: ['free'], usernames: ['root'], runtimeClasses: ['sandbox'] }
   const plugin = createPodSecurity({ defaults, exemptions })
-  const world = { lookup: { get: () => ({ metadata: {} }), refresh: async () => {} } } as unknown as AdmissionWorld
-  const judged = async (namespace: string, user: string, spec: object = {}): Promise<string> => {
+  const world = { lookup: { get: () => ({ metadata: {} }), refresh: async () => {} } } as unknown as AdmissionContext
+  const admit = async (namespace: string, user: string, spec: object = {}): Promise<string> => {
     const object = { ...pod('p', { hostIPC: true, ...spec }), apiVersion: 'v1', kind: 'Pod' }
     const kind = { group: '', plural: 'pods', kind: 'Pod' }
     const attributes = { operation: 'CREATE', kind, subresource: '', namespace, name: 'p', object, user: { name: user }, warn() {} }
@@ -95,13 +95,41 @@ t.test('namespaces, users and runtime classes can be exempt', async (t) => {
       return (error as Error).message
     }
   }
-  t.match(await judged('n', 'me'), /violates PodSecurity "baseline:latest"/)
-  t.equal(await judged('free', 'me'), 'let in')
-  t.equal(await judged('n', 'root'), 'let in')
-  t.equal(await judged('n', 'me', { runtimeClassName: 'sandbox' }), 'let in')
+  t.match(await admit('n', 'me'), /violates PodSecurity "baseline:latest"/)
+  t.equal(await admit('free', 'me'), 'let in')
+  t.equal(await admit('n', 'root'), 'let in')
+  t.equal(await admit('n', 'me', { runtimeClassName: 'sandbox' }), 'let in')
 })
 
-t.test('a server can be told what namespaces ask for that do not say', async (t) => {
+t.test('audit events record the enforced level, violations of the audit level, and exemptions', async (t) => {
+  const plugin = createPodSecurity({ exemptions: { namespaces: ['free'], usernames: ['root'], runtimeClasses: ['sandbox'] } })
+  const annotationsOf = async (levels, { namespace = 'n', user = 'me', spec = {}, plural = 'pods' } = {}) => {
+    const context = { lookup: { get: () => ({ metadata: { labels: labels(levels) } }) } }
+    const object = plural === 'pods' ? pod('p', spec) : { template: pod('p', spec) }
+    const kind = { group: '', plural, kind: plural === 'pods' ? 'Pod' : 'PodTemplate' }
+    const annotations = {}
+    const annotate = (key, value) => Object.assign(annotations, { [key]: value })
+    const attributes = { operation: 'CREATE', kind, subresource: '', namespace, object, user: { name: user }, warn() {}, annotate }
+    await plugin.validate(attributes, context).catch((error) => t.match(error.message, /violates PodSecurity/))
+    return annotations
+  }
+  const spec = { hostPID: true }
+  const violations = { 'audit-violations': 'would violate PodSecurity "baseline:latest": host namespaces (hostPID=true)' }
+  const privileged = { 'enforce-policy': 'privileged:latest' }
+  t.strictSame(await annotationsOf({ audit: 'baseline' }), labels(privileged))
+  t.strictSame(await annotationsOf({ audit: 'baseline' }, { spec }), labels({ ...privileged, ...violations }))
+  t.strictSame(await annotationsOf({ audit: 'baseline' }, { spec, plural: 'podtemplates' }), labels(violations))
+  t.strictSame(
+    await annotationsOf({ audit: 'baseline', enforce: 'restricted' }, { spec }),
+    labels({ 'enforce-policy': 'restricted:latest', ...violations }),
+    'also of a rejected Pod',
+  )
+  const exempt = { namespace: { namespace: 'free' }, user: { user: 'root' }, runtimeClass: { spec: { runtimeClassName: 'sandbox' } } }
+  for (const [reason, request] of Object.entries(exempt))
+    t.strictSame(await annotationsOf({ audit: 'restricted' }, request), labels({ exempt: reason }))
+})
+
+t.test('the configured defaults apply to unlabeled namespaces', async (t) => {
   const restricted = { level: 'restricted', version: 'latest' } as const
   const podSecurity = {
     defaults: { enforce: restricted, audit: restricted, warn: restricted },

@@ -1,4 +1,4 @@
-/** pods/ephemeralcontainers, pods/resize and certificatesigningrequests/approval: what they change, and what they refuse. */
+/** pods/ephemeralcontainers, pods/binding, pods/resize and certificatesigningrequests/approval: what each changes and rejects. */
 import t from 'tap'
 import { validateCertificateSigningRequestStatusUpdate } from '../../src/api/validation/certificates/certificate-signing-request.js'
 import { createResourceWorld, type Loose, patchHeaders, type ResourceWorld } from '../support/resource-world.js'
@@ -16,7 +16,7 @@ async function worldWithPod(spec: object = {}): Promise<ResourceWorld> {
   return world
 }
 
-t.test('containers for debugging are added, judged, and stay', async (t) => {
+t.test('ephemeral containers are validated, and cannot be changed or removed', async (t) => {
   const world = await worldWithPod()
   const add = (code: number, container: object): Promise<Loose> =>
     world.must(code, 'PATCH', `${pods}/p/ephemeralcontainers`, { spec: { ephemeralContainers: [container] } }, patchHeaders('strategic'))
@@ -36,7 +36,7 @@ t.test('containers for debugging are added, judged, and stay', async (t) => {
   t.match((await world.must(422, 'PUT', `${pods}/p/ephemeralcontainers`, gone)).message, /"debug" may not be removed/)
 })
 
-t.test('a pod is bound if it is the one that was meant', async (t) => {
+t.test('a binding checks its name and preconditions', async (t) => {
   const world = await worldWithPod()
   const { uid } = (await world.must(200, 'GET', `${pods}/p`)).metadata
   const bind = (metadata: object) => world.ask('POST', `${pods}/p/binding`, { metadata, target: { name: 'n' } })
@@ -50,11 +50,11 @@ t.test('a pod is bound if it is the one that was meant', async (t) => {
   await world.must(200, 'PATCH', `${pods}/p/status`, { status: { nominatedNodeName: 'm' } }, patchHeaders('merge'))
   t.match(await bind({ name: 'p', uid }), { code: 201 })
   const bound = await world.must(200, 'GET', `${pods}/p`)
-  t.match([bound.spec.nodeName, bound.status.nominatedNodeName], ['n', undefined], 'what was only hoped for is forgotten')
+  t.match([bound.spec.nodeName, bound.status.nominatedNodeName], ['n', undefined], 'binding clears nominatedNodeName')
   t.match(await world.ask('POST', '/api/v1/namespaces/default/bindings', { metadata: {}, target: { name: 'n' } }), { code: 400 })
 })
 
-t.test('a running pod is resized to what its node has', async (t) => {
+t.test("a resize must fit the Pod's node", async (t) => {
   const world = await worldWithPod({ nodeName: 'n' })
   const grow = (cpu: string) =>
     world.ask(
@@ -75,7 +75,7 @@ t.test('a running pod is resized to what its node has', async (t) => {
   t.match(await grow('1500m'), { code: 200 })
 })
 
-t.test('resources are resized, and nothing else', async (t) => {
+t.test('resize changes only resources, within the validation rules', async (t) => {
   const world = await worldWithPod()
   const resize = (code: number, change: (pod: Loose) => void): Promise<Loose> =>
     world.must(200, 'GET', `${pods}/p`).then((pod) => {
@@ -88,7 +88,7 @@ t.test('resources are resized, and nothing else', async (t) => {
     spec.hostname = 'h'
   })
   t.match(resized, { metadata: { generation: 2 }, spec: { containers: [{ image: 'i', resources: { requests: { cpu: '1500m' } } }, {}] } })
-  t.notOk(resized.spec.hostname, 'what is not a resource stays')
+  t.notOk(resized.spec.hostname, 'other fields are ignored')
   const message = async (change: (pod: Loose) => void): Promise<string> => (await resize(422, change)).message
   t.equal(
     await message(({ spec }) => spec.containers.reverse()),
@@ -124,7 +124,7 @@ t.test('resources are resized, and nothing else', async (t) => {
   )
 })
 
-t.test('a verdict on a certificate stays, and excludes the other', async (t) => {
+t.test('an approval cannot be removed or combined with a denial', async (t) => {
   const world = await createResourceWorld()
   const csrs = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
   const request = btoa('-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n')
@@ -151,5 +151,5 @@ t.test('a verdict on a certificate stays, and excludes the other', async (t) => 
     /^Forbidden: updates may not modify a condition of type "Approved"\n@@ -2,7 \+2,7 @@\n[^+]*- {2}"Reason": "r",\n\+ {2}"Reason": "other",\n/,
   )
   const kept = await world.must(200, 'PUT', `${csrs}/c/status`, changed)
-  t.equal(kept.status.conditions[0].reason, 'r', 'what cannot be changed by /status is as it was')
+  t.equal(kept.status.conditions[0].reason, 'r', '/status cannot change the approval condition')
 })

@@ -1,4 +1,4 @@
-/** Admission policies: what they see, what becomes of their answers, and of their mistakes. The texts are kube-apiserver's. */
+/** Admission policies: their inputs, their effects and their failure handling, with kube-apiserver's messages. */
 import t from 'tap'
 import { define, widget } from '../support/definitions.js'
 import { configMapsPath, enact, policiesPath, policyWorld, rulesFor } from '../support/policies.js'
@@ -9,8 +9,8 @@ const configMap = (name: string, data: object = { a: '1' }, labels: object = {})
 const applying = (expression: string) => ({ patchType: 'ApplyConfiguration', applyConfiguration: { expression } })
 const patching = (expression: string) => ({ patchType: 'JSONPatch', jsonPatch: { expression } })
 
-/** A world with one policy, and what it says to the first ConfigMap: the code, and the message or the data. */
-async function said(kind: 'validating' | 'mutating', spec: object, binding: object = {}): Promise<readonly unknown[]> {
+/** Installs one policy and creates a ConfigMap. Returns the status code, the message or the data, and any warnings. */
+async function outcome(kind: 'validating' | 'mutating', spec: object, binding: object = {}): Promise<readonly unknown[]> {
   const world = await policyWorld()
   await enact(world, kind, 'p', { matchConstraints, ...spec }, binding)
   const { code, body, warnings } = await world.ask('POST', configMapsPath, configMap('one'))
@@ -20,30 +20,33 @@ const who = "ValidatingAdmissionPolicy 'p' with binding 'p'"
 const denied = (why: string) => [422, `configmaps "one" is forbidden: ${who} denied request: ${why}`]
 const fails = { expression: 'object.data.a == "2"' }
 
-t.test('a validation that fails denies with its words and reason', async (t) => {
-  t.same(await said('validating', { validations: [fails] }), denied('failed expression: object.data.a == "2"'))
-  t.same(await said('validating', { validations: [{ ...fails, message: 'no' }] }), denied('no'))
-  const spoken = { ...fails, message: 'no', messageExpression: '"not " + object.data.a' }
-  t.same(await said('validating', { validations: [spoken] }), denied('not 1'))
-  t.match(await said('validating', { validations: [{ ...fails, reason: 'Forbidden' }] }), [403])
+t.test('a failed validation denies the request with its message and reason', async (t) => {
+  t.same(await outcome('validating', { validations: [fails] }), denied('failed expression: object.data.a == "2"'))
+  t.same(await outcome('validating', { validations: [{ ...fails, message: 'no' }] }), denied('no'))
+  const withExpression = { ...fails, message: 'no', messageExpression: '"not " + object.data.a' }
+  t.same(await outcome('validating', { validations: [withExpression] }), denied('not 1'))
+  t.match(await outcome('validating', { validations: [{ ...fails, reason: 'Forbidden' }] }), [403])
 })
 
-t.test('a binding says what a denial does', async (t) => {
+t.test("a binding's actions and selectors decide the effect of a failure", async (t) => {
   const validations = [{ ...fails, message: 'no' }]
   const warned = [201, { a: '1' }, `Validation failed for ${who}: no`]
-  t.same(await said('validating', { validations }, { validationActions: ['Warn', 'Audit'] }), warned)
-  t.same(await said('validating', { validations }, { matchResources: { namespaceSelector: { matchLabels: { marked: 'no' } } } }), [
+  t.same(await outcome('validating', { validations }, { validationActions: ['Warn', 'Audit'] }), warned)
+  t.same(await outcome('validating', { validations }, { matchResources: { namespaceSelector: { matchLabels: { marked: 'no' } } } }), [
     201,
     { a: '1' },
   ])
 })
 
-t.test("an expression that gives nothing is the failurePolicy's business", async (t) => {
+t.test('an evaluation error follows the failurePolicy', async (t) => {
   const validations = [{ expression: 'object.data.none == "2"' }]
-  t.same(await said('validating', { validations }), denied('expression \'object.data.none == "2"\' resulted in error: no such key: none'))
-  t.same(await said('validating', { validations, failurePolicy: 'Ignore' }), [201, { a: '1' }])
+  t.same(
+    await outcome('validating', { validations }),
+    denied('expression \'object.data.none == "2"\' resulted in error: no such key: none'),
+  )
+  t.same(await outcome('validating', { validations, failurePolicy: 'Ignore' }), [201, { a: '1' }])
   const matchConditions = [{ name: 'c', expression: 'object.data.a == "9"' }]
-  t.same(await said('validating', { validations, matchConditions }), [201, { a: '1' }], 'conditions keep it from being asked')
+  t.same(await outcome('validating', { validations, matchConditions }), [201, { a: '1' }], 'a false match condition skips the policy')
 })
 
 async function withParams(world: ResourceWorld, paramRef: object): Promise<void> {
@@ -66,45 +69,49 @@ t.test('parameters are looked up by name or label', async (t) => {
   )
 })
 
-t.test('expressions see the request, its namespace and what its user may do', async (t) => {
+t.test('expressions can use request, namespaceObject and authorizer', async (t) => {
   const validations = [
     { expression: 'request.operation == "CREATE" && !has(oldObject.data) || oldObject == null' },
     { expression: 'namespaceObject.metadata.labels.marked == "yes"' },
     { expression: 'authorizer.requestResource.check("create").allowed()' },
     { expression: '!authorizer.serviceAccount("default", "x").group("").resource("pods").check("get").errored()' },
   ]
-  t.same(await said('validating', { validations }), [201, { a: '1' }])
+  t.same(await outcome('validating', { validations }), [201, { a: '1' }])
 })
 
-t.test('mutations follow each other', async (t) => {
+t.test("each mutation sees the previous one's result", async (t) => {
   const variables = [{ name: 'v', expression: 'object.data.a + "v"' }]
   const mutations = [applying('Object{data: {"b": variables.v}}'), applying('Object{data: {"c": object.data.b + "!"}}')]
-  t.same(await said('mutating', { variables, mutations }), [201, { a: '1', b: '1v', c: '1v!' }])
+  t.same(await outcome('mutating', { variables, mutations }), [201, { a: '1', b: '1v', c: '1v!' }])
   const patch =
     '[JSONPatch{op: "test", path: "/data/a", value: "1"}, JSONPatch{op: "add", path: "/data/" + jsonpatch.escapeKey("n"), value: "x"}]'
-  t.same(await said('mutating', { mutations: [patching(patch)] }), [201, { a: '1', n: 'x' }])
-  t.same(await said('mutating', { mutations: [patching(patch.replace('"1"', '"2"'))] }), [201, { a: '1' }], 'a test that fails')
+  t.same(await outcome('mutating', { mutations: [patching(patch)] }), [201, { a: '1', n: 'x' }])
+  t.same(
+    await outcome('mutating', { mutations: [patching(patch.replace('"1"', '"2"'))] }),
+    [201, { a: '1' }],
+    'a failed test operation skips the patch',
+  )
 })
 
-t.test('a mutation that does not fit is refused, or left out', async (t) => {
+t.test('a failed mutation rejects the request, or is skipped under Ignore', async (t) => {
   const refused = (why: string) => [403, `policy 'p' with binding 'p' denied request: ${why}`]
   const removing = { mutations: [patching('[JSONPatch{op: "remove", path: "/data/no"}]')] }
   t.same(
-    await said('mutating', removing),
+    await outcome('mutating', removing),
     refused("JSON Patch: error in remove for path: '/data/no': Unable to remove nonexistent key: no: missing value"),
   )
-  t.same(await said('mutating', { ...removing, failurePolicy: 'Ignore' }), [201, { a: '1' }])
+  t.same(await outcome('mutating', { ...removing, failurePolicy: 'Ignore' }), [201, { a: '1' }])
   t.same(
-    await said('mutating', { mutations: [applying('Object{none: 1}')] }),
+    await outcome('mutating', { mutations: [applying('Object{none: 1}')] }),
     refused('error applying patch: failed to convert patch object to typed object: .none: field not declared in schema'),
   )
-  t.match(await said('mutating', { mutations: [applying('Object{data: Object.spec{a: "b"}}')] }), [
+  t.match(await outcome('mutating', { mutations: [applying('Object{data: Object.spec{a: "b"}}')] }), [
     403,
     /type mismatch: unexpected type name "Object.spec"/,
   ])
 })
 
-t.test('who asks for it sees the object again when another policy changed it', async (t) => {
+t.test('reinvocationPolicy IfNeeded runs a policy again after a later change', async (t) => {
   const world = await policyWorld()
   const counting = (name: string, reinvocationPolicy: string) =>
     enact(world, 'mutating', name, {
@@ -117,7 +124,7 @@ t.test('who asks for it sees the object again when another policy changed it', a
   t.same((await world.must(201, 'POST', configMapsPath, configMap('one'))).data, { a: '1', p1: '3', p2: '2' })
 })
 
-t.test('policies do not judge policies, and all are priced and compiled when they are made', async (t) => {
+t.test('policies are exempt from policies, and are compiled on creation', async (t) => {
   const world = await policyWorld()
   const everything = rulesFor('*', '*', ['*'])
   await enact(
@@ -134,7 +141,7 @@ t.test('policies do not judge policies, and all are priced and compiled when the
   t.match((await world.must(422, 'POST', `${policiesPath}/validatingadmissionpolicies`, wrong)).message, 'compilation failed')
 })
 
-t.test('custom resources are changed by their schema and judged by custom parameters', async (t) => {
+t.test('custom resources are merged by their schema, and can be policy parameters', async (t) => {
   const world = await policyWorld()
   const text = { type: 'string' }
   const items = { type: 'object', required: ['k'], properties: { k: text, v: { type: 'integer', default: 9 } } }

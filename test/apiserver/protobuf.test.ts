@@ -1,4 +1,4 @@
-/** What clients that speak protobuf are answered: objects, lists, watches, metadata alone and errors. */
+/** Protobuf responses: objects, lists, watches, metadata and errors. */
 import t from 'tap'
 import { decodeProtobuf, encodeProtobuf } from '../../src/api/codec/protobuf.js'
 import { unframed, watchFrame } from '../../src/api/codec/protobuf-frames.js'
@@ -16,7 +16,7 @@ const accept = 'application/vnd.kubernetes.protobuf'
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
 const secrets = registry.findKind({ group: '', version: 'v1', kind: 'Secret' })
 
-t.test('lists, events, metadata and errors are put together as kube-apiserver does, to the byte', async (t) => {
+t.test("lists, events, metadata and errors match kube-apiserver's bytes", async (t) => {
   if (!secrets) throw new Error('there are no Secrets')
   const { metadata, items } = JSON.parse(secretList.json) as { metadata: { resourceVersion: string }; items: KubeObject[] }
   const served = items.map((item) => serve({ ...item, kind: 'Secret', apiVersion: 'v1' }))
@@ -27,7 +27,7 @@ t.test('lists, events, metadata and errors are put together as kube-apiserver do
   t.equal(base64(encoder.document(JSON.parse(status.json) as { kind: string })), status.protobuf)
 })
 
-t.test('unframed() takes a chunk of frames apart', async (t) => {
+t.test('unframed() splits a chunk into its frames', async (t) => {
   const frames = ['ADDED', 'DELETED'].map((type) => Buffer.from(watchFrame(type, new Uint8Array(300))))
   const events = [...unframed(Buffer.concat(frames))]
   t.same(
@@ -36,43 +36,43 @@ t.test('unframed() takes a chunk of frames apart', async (t) => {
   )
 })
 
-t.test('a client that speaks only protobuf can do everything with a built-in kind', async (t) => {
+t.test('a protobuf-only client can use every verb on a built-in kind', async (t) => {
   const world = await createFrontWorld()
   t.teardown(() => world.close())
   const path = '/api/v1/namespaces/default/secrets'
   const schema = secrets?.schema
   if (!schema) throw new Error('Secrets have no schema')
-  const ask = async (method: string, at: string, body?: Uint8Array) => {
-    const answer = await world.request(method, at, {
+  const send = async (method: string, at: string, body?: Uint8Array) => {
+    const response = await world.request(method, at, {
       headers: { accept, ...(body ? { 'content-type': accept } : {}) },
       ...(body ? { body } : {}),
     })
-    t.equal(answer.headers['content-type'], accept, `${method} ${at}`)
-    const { kind, raw } = decodeProtobuf.envelope(answer.body)
+    t.equal(response.headers['content-type'], accept, `${method} ${at}`)
+    const { kind, raw } = decodeProtobuf.envelope(response.body)
     return {
-      status: answer.status,
+      status: response.status,
       kind,
       object: decodeProtobuf.message(raw, registry.schemaOf({ group: '', version: 'v1', kind }) ?? schema),
     }
   }
   const secret = (data: object): Uint8Array =>
     encodeProtobuf({ metadata: { name: 's' }, data }, schema, { apiVersion: 'v1', kind: 'Secret' })
-  t.match(await ask('POST', path, secret({ a: 'AP8Q' })), { status: 201, kind: 'Secret', object: { data: { a: 'AP8Q' }, type: 'Opaque' } })
-  t.match(await ask('PUT', `${path}/s`, secret({ a: 'AAAA' })), { status: 200, object: { data: { a: 'AAAA' } } })
-  t.match(await ask('GET', path), { kind: 'SecretList', object: { items: [{ metadata: { name: 's' }, data: { a: 'AAAA' } }] } })
-  t.match(await ask('GET', `${path}/none`), { status: 404, kind: 'Status', object: { reason: 'NotFound', code: 404 } })
-  t.match(await ask('GET', '/api/v1'), { kind: 'APIResourceList', object: { groupVersion: 'v1' } })
+  t.match(await send('POST', path, secret({ a: 'AP8Q' })), { status: 201, kind: 'Secret', object: { data: { a: 'AP8Q' }, type: 'Opaque' } })
+  t.match(await send('PUT', `${path}/s`, secret({ a: 'AAAA' })), { status: 200, object: { data: { a: 'AAAA' } } })
+  t.match(await send('GET', path), { kind: 'SecretList', object: { items: [{ metadata: { name: 's' }, data: { a: 'AAAA' } }] } })
+  t.match(await send('GET', `${path}/none`), { status: 404, kind: 'Status', object: { reason: 'NotFound', code: 404 } })
+  t.match(await send('GET', '/api/v1'), { kind: 'APIResourceList', object: { groupVersion: 'v1' } })
   const watch = await world.request('GET', `${path}?watch=1&timeoutSeconds=1&resourceVersion=0`, { headers: { accept } })
   t.equal(watch.headers['content-type'], `${accept};stream=watch`)
   t.equal([...unframed(watch.body)].length, 1)
   const options = registry.schemaOf({ group: '', version: 'v1', kind: 'DeleteOptions' })
   if (!options) throw new Error('DeleteOptions have no schema')
   const deletion = encodeProtobuf({ preconditions: { resourceVersion: '1' } }, options, { apiVersion: 'v1', kind: 'DeleteOptions' })
-  t.match(await ask('DELETE', `${path}/s`, deletion), { status: 409, kind: 'Status' }, 'its options are read')
-  t.match(await ask('DELETE', `${path}/s`), { status: 200, kind: 'Status', object: { status: 'Success' } })
+  t.match(await send('DELETE', `${path}/s`, deletion), { status: 409, kind: 'Status' }, 'protobuf DeleteOptions are decoded')
+  t.match(await send('DELETE', `${path}/s`), { status: 200, kind: 'Status', object: { status: 'Success' } })
 })
 
-t.test('what has no protobuf is refused, or answered in the next form that the client takes', async (t) => {
+t.test('a kind without protobuf falls back to the next accepted type, or gets 406', async (t) => {
   const world = await createFrontWorld()
   t.teardown(() => world.close())
   const definition = {
@@ -101,15 +101,15 @@ t.test('what has no protobuf is refused, or answered in the next form that the c
   t.match(
     list.json,
     { kind: 'ThingList', items: [{ kind: 'Thing', apiVersion: 'case.example/v1' }] },
-    'items of custom resources say what they are',
+    'items of a custom resource list have kind and apiVersion',
   )
   const partial = await get(things, `${accept};as=PartialObjectMetadataList;g=meta.k8s.io;v=v1`)
   t.equal(decodeProtobuf.envelope(partial.body).kind, 'PartialObjectMetadataList', 'their metadata has a protobuf form')
   t.equal((await world.request('POST', things, { headers: { 'content-type': accept }, body: 'k8s\0' })).status, 415)
-  t.equal((await get('/api/v1/pods', `${accept};as=Table;g=meta.k8s.io;v=v1`)).status, 406, 'a Table has none')
+  t.equal((await get('/api/v1/pods', `${accept};as=Table;g=meta.k8s.io;v=v1`)).status, 406, 'a Table has no protobuf form')
 })
 
-t.test('what there is to ask for can be had in protobuf too', async (t) => {
+t.test('discovery and OpenAPI are available as protobuf', async (t) => {
   const world = await createFrontWorld()
   t.teardown(() => world.close())
   const get = (at: string, how: string, more: Record<string, string> = {}) =>
@@ -121,14 +121,14 @@ t.test('what there is to ask for can be had in protobuf too', async (t) => {
     t.equal(message.headers['content-type'], `${accept};${aggregated}`)
     const { apiVersion, kind, raw } = decodeProtobuf.envelope(message.body)
     const object = decodeProtobuf.message(raw, aggregatedSchema())
-    t.same(JSON.parse(JSON.stringify({ kind, apiVersion, ...object })), json.json, 'it says the same')
+    t.same(JSON.parse(JSON.stringify({ kind, apiVersion, ...object })), json.json, 'it equals the JSON document')
     const known = await get(path, `${accept};${aggregated}`, { 'if-none-match': String(json.headers.etag) })
     t.equal(known.status, 304)
   }
   t.equal(
     decodeProtobuf.envelope((await get('/apis', `${accept},application/json;${aggregated}`)).body).kind,
     'APIGroupList',
-    'who asks first',
+    'the first acceptable clause wins',
   )
   t.equal((await get('/apis', `application/yaml;${aggregated}`)).headers['content-type'], `application/yaml;${aggregated}`)
 
@@ -138,7 +138,7 @@ t.test('what there is to ask for can be had in protobuf too', async (t) => {
   for (const how of [`${spec}@v1.0+protobuf`, `${spec}.v1.0+protobuf, application/json`]) {
     const document = await get(at, how)
     t.equal(document.headers['content-type'], `${spec}.v1.0+protobuf`)
-    t.equal(document.body.subarray(0, 7).toString(), '\n\x053.0.0', 'a message that begins with its version')
+    t.equal(document.body.subarray(0, 7).toString(), '\n\x053.0.0', 'the message starts with the OpenAPI version')
     t.match(document.text, /io\.k8s\.api\.apps\.v1\.Deployment/)
   }
   t.equal((await get(at, 'application/json, */*')).json.openapi, '3.0.0')

@@ -1,14 +1,14 @@
-/** What the server tells of its requests, in Prometheus' text. */
+/** The API server's Prometheus metrics. */
 import t from 'tap'
 import { createRequestMetrics } from '../../src/apiserver/metrics/requests.js'
 import { requestInfo } from '../../src/apiserver/pipeline/router.js'
-import { createMetrics } from '../../src/telemetry/metrics.js'
+import { createMetrics } from '../../src/base/metrics.js'
 import { until } from '../support/cluster.js'
 import { createFrontWorld } from '../support/front-world.js'
 
 const info = requestInfo('POST', '/api/v1/namespaces/default/pods', new URLSearchParams())
 
-t.test('the latency that the server answers for leaves out what it waited for', async (t) => {
+t.test('the SLI latency excludes queue and webhook waits', async (t) => {
   const metrics = createMetrics()
   const requests = createRequestMetrics(metrics)
   requests.observe(info, { status: 201, elapsedMs: 3_000, waitedMs: 2_875, dryRun: false, bytes: 10 })
@@ -22,10 +22,10 @@ t.test('the latency that the server answers for leaves out what it waited for', 
   has(`apiserver_request_sli_duration_seconds_bucket{component="apiserver",${labels},le="0.1"} 0`)
   has(`apiserver_request_sli_duration_seconds_bucket{component="apiserver",${labels},le="0.2"} 1`)
   const series = text.split('\n').flatMap((line) => (line === '' || line.startsWith('#') ? [] : [line.slice(0, line.lastIndexOf(' '))]))
-  t.equal(new Set(series).size, series.length, 'no series is there twice')
+  t.equal(new Set(series).size, series.length, 'no series is duplicated')
 })
 
-t.test('what dashboards and alerts of clusters go by is told', async (t) => {
+t.test('the metrics that common dashboards and alerts use are exported', async (t) => {
   const world = await createFrontWorld()
   t.teardown(() => world.close())
   const headers = { 'content-type': 'application/json' }
@@ -67,7 +67,7 @@ t.test('what dashboards and alerts of clusters go by is told', async (t) => {
   t.equal(
     text.split('\n').filter((line) => line.startsWith('apiserver_requested_deprecated_apis{')).length,
     1,
-    'nothing else is on its way out',
+    'no other deprecated API was requested',
   )
 
   t.equal((await send('DELETE', `${apiServices}/v1.acme.com`)).status, 200)

@@ -1,4 +1,4 @@
-/** What a reader may rely on: resourceVersions, pages, selectors, and watches that miss nothing. */
+/** The guarantees of reads: resourceVersion semantics, pagination, selectors and gapless watches. */
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { createMemoryStore } from '../support/memory-store.js'
@@ -9,20 +9,20 @@ const make = (world: ResourceWorld, name: string, more: object = {}, metadata: o
   world.must(201, 'POST', configMaps, { metadata: { name, ...metadata }, ...more })
 const names = (list: Loose): string[] => list.items.map((item: Loose) => item.metadata.name)
 
-t.test('a request that names no resourceVersion outwaits a slow watch cache', async (t) => {
+t.test('a request without a resourceVersion waits for a slow watch cache', async (t) => {
   const world = await createResourceWorld()
   await make(world, 'old')
   const release = world.store.holdWatches()
   await make(world, 'new')
   world.timeline.clock.after(20_000, release)
-  const answers = await Promise.all([
+  const responses = await Promise.all([
     world.ask('GET', `${configMaps}/new`),
     world.ask('GET', configMaps),
     world.ask('PATCH', `${configMaps}/new`, { data: { a: 'b' } }, patchHeaders('merge')),
     world.ask('DELETE', `${configMaps}/old`),
   ])
   t.same(
-    answers.map(({ code }) => code),
+    responses.map(({ code }) => code),
     [200, 200, 200, 200],
   )
   world.store.holdWatches()
@@ -31,7 +31,7 @@ t.test('a request that names no resourceVersion outwaits a slow watch cache', as
   world.stop()
 })
 
-t.test('resourceVersion says how new an answer must be', async (t) => {
+t.test('resourceVersion controls how fresh a response must be', async (t) => {
   const world = await createResourceWorld()
   const made = await make(world, 'a')
   const release = world.store.holdWatches()
@@ -46,7 +46,7 @@ t.test('resourceVersion says how new an answer must be', async (t) => {
     ],
     failure: [],
   })
-  t.same(names(await world.must(200, 'GET', `${configMaps}?resourceVersion=0`)), ['a'], '0 is answered from what is there')
+  t.same(names(await world.must(200, 'GET', `${configMaps}?resourceVersion=0`)), ['a'], '0 is served from the cache as it is')
   t.same(names(await world.must(200, 'GET', `${configMaps}?resourceVersion=${made.metadata.resourceVersion}`)), ['a'], 'not older than')
   t.match(await world.must(504, 'GET', `${configMaps}?resourceVersion=99999999`), {
     message: /^Timeout: Too large resource version: 99999999, current: \d+$/,
@@ -60,7 +60,7 @@ t.test('resourceVersion says how new an answer must be', async (t) => {
   t.same(names(exact), ['a'])
   t.equal(exact.metadata.resourceVersion, made.metadata.resourceVersion)
   const limited = await world.must(200, 'GET', `${configMaps}?resourceVersion=${made.metadata.resourceVersion}&limit=5`)
-  t.same(names(limited), ['a'], 'a limit asks for that very state too')
+  t.same(names(limited), ['a'], 'a limit with a resourceVersion means Exact')
   t.match(await world.must(400, 'GET', `${configMaps}?resourceVersion=18446744073709551616`), { message: /value out of range$/ })
   t.match(await world.must(422, 'GET', `${configMaps}?watch=1&continue=abc`), { message: /is forbidden when continue is provided/ })
   t.equal(
@@ -77,7 +77,7 @@ t.test('resourceVersion says how new an answer must be', async (t) => {
   )
 })
 
-t.test('pages show one state, whatever is written meanwhile', async (t) => {
+t.test('pages show one snapshot despite concurrent writes', async (t) => {
   const seed = 7
   const world = await createResourceWorld({ seed })
   const random = createRandom(seed)
@@ -104,18 +104,18 @@ t.test('pages show one state, whatever is written meanwhile', async (t) => {
   )
   t.same(names(odd), ['cm-01', 'cm-03', 'cm-05'])
   t.ok(odd.metadata.continue)
-  t.notOk('remainingItemCount' in odd.metadata, 'not told when a selector is at work')
+  t.notOk('remainingItemCount' in odd.metadata, 'remainingItemCount is omitted with a selector')
   await world.store.compact(world.store.revision)
   const gone = await world.must(410, 'GET', `${configMaps}?limit=3&continue=${odd.metadata.continue}`)
   t.match(gone, { reason: 'Expired', message: /^The provided continue parameter is too old/, metadata: { continue: /./ } })
   const rest = await world.must(200, 'GET', `${configMaps}?limit=100&labelSelector=parity=odd&continue=${gone.metadata.continue}`)
   t.ok(
     names(rest).every((name) => name > 'cm-05'),
-    'the new token goes on where the old one was, in the newest state',
+    'the replacement token continues from the same key in the latest state',
   )
 })
 
-t.test('selectors', async (t) => {
+t.test('label and field selectors filter lists', async (t) => {
   const world = await createResourceWorld()
   await make(world, 'a', {}, { labels: { tier: 'web' } })
   await make(world, 'b', {}, { labels: { tier: 'db' } })
@@ -134,7 +134,7 @@ t.test('selectors', async (t) => {
     t.equal((await world.must(400, 'GET', `${path}?fieldSelector=spec.x%3Db`)).message, message)
 })
 
-t.test('a watch tells every change once and in order, through concurrent writers', async (t) => {
+t.test('a watch delivers every change once and in order, with concurrent writers', async (t) => {
   const seed = 11
   const world = await createResourceWorld({ seed })
   const start = (await world.must(200, 'GET', configMaps)).metadata.resourceVersion
@@ -158,7 +158,7 @@ t.test('a watch tells every change once and in order, through concurrent writers
     t.ok(Number(resourceVersion) > last, `in order (seed ${seed})`) || t.bailout()
     last = Number(resourceVersion)
     if (event?.type === 'ADDED' && state.has(name)) t.fail(`${name} ADDED twice`)
-    if (event?.type !== 'ADDED' && !state.has(name)) t.fail(`${name} ${event?.type} out of nothing`)
+    if (event?.type !== 'ADDED' && !state.has(name)) t.fail(`${name} ${event?.type} without an earlier ADDED`)
     if (event?.type === 'DELETED') state.delete(name)
     else state.set(name, resourceVersion)
   }
@@ -169,7 +169,7 @@ t.test('a watch tells every change once and in order, through concurrent writers
   watcher.close()
 })
 
-t.test('a watch with a selector tells who enters and who leaves', async (t) => {
+t.test('a watch with a selector sends ADDED and DELETED as objects enter and leave it', async (t) => {
   const world = await createResourceWorld()
   const watcher = await world.watch(`${configMaps}?watch=1&labelSelector=on=yes`)
   const label = (value: string) =>
@@ -188,7 +188,7 @@ t.test('a watch with a selector tells who enters and who leaves', async (t) => {
   t.match(
     events[1]?.object.metadata,
     { resourceVersion: left.metadata.resourceVersion, labels: { on: 'yes' } },
-    'as it was, at the revision of the change',
+    'the previous state, with the revision of the change',
   )
   t.ok(
     Number(events[3]?.object.metadata.resourceVersion) > Number(events[2]?.object.metadata.resourceVersion),
@@ -197,7 +197,7 @@ t.test('a watch with a selector tells who enters and who leaves', async (t) => {
   t.equal(gone.status, 'Success')
 })
 
-t.test('initial events, bookmarks and the end of a watch', async (t) => {
+t.test('a watch sends initial events and bookmarks, and ends at its timeout', async (t) => {
   const world = await createResourceWorld()
   await make(world, 'a')
   await make(world, 'b')
@@ -207,7 +207,11 @@ t.test('initial events, bookmarks and the end of a watch', async (t) => {
     events.map(({ type }) => type),
     ['ADDED', 'ADDED', 'BOOKMARK', 'BOOKMARK', 'BOOKMARK', 'BOOKMARK'],
   )
-  t.match(events[2]?.object.metadata, { annotations: { 'k8s.io/initial-events-end': 'true' } }, 'a watch from anywhere has initial events')
+  t.match(
+    events[2]?.object.metadata,
+    { annotations: { 'k8s.io/initial-events-end': 'true' } },
+    'a watch without a resourceVersion has initial events',
+  )
   t.strictSame(Object.keys(events[2]?.object ?? {}).sort(), ['apiVersion', 'kind', 'metadata'])
   const streaming = await world.watch(
     `${configMaps}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true`,
@@ -222,7 +226,7 @@ t.test('initial events, bookmarks and the end of a watch', async (t) => {
   t.equal((await world.must(422, 'GET', `${configMaps}?watch=1&sendInitialEvents=true`)).reason, 'Invalid')
 })
 
-t.test('a watcher that was away goes on where it was; one that is too late is told', async (t) => {
+t.test('a watch resumes after a restart, or gets 410 after compaction', async (t) => {
   const memory = createMemoryStore()
   const before = await createResourceWorld({ memory })
   const { resourceVersion } = (await make(before, 'a')).metadata
@@ -233,7 +237,7 @@ t.test('a watcher that was away goes on where it was; one that is too late is to
   t.same(
     (await resumed.next()).map(({ type, object }) => [type, object.metadata.name]),
     [['ADDED', 'b']],
-    'the past is known after a restart',
+    'history survives a restart',
   )
   resumed.close()
   await memory.compact(memory.revision)
@@ -247,13 +251,13 @@ t.test('a watcher that was away goes on where it was; one that is too late is to
   })
 })
 
-t.test('the store and the server forget what is old, be it that no server lives as long as that takes', async (t) => {
+t.test('history is compacted even if the server restarts more often than the interval', async (t) => {
   const memory = createMemoryStore()
   let world = await createResourceWorld({ memory })
   await make(world, 'a')
   const { timeline } = world
   const revisions: number[] = []
-  /** Writes so often every ten seconds, and notes the revision. */
+  /** Makes `writes` writes every ten seconds, and records the revision after each round. */
   const write = async (seconds: number, writes: number): Promise<void> => {
     for (let at = 0; at < seconds; at += 10) {
       for (let i = 0; i < writes; i++) await world.must(200, 'PATCH', `${configMaps}/a`, { data: { n: `${i}` } }, patchHeaders('merge'))
@@ -273,12 +277,12 @@ t.test('the store and the server forget what is old, be it that no server lives 
   const late = await world.watch(`${configMaps}?watch=1&resourceVersion=${ago(200)}`)
   t.match((await late.rest()).error, { code: 410, message: /^too old resource version/ })
   const recent = await world.watch(`${configMaps}?watch=1&resourceVersion=${ago(70)}`)
-  t.equal((await recent.next(60)).length, 60, 'a minute is known')
+  t.equal((await recent.next(60)).length, 60, 'the watch cache keeps the last minute')
   recent.close()
   world.stop()
 })
 
-t.test('a slow watcher is cut and hurts nobody', async (t) => {
+t.test('a slow watcher gets 410 without affecting others', async (t) => {
   const world = await createResourceWorld()
   await make(world, 'a')
   const slow = await world.watch(`${configMaps}?watch=1&resourceVersion=${world.resources.lookup.revision}`)

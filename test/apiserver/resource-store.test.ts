@@ -1,11 +1,11 @@
 /**
- * The back half over three real store replicas on the simulated stage, while replicas are killed and restarted: what was
- * acknowledged is there, nothing was done twice, and a watch tells all of it in order.
+ * Runs the resource handlers over three real store replicas in the simulator while replicas are killed and restarted. Acknowledged writes
+ * must survive, no write may be applied twice, and a watch must report every write in order.
  */
 import t from 'tap'
 import { ApiError } from '../../src/api/meta/status.js'
 import { builtinRegistry } from '../../src/api/registry.js'
-import type { Answer, ApiCall } from '../../src/apiserver/pipeline/request.js'
+import type { ApiCall, HandlerResult } from '../../src/apiserver/pipeline/request.js'
 import { requestInfo, resolve } from '../../src/apiserver/pipeline/router.js'
 import { createResources } from '../../src/apiserver/resource/resources.js'
 import { sleep } from '../../src/base/clock.js'
@@ -33,9 +33,9 @@ function client({ context, client: store }: StoreWorld) {
     open: (url: string) => resources.handler(call('GET', url)),
     async ask(method: string, url: string, body?: unknown): Promise<{ code: number; body: Loose }> {
       try {
-        const answer: Answer = await resources.handler(call(method, url, body))
-        if (answer.type === 'object') return { code: answer.code, body: JSON.parse(answer.served.json()) }
-        if (answer.type === 'list') return { code: 200, body: answer.items.map((item) => JSON.parse(item.json())) }
+        const handled: HandlerResult = await resources.handler(call(method, url, body))
+        if (handled.type === 'object') return { code: handled.code, body: JSON.parse(handled.served.json()) }
+        if (handled.type === 'list') return { code: 200, body: handled.items.map((item) => JSON.parse(item.json())) }
         return { code: 200, body: undefined }
       } catch (error) {
         if (!(error instanceof ApiError)) throw error
@@ -52,10 +52,10 @@ for (const seed of [1, 2, 3])
       await resources.start()
       const made = await ask('POST', configMaps, { metadata: { name: 'counter' }, data: { n: '0' } })
       const watched: [string, string][] = []
-      const answer = await open(`${configMaps}?watch=1&resourceVersion=${made.body.metadata.resourceVersion}`)
-      if (answer.type === 'watch')
+      const handled = await open(`${configMaps}?watch=1&resourceVersion=${made.body.metadata.resourceVersion}`)
+      if (handled.type === 'watch')
         void (async () => {
-          for await (const batch of answer.events)
+          for await (const batch of handled.events)
             for (const { type, served } of batch) watched.push([type, served.object.metadata.resourceVersion ?? ''])
         })()
       let running = true
@@ -110,14 +110,14 @@ for (const seed of [1, 2, 3])
     t.same(
       revisions,
       [...revisions].sort((a, b) => a - b),
-      'in order',
+      'watch events arrive in order',
     )
-    t.equal(new Set(revisions).size, revisions.length, 'none twice')
+    t.equal(new Set(revisions).size, revisions.length, 'no event arrives twice')
     t.equal(watched.filter(([type]) => type === 'ADDED').length, names.length - 1, 'every create was seen')
     t.equal(watched.filter(([type]) => type === 'MODIFIED').length, n, 'every update was seen')
   })
 
-t.test('two API servers over one store show each other at once, and give nothing away twice', async (t) => {
+t.test('two API servers on one store see each other’s writes at once and never allocate a value twice', async (t) => {
   await storeWorld({ seed: 4, virtualMs: 120_000 }, async (world) => {
     const servers = [client(world), client(world)] as const
     await Promise.all(servers.map(({ resources }) => resources.start()))
@@ -128,7 +128,7 @@ t.test('two API servers over one store show each other at once, and give nothing
     }
     const service = (name: string) => ({ metadata: { name }, spec: { type: 'NodePort', ports: [{ port: 80, nodePort: 31_000 }] } })
     const made = await Promise.all(servers.map(({ ask }, i) => ask('POST', '/api/v1/namespaces/default/services', service(`s-${i}`))))
-    t.same(made.map(({ code }) => code).sort(), [201, 422], 'a port is given to one Service')
+    t.same(made.map(({ code }) => code).sort(), [201, 422], 'only one Service gets the node port')
     const count = async ({ ask }: (typeof servers)[number]) => {
       for (let done = 0; done < 5; ) {
         const { body } = await ask('GET', `${configMaps}/n-0`)

@@ -1,4 +1,4 @@
-/** Deletion in all its forms, what is written together, and writes whose outcome nobody told. */
+/** Deletion in all its forms, writes that span several keys, and writes with an unknown outcome. */
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import type { TxnParams } from '../../src/store/protocol.js'
@@ -35,7 +35,7 @@ t.test('an object with finalizers waits for them', async (t) => {
   t.equal((await world.ask('GET', `${configMaps}/a`)).code, 404)
 })
 
-t.test('a pod on a node goes when its grace is over, which may only be shortened', async (t) => {
+t.test('a scheduled pod is deleted gracefully, and its grace period can only be shortened', async (t) => {
   const world = await createResourceWorld()
   const pods = '/api/v1/namespaces/default/pods'
   await world.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
@@ -59,14 +59,14 @@ t.test('a pod on a node goes when its grace is over, which may only be shortened
   watcher.close()
 })
 
-t.test('what a patch brings that is not known is told in order of keys', async (t) => {
+t.test('warnings about unknown fields in a patch are sorted by key', async (t) => {
   const world = await createResourceWorld()
   await world.must(201, 'POST', configMaps, { metadata: { name: 'a' } })
   const { warnings } = await world.ask('PATCH', `${configMaps}/a`, { metadata: { y: 1 }, foo: 1 }, patchHeaders('merge'))
   t.same(warnings, ['unknown field "foo"', 'unknown field "metadata.y"'])
 })
 
-t.test('propagation policies are finalizers', async (t) => {
+t.test('propagation policies become finalizers', async (t) => {
   const world = await createResourceWorld()
   for (const [policy, finalizer] of [
     ['Foreground', 'foregroundDeletion'],
@@ -83,7 +83,7 @@ t.test('propagation policies are finalizers', async (t) => {
   })
 })
 
-t.test('a namespace terminates, refuses what is new, and goes with its last finalizer', async (t) => {
+t.test('a terminating namespace rejects new objects and is removed with its last finalizer', async (t) => {
   const world = await createResourceWorld()
   await world.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'n' }, spec: { finalizers: ['kubernetes'] } })
   await world.must(201, 'POST', '/api/v1/namespaces/n/configmaps', { metadata: { name: 'a' } })
@@ -100,7 +100,7 @@ t.test('a namespace terminates, refuses what is new, and goes with its last fina
   t.equal((await world.ask('GET', '/api/v1/namespaces/n')).code, 404)
 })
 
-t.test('no object slips into a namespace behind its deletion', async (t) => {
+t.test('a create that races with the deletion of its namespace fails', async (t) => {
   const world = await createResourceWorld()
   await world.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'n' } })
   let once = false
@@ -130,14 +130,14 @@ for (const fault of ['lost-before', 'lost-after'] as const)
     t.ok(faults >= 3)
   })
 
-t.test('an outcome that cannot be known is told as such', async (t) => {
+t.test('a write whose outcome cannot be determined returns 504 Timeout', async (t) => {
   const world = await createResourceWorld()
   world.store.faults.onTxn = (params) => (puts(params, '/registry/configmaps/') ? 'lost-before' : undefined)
-  const asked = await world.ask('POST', configMaps, { metadata: { name: 'a' } })
-  t.match(asked, { code: 504, body: { reason: 'Timeout' } })
+  const response = await world.ask('POST', configMaps, { metadata: { name: 'a' } })
+  t.match(response, { code: 504, body: { reason: 'Timeout' } })
 })
 
-t.test('cluster addresses and node ports are unique, through concurrent creates and restarts', async (t) => {
+t.test('cluster IPs and node ports stay unique across concurrent creates and restarts', async (t) => {
   const seed = 5
   const world = await createResourceWorld({ seed, settings: { serviceCidrs: ['10.0.0.0/27'], nodePorts: { first: 30000, last: 30015 } } })
   const kubernetes = await world.must(200, 'GET', `${services}/kubernetes`)
@@ -187,7 +187,11 @@ t.test('cluster addresses and node ports are unique, through concurrent creates 
     },
   )
   await restarted.must(200, 'DELETE', `${services}/s0`)
-  t.equal((await restarted.ask('GET', `/apis/networking.k8s.io/v1/ipaddresses/${addresses[0]}`)).code, 404, 'what it held is free again')
+  t.equal(
+    (await restarted.ask('GET', `/apis/networking.k8s.io/v1/ipaddresses/${addresses[0]}`)).code,
+    404,
+    'the deleted Service’s IP is released',
+  )
   const same = await restarted.must(201, 'POST', services, {
     metadata: { name: 'y' },
     spec: { type: 'NodePort', clusterIP: addresses[0], ports: [{ port: 80, protocol: 'TCP', nodePort: ports[0] }] },
@@ -211,7 +215,7 @@ t.test('cluster addresses and node ports are unique, through concurrent creates 
   t.match(back.spec.clusterIP, /^10\.0\.0\./)
 })
 
-t.test('scale is a view of replicas', async (t) => {
+t.test('the scale subresource reads and writes spec.replicas', async (t) => {
   const world = await createResourceWorld()
   const deployments = '/apis/apps/v1/namespaces/default/deployments'
   const spec = {
@@ -240,7 +244,7 @@ t.test('scale is a view of replicas', async (t) => {
   t.equal((await world.must(409, 'PUT', `${deployments}/d/scale`, scale)).reason, 'Conflict')
 })
 
-t.test('both versions of an Event and of an autoscaler are one object', async (t) => {
+t.test('both API versions of an Event or a HorizontalPodAutoscaler serve the same object', async (t) => {
   const world = await createResourceWorld()
   await world.must(201, 'POST', '/api/v1/namespaces/default/events', {
     metadata: { name: 'e' },
@@ -269,10 +273,10 @@ t.test('both versions of an Event and of an autoscaler are one object', async (t
   t.equal(first.spec.targetCPUUtilizationPercentage, 70)
   t.match(first.metadata.annotations['autoscaling.alpha.kubernetes.io/metrics'], /"metricName":"q"/)
   await world.must(200, 'PUT', `${scalers('v1')}/h`, first)
-  t.same((await world.must(200, 'GET', `${scalers('v2')}/h`)).spec.metrics, second.spec.metrics, 'nothing is lost on the way')
+  t.same((await world.must(200, 'GET', `${scalers('v2')}/h`)).spec.metrics, second.spec.metrics, 'the round trip through v1 loses nothing')
 })
 
-t.test('a crowd of writers loses no update', async (t) => {
+t.test('concurrent writers lose no update', async (t) => {
   const seed = 3
   const world = await createResourceWorld({ seed })
   await world.must(201, 'POST', configMaps, { metadata: { name: 'counter' }, data: { n: '0' } })
@@ -294,7 +298,7 @@ t.test('a crowd of writers loses no update', async (t) => {
   t.equal(lost, 0)
 })
 
-t.test('lists and maps that hold nothing change nothing, and are nobody’s', async (t) => {
+t.test('empty lists and maps cause no change and get no field manager', async (t) => {
   const world = await createResourceWorld()
   const deployments = '/apis/apps/v1/namespaces/default/deployments'
   const containers = [{ name: 'c', image: 'i' }]
@@ -305,10 +309,10 @@ t.test('lists and maps that hold nothing change nothing, and are nobody’s', as
   const made = await world.must(201, 'POST', deployments, object({}, {}))
   const bare = object({ volumes: [], nodeSelector: {}, tolerations: [] }, { annotations: {}, finalizers: [] })
   const { metadata } = await world.must(200, 'PUT', `${deployments}/d`, bare)
-  t.strictSame(metadata, made.metadata, 'not even the revision is another')
+  t.strictSame(metadata, made.metadata, 'the resourceVersion is unchanged too')
   const changed = await world.must(200, 'PUT', `${deployments}/d`, { ...bare, metadata: { ...bare.metadata, labels: { c: 'd' } } })
-  t.equal(changed.metadata.generation, 1, 'a label is no change of what is wanted')
+  t.equal(changed.metadata.generation, 1, 'a label change does not increment the generation')
   t.notMatch(JSON.stringify(changed.metadata.managedFields), /volumes|nodeSelector|finalizers/)
   const reset = await world.must(200, 'PUT', `${deployments}/d`, { ...bare, metadata: { ...bare.metadata, managedFields: [] } })
-  t.equal(reset.metadata.managedFields, undefined, 'records of nobody are asked for')
+  t.equal(reset.metadata.managedFields, undefined, 'an empty managedFields list clears the field')
 })

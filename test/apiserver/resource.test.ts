@@ -1,4 +1,4 @@
-/** Reads, writes and watches of the API server's back half. */
+/** Reads, writes and watches through the resource handlers, without the handler chain. */
 import t from 'tap'
 import { createResourceWorld, type Loose, patchHeaders } from '../support/resource-world.js'
 
@@ -36,7 +36,7 @@ t.test('an object is created, read, listed, changed and deleted', async (t) => {
   t.same(world.crashes, [])
 })
 
-t.test('writes are judged as upstream judges them', async (t) => {
+t.test('invalid writes fail with upstream’s status codes and messages', async (t) => {
   const world = await createResourceWorld()
   const made = await world.must(201, 'POST', configMaps, configMap('cm', { k: 'v' }))
   const message = async (code: number, method: string, path: string, body?: unknown, options?: Loose) =>
@@ -97,7 +97,7 @@ t.test('writes are judged as upstream judges them', async (t) => {
   t.equal(same.metadata.resourceVersion, made.metadata.resourceVersion, 'a write that changes nothing keeps the resourceVersion')
 })
 
-t.test('a dry run leaves nothing behind', async (t) => {
+t.test('a dry run stores nothing', async (t) => {
   const world = await createResourceWorld()
   const { revision } = world.store
   const dry = await world.must(201, 'POST', `${configMaps}?dryRun=All`, configMap('a', { k: 'v' }))
@@ -116,7 +116,7 @@ t.test('a dry run leaves nothing behind', async (t) => {
   t.equal(world.store.revision, before)
 })
 
-t.test('a name is generated, and again when it is taken', async (t) => {
+t.test('generateName retries when the generated name is taken', async (t) => {
   const world = await createResourceWorld()
   let taken = 0
   world.store.faults.onTxn = (params) => {
@@ -130,7 +130,7 @@ t.test('a name is generated, and again when it is taken', async (t) => {
   t.match(made.metadata, { name: /^gen-[bcdfghjklmnpqrstvwxz2456789]{5}$/, generateName: 'gen-' })
 })
 
-t.test('patches', async (t) => {
+t.test('all four patch types are applied', async (t) => {
   const world = await createResourceWorld()
   const deployments = '/apis/apps/v1/namespaces/default/deployments'
   const spec = {
@@ -203,7 +203,7 @@ t.test('patches', async (t) => {
   t.equal(Object.keys(all.metadata.labels).length, 8, 'concurrent patches without a resourceVersion all succeed')
 })
 
-t.test('status and spec have doors of their own', async (t) => {
+t.test('spec and status are each writable only through their own endpoint', async (t) => {
   const world = await createResourceWorld()
   const jobs = '/apis/batch/v1/namespaces/default/poddisruptionbudgets'.replace('batch', 'policy')
   const made = await world.must(201, 'POST', jobs, {
@@ -222,7 +222,7 @@ t.test('status and spec have doors of their own', async (t) => {
   t.equal(main.status.currentHealthy, 2)
 })
 
-t.test('events are gone after an hour, others stay, and the past is compacted', async (t) => {
+t.test('Events expire after an hour, other objects stay, and old revisions are compacted', async (t) => {
   const world = await createResourceWorld()
   const events = '/api/v1/namespaces/default/events'
   const about = { involvedObject: { kind: 'Pod', name: 'p', namespace: 'default' }, reason: 'r', message: 'm', type: 'Normal' }
@@ -240,12 +240,12 @@ t.test('events are gone after an hour, others stay, and the past is compacted', 
     ['young'],
   )
   t.equal((await world.ask('GET', `${configMaps}/a`)).code, 200)
-  t.match(await more(), { code: 410, body: { reason: 'Expired' } }, 'though the list is as it was')
+  t.match(await more(), { code: 410, body: { reason: 'Expired' } }, 'the continue token expires although the list is unchanged')
   await t.rejects(world.store.range({ key: 'x', revision: 1 }), { code: 'Compacted' })
   t.same(world.crashes, [])
 })
 
-t.test('a server that starts makes what is missing and brings up to date what is its own', async (t) => {
+t.test('at startup the server creates missing bootstrap objects and reconciles existing ones', async (t) => {
   const roles = '/apis/rbac.authorization.k8s.io/v1/clusterroles'
   const role = (verbs: string[]) => ({
     apiVersion: 'rbac.authorization.k8s.io/v1',
@@ -276,14 +276,18 @@ t.test('a server that starts makes what is missing and brings up to date what is
   )
   const subsets = async () => (await moved.must(200, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes')).subsets
   const here = { addresses: [{ ip: '10.2.2.2' }], ports: [{ port: 443 }] }
-  t.match(await subsets(), [here, { addresses: [{ ip: '10.1.1.1' }], ports: [{ port: 6443 }] }], 'the one before may still be there')
+  t.match(
+    await subsets(),
+    [here, { addresses: [{ ip: '10.1.1.1' }], ports: [{ port: 6443 }] }],
+    'the previous server’s address is kept at first',
+  )
   await moved.pass(30_000)
   t.match(await subsets(), [here])
-  t.equal((await subsets()).length, 1, 'until it was silent for too long')
+  t.equal((await subsets()).length, 1, 'the previous address is removed once its lease expires')
   t.equal((await moved.must(200, 'GET', '/api/v1/namespaces/default/services/kubernetes')).metadata.uid, service.metadata.uid)
 })
 
-t.test('what must never be gone is made again while the server runs', async (t) => {
+t.test('deleted system objects are recreated while the server runs', async (t) => {
   const world = await createResourceWorld({ settings: { advertise: { ip: '10.1.1.1', port: 6443 } } })
   const path = '/api/v1/namespaces/default/services/kubernetes'
   const { spec } = await world.must(200, 'GET', path)
@@ -291,12 +295,12 @@ t.test('what must never be gone is made again while the server runs', async (t) 
   await world.must(200, 'DELETE', '/api/v1/namespaces/default/endpoints/kubernetes')
   t.equal((await world.ask('GET', path)).code, 404)
   await world.pass(11_000)
-  t.same((await world.must(200, 'GET', path)).spec.clusterIP, spec.clusterIP, 'with the address it had')
+  t.same((await world.must(200, 'GET', path)).spec.clusterIP, spec.clusterIP, 'the Service keeps its cluster IP')
   t.equal((await world.ask('GET', '/api/v1/namespaces/default/endpoints/kubernetes')).code, 200)
   t.same(world.crashes, [])
 })
 
-t.test('component statuses are judged when they are asked for', async (t) => {
+t.test('ComponentStatuses are computed on each request', async (t) => {
   const running = [
     { role: 'controller', name: 'job-controller', incarnation: 1 },
     { role: 'store-replica', name: 'store-2', incarnation: 1 },

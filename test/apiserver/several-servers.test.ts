@@ -1,16 +1,19 @@
-/** Several API servers over one store, in virtual time: who is told of them, and what becomes of a cluster when one dies for good. */
+/**
+ * Several API servers on one store, in virtual time: the endpoints of the `kubernetes` Service, and the cluster after one server fails
+ * permanently.
+ */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { deployments, endpointSlices, endpoints } from '../../src/client/resources.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { simulate } from '../../src/sim/world.js'
+import { simulate } from '../../src/sim/simulation.js'
 import type { Loose } from '../support/memory-api.js'
 import { tools } from '../support/simulated-cluster.js'
 
 t.setTimeout(120_000)
 setMaxListeners(0)
 
-t.test('when one of two dies for good, Pods hear of it and everybody works on with the other', async (t) => {
+t.test('when one of two API servers fails permanently, its endpoint is removed and the cluster uses the other', async (t) => {
   let starts = 0
   const { ok, message } = await simulate(
     {
@@ -19,10 +22,10 @@ t.test('when one of two dies for good, Pods hear of it and everybody works on wi
       nodes: 1,
       replicas: 1,
       apiServers: 2,
-      // The first never comes back.
-      recast: (spec, casting) => {
-        if (spec.name !== 'apiserver' || ++starts === 1) return casting
-        return { ...casting, behaviour: { ...casting.behaviour, init: () => Promise.reject(new Error('its disk is gone')) } }
+      // Every restart of the first server fails.
+      wrapBinding: (spec, binding) => {
+        if (spec.name !== 'apiserver' || ++starts === 1) return binding
+        return { ...binding, behaviour: { ...binding.behaviour, init: () => Promise.reject(new Error('its disk is gone')) } }
       },
     },
     async (hand) => {
@@ -46,7 +49,7 @@ t.test('when one of two dies for good, Pods hear of it and everybody works on wi
       await create(deployments, { metadata: { name: 'before' }, spec: spec(1) })
       await settled(deployments, 'before', 'available', ({ status }) => status.availableReplicas === 1)
       hand.kill('apiserver')
-      // What was under way as it died has an unknown outcome: asked again.
+      // A request that was in flight when the server died has an unknown outcome, so retry.
       await hand.until('it can be changed', async () =>
         Boolean(await hand.client.patch(deployments, 'before', 'merge', { spec: { replicas: 3 } }, { namespace: 'default' })),
       )

@@ -1,4 +1,4 @@
-/** One stored object as everybody reads it. */
+/** StoredItem, the decoded form of one stored object. */
 import t from 'tap'
 import { StoredItem } from '../../src/apiserver/watch-cache/stored-item.js'
 
@@ -7,7 +7,7 @@ const itemOf = (metadata: object, rest: object = {}) => {
   return new StoredItem({ key: '/registry/events/a/b', namespace: 'a', name: 'b' }, 7, text, { schema: undefined, freeze: true })
 }
 
-t.test('the revision stands where Kubernetes has it, and in no other object', async (t) => {
+t.test('resourceVersion is inserted at upstream’s position in metadata, and nowhere else', async (t) => {
   const { metadata } = itemOf({ name: 'b', uid: 'u', generation: 1 }, { involvedObject: { uid: 'other' } }).object
   t.same(Object.entries(metadata), [
     ['name', 'b'],
@@ -24,7 +24,7 @@ t.test('the revision stands where Kubernetes has it, and in no other object', as
   t.equal(itemOf({}).object.metadata.resourceVersion, '7')
 })
 
-t.test('the metadata is cut out of the text, whatever it holds', async (t) => {
+t.test('metadataJson() extracts the metadata even if it contains braces, quotes and backslashes', async (t) => {
   const metadata = { name: 'b', uid: 'u', annotations: { braces: '}{"\\', 'a"b': '\\"}', end: '\\\\' }, labels: {} }
   const item = itemOf(metadata, { spec: { a: '}' } })
   t.same(JSON.parse(item.metadataJson()), { ...metadata, resourceVersion: '7' })

@@ -4,7 +4,7 @@ import { connect } from 'node:http2'
 import { Agent, request } from 'node:https'
 import { Worker } from 'node:worker_threads'
 import { test } from 'tap'
-import { createPki } from '../../src/cluster/drivers/pki.js'
+import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
 
 const pki = createPki({ clusterName: 'x', dnsNames: [], ipAddresses: ['127.0.0.1'] })

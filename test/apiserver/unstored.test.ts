@@ -1,8 +1,8 @@
-/** Requests that store nothing are judged too, by policies without any webhook. */
+/** Admission policies also apply to requests that store nothing, even when no webhook is registered. */
 import t from 'tap'
 import { createApiStage, until } from '../support/api-stage.js'
 
-t.test('a policy refuses connections and questions', async (t) => {
+t.test('a policy can deny CONNECT requests and access reviews', async (t) => {
   const stage = await createApiStage()
   t.teardown(() => stage.close())
   const { must, ask } = stage

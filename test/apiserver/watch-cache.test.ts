@@ -30,7 +30,7 @@ t.test("an event is offered only to the watchers of the Pod's old and new node",
   const cache = new ResourceCache({ storage: 'pods', namespaced: true }, plain, 0)
   const offered: string[] = []
   const followers = Array.from({ length: 1_000 }, (_, i) => {
-    const follower = { cursor: 0, concerns: () => offered.push(`n${i}`) < 0, wake() {} }
+    const follower = { cursor: 0, matches: () => offered.push(`n${i}`) < 0, wake() {} }
     cache.follow(follower, { field: 'nodeName', value: `n${i}` })
     return follower
   })
@@ -40,7 +40,7 @@ t.test("an event is offered only to the watchers of the Pod's old and new node",
   t.strictSame(offered, ['n7', 'n8', 'n7'])
   cache.halveHistory()
   cache.resume(followers[0])
-  t.ok(cache.forgotten(0) && !cache.forgotten(followers[0].cursor), 'an idle watcher does not fall behind')
+  t.ok(cache.isTrimmed(0) && !cache.isTrimmed(followers[0].cursor), 'an idle watcher does not fall behind')
 })
 
 t.test('history is bounded in bytes, at the expense of the busy resource only', async (t) => {

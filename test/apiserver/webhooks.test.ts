@@ -1,4 +1,4 @@
-/** Admission webhooks, by what they are asked and what becomes of their answers; the network is played. */
+/** Admission webhooks: the reviews that they receive and the handling of their responses. The network is faked. */
 import t from 'tap'
 import type { RemoteEndpoint } from '../../src/apiserver/authn/protocol.js'
 import type { Outbound, OutboundRequest } from '../../src/apiserver/ports/outbound.js'
@@ -10,31 +10,31 @@ const registration = '/apis/admissionregistration.k8s.io/v1'
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const onConfigMaps = { operations: ['*'], apiGroups: [''], apiVersions: ['v1'], resources: ['configmaps'] }
 
-interface Asked {
+interface WebhookRequest {
   readonly path: string
   readonly endpoint: RemoteEndpoint
   readonly sent: OutboundRequest
   readonly request: Loose
 }
 
-/** A world whose webhooks are functions by path; what is none of them allows everything. */
-async function worldWith(answers: Readonly<Record<string, (request: Loose) => Loose>> = {}) {
-  const asked: Asked[] = []
+/** Creates a server whose webhooks are the given functions, keyed by URL path. Any other path allows every request. */
+async function worldWith(handlers: Readonly<Record<string, (request: Loose) => Loose>> = {}) {
+  const calls: WebhookRequest[] = []
   const outbound: Outbound = {
     async request(endpoint, sent) {
       const { pathname: path } = new URL(endpoint.url)
       const { apiVersion, kind, request } = JSON.parse(sent.body ?? '') as Loose
-      asked.push({ path, endpoint, sent, request })
+      calls.push({ path, endpoint, sent, request })
       if (path === '/down') throw new CodedError('OutboundFailed', 'Cannot reach it', { details: { reason: 'EOF' } })
-      const { patch, afterMs, ...rest } = answers[path]?.(request) ?? { allowed: true }
+      const { patch, afterMs, ...rest } = handlers[path]?.(request) ?? { allowed: true }
       if (afterMs) await sleep(world.context.clock, afterMs)
       const patched = patch ? { patchType: 'JSONPatch', patch: btoa(JSON.stringify(patch)) } : {}
       return { status: 200, body: JSON.stringify({ apiVersion, kind, response: { uid: request.uid, ...rest, ...patched } }) }
     },
   }
   const world = await createResourceWorld({ outbound })
-  const paths = (): string[] => asked.splice(0).map(({ path }) => path)
-  return { world, asked, paths }
+  const paths = (): string[] => calls.splice(0).map(({ path }) => path)
+  return { world, asked: calls, paths }
 }
 
 const hook = (path: string, more: object = {}): Loose => ({
@@ -52,16 +52,16 @@ function register(world: ResourceWorld, kind: 'mutating' | 'validating', name: s
 
 const configMap = (name: string, more: object = {}) => ({ metadata: { name, ...more }, data: { a: '1' } })
 
-t.test('the review says what is asked, by whom, with which options', async (t) => {
-  const { world, asked } = await worldWith()
+t.test('an AdmissionReview carries the operation, the user and the options', async (t) => {
+  const { world, asked: calls } = await worldWith()
   await register(world, 'validating', 'a', [hook('/all')])
   const user = { name: 'jane', uid: 'u1', groups: ['dev'], extra: { scopes: ['x'] } }
   await world.ask('POST', `${configMaps}?fieldManager=me&dryRun=All`, { metadata: { generateName: 'gen-' } }, { user })
   await world.must(201, 'POST', configMaps, configMap('c'))
   await world.must(200, 'PATCH', `${configMaps}/c`, { data: { b: '2' } }, patchHeaders('merge'))
   await world.must(200, 'DELETE', `${configMaps}/c`, { gracePeriodSeconds: 3 })
-  const [create, , patch, remove] = asked.map(({ request }) => request)
-  t.equal(asked.length, 4, 'each once')
+  const [create, , patch, remove] = calls.map(({ request }) => request)
+  t.equal(calls.length, 4, 'one call per request')
   t.match(create, {
     kind: { group: '', version: 'v1', kind: 'ConfigMap' },
     resource: { group: '', version: 'v1', resource: 'configmaps' },
@@ -87,20 +87,20 @@ t.test('the review says what is asked, by whom, with which options', async (t) =
     oldObject: { data: { b: '2' } },
     options: { kind: 'DeleteOptions', gracePeriodSeconds: 3 },
   })
-  t.match(asked[0]?.endpoint.url, 'https://hooks.example.com/all?timeout=10s')
-  t.equal(asked[0]?.sent.userAgent, 'kube-apiserver-admission')
+  t.match(calls[0]?.endpoint.url, 'https://hooks.example.com/all?timeout=10s')
+  t.equal(calls[0]?.sent.userAgent, 'kube-apiserver-admission')
 })
 
-t.test('a review has whole numbers as they are, beyond 2^53 too', async (t) => {
-  const { world, asked } = await worldWith()
+t.test('an AdmissionReview preserves integers beyond 2^53', async (t) => {
+  const { world, asked: calls } = await worldWith()
   await register(world, 'validating', 'a', [hook('/templates', { rules: [{ ...onConfigMaps, resources: ['podtemplates'] }] })])
   const spec = { containers: [{ name: 'c', image: 'i' }], terminationGracePeriodSeconds: 2 ** 62 }
   await world.must(201, 'POST', '/api/v1/namespaces/default/podtemplates', { metadata: { name: 'p' }, template: { spec } })
-  t.match(asked[0]?.sent.body, `"terminationGracePeriodSeconds":${2 ** 62},`)
+  t.match(calls[0]?.sent.body, `"terminationGracePeriodSeconds":${2 ** 62},`)
 })
 
-t.test('who is asked: rules, scope, versions and selectors', async (t) => {
-  const { world, paths, asked } = await worldWith()
+t.test('rules, scope, versions and selectors decide which webhooks are called', async (t) => {
+  const { world, paths, asked: calls } = await worldWith()
   await world.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'special', labels: { is: 'special' } } })
   const everything = { operations: ['CREATE'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*'] }
   const isSpecial = { matchLabels: { is: 'special' } }
@@ -123,9 +123,9 @@ t.test('who is asked: rules, scope, versions and selectors', async (t) => {
   await world.must(201, 'POST', '/api/v1/namespaces/special/configmaps', configMap('c', { labels: { is: 'special' } }))
   t.same(paths(), ['/namespaced', '/in-special', '/special'])
   await world.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'new', labels: { is: 'special' } } })
-  t.same(paths(), ['/cluster', '/in-special', '/special'], 'a Namespace is in itself, with the labels it is to have')
+  t.same(paths(), ['/cluster', '/in-special', '/special'], 'namespaceSelector matches a Namespace by its own new labels')
   await world.must(201, 'POST', '/apis/scheduling.k8s.io/v1/priorityclasses', { metadata: { name: 'p' }, value: 1 })
-  t.same(paths(), ['/cluster', '/in-special'], 'no namespace, no exemption')
+  t.same(paths(), ['/cluster', '/in-special'], 'namespaceSelector does not exclude a cluster-scoped object')
   await world.must(201, 'POST', '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers', {
     metadata: { name: 'h' },
     spec: {
@@ -134,7 +134,7 @@ t.test('who is asked: rules, scope, versions and selectors', async (t) => {
       metrics: [{ type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: 55 } } }],
     },
   })
-  t.match(asked.find(({ path }) => path === '/v1-scalers')?.request, {
+  t.match(calls.find(({ path }) => path === '/v1-scalers')?.request, {
     kind: { group: 'autoscaling', version: 'v1' },
     requestKind: { group: 'autoscaling', version: 'v2' },
     object: { apiVersion: 'autoscaling/v1', spec: { targetCPUUtilizationPercentage: 55 } },
@@ -142,7 +142,7 @@ t.test('who is asked: rules, scope, versions and selectors', async (t) => {
   t.same(paths(), ['/namespaced', '/v1-scalers'])
 })
 
-t.test('changes: in order, over versions and subresources, again for those who want to know', async (t) => {
+t.test('mutating webhooks run in order, across versions and subresources, and are reinvoked if they opt in', async (t) => {
   const count = (key: string) => (request: Loose) => {
     const seen = Number(request.object.data[key] ?? 0)
     return { allowed: true, patch: [{ op: 'add', path: `/data/${key}`, value: String(seen + 1) }] }
@@ -157,7 +157,7 @@ t.test('changes: in order, over versions and subresources, again for those who w
     '/v1': () => ({ allowed: true, patch: [{ op: 'replace', path: '/spec/targetCPUUtilizationPercentage', value: 33 }] }),
   })
   const scalers = { ...onConfigMaps, apiGroups: ['autoscaling'], resources: ['horizontalpodautoscalers'] }
-  // By name, and not as they were made.
+  // Configurations run in order of name, not of creation.
   await register(world, 'mutating', 'b', [hook('/second')])
   await register(world, 'mutating', 'a', [
     hook('/first', { reinvocationPolicy: 'IfNeeded' }),
@@ -185,7 +185,7 @@ t.test('changes: in order, over versions and subresources, again for those who w
   t.match(scaler, { apiVersion: 'autoscaling/v2', spec: { metrics: [{ resource: { target: { averageUtilization: 33 } } }] } })
 })
 
-t.test('answers: refusals, warnings, and those that make no sense', async (t) => {
+t.test('denials, warnings and invalid webhook responses are reported as upstream reports them', async (t) => {
   const { world } = await worldWith({
     '/teapot': () => ({ allowed: false, status: { code: 418, reason: 'Teapot', message: 'short and stout' } }),
     '/silent': () => ({ allowed: false }),
@@ -194,7 +194,7 @@ t.test('answers: refusals, warnings, and those that make no sense', async (t) =>
     '/number': () => ({ allowed: true, patch: [{ op: 'add', path: '/data/a', value: 5 }] }),
     '/other': () => ({ allowed: true, uid: 'other' }),
   })
-  const says = async (kind: 'mutating' | 'validating', path: string, more: object = {}, query = '') => {
+  const outcome = async (kind: 'mutating' | 'validating', path: string, more: object = {}, query = '') => {
     await register(world, kind, 'one', [hook(path, more)])
     const { code, body, warnings } = await world.ask('POST', `${configMaps}${query}`, {
       metadata: { generateName: 'c-' },
@@ -204,42 +204,45 @@ t.test('answers: refusals, warnings, and those that make no sense', async (t) =>
     return [code, body.message ?? '', ...warnings]
   }
   const failed = (path: string, why: string) => [500, `Internal error occurred: failed calling webhook "${path}.example.com": ${why}`]
-  t.same(await says('validating', '/teapot'), [418, 'admission webhook "teapot.example.com" denied the request: short and stout'])
-  t.same(await says('mutating', '/silent'), [400, 'admission webhook "silent.example.com" denied the request without explanation'])
-  t.same(await says('validating', '/warn'), [201, '', 'mind the gap'])
-  t.same(await says('mutating', '/missing'), [
+  t.same(await outcome('validating', '/teapot'), [418, 'admission webhook "teapot.example.com" denied the request: short and stout'])
+  t.same(await outcome('mutating', '/silent'), [400, 'admission webhook "silent.example.com" denied the request without explanation'])
+  t.same(await outcome('validating', '/warn'), [201, '', 'mind the gap'])
+  t.same(await outcome('mutating', '/missing'), [
     500,
     "Internal error occurred: error in remove for path: '/data/none': Unable to remove nonexistent key: none: missing value",
   ])
-  t.match(await says('mutating', '/number'), [
+  t.match(await outcome('mutating', '/number'), [
     500,
     /^Internal error occurred: json: cannot unmarshal number into Go struct field ConfigMap.data/,
   ])
   t.same(
-    await says('validating', '/missing'),
+    await outcome('validating', '/missing'),
     failed('missing', 'received invalid webhook response: validating webhook may not return response.patch'),
   )
-  t.match(await says('validating', '/other'), [500, /expected response.uid="[-0-9a-f]{36}", got "other"$/])
-  t.same(await says('mutating', '/down'), failed('down', 'failed to call webhook: Post "https://hooks.example.com/down?timeout=10s": EOF'))
-  t.same(await says('mutating', '/down', { failurePolicy: 'Ignore' }), [201, ''])
-  t.same(await says('validating', '/down', { failurePolicy: 'Ignore' }), [201, ''])
+  t.match(await outcome('validating', '/other'), [500, /expected response.uid="[-0-9a-f]{36}", got "other"$/])
+  t.same(
+    await outcome('mutating', '/down'),
+    failed('down', 'failed to call webhook: Post "https://hooks.example.com/down?timeout=10s": EOF'),
+  )
+  t.same(await outcome('mutating', '/down', { failurePolicy: 'Ignore' }), [201, ''])
+  t.same(await outcome('validating', '/down', { failurePolicy: 'Ignore' }), [201, ''])
   const service = { clientConfig: { service: { namespace: 'default', name: 'none' } } }
-  t.match(await says('validating', '/unused', service), [
+  t.match(await outcome('validating', '/unused', service), [
     500,
     /Post "https:\/\/none.default.svc:443\/\?timeout=10s": service "none" not found$/,
   ])
 })
 
-t.test('an object that is being changed by somebody else is shown as it is now', async (t) => {
-  const { world, asked } = await worldWith({ '/deny': () => ({ allowed: false }) })
+t.test('an update that a webhook denies is not retried', async (t) => {
+  const { world, asked: calls } = await worldWith({ '/deny': () => ({ allowed: false }) })
   await world.must(201, 'POST', configMaps, configMap('c'))
   await register(world, 'validating', 'a', [hook('/deny')])
   const { code } = await world.ask('PUT', `${configMaps}/c`, configMap('c', { labels: { a: 'b' } }))
   t.equal(code, 400)
-  t.equal(asked.length, 1, 'a refusal is not asked for twice')
+  t.equal(calls.length, 1, 'the webhook is called once')
 })
 
-t.test('conditions say which requests a webhook is asked about', async (t) => {
+t.test('matchConditions select the requests that a webhook receives', async (t) => {
   const { world, paths } = await worldWith()
   const condition = (expression: string): Loose => ({ matchConditions: [{ name: 'c', expression }] })
   await register(world, 'validating', 'a', [
@@ -260,7 +263,7 @@ t.test('conditions say which requests a webhook is asked about', async (t) => {
   t.match(wrong.body.message, /webhooks\[0\]\.matchConditions\[0\]\.expression: Invalid value: "object\.x ==": compilation failed: ERROR/)
 })
 
-t.test('what webhooks are asked is counted, and how long they take', async (t) => {
+t.test('metrics record the count and duration of webhook calls', async (t) => {
   const slowly = (afterMs: number, more: object = {}) => ({ allowed: true, afterMs, ...more })
   const { world } = await worldWith({
     '/a': () => slowly(100, { patch: [{ op: 'add', path: '/data/b', value: '2' }] }),
@@ -273,7 +276,7 @@ t.test('what webhooks are asked is counted, and how long they take', async (t) =
   await register(world, 'validating', 'v', [hook('/c'), hook('/d')])
   const call = world.call('POST', configMaps, configMap('c'))
   await world.until(world.resources.handler(call))
-  t.same(call.waits, { queue: 0, mutating: 300, validating: 700 }, 'those that judge are waited for at the same time')
+  t.same(call.waits, { queue: 0, mutating: 300, validating: 700 }, 'validating webhooks run in parallel')
   await register(world, 'validating', 'w', [hook('/no'), hook('/down')])
   await world.must(999, 'POST', configMaps, configMap('d'))
 
@@ -296,6 +299,6 @@ t.test('what webhooks are asked is counted, and how long they take', async (t) =
   t.same(
     ofSlowest.map((line) => / \d+$/.exec(line)?.[0]),
     [0, 0, 0, 0, 2, 2, 2, 2, 2].map((count) => ` ${count}`),
-    'between a half and one second',
+    'between 0.5 and 1 second',
   )
 })

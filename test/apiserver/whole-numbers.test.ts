@@ -1,4 +1,4 @@
-/** Whole numbers beyond 2^53 on the wire: what goes in comes out, digit by digit, whichever way. */
+/** Integers beyond 2^53 are preserved exactly in every encoding and request type. */
 import t from 'tap'
 import { exactJson, parseExact } from '../../src/api/codec/exact-json.js'
 import { definitionOf, definitionsPath, objectOf } from '../support/definitions.js'
@@ -32,13 +32,13 @@ const widget = (name: string, spec: string): string =>
   `{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"${name}"},"spec":${spec}}`
 const specIn = (text: string): string | undefined => /"spec":(\{.*?\})[,}]/.exec(text)?.[1]
 
-t.test('64 bits are kept', async (t) => {
+t.test('64-bit integers are preserved', async (t) => {
   const world = await start()
   t.teardown(() => world.close())
   const given = `{"any":[-9223372036854775808,1.5,18446744073709551615],"m":${max},"n":9007199254740993}`
   const kept = given.replace('18446744073709551615', '18446744073709552000')
 
-  t.equal(specIn(await send(world, 'POST', path, widget('a', given))), kept, 'beyond that it is the nearest double')
+  t.equal(specIn(await send(world, 'POST', path, widget('a', given))), kept, 'a larger integer becomes the nearest double')
   t.equal(specIn((await world.request('GET', `${path}/a`)).text), kept)
   t.equal(specIn((await world.request('GET', path)).text), kept)
   const shown = (accept: string) => world.request('GET', `${path}/a`, { headers: { accept } })
@@ -47,29 +47,29 @@ t.test('64 bits are kept', async (t) => {
   t.match((await world.request('GET', `${path}/a?pretty=true`)).text, `"m": ${max},`)
 
   const merged = await send(world, 'PATCH', `${path}/a`, '{"spec":{"n":9007199254740997}}', 'application/merge-patch+json')
-  t.equal(specIn(merged), kept.replace('740993', '740997'), 'a patch changes what it says and nothing else')
+  t.equal(specIn(merged), kept.replace('740993', '740997'), 'a patch changes only the patched field')
   const operations = '[{"op":"test","path":"/spec/n","value":9007199254740997},{"op":"replace","path":"/spec/n","value":9007199254740999}]'
   t.equal(specIn(await send(world, 'PATCH', `${path}/a`, operations, 'application/json-patch+json')), kept.replace('740993', '740999'))
 
   const events = await world.request('GET', `${path}?watch=1&timeoutSeconds=1&resourceVersion=0`)
-  t.equal(specIn(events.text), kept.replace('740993', '740999'), 'a watch shows it')
+  t.equal(specIn(events.text), kept.replace('740993', '740999'), 'a watch event has the exact value')
 })
 
-t.test('they are owned, judged and shown as what they are', async (t) => {
+t.test('field ownership, validation and error messages use the exact value', async (t) => {
   const world = await start()
   t.teardown(() => world.close())
   const apply = (manager: string, set: string) =>
     send(world, 'PATCH', `${path}/b?fieldManager=${manager}`, widget('b', `{"set":[${set}]}`), 'application/apply-patch+yaml')
   await apply('x', '9007199254740993,9007199254740995')
   const text = await apply('y', '9007199254740994')
-  t.equal(specIn(text), '{"set":[9007199254740993,9007199254740995,9007199254740994]}', 'neighbours are not the same')
+  t.equal(specIn(text), '{"set":[9007199254740993,9007199254740995,9007199254740994]}', 'adjacent integers are distinct')
   t.match(text, '"v:9007199254740993":{}')
   t.match(await send(world, 'POST', path, widget('c', '{"n":9007199254740995}')), 'not that one')
   t.match(await send(world, 'POST', path, widget('c', '{"n":9007199254740996}')), '"n":9007199254740996')
   t.match(await send(world, 'POST', path, widget('d', '{"n":-9007199254740993}')), 'Invalid value: -9007199254740993: ')
 })
 
-t.test('built-in kinds keep them too', async (t) => {
+t.test('built-in kinds preserve 64-bit integers too', async (t) => {
   const world = await createFrontWorld()
   t.teardown(() => world.close())
   const pods = '/api/v1/namespaces/default/pods'
@@ -89,25 +89,25 @@ t.test('built-in kinds keep them too', async (t) => {
   t.strictSame(numbersIn((await world.request('PUT', `${pods}/p`, { body, headers })).text), given, 'read from protobuf')
 
   const ending = await send(world, 'DELETE', `${pods}/p`, '')
-  t.match(ending, `"deletionGracePeriodSeconds":${max},`, 'a pod may be given for ever to end')
-  t.match(ending, /"deletionTimestamp":"23\d\d-/, 'of which a time holds 292 years')
+  t.match(ending, `"deletionGracePeriodSeconds":${max},`, 'the grace period may be the largest int64')
+  t.match(ending, /"deletionTimestamp":"23\d\d-/, 'the deletionTimestamp is capped at 292 years ahead')
 
   const preset = objectOf({ spec: objectOf({ n: { ...integer, default: 9007199254740992 } }) })
   const definition = JSON.stringify(definitionOf({ schema: preset })).replace('740992', '740993')
-  t.match(await send(world, 'POST', definitionsPath, definition), '"default":9007199254740993', 'what is any JSON')
+  t.match(await send(world, 'POST', definitionsPath, definition), '"default":9007199254740993', 'a field that holds arbitrary JSON')
 })
 
-t.test('JSON without such numbers is as JSON.parse and JSON.stringify have it', async (t) => {
+t.test('without large integers, parseExact and exactJson match JSON.parse and JSON.stringify', async (t) => {
   const value = { a: [1, -0.5, 'x', null, { b: true }], digits: '12345678901234567890', near: 2 ** 53 - 1 }
   t.strictSame(parseExact(JSON.stringify(value)), value)
   t.equal(exactJson(value, 2), JSON.stringify(value, null, 2))
   for (let before = 0; before < 20; before++)
-    t.strictSame(parseExact(`${' '.repeat(before)}[1234567890123456789]`), [1234567890123456789n], 'wherever it stands')
+    t.strictSame(parseExact(`${' '.repeat(before)}[1234567890123456789]`), [1234567890123456789n], 'at any offset')
   t.equal(exactJson({ a: 2n ** 62n, b: '\\ud8005' }), '{"a":4611686018427387904,"b":"\\\\ud8005"}')
   t.equal(
     exactJson({ a: 2n ** 62n, b: '\ud8005' }),
     '{"a":4611686018427387904,"b":"\ufffd5"}',
-    'half a character makes no number of a text',
+    'a lone surrogate does not turn a string into a number',
   )
   t.throws(() => parseExact('[1234567890123456789'), SyntaxError)
 })

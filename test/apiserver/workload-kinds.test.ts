@@ -1,4 +1,4 @@
-/** Workloads and PodGroups, and StorageVersionMigrations: what they demand, in kube-apiserver 1.36's words, and how they live. */
+/** Validation, defaults and updates of Workloads, PodGroups and StorageVersionMigrations, with the messages of kube-apiserver 1.36. */
 import t from 'tap'
 import { disabledTables } from '../../src/api/generated/disabled.js'
 import { builtinRegistry } from '../../src/api/registry.js'
@@ -10,7 +10,7 @@ const createWorld = (gatesOn: readonly string[] = [], after: Parameters<typeof c
 const [workloads, groups] = ['workloads', 'podgroups'].map((name) => `/apis/scheduling.k8s.io/v1alpha2/namespaces/default/${name}`)
 const condition = { status: 'True', reason: 'R', message: 'm', lastTransitionTime: '2026-01-01T00:00:00Z' }
 
-t.test('a Workload has templates of groups of Pods, and a PodGroup is made by one of them', async (t) => {
+t.test('a Workload’s pod group templates and a PodGroup’s template reference are validated', async (t) => {
   const world = await createWorld()
   const workload = {
     metadata: { name: 'w' },
@@ -34,16 +34,16 @@ t.test('a Workload has templates of groups of Pods, and a PodGroup is made by on
   t.strictSame(freshGroup.said, freshGroup.expected)
   const resourceClaims = [{ name: 'a', resourceClaimName: 'c' }]
   const madeGroup = await world.must(201, 'POST', `${groups}`, { ...group, spec: { ...group.spec, priority: 7, resourceClaims } })
-  t.same(madeGroup.spec, { ...group.spec, disruptionMode: 'Pod' }, 'what belongs to gates that are off is taken away')
+  t.same(madeGroup.spec, { ...group.spec, disruptionMode: 'Pod' }, 'fields of disabled feature gates are dropped')
   t.same(madeGroup.metadata.finalizers, ['scheduling.k8s.io/podgroup-protection'])
   const changedGroup = await refusals('PodGroup, changed', world, ['PUT', `${groups}/g`], madeGroup)
   t.strictSame(changedGroup.said, changedGroup.expected)
-  const told = await refusals('PodGroup, its status', world, ['PUT', `${groups}/g/status`], madeGroup)
-  t.strictSame(told.said, told.expected)
+  const statusUpdate = await refusals('PodGroup, its status', world, ['PUT', `${groups}/g/status`], madeGroup)
+  t.strictSame(statusUpdate.said, statusUpdate.expected)
   world.stop()
 })
 
-t.test('a group of Pods has claims for devices where their gate is on', async (t) => {
+t.test('pod groups accept resource claims when the feature gate is on', async (t) => {
   const world = await createWorld(['DRAWorkloadResourceClaims'])
   const resourceClaims = [
     { name: 'a', resourceClaimName: 'c' },
@@ -61,12 +61,12 @@ t.test('a group of Pods has claims for devices where their gate is on', async (t
     t.strictSame(changed.said, changed.expected)
   }
   const group = await world.must(200, 'GET', `${groups}/g`)
-  const told = await refusals('PodGroup with claims, its status', world, ['PUT', `${groups}/g/status`], group)
-  t.strictSame(told.said, told.expected)
+  const statusUpdate = await refusals('PodGroup with claims, its status', world, ['PUT', `${groups}/g/status`], group)
+  t.strictSame(statusUpdate.said, statusUpdate.expected)
   world.stop()
 })
 
-t.test('a group of Pods says where it has to lie, how it may be disrupted and how important it is where the gates are on', async (t) => {
+t.test('pod groups accept topology constraints, a disruption mode and a priority when the feature gates are on', async (t) => {
   const gatesOn = ['TopologyAwareWorkloadScheduling', 'WorkloadAwarePreemption']
   const world = await createWorld(gatesOn)
   await world.must(201, 'POST', '/apis/scheduling.k8s.io/v1/priorityclasses', { metadata: { name: 'high' }, value: 1000 })
@@ -80,7 +80,7 @@ t.test('a group of Pods says where it has to lie, how it may be disrupted and ho
   const fresh = await refusals('PodGroup with constraints', world, ['POST', `${groups}`], group)
   t.strictSame(fresh.said, fresh.expected)
   const made = await world.must(201, 'POST', `${groups}`, group)
-  t.same(made.spec, { podGroupTemplateRef: null, ...spec, priority: 1000 }, 'its number is that of its class')
+  t.same(made.spec, { podGroupTemplateRef: null, ...spec, priority: 1000 }, 'the priority is resolved from the PriorityClass')
   const changed = await refusals('PodGroup with constraints, changed', world, ['PUT', `${groups}/g`], made)
   t.strictSame(changed.said, changed.expected)
 
@@ -88,20 +88,20 @@ t.test('a group of Pods says where it has to lie, how it may be disrupted and ho
   const freshWorkload = await refusals('Workload with constraints', world, ['POST', `${workloads}`], workload)
   t.strictSame(freshWorkload.said, freshWorkload.expected)
   const madeWorkload = await world.must(201, 'POST', `${workloads}`, workload)
-  t.same(madeWorkload.spec, workload.spec, 'a template is not given a number')
+  t.same(madeWorkload.spec, workload.spec, 'a template’s priority is not resolved')
   const changedWorkload = await refusals('Workload with constraints, changed', world, ['PUT', `${workloads}/w`], madeWorkload)
   t.strictSame(changedWorkload.said, changedWorkload.expected)
   world.stop()
 
   const off = await createWorld([], { memory: world.store, timeline: world.timeline })
   const kept = await refusals('PodGroup with constraints, gates off again', off, ['PUT', `${groups}/g`], made)
-  t.strictSame(kept.said, kept.expected, 'who had them keeps them')
+  t.strictSame(kept.said, kept.expected, 'an existing object keeps the gated fields')
   const labelled = await off.must(200, 'PUT', `${groups}/g`, { ...made, metadata: { ...made.metadata, labels: { a: 'b' } } })
   t.same(labelled.spec, made.spec)
   off.stop()
 })
 
-t.test('a Pod names its group only where there are groups', async (t) => {
+t.test('a Pod keeps schedulingGroup only when the PodGroup API is enabled', async (t) => {
   const pod = { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'i' }], schedulingGroup: { podGroupName: 'g' } } }
   const template = { metadata: { labels: { a: 'b' } }, spec: pod.spec }
   const set = { metadata: { name: 's' }, spec: { selector: { matchLabels: { a: 'b' } }, template } }
@@ -118,7 +118,7 @@ t.test('a Pod names its group only where there are groups', async (t) => {
   }
 })
 
-t.test('a StorageVersionMigration says of which resource it is, and its status how it went', async (t) => {
+t.test('a StorageVersionMigration’s resource and status are validated', async (t) => {
   const world = await createWorld()
   const path = '/apis/storagemigration.k8s.io/v1beta1/storageversionmigrations'
   const good = { metadata: { name: 'm' }, spec: { resource: { group: 'apps', resource: 'deployments' } } }
@@ -127,8 +127,8 @@ t.test('a StorageVersionMigration says of which resource it is, and its status h
   const made = await world.must(201, 'POST', path, good)
   const changed = await refusals('StorageVersionMigration, changed', world, ['PUT', `${path}/m`], made)
   t.strictSame(changed.said, changed.expected)
-  const told = await refusals('StorageVersionMigration, its status', world, ['PUT', `${path}/m/status`], made)
-  t.strictSame(told.said, told.expected)
+  const statusUpdate = await refusals('StorageVersionMigration, its status', world, ['PUT', `${path}/m/status`], made)
+  t.strictSame(statusUpdate.said, statusUpdate.expected)
   const status = { resourceVersion: '7', conditions: [{ type: 'Succeeded', ...condition }] }
   const done = await world.must(200, 'PATCH', `${path}/m/status`, { status }, patchHeaders('merge'))
   const later = await refusals('StorageVersionMigration, done', world, ['PUT', `${path}/m/status`], done)

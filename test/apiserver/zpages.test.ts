@@ -2,7 +2,7 @@
 import t from 'tap'
 import { createFrontWorld } from '../support/front-world.js'
 
-t.test('what the server was told, and how it is', async (t) => {
+t.test('/flagz reports the flags and /statusz reports the server’s status', async (t) => {
   const world = await createFrontWorld({
     api: { flags: { 'event-ttl': '5m', 'api-audiences': 'one,two', 'runtime-config': { 'api/beta': true } } },
   })

@@ -1,14 +1,12 @@
-/**
- * The import policy holds, and would be seen if it did not: each rule is shown to fail on a violation planted in a copy
- * of the sources.
- */
+/** Checks the import policy. Each kind of rule is also shown to catch a violation planted in a copy of the sources. */
 import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { cruise, type ICruiseResult } from 'dependency-cruiser'
 import extractTsConfig from 'dependency-cruiser/config-utl/extract-ts-config'
 import t from 'tap'
-import { imports, loads, readingOptions } from './rules.js'
+import { layers } from './layers.js'
+import { imports, loads, patternsOf, readingOptions } from './rules.js'
 
 const root = resolve(import.meta.dirname, '../../..')
 
@@ -31,7 +29,7 @@ async function violations(dir: string): Promise<Findings> {
   }
 }
 
-/** Follows what is imported by more than its types from module to module, as Node does. */
+/** Follows run-time imports transitively. Type-only imports do not count. */
 function loadsOf(modules: ICruiseResult['modules']): string[] {
   const next = new Map(
     modules.map(({ source, dependencies }) => [
@@ -40,7 +38,7 @@ function loadsOf(modules: ICruiseResult['modules']): string[] {
     ]),
   )
   return loads.flatMap(({ name, from, to }) => {
-    /** All that is loaded, and for which of the modules that the rule is about. */
+    /** Maps each loaded module to a module of the rule's `from` set that loads it. */
     const firsts = new Map([...next.keys()].filter((source) => from.test(source)).map((source) => [source, source]))
     for (const [source, first] of firsts) for (const one of next.get(source) ?? []) if (!firsts.has(one)) firsts.set(one, first)
     return [...firsts].filter(([one]) => to.test(one)).map(([one, first]) => `${name}: ${first} -> ${one}`)
@@ -50,6 +48,27 @@ function loadsOf(modules: ICruiseResult['modules']): string[] {
 const sources = ['src', 'actors']
   .flatMap((dir) => readdirSync(join(root, dir), { recursive: true }) as string[])
   .filter((file) => file.endsWith('.ts'))
+
+t.test('every folder of src/ is a layer, and no layer may import one above it', async (t) => {
+  const names = Object.keys(layers)
+  const entries = readdirSync(join(root, 'src/entry')).flatMap((file) => (file.endsWith('.ts') ? [`entry/${file}`] : []))
+  t.same(names.toSorted(), [...readdirSync(join(root, 'src')).filter((name) => name !== 'entry'), ...entries].sort())
+  const upward = names.flatMap((name, i) =>
+    layers[name].may.filter((permission) => !names.slice(0, i).includes(permission.split(':')[0])).map((one) => `${name}: ${one}`),
+  )
+  t.same(upward, [])
+})
+
+t.test('every path of a part exists', async (t) => {
+  const files = readdirSync(join(root, 'src'), { recursive: true }).map((file) => `src/${file}`)
+  const patterns = Object.entries(layers).flatMap(([name, { parts = {} }]) =>
+    Object.keys(parts).flatMap((part) => patternsOf(`${name}:${part}`)),
+  )
+  t.same(
+    patterns.filter((pattern) => !files.some((file) => new RegExp(pattern).test(file))),
+    [],
+  )
+})
 
 t.test('the policy is followed', async (t) => {
   const { imported, loaded, modules } = await violations(root)
@@ -62,7 +81,7 @@ t.test('the policy is followed', async (t) => {
 /** One planted violation for each kind of rule: the folder its file goes to, and its text. */
 const plantedImports: readonly (readonly [rule: string, folder: string, text: string])[] = [
   ['layer-base', 'src/base', "import type { Link } from '../kernel/link.js'\nexport type Planted = Link\n"],
-  ['layer-raft', 'src/raft', "export { createMetrics } from '../telemetry/metrics.js'\n"],
+  ['layer-raft', 'src/raft', "export * from '../api/meta/duration.js'\n"],
   ['layer-store', 'src/store', "import type { Pod } from '../api/types/core-v1.js'\nexport type Planted = Pod\n"],
   ['layer-client', 'src/client', "export const planted = () => import('../apiserver/pipeline/router.js')\n"],
   ['peers-only-in-runners', 'src/cli', "export { test } from 'vitest'\n"],
@@ -85,16 +104,16 @@ const plantedImports: readonly (readonly [rule: string, folder: string, text: st
   ['no-barrels', 'src/base', "export * from './index.js'\n"],
   ['no-cycles', 'src/base', "import type { Planted } from './index.js'\nexport type Cycle = Planted\n"],
 ]
-/** For what is loaded the violation is added to a module that is loaded already. */
+/** A violation of a load rule is appended to an existing module. */
 const plantedLoads: readonly (readonly [rule: string, file: string, text: string])[] = [
-  ['main-thread-loads-no-component', 'src/cluster/options.ts', "export * from '../scheduler/actor.js'\n"],
+  ['main-thread-loads-no-component', 'src/cluster/config/options.ts', "export * from '../../scheduler/actor.js'\n"],
   ['behaviours-reach-no-driver', 'src/store/mvcc/keyspace.ts', "export * from '../drivers/disk.js'\n"],
   ['simulation-touches-nothing', 'src/sim/timeline.ts', "export * from '../kernel/thread/platform.js'\n"],
   ['components-know-only-the-api', 'src/client/client.ts', "export * from '../store/mvcc/keyspace.js'\n"],
   ['consensus-is-pure', 'src/raft/quorum.ts', "export * from '../kernel/codec.js'\n"],
 ]
 
-/** What is found in a copy of the sources that `plant` has spoiled. */
+/** The findings in a copy of the sources that `plant` has changed. */
 async function spoiled(plant: (dir: string) => void): Promise<Findings> {
   const dir = mkdtempSync(join(tmpdir(), 'troupe-policy-'))
   try {
@@ -108,7 +127,7 @@ async function spoiled(plant: (dir: string) => void): Promise<Findings> {
   }
 }
 
-t.test('a planted violation is seen, by the rule that is meant for it and at the place where it is', async (t) => {
+t.test('each planted violation is reported by its own rule, in its own file', async (t) => {
   const fileOf = (i: number) => `planted-${i}.ts`
   const { imported, loaded } = await spoiled((dir) => {
     for (const [i, [, folder, text]] of plantedImports.entries()) writeFileSync(join(dir, folder, fileOf(i)), text)

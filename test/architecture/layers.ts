@@ -1,160 +1,234 @@
 /**
- * Who may import whom. A statement of policy: change it in its own commit, with a reason.
+ * The import policy. Change it in a commit of its own, with the reason.
  *
- * `may`   folders of src/ whose every module may be imported.
- * `faces` folders of which only protocol.ts and client.ts may be imported: other actors live in other threads, so all
- *         that one component can know of another is the messages it speaks.
- * `also`  single modules, mostly ports.
+ * The folders of src/ are layers, listed from the bottom up. A layer imports only from layers below it, and only what its `may` lists:
+ * a whole layer ('kernel') or a named part of one ('store:protocol'). A layer that runs in another thread is used by its parts alone.
  */
 export interface Layer {
   readonly may: readonly string[]
-  readonly faces?: readonly string[]
-  readonly also?: readonly string[]
+  /** Named sets of this layer's modules: paths without `.ts`, in which `*` matches one name and a final `/` a whole folder. */
+  readonly parts?: Readonly<Record<string, readonly string[]>>
 }
+
+/** The parts that every layer has, by file name. */
+export const standardParts: Readonly<Record<string, readonly string[]>> = {
+  /** The messages that its actors accept, and the clients that send them. */
+  protocol: ['protocol', 'client', '*/protocol', '*/client'],
+  /** The types of its actors' configuration. */
+  config: ['config', '*/config', '*/*/config'],
+  /** Its actors' behaviours. */
+  actors: ['actor', '*/actor', '*/*/actor'],
+}
+
+/** What a program needs to be an actor that uses the Kubernetes API. */
+const apiClient = ['base', 'kernel', 'api', 'client']
 
 export const layers: Readonly<Record<string, Layer>> = {
-  // The bottom: functions of their arguments.
+  // Libraries.
   base: { may: [] },
-  telemetry: { may: ['base'] },
-  raft: { may: ['base'] },
-  api: { may: ['base'] },
-  // The image store knows nothing of clusters, so the CLI can use it without one.
-  images: { may: ['base'], also: ['^src/kernel/drivers/(user-namespace|host-tools)[.]ts$'] },
-  // What actors are made of, and what runs off them.
-  kernel: { may: ['base', 'telemetry'] },
-  // One of them is the library that plays runs, itself or by the pool.
-  jobs: {
-    may: ['base', 'api', 'chaos', 'client'],
-    also: [
-      '^src/sim/(run|exhaust|tally|crash-watch|own-scenario|own-controller|stagehand|scenarios/(scenario|catalogue))[.]ts$',
-      '^src/kernel/thread/(platform|pool|option-types)[.]ts$',
-      '^src/cluster/entries[.]ts$',
-      '^src/user-actors/(definition|simulation)[.]ts$',
-    ],
+  pki: { may: ['base'] },
+  raft: { may: ['base'], parts: { messages: ['types'], node: ['node'] } },
+  api: { may: ['base', 'pki'], parts: { status: ['meta/status'] } },
+  flags: { may: ['base', 'api'] },
+  kernel: {
+    may: ['base'],
+    parts: {
+      host: ['drivers/user-namespace', 'drivers/host-tools'],
+      commands: ['drivers/spawn-command'],
+      files: ['drivers/atomic-write'],
+      sockets: ['drivers/relayed-socket'],
+      threads: ['thread/platform', 'thread/pool', 'thread/user-module', 'thread/check-options'],
+    },
   },
-  // The store speaks Raft and knows no Kubernetes; everyone above the API server knows no store.
-  store: { may: ['base', 'telemetry', 'kernel', 'raft'] },
-  // etcd's API lives in a replica's thread: it calls what the replica does and not by messages, so that keys may be any bytes.
-  etcd: { may: ['base', 'kernel'], faces: ['store'], also: ['^src/store/(service|config|mvcc/(key-order|selection)|auth/auth)[.]ts$'] },
-  client: { may: ['base', 'telemetry', 'kernel', 'api'], faces: ['apiserver'] },
-  // The HTTPS listener and the streaming protocols, shared by the API server and the kubelet.
-  http: { may: ['base'], also: ['^src/api/meta/status[.]ts$', '^src/kernel/drivers/relayed-socket[.]ts$'] },
-  // The kubelet's routes. The kubelet serves them over HTTPS, and the API server for local nodes.
+  images: { may: ['base', 'kernel:host'] },
+  http: { may: ['base', 'pki', 'api:status', 'kernel:sockets'], parts: { listener: ['listener'], websocket: ['drivers/websocket'] } },
   'kubelet-api': { may: ['base', 'kernel', 'api', 'http'] },
-  // A server shows its flags: their table, which is data alone, is kept with those of the other components.
+
+  // The store knows nothing of Kubernetes. The etcd API runs in a replica's thread and calls its service directly.
+  store: {
+    may: ['base', 'kernel', 'raft'],
+    parts: {
+      service: ['service', 'auth/auth', 'mvcc/key-order', 'mvcc/selection'],
+      disk: ['disk'],
+      files: ['backup/', 'drivers/disk', 'wal', 'snapshot-file'],
+    },
+  },
+  etcd: { may: ['base', 'kernel', 'store:protocol', 'store:config', 'store:service'], parts: { client: ['drivers/client'] } },
+
+  // Kubernetes components. Only the API server talks to the store.
   apiserver: {
-    may: ['base', 'telemetry', 'kernel', 'api', 'http', 'kubelet-api'],
-    faces: ['store'],
-    also: ['^src/cluster/arguments/(kube-apiserver|in-force)[.]ts$'],
+    may: ['base', 'pki', 'kernel', 'api', 'flags', 'http', 'kubelet-api', 'store:protocol'],
+    parts: { router: ['pipeline/router'], ports: ['ports/crypto', 'encryption/ciphers'] },
   },
-  controllers: { may: ['base', 'telemetry', 'kernel', 'api', 'client'] },
-  scheduler: { may: ['base', 'telemetry', 'kernel', 'api', 'client'] },
-  node: { may: ['base', 'telemetry', 'kernel', 'api', 'client', 'images', 'http', 'kubelet-api'] },
-  // Its actors are written like controllers. Registering a member reads a kubeconfig on the caller's thread.
-  federation: {
-    may: ['base', 'kernel', 'api', 'client'],
-    also: ['^src/controllers/framework/', '^src/cluster/(arguments/credential-files|drivers/argument-files)[.]ts$'],
+  client: { may: ['base', 'kernel', 'api', 'flags', 'apiserver:protocol'], parts: { files: ['drivers/user-file'] } },
+  controllers: {
+    may: [...apiClient, 'pki'],
+    parts: { framework: ['framework/'], definitions: ['catalog', 'framework/definition'], loader: ['loader'] },
   },
-  // Add-ons are written like controllers. Their definitions are typed by the cluster's settings.
+  scheduler: { may: apiClient },
+  node: {
+    may: [...apiClient, 'pki', 'images', 'http', 'kubelet-api'],
+    parts: {
+      endpoints: ['proxy/endpoints'],
+      simulated: ['kubelet/simulated', 'runtime/simulated', 'network/forwarder'],
+      launchers: ['runtime/drivers/keep-server', 'runtime/drivers/*/launch', 'runtime/drivers/oci/probe'],
+      'host-setup': [
+        'network/ipam',
+        'network/node-tables',
+        'network/drivers/commands',
+        'network/drivers/host-routes',
+        'runtime/drivers/process/launch',
+        'runtime/drivers/cri/probe',
+        'runtime/drivers/cri/reset',
+      ],
+    },
+  },
+  federation: { may: [...apiClient, 'controllers:framework'], parts: { hub: ['protocol', 'definitions', 'drivers/members'] } },
   addons: {
-    may: ['base', 'telemetry', 'kernel', 'api', 'client'],
-    faces: ['apiserver', 'node'],
-    also: [
-      '^src/controllers/framework/',
-      '^src/cluster/(options|topology|leader-election|pod-network)[.]ts$',
-      '^src/node/proxy/endpoints[.]ts$',
-      '^src/store/disk[.]ts$',
-    ],
+    may: [...apiClient, 'pki', 'controllers:framework', 'apiserver:protocol', 'node:protocol', 'node:endpoints', 'store:disk'],
+    parts: { definitions: ['catalog', 'framework/'] },
   },
-  // What a run's messages are turned into for people who study them; it reads what actors leave behind and runs none.
-  trace: { may: ['base', 'telemetry', 'kernel'] },
-  // What goes wrong on purpose, and the judges of what came of it; of components they know what is asked of them alone.
-  chaos: { may: ['base', 'telemetry', 'kernel', 'api', 'client'], faces: ['apiserver', 'store'] },
-  // Two ways to put it together: threads, and one thread under a seed.
+
+  // Tracing and fault injection.
+  trace: { may: ['base', 'kernel'] },
+  chaos: { may: [...apiClient, 'apiserver:protocol', 'store:protocol'] },
+
+  // The two ways to run the components: on threads, and in the simulator.
   cluster: {
-    may: ['base', 'telemetry', 'kernel', 'api', 'client', 'chaos', 'trace', 'images'],
-    faces: ['store', 'apiserver', 'node'],
-    // The runtime server is a process of the cluster's, like its threads; its launcher is all the cluster knows of it.
-    // Whether an etcd of one's own answers is found out before anything is started that needs it.
-    // The activator's configuration is typed by trigger.ts.
-    also: [
-      '^src/controllers/framework/activation/trigger[.]ts$',
-      '^src/addons/(catalog[.]ts$|framework/|[^/]+/(protocol|client)[.]ts$)',
-      '^src/node/runtime/drivers/(keep-server|process/launch|oci/(launch|probe))[.]ts$',
-      '^src/etcd/drivers/client[.]ts$',
-      '^src/federation/(protocol|definitions|drivers/members)[.]ts$',
-      // exec() and portForward() reach pods on other hosts by WebSocket.
-      '^src/(http/(listener|drivers/websocket)|kubelet-api/protocol)[.]ts$',
+    may: [
+      ...apiClient,
+      ...['pki', 'flags', 'images', 'chaos', 'trace'],
+      ...['store:protocol', 'apiserver:protocol', 'node:protocol', 'addons:protocol', 'kubelet-api:protocol'],
+      ...['store:config', 'etcd:config', 'apiserver:config', 'controllers:config', 'scheduler:config', 'node:config', 'federation:config'],
+      ...[
+        'controllers:definitions',
+        'addons:definitions',
+        'federation:hub',
+        'node:launchers',
+        'etcd:client',
+        'http:listener',
+        'http:websocket',
+      ],
     ],
+    parts: {
+      topology: ['topology/topology', 'config/options'],
+      entries: ['topology/entries'],
+      settings: ['config/'],
+      checks: ['drivers/runtime-checks'],
+      files: [
+        'drivers/data-dir',
+        'drivers/delete-data-dir',
+        'drivers/directory-lock',
+        'drivers/process-identity',
+        'pki/drivers/kubeconfig-file',
+        'pki/drivers/merged-kubeconfigs',
+      ],
+      manifests: ['handle/drivers/manifests'],
+      backups: ['handle/store', 'store/restored', 'store/drivers/backup-files'],
+    },
   },
   sim: {
-    may: ['base', 'telemetry', 'kernel', 'api', 'client', 'chaos', 'trace'],
-    faces: ['store', 'apiserver', 'node'],
-    also: [
-      '^src/cluster/(topology|options)[.]ts$',
-      '/actor[.]ts$',
-      '^src/controllers/catalog[.]ts$',
-      '^src/store/disk[.]ts$',
-      // The names of bugs on purpose, so that one there is not is refused.
-      '/mutants[.]ts$',
-      // The types of messages between replicas, so that coverage knows which of them never came.
-      '^src/raft/types[.]ts$',
-      '^src/node/runtime/(simulated|runtime)[.]ts$',
-      // The router's reading of a path, so that who reads along knows requests as the faults at the API mean them.
-      '^src/apiserver/(ports/crypto|pipeline/router|encryption/ciphers)[.]ts$',
-      '^src/http/listener[.]ts$',
-      '^src/node/kubelet/simulated[.]ts$',
-      '^src/node/network/forwarder[.]ts$',
+    may: [
+      ...apiClient,
+      ...[
+        'pki',
+        'chaos',
+        'trace',
+        'cluster:topology',
+        'controllers:definitions',
+        'controllers:loader',
+        'raft:messages',
+        'raft:node',
+        'apiserver:router',
+      ],
+      ...['store:protocol', 'apiserver:protocol', 'node:protocol'],
+      ...['store:actors', 'apiserver:actors', 'controllers:actors', 'scheduler:actors', 'node:actors'],
+      ...['store:disk', 'apiserver:ports', 'http:listener', 'node:simulated'],
     ],
+    parts: {
+      runs: ['run', 'exhaustive', 'tally', 'crash-watch', 'simulation'],
+      scenarios: ['own-scenario', 'own-controller', 'scenario-context', 'scenarios/scenario', 'scenarios/catalog'],
+      tools: ['stepper/', 'coverage', 'minimize', 'replay-line'],
+      variety: ['directed/variety'],
+    },
   },
-  // Lessons: small casts on the simulator, each with one mistake in it; some put the core of Raft on stage themselves.
-  study: { may: ['base', 'telemetry', 'kernel', 'raft', 'api', 'client', 'chaos', 'trace', 'sim'], faces: ['store'] },
-  // troupe/actors: a user's own actors, on the kernel's threads or in the simulator.
-  'user-actors': { may: ['base', 'kernel', 'trace', 'sim'], also: ['^src/jobs/user-module[.]ts$'] },
-  // Test runner integrations use a cluster as any other program does.
-  runners: { may: ['base', 'api'], also: ['^src/index[.]ts$'] },
-  // Drives a live cluster and an external process. It has its own entry point, so src/index.ts does not load it.
+
+  // Tools built on those.
+  study: { may: [...apiClient, 'raft', 'chaos', 'trace', 'sim', 'store:protocol'] },
+  'user-actors': { may: ['base', 'kernel', 'trace', 'sim'], parts: { scenarios: ['definition', 'simulation'] } },
+  jobs: {
+    may: ['base', 'api', 'kernel:threads', 'sim:runs', 'sim:scenarios', 'user-actors:scenarios'],
+    parts: { scenarios: ['scenario-file'] },
+  },
   hunt: {
-    may: ['base', 'kernel', 'api', 'chaos', 'cluster'],
-    faces: ['store', 'apiserver'],
-    also: ['^src/(apiserver/pipeline/router|sim/directed/variety|client/drivers/user-file)[.]ts$'],
-  },
-  // Runs beside the supervisor, so it works without the API server. It has its own entry point. ui/ runs in a browser.
-  dashboard: {
-    may: ['base', 'kernel', 'api', 'client', 'chaos', 'cluster', 'trace'],
-    faces: ['store', 'scheduler', 'addons', 'study'],
-  },
-  // Assembles one node's actors for a cluster that runs elsewhere, and prepares the host for them. It has its own entry point.
-  join: {
-    may: ['base', 'kernel', 'api', 'client', 'cluster'],
-    also: [
-      '^src/node/network/(ipam|node-tables|drivers/(commands|host-routes))[.]ts$',
-      '^src/node/runtime/drivers/(process/launch|cri/(probe|reset))[.]ts$',
+    may: [
+      'base',
+      'kernel',
+      'api',
+      'chaos',
+      'cluster',
+      'store:protocol',
+      'apiserver:protocol',
+      'apiserver:router',
+      'sim:variety',
+      'client:files',
     ],
   },
+  dashboard: {
+    may: [...apiClient, 'chaos', 'cluster', 'trace', 'store:protocol', 'scheduler:protocol', 'addons:protocol', 'study:protocol'],
+  },
+  join: { may: [...apiClient, 'pki', 'cluster', 'node:host-setup'] },
+
+  // What users load. Each file of entry/ is a subpath of the package, and index.ts is its root.
+  'entry/sim.ts': {
+    may: [
+      'base',
+      'api',
+      'client',
+      'chaos',
+      'kernel:threads',
+      'cluster:entries',
+      'sim:runs',
+      'sim:scenarios',
+      'jobs:scenarios',
+      'user-actors:scenarios',
+    ],
+  },
+  'entry/actors.ts': { may: ['base', 'kernel', 'trace', 'sim', 'user-actors'] },
+  'entry/hunt.ts': { may: ['base', 'kernel', 'api', 'chaos', 'cluster', 'hunt'] },
+  'entry/dashboard.ts': { may: ['base', 'kernel', 'cluster', 'dashboard'] },
+  'entry/join.ts': { may: ['base', 'kernel', 'api:status', 'cluster', 'join'] },
+  'index.ts': { may: ['base', 'kernel', 'images', 'chaos', 'trace', 'cluster', 'addons:protocol', 'federation:protocol'] },
+  runners: { may: ['base', 'api', 'index.ts'] },
   cli: {
-    may: ['join', 'dashboard', 'hunt', 'base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],
-    also: [
-      '^src/sim/stepper/',
-      '^src/(index|sim/(run|tally|replay-line|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|directory-lock|kubeconfig-file|process-identity|argument-files))[.]ts$',
-      '^src/federation/(protocol|drivers/members)[.]ts$',
-      // Upstream's flags are taken apart where they are typed; the tables are the cluster's.
-      '^src/cluster/arguments/(catalogue|config-file|parse)[.]ts$',
-      '^src/kernel/thread/(platform|pool)[.]ts$',
-      // `troupe store` reads and writes the files of a store that does not run.
-      '^src/store/(backup/|drivers/disk[.]ts$|(wal|wal-record|snapshot-file|disk)[.]ts$)',
-      '^src/cluster/(store|restored|drivers/backup-files)[.]ts$',
+    may: [
+      ...['base', 'api', 'flags', 'client', 'images', 'chaos', 'trace', 'study', 'hunt', 'dashboard', 'join', 'index.ts'],
+      ...['entry/hunt.ts', 'entry/dashboard.ts', 'entry/join.ts'],
+      ...[
+        'cluster:settings',
+        'cluster:checks',
+        'cluster:files',
+        'cluster:backups',
+        'cluster:manifests',
+        'cluster:entries',
+        'federation:hub',
+        'store:files',
+        'kernel:threads',
+        'kernel:files',
+        'kernel:commands',
+      ],
+      ...['sim:runs', 'sim:scenarios', 'sim:tools', 'jobs:scenarios'],
     ],
   },
 }
 
-/** Folders that import no package and nothing of Node's, so that a seed decides all they do. */
-export const pure = ['base', 'telemetry', 'raft', 'api', 'chaos']
+/** Layers that import nothing from Node and only the packages listed below, so that they are deterministic for a given seed. */
+export const pure = ['base', 'pki(?!/drivers/)', 'raft', 'api', 'flags', 'chaos']
 
-/** Where the outside world may be touched: a port's real implementation, and the thread itself. */
-export const outside = '(/drivers/|^src/(kernel/thread|jobs|cli)/)'
+/** Where Node may be used: the real implementations of ports, the threads themselves, and programs that run on the caller's thread. */
+export const outside = '(/drivers/|^src/(kernel/thread|jobs|join|entry|cli)/)'
 
-/** Every package we depend on, and the modules that know it. A new dependency starts here. */
+/** Every dependency, and the modules that may import it. A new dependency starts here. */
 export const packages: Readonly<Record<string, string>> = {
   '@noble/ciphers': '^src/apiserver/encryption/secretbox[.]ts$',
   '@grpc/grpc-js': '^src/(etcd/drivers/(client|server|grpc)|node/runtime/drivers/grpc)[.]ts$',
@@ -165,16 +239,17 @@ export const packages: Readonly<Record<string, string>> = {
   nanoid: '^src/base/ids[.]ts$',
   ws: '^src/http/drivers/[^/]+[.]ts$|^src/dashboard/drivers/',
   re2js: '^src/api/regex[.]ts$',
+  valibot: '^src/base/schema[.]ts$',
   yaml: '^src/api/codec/yaml(-syntax|-values|-edit)?[.]ts$',
   jose: '^src/apiserver/drivers/crypto[.]ts$',
   commander: '^src/cli/(main|program/[^/]+)[.]ts$',
   '@noble/hashes': '^src/api/(discovery/storage-version-hash|volumes/attachment)[.]ts$',
   protobufjs: '^src/(api/(codec/protobuf|openapi/gnostic)[^/]*|etcd/codec|node/runtime/drivers/grpc)[.]ts$',
-  'tar-stream': '^src/images/drivers/tar[.]ts$',
+  'tar-stream': '^src/images/drivers/(tar|shell-image)[.]ts$',
   fzstd: '^src/images/drivers/tar[.]ts$',
   httpxy: '^src/addons/ingress/drivers/proxy[.]ts$',
-  'http-proxy-agent': '^src/images/drivers/http[.]ts$',
-  'https-proxy-agent': '^src/images/drivers/http[.]ts$',
+  'http-proxy-agent': '^src/images/drivers/connections[.]ts$',
+  'https-proxy-agent': '^src/images/drivers/connections[.]ts$',
   vitest: '^src/runners/vitest[.]ts$',
   'jest-environment-node': '^src/runners/jest-environment[.]ts$',
   preact: '^src/dashboard/ui/',
@@ -186,8 +261,8 @@ export const packages: Readonly<Record<string, string>> = {
 }
 
 /**
- * Siblings that must not know each other. The group in `member` is a sibling's name; `shared` is what they have in
- * common, and it must not know any of them.
+ * Siblings that must not import each other. The group in `member` captures a sibling's name. `shared` is their common code, which must
+ * not import any of them.
  */
 export const islands = [
   { name: 'controllers', member: '^src/controllers/(?!framework/)([^/]+)/', shared: '^src/controllers/framework/' },

@@ -1,5 +1,8 @@
-/** The policy of layers.ts as dependency-cruiser's rules: what may be imported, and what may be loaded at run time. */
-import { islands, layers, outside, packages, pure } from './layers.js'
+/**
+ * Turns the policy of layers.ts into dependency-cruiser rules for imports, and lists the modules that must not be loaded together at run
+ * time.
+ */
+import { islands, layers, outside, packages, pure, standardParts } from './layers.js'
 
 interface Restriction {
   readonly [key: string]: unknown
@@ -14,30 +17,34 @@ export interface Rule {
 
 const rule = (name: string, comment: string, from: Restriction, to: Restriction): Rule => ({ name, comment, severity: 'error', from, to })
 
-const layering = Object.entries(layers).map(([layer, { may, faces = [], also = [] }]) =>
+const patternOf = (layer: string): string => (layer.endsWith('.ts') ? `^src/${layer}$` : `^src/${layer}/`)
+
+/** The regular expressions for an entry of `may`. */
+export function patternsOf(permission: string): string[] {
+  const [layer = '', part] = permission.split(':')
+  if (part === undefined) return [patternOf(layer)]
+  const paths = layers[layer]?.parts?.[part] ?? standardParts[part]
+  if (!paths) throw new Error(`layers.ts has no part ${permission}`)
+  return paths.map((path) => `^src/${layer}/${path.replaceAll('*', '[^/]+')}${path.endsWith('/') ? '' : '[.]ts$'}`)
+}
+
+const layering = Object.entries(layers).map(([layer, { may }]) =>
   rule(
     `layer-${layer}`,
     `src/${layer} may import ${may.join(', ') || 'nothing'}`,
-    { path: `^src/${layer}/` },
-    {
-      path: '^(src|actors|test)/',
-      pathNot: [
-        `^src/(${[layer, ...may].join('|')})/`,
-        ...faces.flatMap((face) => [`^src/${face}/(protocol|client)[.]ts$`, `^src/${face}/[^/]+/(protocol|client)[.]ts$`]),
-        ...also,
-      ],
-    },
+    { path: patternOf(layer) },
+    { path: '^(src|actors|test)/', pathNot: [layer, ...may].flatMap(patternsOf) },
   ),
 )
 
 const sealing = islands.flatMap(({ name, member, shared }) => [
   rule(
     `island-${name}`,
-    `${name} do not know each other`,
+    `${name} do not import each other`,
     { path: member },
     { path: member, pathNot: member.replace(/\(\?![^)]*\)/, '').replace(/\((?!\?)[^)]*\)/, '$1') },
   ),
-  rule(`shared-${name}`, `what ${name} share knows none of them`, { path: shared }, { path: member }),
+  rule(`shared-${name}`, `the shared code of ${name} imports none of them`, { path: shared }, { path: member }),
 ])
 
 const known = Object.keys(packages).map((name) => `node_modules/${name}/`)
@@ -50,7 +57,7 @@ const effects = [
   ),
   rule(
     'node-only-outside',
-    'only drivers/, kernel/thread/, jobs/ and cli/ touch Node',
+    'only drivers/, kernel/thread/, jobs/, join/, entry/ and cli/ use Node',
     { path: '^(src|actors)/', pathNot: outside },
     { dependencyTypes: ['core'] },
   ),
@@ -61,12 +68,17 @@ const effects = [
     { path: 'node_modules/', pathNot: known },
   ),
   ...Object.entries(packages).map(([name, owner]) =>
-    rule(`package-${name}`, `only ${owner} knows ${name}`, { path: '^(src|actors)/', pathNot: owner }, { path: `node_modules/${name}/` }),
+    rule(
+      `package-${name}`,
+      `only ${owner} may import ${name}`,
+      { path: '^(src|actors)/', pathNot: owner },
+      { path: `node_modules/${name}/` },
+    ),
   ),
   rule(
     'drivers-are-chosen-by-composition-roots',
-    'a component names ports; actors/, cluster/ and cli/ choose drivers',
-    { path: '^src/', pathNot: ['/drivers/', '^src/(cluster|cli)/'] },
+    'a component imports ports; actors/, cluster/, join/, entry/ and cli/ choose drivers',
+    { path: '^src/', pathNot: ['/drivers/', '^src/(cluster|join|entry|cli)/'] },
     { path: '/drivers/' },
   ),
 ]
@@ -76,13 +88,13 @@ const threads = [
     'entries-are-thin',
     'a worker entry joins one behaviour, its drivers and the thread host',
     { path: '^actors/', pathNot: '^actors/jobs[.]ts$' },
-    { path: '.', pathNot: ['^src/kernel/thread/entry[.]ts$', '^src/.+/actor[.]ts$', '^src/controllers/catalog[.]ts$', '/drivers/'] },
+    { path: '.', pathNot: ['^src/kernel/thread/entry[.]ts$', '^src/.+/actor[.]ts$', '/drivers/'] },
   ),
   rule('jobs-entry-is-thin', 'the pool entry re-exports jobs', { path: '^actors/jobs[.]ts$' }, { path: '.', pathNot: '^src/jobs/' }),
   rule('entries-are-started-not-imported', 'threads are started by URL', { pathNot: '^actors/' }, { path: '^actors/' }),
   rule(
     'behaviours-enter-from-outside',
-    'only actors/ and sim/ load a behaviour; drivers know the types of its ports',
+    'only actors/ and sim/ load a behaviour; drivers import the types of its ports',
     { pathNot: ['^(actors|src/sim|test)/', '/drivers/'] },
     { path: '^src/(?!kernel/).+/actor[.]ts$' },
   ),
@@ -91,7 +103,7 @@ const threads = [
 const hygiene = [
   rule('no-cycles', 'no import cycle, type imports included', {}, { circular: true }),
   rule('no-barrels', 'one public barrel, src/index.ts', {}, { path: '/(index|mod)[.]ts$', pathNot: '^(src/index[.]ts$|node_modules)' }),
-  rule('no-src-to-test', 'shipped code knows no test', { path: '^(src|actors)/' }, { path: '^test/' }),
+  rule('no-src-to-test', 'shipped code imports no test', { path: '^(src|actors)/' }, { path: '^test/' }),
   rule(
     'no-dev-dependency',
     'shipped code needs shipped packages',
@@ -108,10 +120,10 @@ const hygiene = [
   rule('no-orphans', 'every module is used', { orphan: true, pathNot: '[.]d[.]ts$' }, {}),
 ]
 
-/** What may be imported, type imports included. */
+/** The rules for imports, including type imports. */
 export const imports: readonly Rule[] = [...layering, ...sealing, ...effects, ...threads, ...hygiene]
 
-/** Modules that may not load others, not even over many steps. */
+/** Modules that match `from` must not load modules that match `to`, directly or transitively. */
 export interface Separation {
   readonly name: string
   readonly comment: string
@@ -121,13 +133,13 @@ export interface Separation {
 
 const never = (name: string, comment: string, from: RegExp, to: RegExp): Separation => ({ name, comment, from, to })
 
-/** What each thread really loads: type imports do not count. */
+/** The rules for what each thread loads at run time. Type imports do not count. */
 export const loads: readonly Separation[] = [
   never(
     'main-thread-loads-no-component',
     'the embedding API starts threads; it does not load what runs in them',
     /^src\/index[.]ts$/,
-    /^src\/(raft|jobs|store|apiserver|controllers|scheduler|sim|node\/(?!runtime\/drivers\/(keep-server|stragglers|process\/launch|oci\/(launch|probe))))/,
+    /^src\/(raft|jobs|store|apiserver|controllers\/(?!(catalog|[^/]+\/definition)[.]ts$)|scheduler|sim|node\/(?!runtime\/drivers\/(keep-server|stragglers|process\/launch|oci\/(launch|probe|programs))))/,
   ),
   never(
     'behaviours-reach-no-driver',
@@ -143,7 +155,7 @@ export const loads: readonly Separation[] = [
   ),
   never(
     'components-know-only-the-api',
-    'below the API server is not their business',
+    'they use the Kubernetes API, never the store',
     /^src\/(controllers|scheduler|node)\//,
     /^src\/(raft|store)\//,
   ),

@@ -1,12 +1,12 @@
 /**
- * API servers as their clients see them: HTTPS with client certificates from another process, connections kept, each with
- * one request at a time that is followed by the next as soon as it is answered.
+ * Benchmarks API servers from a separate client process, over persistent HTTPS connections with client certificates. Each connection has
+ * one request in flight and sends the next as soon as the response arrives.
  *
- *   node dist/test/bench/api.js [--http1] [KUBECONFIG...]
+ * Usage: `node dist/test/bench/api.js [--http1] [KUBECONFIG...]`
  *
- * A default cluster of three nodes and no pods is measured, every write acknowledged by a majority of three replicas that
- * have synced it to disk. With kubeconfigs (in JSON) their servers are measured too, in turn with it, case by case, and ours
- * is given in proportion to each. Without --http1, connections use HTTP/2 as client-go does, and watchers share sixteen of them.
+ * Measures a default cluster with three nodes and no pods, where a write is acknowledged once a majority of three replicas has synced it to
+ * disk. The servers of any given kubeconfigs (in JSON) are measured too, alternating within each case, and Troupe's results are reported as
+ * a ratio to each. Without --http1, connections use HTTP/2 as client-go does, and watchers share 16 connections.
  */
 import { readFileSync } from 'node:fs'
 import { createCluster } from '../../src/index.js'
@@ -53,7 +53,7 @@ async function main(others: readonly string[]): Promise<void> {
   )
 }
 
-/** The process that asks; the first server is ours. */
+/** Runs in the client process. The first server is Troupe's. */
 async function load(kubeconfigs: readonly string[]): Promise<void> {
   const servers: Server[] = kubeconfigs.map((path, i) => {
     const access = accessOf(readFileSync(path, 'utf8'))
@@ -66,10 +66,10 @@ async function load(kubeconfigs: readonly string[]): Promise<void> {
   for (const count of connectionCounts) {
     const connected = await Promise.all(servers.map((server) => connectAll(server.access, count, connector)))
     const cases = servers.map(casesFor)
-    // So many at once are new to a server: what it allocates for them, and throws away after the handshakes, is no part of any measurement either.
+    // Warm up at this connection count, to exclude the server's allocations for new connections and the garbage from their handshakes.
     for (const [at, all] of cases.entries()) for (const it of all) await closedLoop(it, connected[at] ?? [])
     for (const [i, { what }] of (cases[0] ?? []).entries()) {
-      // In slices, so that what else the machine does meets all servers alike.
+      // Alternate in short slices, so that background load affects all servers equally.
       const taken = servers.map(() => [] as number[])
       for (let slice = 0; slice < slices; slice++)
         for (const at of servers.keys()) taken[at]?.push(...(await closedLoop(cases[at]?.[i] as Case, connected[at] ?? [])))
@@ -98,7 +98,7 @@ async function load(kubeconfigs: readonly string[]): Promise<void> {
   }
 }
 
-/** A server in JavaScript compiles its code for half a minute of full load; what is measured is one that has run for a while. */
+/** The JIT compiler needs about half a minute of full load to optimize the server. Only a warm server is measured. */
 async function warmUp(server: Server): Promise<void> {
   const connections = await connectAll(server.access, 16, connector)
   const cases = casesFor(server)
@@ -106,13 +106,13 @@ async function warmUp(server: Server): Promise<void> {
   for (const connection of connections) connection.close()
 }
 
-/** Ours in proportion to each of the others. */
+/** Reports the ratio of Troupe's value to each other server's. */
 function compare(what: string, servers: readonly Server[], values: readonly number[]): void {
   const [ours = Number.NaN, ...theirs] = values
   for (const [i, value] of theirs.entries()) reportRatio(bench, `${what}, ours to${servers[i + 1]?.label}`, ours / value)
 }
 
-/** Every connection does it again and again; a request counts when it was answered within the measured time. */
+/** Repeats the case on every connection. Returns the latencies of the requests that completed within the measured interval. */
 async function closedLoop({ once }: Case, connections: readonly Connection[]): Promise<number[]> {
   const from = performance.now() + settleMs
   const to = from + sliceMs

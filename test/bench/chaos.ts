@@ -1,9 +1,10 @@
 /**
- * `npm run chaos`: a long run of chaos on live threads, with a report to show. CHAOS_SECONDS (default 600), CHAOS_SEED and
- * CHAOS_REPORT (default chaos.html) say how long, which and where; the data of the report lie beside it as JSON. Exits with 0 when everything that was checked held.
+ * `npm run chaos`: a long chaos run on live threads that writes an HTML report. CHAOS_SECONDS (default 600), CHAOS_SEED and CHAOS_REPORT
+ * (default chaos.html) set the duration, seed and report path. The report's data is written next to it as JSON. Exits with 0 if no check
+ * failed.
  */
 import { writeFile } from 'node:fs/promises'
-import { reportHtml } from '../../src/chaos/report.js'
+import { reportHtml } from '../../src/chaos/report/html.js'
 import { soak } from '../chaos/soak/soak.js'
 
 const seconds = Number(process.env['CHAOS_SECONDS'] ?? 600)

@@ -1,17 +1,17 @@
-/** Runs a benchmark's program in a process of its own, so that no measurement inherits another's heap and compiled code. */
+/** Runs a benchmark in its own process, so that no measurement inherits another's heap and compiled code. */
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 
 /**
- * Runs dist/test/bench/NAME.js with `args` and gives every line it prints to `onLine`. Resolves when it has ended well;
- * rejects otherwise, and when it takes longer than `timeoutMs`: then it is killed.
+ * Runs dist/test/bench/NAME.js with `args` and passes each line of its stdout to `onLine`. Resolves if it exits with 0, and rejects
+ * otherwise. Kills it after `timeoutMs`.
  */
 export function runProgram(name: string, args: readonly string[], onLine: (line: string) => void, timeoutMs: number): Promise<void> {
   const program = fileURLToPath(new URL(`./${name}.js`, import.meta.url))
   const child = spawn(process.execPath, [program, ...args], {
     stdio: ['ignore', 'pipe', 'inherit'],
-    // As `troupe` itself does: three replicas' fsyncs should not wait for each other.
+    // Enlarge the thread pool as `troupe` does, so that the three replicas' fsyncs do not wait for each other.
     env: { ...process.env, UV_THREADPOOL_SIZE: process.env['UV_THREADPOOL_SIZE'] ?? '12' },
   })
   createInterface({ input: child.stdout }).on('line', onLine)

@@ -1,4 +1,4 @@
-/** The same as client.ts over HTTP/2, which Kubernetes' own clients speak: many requests and watches share a connection. */
+/** The HTTP/2 version of client.ts. As with Kubernetes' own clients, many requests and watches share one connection. */
 import { once } from 'node:events'
 import { connect } from 'node:http2'
 import { type Access, type Connection, EventNames, open } from './client.js'

@@ -1,7 +1,6 @@
 /**
- * The least HTTPS client that can be measured with: it shares the machine with the server, so it costs as little as it
- * can. Nothing is parsed that need not be, and each Connection keeps one connection, so that sixteen of them are sixteen
- * connections to the API server.
+ * A minimal HTTPS client for benchmarks. It shares the machine with the server, so it parses as little as possible to save CPU. Each
+ * Connection uses exactly one socket.
  */
 import { once } from 'node:events'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
@@ -11,7 +10,7 @@ interface Kubeconfig {
   readonly users: readonly { readonly user: { readonly 'client-certificate-data': string; readonly 'client-key-data': string } }[]
 }
 
-/** Where the API server is and what is shown to it. */
+/** The API server's address and the client's credentials. */
 export interface Access {
   readonly server: string
   readonly ca: Buffer
@@ -25,14 +24,17 @@ export interface Answer {
 }
 
 export interface Connection {
-  /** Rejects when no whole answer comes within 10 s. */
+  /** Rejects if no complete response arrives within 10 s. */
   send(method: string, path: string, body?: unknown): Promise<Answer>
-  /** Opens a watch and tells of every event by its object's name; resolves when it is open. Rejects unless the answer is 200. */
+  /**
+   * Opens a watch and calls `onEvent` with the object name of each event. Resolves once the watch is open. Rejects unless the status is
+   * 200.
+   */
   watch(path: string, onEvent: (name: string) => void): Promise<void>
   close(): void
 }
 
-/** Reads the text of cluster.kubeconfig, which is JSON. */
+/** Parses the text of cluster.kubeconfig, which is JSON. */
 export function accessOf(kubeconfig: string): Access {
   const { clusters, users } = JSON.parse(kubeconfig) as Kubeconfig
   const [cluster, user] = [clusters[0]?.cluster, users[0]?.user]
@@ -63,11 +65,11 @@ export function connect(access: Access): Connection {
   }
 }
 
-/** Takes HTTP's lines away from around the chunks of a body; they may stand in the middle of an event. */
+/** Decodes chunked transfer encoding. A chunk boundary may fall in the middle of an event. */
 class Chunks {
   readonly #onPiece: (piece: Buffer) => void
   #size = 0
-  /** What is left of the chunk that is coming, and of its line break. */
+  /** Bytes remaining in the current chunk, including its trailing CRLF. */
   #left = 0
 
   constructor(onPiece: (piece: Buffer) => void) {
@@ -93,10 +95,10 @@ class Chunks {
   }
 }
 
-/** Finds the names of the objects in a watch's events, which have no other field that is called so. */
+/** Extracts object names from a watch stream. Assumes that the events have no other field called "name". */
 export class EventNames {
   readonly #onEvent: (name: string) => void
-  /** The end of what came, in which a name may begin. */
+  /** Unconsumed bytes that may hold the start of a name. */
   #rest: Buffer = Buffer.alloc(0)
 
   constructor(onEvent: (name: string) => void) {
@@ -120,7 +122,7 @@ export class EventNames {
   }
 }
 
-/** HTTP/1.1 on one socket, a request after the other; a broken socket is replaced for the next request. */
+/** HTTP/1.1 on one socket, one request at a time. A broken socket is replaced for the next request. */
 class Http1 {
   readonly #access: Access
   #socket: TLSSocket | undefined
@@ -184,12 +186,12 @@ class Http1 {
   }
 }
 
-/** A TLS connection that speaks one of these protocols, in ALPN's names. */
+/** Opens a TLS connection and offers these ALPN protocols. */
 export async function open({ server, ca, cert, key }: Access, protocols?: string[]): Promise<TLSSocket> {
   const { hostname, port } = new URL(server)
   const socket = connectTls({ host: hostname, port: Number(port), ca, cert, key, ...(protocols ? { ALPNProtocols: protocols } : {}) })
   await once(socket, 'secureConnect', { signal: AbortSignal.timeout(timeoutMs) })
-  // What breaks a connection is told by its close.
+  // Timeouts and errors are reported through the socket's close event.
   socket.on('timeout', () => socket.destroy())
   return socket.setNoDelay(true).on('error', () => {})
 }
@@ -203,22 +205,22 @@ function requestOf({ server }: Access, method: string, path: string, body: unkno
 
 const statusOf = (head: Buffer): number => Number(head.toString('latin1', 9, 12))
 
-/** An answer as it comes in. */
+/** Parses a response incrementally. */
 class Incoming implements Answer {
   status = 0
   readonly #chunks: Buffer[] = []
   #size = 0
-  /** Where the body begins, and where it ends if the head says so. */
+  /** The offsets of the body's start and, if there is a Content-Length header, its end. */
   #from = 0
   #to: number | undefined
 
-  /** Whether this chunk was the last. */
+  /** Returns true once the response is complete. */
   take(chunk: Buffer): boolean {
     this.#chunks.push(chunk)
     this.#size += chunk.length
     if (this.#from === 0 && !this.#readHead()) return false
     if (this.#to !== undefined) return this.#size >= this.#to
-    // Bodies hold no line breaks of HTTP's own form, so the last chunk is known by its bytes.
+    // Bodies contain no CRLF, so the terminating chunk can be recognized by its bytes.
     if (chunk.length < lastChunk.length) this.#chunks.splice(0, this.#chunks.length, Buffer.concat(this.#chunks))
     return this.#chunks.at(-1)?.subarray(-lastChunk.length).equals(lastChunk) ?? false
   }
@@ -251,7 +253,7 @@ function joined(chunked: Buffer): Buffer {
   }
 }
 
-/** Connections that are open: the handshake is no part of any measurement. */
+/** Opens `count` connections in advance, so that no measurement includes a handshake. */
 export function connectAll(access: Access, count: number, connector: (access: Access) => Promise<Connection>): Promise<Connection[]> {
   return Promise.all(
     Array.from({ length: count }, async () => {
@@ -262,7 +264,7 @@ export function connectAll(access: Access, count: number, connector: (access: Ac
   )
 }
 
-/** `send` that rejects unless the answer is a success. */
+/** Like `send`, but returns only the body, and rejects unless the status indicates success. */
 export async function ask(connection: Connection, method: string, path: string, body?: unknown): Promise<Buffer> {
   const answer = await connection.send(method, path, body)
   if (answer.status >= 300) throw new Error(`Cannot ${method} ${path}: status ${answer.status}: ${answer.body.toString().slice(0, 300)}`)

@@ -1,31 +1,34 @@
-/** How long an event is on its way: from sending a create to its event at each of many watchers. */
+/** Measures watch latency: the time from sending a create request until each of many watchers receives its event. */
 import { type Access, ask, type Connection, connectAll } from './client.js'
 import { configMap, own, pathOf, type Server } from './requests.js'
 
-/** A hundredth of them are more than the few that meet a collection of the heap. */
+/** Enough writes that the few delayed by garbage collection are less than 1% of them. */
 const writesMin = 400
 const writesEachMin = 10
-/** By each writer, before it is measured: so many connections are new to a server, and what they left behind is thrown away meanwhile. */
+/** Unmeasured warm-up writes per writer, during which the server collects the garbage from setting up the new connections. */
 const writesBefore = 3
 
 interface Audience {
-  /** Makes names of objects that are new. */
+  /** Makes the object names unique across rounds. */
   readonly round: number
   readonly connect: (access: Access) => Promise<Connection>
-  /** How many connections the watchers have together. */
+  /** The number of connections that the watchers share. */
   readonly connections: number
 }
 
-/** What a writer waits for. */
+/** A write whose event has not yet reached every watcher. */
 interface Write {
   readonly counts: boolean
   readonly sentAt: number
-  /** So many watchers have not seen it yet. */
+  /** The number of watchers that have not seen the event yet. */
   missing: number
   readonly seen: () => void
 }
 
-/** Milliseconds, one for each write and watcher. Each writer's next write waits until everybody has seen its last. */
+/**
+ * Returns one latency in milliseconds per write and watcher. A writer sends its next write only after all watchers have seen its previous
+ * one.
+ */
 export async function deliveries({ access }: Server, watchers: number, writers: number, audience: Audience): Promise<number[]> {
   const writing = await connectAll(access, writers, audience.connect)
   const watching = await connectAll(access, Math.min(watchers, audience.connections), audience.connect)

@@ -1,12 +1,12 @@
 /**
- * Ours beside etcd, in one run on one machine: three members each, on files that are synced, asked over gRPC by a client that costs little
- * (support/load-client.ts), 1 KB a value.
+ * Compares Troupe's store with etcd in one run on one machine. Each has three members that sync to disk. A lightweight gRPC client
+ * (support/load-client.ts) sends the requests, with 1 KB values.
  *
- *   node dist/test/bench/etcd.js [seconds a case] [words that a case must have]
+ * Usage: `node dist/test/bench/etcd.js [seconds per case] [words that a case's name must contain]`
  *
- * One JSON line for each case: what ours and etcd did a second, half and 99 in 100 of the waits in milliseconds, the microseconds of processor
- * that all members together spent on a request, and ours in proportion to etcd's. The machine's load average stands beside it: on a busy one
- * only the processor's time can be compared.
+ * Prints one JSON line per case with each store's requests per second, p50 and p99 latency in milliseconds, and CPU microseconds per
+ * request across all members, and the ratios of Troupe to etcd. The load average is included because only CPU time is comparable on a busy
+ * machine.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -19,7 +19,7 @@ import { realCluster } from '../support/real-etcd.js'
 const seconds = Number(process.argv[2] ?? 3)
 const words = process.argv.slice(3)
 const keys = 10_000
-/** So many clients share a connection, as those of one process do. */
+/** The number of clients that share a connection, as the clients in one process do. */
 const clientsOfConnection = 8
 const value = new Uint8Array(1024).fill(65)
 const keyOf = (i: number): Uint8Array => new TextEncoder().encode(`/registry/pods/default/web-${i}`)
@@ -36,7 +36,7 @@ const updates = requests((key) =>
   }),
 )
 
-/** The request that comes at this place. */
+/** Returns the i-th request of a workload. */
 type Mix = (i: number) => LoadRequest
 const from =
   (all: readonly LoadRequest[]): Mix =>
@@ -62,13 +62,13 @@ const cases: Case[] = [
   { name: 'put before watchers of all', clients: 16, mix: from(puts), watchers: 100 },
 ]
 
-/** A cluster to be measured: `cpuNs` is the processor's time that its members have had. */
+/** A cluster under test. `cpuNs` returns the total CPU time of its members. */
 interface Measurable {
   readonly endpoints: readonly string[]
   cpuNs(): number
 }
 
-/** Of a process, but for the thread that it began with if `others`. */
+/** Returns a process's CPU time in nanoseconds. `others` excludes this process's main thread. */
 function cpuNs(pid: number | 'self', others = false): number {
   const tasks = readdirSync(`/proc/${pid}/task`).filter((task) => !others || task !== String(process.pid))
   return tasks.reduce((sum, task) => {
@@ -102,7 +102,7 @@ async function measure({ endpoints, cpuNs }: Measurable, { clients, mix, watcher
     Array.from({ length: clients }, async (_, client) => {
       for (let asked = performance.now(); asked < end; ) {
         const i = next++
-        // One client alone asks every member in turn.
+        // A single client rotates through all members.
         await (connections[(clients === 1 ? i : client) % count] as LoadClient).call(mix(i))
         const now = performance.now()
         waits.push(now - asked)
@@ -118,7 +118,7 @@ async function measure({ endpoints, cpuNs }: Measurable, { clients, mix, watcher
   return { perSecond, cpuUs, p50: share(0.5), p99: share(0.99) }
 }
 
-/** Writes every key, as soon as that is possible. */
+/** Waits until each endpoint accepts writes, and writes every key. */
 async function fill(endpoints: readonly string[]): Promise<void> {
   for (const endpoint of endpoints) {
     const client = await loadClient(endpoint)
@@ -144,7 +144,7 @@ await fill(theirs.endpoints)
 const own: Measurable = { endpoints: ours.endpoints, cpuNs: () => cpuNs('self', true) }
 const other: Measurable = { endpoints: theirs.endpoints, cpuNs: () => theirs.pids.reduce((sum, pid) => sum + cpuNs(pid), 0) }
 for (const one of cases.filter(({ name, clients }) => words.every((word) => `${name} ${clients}`.includes(word)))) {
-  // Once to warm up, and then in turns.
+  // Warm up once, then alternate between the stores.
   await measure(own, one)
   const etcd = await measure(other, one)
   const mine = await measure(own, one)

@@ -1,10 +1,11 @@
 /**
- * How long nothing can be written after the leader was killed: ours beside etcd, three members each with their default timeouts, in turns in one run.
- * The clock runs from the kill to the first answer to a put that any of the others gives; the member that was killed comes back before the next.
+ * Measures how long writes are unavailable after the leader is killed. Alternates between Troupe's store and etcd, each with three members
+ * and default timeouts. The time runs from the kill to the first successful put on a surviving member. The killed member is restarted
+ * before the next kill.
  *
- *   node dist/test/bench/failover.js [kills, 50]
+ * Usage: `node dist/test/bench/failover.js [kills, default 50]`
  *
- * One JSON line for each: milliseconds, and ours in proportion to etcd's.
+ * Prints one JSON line with each store's times in milliseconds and the ratios of Troupe to etcd.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { loadavg, tmpdir } from 'node:os'
@@ -18,7 +19,7 @@ const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 
 interface Members {
   readonly endpoints: readonly string[]
-  /** The endpoint of who leads. */
+  /** Resolves with the leader's endpoint. */
   leader(): Promise<string>
   kill(endpoint: string): Promise<void>
   start(endpoint: string): Promise<void> | void
@@ -31,8 +32,8 @@ const put = (client: EtcdClient, key: string): Promise<boolean> =>
   )
 
 /**
- * Resolves when any of these has answered a put. One is sent every so often, whatever became of those before: etcd keeps what comes while nobody
- * leads until its time is over, seven seconds, which would hide that others go through by then.
+ * Resolves when a put succeeds on any client. Sends puts periodically without waiting for earlier ones: etcd holds a request that arrives
+ * while there is no leader until its 7 s timeout, which would hide an earlier recovery.
  */
 function untilWritten(clients: readonly EtcdClient[]): Promise<number> {
   return new Promise((resolve) => {
@@ -47,12 +48,12 @@ function untilWritten(clients: readonly EtcdClient[]): Promise<number> {
   })
 }
 
-/** One kill: milliseconds until something was written again. */
+/** Kills the leader once and returns the milliseconds until a write succeeds. */
 async function failover(members: Members, clients: readonly EtcdClient[]): Promise<number> {
   const leader = await members.leader()
   await Promise.all(clients.map((client) => untilWritten([client])))
   const others = clients.filter((_, i) => members.endpoints[i] !== leader)
-  // Not always at the same moment between two heartbeats.
+  // Randomize the kill's position within the heartbeat interval.
   await sleep(Math.random() * 200)
   const began = performance.now()
   const killed = members.kill(leader)

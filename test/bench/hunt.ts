@@ -1,5 +1,5 @@
 /** Points per minute of a full hunt with default options. The goal for a small operator is 30. */
-import { hunt, textReport } from '../../src/hunt/drivers/hunt.js'
+import { hunt, textReport } from '../../src/entry/hunt.js'
 import { base, nodeOperator, python, workload } from '../hunt/fixtures.js'
 import { report } from './report.js'
 

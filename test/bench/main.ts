@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- [--peer DIR] [NAME...]`: runs the benchmarks, each in a process of its own. Figures are JSON lines on stdout, the
- * machine's first; a table of them is on stderr at the end. Nothing is asserted: the exit status tells only whether all ran.
+ * `npm run bench -- [--peer DIR] [NAME...]` runs the benchmarks, each in its own process. It prints the machine's description and then the
+ * results as JSON lines on stdout, and a final table on stderr. Nothing is asserted: the exit status shows only whether all benchmarks ran.
  */
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -24,6 +24,7 @@ const benchmarks = [
   'sim',
   'hunt',
   'dashboard',
+  'images',
   'oci',
   'ingress',
   'cri',

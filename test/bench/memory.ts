@@ -1,4 +1,6 @@
-/** Resident memory of a cluster at rest: three nodes, no pods, five seconds after it was ready. Linux only: it reads /proc. */
+/**
+ * Measures the resident memory of an idle cluster with three nodes and no pods, five seconds after it is ready. Linux only: it reads /proc.
+ */
 import { readdirSync, readFileSync } from 'node:fs'
 import { createCluster } from '../../src/index.js'
 import { report } from './report.js'
@@ -8,7 +10,7 @@ const looks = 5
 
 const resident = (pid: number | 'self') => Number(/^VmRSS:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024
 
-/** This process' child that is the runtime server. */
+/** Returns the PID of the runtime server, a child of this process. */
 function runtimeServer(): number {
   const found = readdirSync('/proc').find((entry) => {
     if (!/^\d+$/.test(entry)) return false
@@ -16,7 +18,7 @@ function runtimeServer(): number {
       const parent = /^PPid:\s+(\d+)/m.exec(readFileSync(`/proc/${entry}/status`, 'utf8'))?.[1]
       return parent === String(process.pid) && readFileSync(`/proc/${entry}/cmdline`, 'utf8').includes('runtime/drivers/process/server')
     } catch {
-      // It ended while we looked.
+      // The process exited while it was being read.
       return false
     }
   })

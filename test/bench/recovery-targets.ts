@@ -1,9 +1,9 @@
 /**
- * The targets of recovery, each measured by itself: how soon a death and a hang are seen, how soon a stateless actor runs
- * again (from the spare thread, and without one), and how soon a write is acknowledged after the store's leader has died (by Raft's
- * default profile and the fast one). One argument says how often; default 10.
+ * Measures each recovery target separately: the time to detect a crash or a hang, to restart a stateless actor (with and without a spare
+ * thread), and to acknowledge a write after the store's leader dies (with the default and the fast Raft profile). The argument is the
+ * number of repetitions, 10 by default.
  *
- * On a machine that has other things to do: `chrt -r 10 node dist/test/bench/recovery-targets.js`.
+ * On a busy machine, run `chrt -r 10 node dist/test/bench/recovery-targets.js`.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Cluster, type ClusterEvent, type ClusterOptions, createCluster } from '../../src/index.js'
@@ -15,7 +15,7 @@ const times = Number(process.argv[2] ?? 10)
 const path = '/api/v1/namespaces/default/configmaps'
 let written = 0
 
-/** What happened to actors, with the time. */
+/** Subscribes to the cluster's actor events and timestamps them. */
 function follow(cluster: Cluster) {
   const waiting = new Set<(event: ClusterEvent, at: number) => void>()
   void (async () => {
@@ -38,7 +38,7 @@ function follow(cluster: Cluster) {
   }
 }
 
-/** The cluster is whole and has had a moment to come to rest. */
+/** Waits until all actors are running, then briefly for the cluster to settle. */
 async function settled(cluster: Cluster): Promise<void> {
   while (!(await cluster.actors()).every(({ state }) => state === 'running')) await pause(20)
   await pause(1_500)
@@ -75,7 +75,7 @@ async function hangs(cluster: Cluster, count: number): Promise<void> {
   report({ bench, what: 'hang to its end, hangMs 500', unit: 'ms' }, seen)
 }
 
-/** Writes without a pause from one connection on, and looks how long none was acknowledged around the leader's death. */
+/** Kills the store's leader, retries a write without pausing, and reports the time until one is acknowledged. */
 async function leaders(cluster: Cluster, what: string, count: number): Promise<void> {
   const access = accessOf(cluster.kubeconfig)
   const gaps: number[] = []
@@ -115,7 +115,7 @@ async function on(options: ClusterOptions, work: (cluster: Cluster) => Promise<v
   }
 }
 
-/** So many that none dies twice within ten seconds: it would wait out its backoff. */
+/** Enough controllers that none is killed twice within ten seconds, which would add restart backoff. */
 const controllers = ['job', 'endpoints', 'serviceaccount', 'taint-eviction', 'namespace', 'deployment', 'replicaset', 'node-lifecycle'].map(
   (name) => `${name}-controller`,
 )

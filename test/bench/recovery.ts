@@ -1,7 +1,7 @@
 /**
- * How long what was killed is away: from cluster.kill() until the actor's next incarnation runs, and for the two that
- * everybody needs until they serve again: for the store's leader the next acknowledged write, for the API server the next
- * answer, both over HTTPS. Between two kills everything is back.
+ * Measures the time from cluster.kill() until the actor's next incarnation is running. For the store's leader it also measures the time to
+ * the next acknowledged write, and for the API server the time to the next response, both over HTTPS. The cluster recovers fully between
+ * kills.
  */
 import { type Cluster, createCluster } from '../../src/index.js'
 import { type Access, accessOf, ask, type Connection, connect } from './client.js'
@@ -12,7 +12,7 @@ const killsOfEach = 3
 const pollMs = 2
 const patienceMs = 30_000
 
-/** What is killed, what that is called, and what may be asked of the cluster to see it serve again. */
+/** An actor to kill, its label in the report, and an optional request that shows when the cluster serves again. */
 interface Victim {
   readonly what: string
   readonly find: () => Promise<string>
@@ -25,7 +25,7 @@ let written = 0
 
 const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms))
 
-/** Asks again until it is answered well. */
+/** Retries `attempt` until it returns a value. */
 async function until<T>(what: string, attempt: () => Promise<T | undefined>): Promise<T> {
   const deadline = performance.now() + patienceMs
   for (;;) {
@@ -36,7 +36,7 @@ async function until<T>(what: string, attempt: () => Promise<T | undefined>): Pr
   }
 }
 
-/** One request on a connection of its own, which no death before has broken. */
+/** Sends one request on a new connection, which no earlier kill can have broken. */
 async function once(access: Access, request: (connection: Connection) => Promise<Buffer>): Promise<Buffer> {
   const connection = connect(access)
   try {
@@ -76,7 +76,7 @@ function victims(cluster: Cluster): Victim[] {
   ]
 }
 
-/** Resolves with the time when an incarnation of this actor runs that starts from now on. */
+/** Resolves with the time at which the actor's next new incarnation is running. */
 async function nextRunning(cluster: Cluster, name: string): Promise<number> {
   let started = false
   for await (const event of cluster.events) {
@@ -87,7 +87,7 @@ async function nextRunning(cluster: Cluster, name: string): Promise<number> {
   throw new Error(`Cannot see ${name} run again: the cluster has stopped`)
 }
 
-/** Everything runs, a leader leads and a write is acknowledged. */
+/** Waits until all actors are running, the store has a leader, and a write is acknowledged. */
 async function settled(cluster: Cluster, access: Access): Promise<void> {
   await until('all actors', async () => (await cluster.actors()).every(({ state }) => state === 'running') || undefined)
   await withRole(cluster, 'leader')
@@ -105,7 +105,7 @@ async function main(): Promise<void> {
       const name = await find()
       const again = nextRunning(cluster, name)
       const killedAt = performance.now()
-      // Asked only when it is dead: what it answered while it died would be no recovery.
+      // Send requests only after the kill completes. A response from the dying actor would not show recovery.
       await cluster.kill(name)
       const answered = serves && until(serves.what, () => serves.ask(access)).then(() => performance.now())
       running.push((await again) - killedAt)

@@ -1,16 +1,16 @@
 /**
- * What all benchmarks share: figures out of samples, one JSON line for each on stdout, and the table that a person reads.
- * The load average stands beside every figure, because a figure of a busy machine is about the machine.
+ * Reporting shared by all benchmarks: summarizes samples, prints each result as a JSON line on stdout, and formats the final table. Every
+ * result includes the load average, because results from a busy machine mostly reflect its load.
  */
 import { cpus, loadavg, release, totalmem } from 'node:os'
 
-/** One figure. Times are of the benchmark's own clock; what is absent was not measured. */
+/** One benchmark result. Times come from the benchmark's own clock. Absent fields were not measured. */
 export interface Figure {
   readonly bench: string
-  /** What was measured, in words. */
+  /** A description of the measurement. */
   readonly what: string
   readonly unit: 'ms' | 'MiB' | '1/s' | '1/min' | 'ratio'
-  /** How many samples. */
+  /** The number of samples. */
   readonly samples: number
   readonly min: number
   readonly median: number
@@ -22,7 +22,7 @@ export interface Figure {
   readonly load: number
 }
 
-/** The machine that the figures are of. */
+/** The machine that ran the benchmarks. */
 export interface Machine {
   readonly node: string
   readonly platform: string
@@ -46,7 +46,9 @@ export function machine(): Machine {
   }
 }
 
-/** The value below which this share (0 to 1) of the samples lies: the nearest rank, and for the median of an even number the mean of two. */
+/**
+ * Returns the quantile `share` (0 to 1) by the nearest-rank method. The median of an even number of samples is the mean of the middle two.
+ */
 export function quantile(sorted: readonly number[], share: number): number {
   if (share === 0.5 && sorted.length % 2 === 0) {
     const half = sorted.length / 2
@@ -55,7 +57,7 @@ export function quantile(sorted: readonly number[], share: number): number {
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN
 }
 
-/** Prints the figure of these samples. A 99th percentile needs at least a hundred of them. */
+/** Prints a summary of the samples. The 99th percentile is included only with at least 100 samples. */
 export function report(
   head: { readonly bench: string; readonly what: string; readonly unit: Figure['unit']; readonly perSecond?: number },
   samples: readonly number[],
@@ -80,7 +82,7 @@ export function reportRatio(bench: string, what: string, ratio: number): void {
   report({ bench, what, unit: 'ratio' }, [ratio])
 }
 
-/** The figures as text, a line each. */
+/** Formats the results as a text table, one per row. */
 export function table(figures: readonly Figure[]): string {
   const rows = [
     ['benchmark', 'what', 'unit', 'samples', 'min', 'median', 'p99', 'max', 'per second', 'load'],

@@ -1,26 +1,26 @@
-/** What the API servers are asked: one object created, changed, read and deleted, and a list of five hundred. */
+/** The request cases of the API benchmark: create, update, get and delete one object, and list 500. */
 import { type Access, ask, type Connection, connect } from './client.js'
 
 export interface Server {
   readonly access: Access
-  /** Told behind what was measured; empty for ours. */
+  /** A suffix for result descriptions. Empty for Troupe's server. */
   readonly label: string
 }
 
 export interface Case {
   readonly what: string
-  /** Does it once on the i-th connection; false when there is nothing left to do it with. */
+  /** Sends one request on the i-th connection. Returns false if no objects are left to operate on. */
   readonly once: (connection: Connection, i: number) => Promise<boolean>
 }
 
-/** In a list: those made here, and kube-root-ca.crt, which every namespace has where controllers run. */
+/** The list size: the ConfigMaps created here plus kube-root-ca.crt, which a controller adds to every namespace. */
 const listed = 500
 const data = { data: { key: 'x'.repeat(100) } }
 
 export const configMap = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, ...data })
 export const pathOf = (namespace: string) => `/api/v1/namespaces/${namespace}/configmaps`
 
-/** Makes what is read. Namespaces are named for the process, so that a server can be measured again. */
+/** Creates the namespaces and the objects to read. Namespace names include the PID, so that a server can be measured again. */
 export async function prepare({ access }: Server): Promise<void> {
   const connection = connect(access)
   for (const name of ['listed', 'changed', 'watched'])
@@ -33,7 +33,7 @@ export const own = (name: string) => `${name}-${process.pid}`
 
 let names = 0
 
-/** In this order: what one makes the next ones change and delete. */
+/** The cases must run in this order, because update and delete use the objects from create. */
 export function casesFor(_server: Server): Case[] {
   const made: string[] = []
   const at = (name: string) => `${pathOf(own('changed'))}/${name}`

@@ -1,4 +1,4 @@
-/** A cluster of three nodes that has nothing to do but its heartbeats, leases and resyncs. */
+/** A scenario with an idle three-node cluster. Only heartbeats, lease renewals and resyncs run. */
 import type { OwnScenario } from '../../src/sim/own-scenario.js'
 
 /** Virtual milliseconds. */
@@ -6,7 +6,7 @@ const restMs = 1_500_000
 
 export const scenario: OwnScenario = {
   name: 'rest',
-  cast: 'cluster',
+  topology: 'cluster',
   nodes: 3,
-  play: ({ context }) => new Promise((resolve) => void context.clock.after(restMs, resolve)),
+  run: ({ context }) => new Promise((resolve) => void context.clock.after(restMs, resolve)),
 }

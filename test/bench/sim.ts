@@ -1,10 +1,13 @@
-/** How fast the simulator is: seeds of each standard scenario, one after the other on one thread, and clusters at rest, on one thread and on all cores. */
+/**
+ * Measures the simulator's speed: seeds of each standard scenario in sequence on one thread, and idle clusters on one thread and on all
+ * cores.
+ */
 import { setMaxListeners } from 'node:events'
-import { simulate, sweep } from '../../src/jobs/simulator.js'
+import { simulate, sweep } from '../../src/entry/sim.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { loadBehaviours } from '../../src/sim/behaviours.js'
-import { playRun } from '../../src/sim/run.js'
-import { scenarios } from '../../src/sim/scenarios/catalogue.js'
+import { loadComponents } from '../../src/sim/mutants/load.js'
+import { executeRun } from '../../src/sim/run.js'
+import { scenarios } from '../../src/sim/scenarios/catalog.js'
 import { report } from './report.js'
 import { scenario as atRest } from './rest-scenario.js'
 
@@ -18,12 +21,12 @@ interface Played {
 }
 
 setMaxListeners(0)
-await loadBehaviours()
+await loadComponents()
 for (const { name } of scenarios) {
   const played: Played[] = []
   for (let seed = 1; seed <= seeds; seed++) {
     const startedAt = performance.now()
-    const result = await playRun({ seed: `bench/${seed}`, scenario: name, strategy: 'portfolio' }, { turn: nextTurn })
+    const result = await executeRun({ seed: `bench/${seed}`, scenario: name, strategy: 'portfolio' }, { turn: nextTurn })
     played.push({ ...result, wallMs: performance.now() - startedAt })
     if (!result.ok) process.stderr.write(`seed bench/${seed} of ${name} did not end well: ${result.message}\n`)
   }
@@ -42,7 +45,7 @@ async function rest(): Promise<Played> {
   return { wallMs: performance.now() - startedAt, events, virtualMs }
 }
 
-/** As `troupe sim --seeds` plays them. */
+/** Runs the seeds in parallel, as `troupe sim --seeds` does. */
 async function restOnAllCores(): Promise<Played> {
   const startedAt = performance.now()
   let events = 0

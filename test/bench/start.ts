@@ -1,6 +1,6 @@
 /**
- * How long a cluster takes to start: three nodes, containers that are processes, an ephemeral directory, from the call of
- * createCluster(). Each run is a process of its own that has loaded the package and nothing else.
+ * Measures cluster startup from the call to createCluster(), with three nodes, the process runtime and an ephemeral directory. Each run is
+ * a new process that has loaded only the package.
  */
 import { Agent, get } from 'node:https'
 import { createServer } from 'node:net'
@@ -13,13 +13,13 @@ import { quantile, report, reportRatio } from './report.js'
 const runs = 3
 const pollMs = 5
 
-/** Milliseconds; all but `deployment` from the call of createCluster(). */
+/** Times in milliseconds. All except `deployment` start at the call to createCluster(). */
 interface Start {
   readonly actors: number
   readonly readyz: number
   readonly ready: number
   readonly firstPod: number
-  /** From the create of the Deployment to its first Ready pod. */
+  /** From the creation of the Deployment to its first Ready pod. */
   readonly deployment: number
 }
 
@@ -65,7 +65,7 @@ function freePort(): Promise<number> {
   })
 }
 
-/** Asks without credentials, as a probe does, and without the CA, which is not known yet. */
+/** Polls /readyz without credentials, as a probe does. Skips certificate verification because the CA is not known yet. */
 async function untilReadyz(port: number): Promise<void> {
   const agent = new Agent({ keepAlive: true, rejectUnauthorized: false })
   const status = () =>

@@ -1,12 +1,12 @@
 /**
- * One replica with 100,000 keys of 1 KB, through 1,000,000 revisions and a compaction, with all the snapshots that come due: for how long its event loop
- * stands still, and how much memory its process has in proportion to the keys and values that can be read.
+ * Measures event loop stalls and memory overhead of one replica with 100,000 keys of 1 KB, through 1,000,000 revisions, the resulting
+ * snapshots and a compaction.
  *
- *   node dist/test/bench/store-scale.js [revisions, 1,000,000] [keys, 100,000]
+ * Usage: `node dist/test/bench/store-scale.js [revisions, default 1,000,000] [keys, default 100,000]`
  *
- * One JSON line a stretch. `stood` is the longest time in milliseconds in which the loop did not turn, `ran` the longest for which the thread had a core
- * meanwhile: on a busy machine the one is about the machine, and the other about the store. `over` counts the times in which it ran for more than 10, 20 and
- * 50 ms. `ofLive` is resident memory, less what the process had before, in proportion to what can be read.
+ * Prints one JSON line per phase. `stood` is the longest event loop stall in milliseconds, and `ran` is the most CPU time used during one
+ * stall. On a busy machine, `stood` reflects the machine's load and `ran` reflects the store. `over` counts the stalls that used more than
+ * 10, 20 and 50 ms of CPU time. `ofLive` is the growth in resident memory divided by the size of the readable keys and values.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -25,7 +25,7 @@ const itemBytes = keyOf(0).length + value.length
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 const round = (value: number) => Math.round(value * 10) / 10
 
-/** What the client's process is told to write: puts from one number to another, over so many keys. */
+/** A job for the client process: send the puts numbered `from` up to `to`, spread over `keys` keys. */
 interface Work {
   readonly endpoint: string
   readonly from: number
@@ -33,14 +33,14 @@ interface Work {
   readonly keys: number
 }
 
-/** The client is a process of its own, so that its memory is not counted. */
+/** The client runs in a separate process, so that its memory is not counted. */
 function serveClient(): void {
   let connection: LoadClient | undefined
   process.on('message', async ({ endpoint, from, to, keys }: Work) => {
     while (!connection) connection = await loadClient(endpoint).catch(() => sleep(20).then(() => undefined))
     const client = connection
     const put = (i: number) => client.call(loadRequest('etcdserverpb.KV/Put', { key: keyOf((i * 7919) % keys), value }))
-    // Refused as long as there is no leader.
+    // Puts are rejected until there is a leader.
     const isTaken = () =>
       put(from).then(
         () => true,
@@ -94,13 +94,13 @@ async function measure(revisions: number, keys: number): Promise<void> {
   }
   const client = await loadClient(endpoint)
   await client.call(loadRequest('etcdserverpb.KV/Compact', { revision: revisions }))
-  // Writes go on while what is compacted is let go.
+  // Keep writing while the compacted revisions are freed.
   const more = Math.round(revisions / 50)
   for (let i = 1; i <= 5; i++) {
     await write(revisions + (i - 1) * more, revisions + i * more)
     await say(`compacted, and ${i * more} more`, keys + i * more)
   }
-  // Memory is let go of a piece at a time.
+  // Memory is released incrementally.
   await sleep(30_000)
   await say('at rest', keys + 5 * more)
   client.close()

@@ -1,21 +1,22 @@
 /**
- * The store on live threads under faults, asked over gRPC, until so many operations are judged: linearizability and the guarantees of watches
- * (src/chaos/invariants/store-judge.ts). A round is some hundred operations of a few clients on keys of its own, while replicas are killed, paused,
- * cut off and have trouble with their disks; it ends when all is well again.
+ * A soak test of the store on live threads, over gRPC. It runs until the given number of operations has been checked for linearizability
+ * and the watch guarantees (src/chaos/invariants/check-store.ts). In each round, concurrent clients operate on new keys while replicas are
+ * killed, paused, partitioned and given disk faults. A round ends once the store has recovered.
  *
- *   node dist/test/bench/store-soak.js [operations, 100000] [seed]
+ * Usage: `node dist/test/bench/store-soak.js [operations, default 100000] [seed]`
  *
- * One JSON line a round and one for all. The first history with a violation is left in store-soak.json, and the exit status is 1. What is drawn by the
- * seed is what is done and not when: threads cannot be replayed. `troupe sim --scenario store` does the same on one thread, and can.
+ * Prints one JSON line per round and a summary. On the first violation, writes the history to store-soak.json and exits with 1. The seed
+ * determines the operations and faults but not their timing, so a run cannot be replayed. `troupe sim --scenario store` is the
+ * single-threaded, replayable equivalent.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createRandom, type Random } from '../../src/base/random.js'
 import { createHistoryRecorder } from '../../src/chaos/history.js'
+import { checkStoreHistory } from '../../src/chaos/invariants/check-store.js'
 import { storeState } from '../../src/chaos/invariants/models/store.js'
 import { type RecordedStore, recordStore, type StoreRecorder } from '../../src/chaos/invariants/recorded-store.js'
-import { judgeStore } from '../../src/chaos/invariants/store-judge.js'
 import { describeViolation } from '../../src/chaos/invariants/violation.js'
 import type { FaultSpec } from '../../src/kernel/faults.js'
 import type { Operation, RangeParams, TxnParams } from '../../src/store/protocol.js'
@@ -28,7 +29,7 @@ const clients = 32
 const operationsOfClient = 60
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
-/** What can happen to one replica. */
+/** The faults that can be injected into one replica. */
 const troublesOf = (others: readonly string[]): readonly ('kill' | Record<string, unknown>)[] => [
   'kill',
   { layer: 'actor', type: 'pause' },
@@ -40,8 +41,8 @@ const troublesOf = (others: readonly string[]): readonly ('kill' | Record<string
   { layer: 'disk', type: 'torn-write', probability: 0.05 },
 ]
 
-/** One trouble after the other, mostly at one replica at a time, until `over`. Returns what there was. */
-async function makeTrouble(store: EtcdThreads, random: Random, over: AbortSignal): Promise<string[]> {
+/** Injects faults in sequence, usually affecting one replica at a time, until `over` aborts. Returns their types. */
+async function injectRandomFaults(store: EtcdThreads, random: Random, over: AbortSignal): Promise<string[]> {
   const made: string[] = []
   while (!over.aborted) {
     await sleep(random.between(500, 3_000))
@@ -62,7 +63,7 @@ async function makeTrouble(store: EtcdThreads, random: Random, over: AbortSignal
   return made
 }
 
-/** Reads and writes of one client, one after the other. What is not answered is recorded, and no reason to end. */
+/** Runs one client's reads and writes in sequence. A failed request is recorded and does not stop the client. */
 async function operate(store: RecordedStore, name: string, prefix: string, random: Random): Promise<void> {
   const keys = ['a', 'b', 'c'].map((key) => `${prefix}${key}`)
   const read = (params: RangeParams) => store.range(params).catch(() => undefined)
@@ -82,11 +83,14 @@ async function operate(store: RecordedStore, name: string, prefix: string, rando
   }
 }
 
-/** Resolves with the store's revision once every replica answers and takes what goes through the log; `isWritten`: by writing. */
+/**
+ * Resolves with the store's revision once a transaction has succeeded on every replica. If `isWritten` is set, the transaction includes a
+ * put.
+ */
 async function calm(store: EtcdThreads, random: Random, isWritten: boolean): Promise<number> {
   const writes: Operation[] = isWritten ? [{ type: 'put', key: 'calm', value: new Uint8Array() }] : []
   let revision = 0
-  // Twice: what the first round began with may have gone by a replica that came back meanwhile.
+  // Two passes, because the first may have missed a replica that restarted in the meantime.
   for (const endpoint of [...store.endpoints, ...store.endpoints]) {
     const one = grpcStore([endpoint], random)
     const txn: TxnParams = { compare: [], success: [...writes, { type: 'range', key: 'calm' }], failure: [] }
@@ -116,13 +120,13 @@ async function round(store: EtcdThreads, number: number, revision: number) {
     const params = { key: prefix + key, ...(key === '' ? { end: `${prefix}z` } : {}), startRevision: revision + 1, previous: i === 0 }
     for await (const _ of clientOf(`watch ${i}`).watch(params, { signal: done.signal }));
   })
-  const trouble = makeTrouble(store, random.fork('trouble'), over.signal)
+  const trouble = injectRandomFaults(store, random.fork('trouble'), over.signal)
   await Promise.all(
     Array.from({ length: clients }, (_, i) => operate(clientOf(`client-${i}`), `client-${i}`, prefix, random.fork(`of ${i}`))),
   )
   over.abort()
   const faults = await trouble
-  // One more client, when all is over, sees what is left.
+  // After the faults end, one more client observes the final state.
   await calm(store, random, false)
   await operate(clientOf('after'), 'after', prefix, random.fork('after'))
   await sleep(1_500)
@@ -144,7 +148,7 @@ let violated = false
 while (total.operations < wanted && !violated) {
   const revision = await calm(store, createRandom('calm'), true)
   const { history, faults } = await round(store, ++total.rounds, revision)
-  const { linearizability, violations } = judgeStore(history, { initial: storeState(revision), stepsMax: 2_000_000 })
+  const { linearizability, violations } = checkStoreHistory(history, { initial: storeState(revision), stepsMax: 2_000_000 })
   const unknown = history.operations.filter(({ outcome }) => outcome === 'unknown').length
   const events = history.watches.reduce((sum, { batches }) => sum + batches.reduce((all, batch) => all + batch.events.length, 0), 0)
   const { verdict } = linearizability

@@ -1,8 +1,8 @@
 /** The ways in which a workload could get a wrong verdict, in virtual time. workloads.test.ts has real controllers and kubelets. */
 import t from 'tap'
-import { reportJunit } from '../../src/chaos/junit.js'
-import { reportHtml } from '../../src/chaos/report.js'
-import { reportText } from '../../src/chaos/report-text.js'
+import { reportHtml } from '../../src/chaos/report/html.js'
+import { reportJunit } from '../../src/chaos/report/junit.js'
+import { reportText } from '../../src/chaos/report/text.js'
 import { epoch, scriptedStage } from './scripted-stage.js'
 
 const timeAt = (ms) => new Date(epoch + ms).toISOString()

@@ -1,11 +1,11 @@
 /**
- * Every kind of fault that the catalogue says live threads can do is done once on a live cluster, seen to have its effect,
- * and seen to be over when it is healed. A kind without an entry here does not compile, and one too many fails.
+ * Injects every fault type that threads support into a live cluster, checks its effect, and checks that healing ends it. The table below
+ * must list exactly the catalog's types.
  */
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import t, { type Test } from 'tap'
-import { faultTypes as allTypes, catalogue, type FaultType } from '../../src/chaos/catalogue.js'
+import { faultTypes as allTypes, type FaultType, faultCatalog } from '../../src/chaos/catalog.js'
 import { internals } from '../../src/cluster/cluster.js'
 import type { Cluster } from '../../src/index.js'
 import { type Answer, type Api, apiOf, startCluster, until } from '../support/cluster.js'
@@ -22,24 +22,24 @@ interface Bench {
   readonly t: Test
   readonly cluster: Cluster
   readonly api: Api
-  /** A write as 'tester': the status, or why there is none. */
+  /** Creates a ConfigMap as 'tester'. Returns the response, or the error message if there is none. */
   write(name?: string): Promise<Answer | string>
   names(query?: string): Promise<string[]>
-  /** A fault in force; heal() resolves with how often it acted. hits() is the last count reported: 0, 1, 2, 4, 8 and so on. */
+  /** Injects a fault. heal() resolves with its hit count. hits() is the last count reported: 0, 1, 2, 4, 8 and so on. */
   inject(fault: object): Promise<{ heal(): Promise<number>; hits(): number }>
   incarnation(name: string): Promise<number>
   lastExit(name: string): Promise<string>
-  /** Runs again, as a later incarnation. */
+  /** Waits until the actor runs as a later incarnation. */
   runsAgain(name: string, after: number): Promise<void>
-  /** Kills it and waits for its next life: what a clock has gained stays until then. */
-  anew(name: string): Promise<void>
+  /** Kills the actor and waits for its restart, which resets any time that its clock has gained. */
+  restart(name: string): Promise<void>
   follower(): Promise<string>
   leader(): Promise<string>
-  /** How far from now an object that is made now says it was made, in milliseconds. */
+  /** Creates an object, and returns how many milliseconds its creationTimestamp lies in the past. */
   madeAgo(): Promise<number>
 }
 
-/** Whether it is still under way after a moment: what stands still is not late, and what is late is not silent for long. */
+/** Reports whether the work is still pending after `silentMs`. */
 async function isSilent(work: Promise<unknown>): Promise<boolean> {
   const silence = Symbol('silence')
   return (await Promise.race([work, new Promise((resolve) => setTimeout(resolve, silentMs, silence))])) === silence
@@ -78,23 +78,23 @@ function watch(api: Api, query = ''): Promise<Watched> {
   })
 }
 
-/** Ends an actor and names why. */
-const deadly = (fault: object, why: RegExp) => async (b: Bench) => {
+/** Tests a fault that ends an actor, with the expected exit reason. */
+const fatalFault = (fault: object, why: RegExp) => async (b: Bench) => {
   const before = await b.incarnation('job-controller')
   await b.inject({ ...fault, actors: 'job-controller' })
   await b.runsAgain('job-controller', before)
   b.t.match(await b.lastExit('job-controller'), why)
 }
 
-/** Casts between replicas are hurt, and writes arrive nevertheless. */
-const bearable = (fault: object) => async (b: Bench) => {
+/** Tests a fault on the casts between replicas. Writes must still succeed. */
+const castFault = (fault: object) => async (b: Bench) => {
   const { heal } = await b.inject({ ...fault, from: 'store-replica', to: 'store-replica' })
   for (let i = 0; i < 10; i++) await until('a write arrives', async () => typeof (await b.write()) !== 'string')
   b.t.ok((await heal()) > 0, 'it acted')
 }
 
-/** A replica that does not lead writes badly; `anew`: it does not start with what it wrote, but as a new member. */
-const damaging = (type: FaultType, victim: string, anew: boolean) => async (b: Bench) => {
+/** Tests a fault that corrupts a follower's writes. With `rejoins`, the replica must discard its files and rejoin as a new member. */
+const corruptingFault = (type: FaultType, victim: string, rejoins: boolean) => async (b: Bench) => {
   const before = await b.incarnation(victim)
   const memberId = async () => (await b.cluster.store.members()).find(({ name }) => name === victim)?.id
   const member = await memberId()
@@ -104,13 +104,13 @@ const damaging = (type: FaultType, victim: string, anew: boolean) => async (b: B
   b.t.ok((await heal()) > 0, 'it acted')
   await b.cluster.kill(victim).catch(() => {})
   await until('it starts again', async () => (await b.incarnation(victim)) > before)
-  if (anew) await until('somebody else stands in its place', async () => ![undefined, member].includes(await memberId()))
+  if (rejoins) await until('somebody else stands in its place', async () => ![undefined, member].includes(await memberId()))
 }
 
 const live: Readonly<Record<FaultType, (b: Bench) => Promise<void>>> = {
-  kill: deadly({ type: 'kill' }, /^killed/),
-  hang: deadly({ type: 'hang' }, /^hung/),
-  'out-of-memory': deadly({ type: 'out-of-memory' }, /^out-of-memory/),
+  kill: fatalFault({ type: 'kill' }, /^killed/),
+  hang: fatalFault({ type: 'hang' }, /^hung/),
+  'out-of-memory': fatalFault({ type: 'out-of-memory' }, /^out-of-memory/),
   async 'restart-storm'(b) {
     const before = await b.incarnation('job-controller')
     await b.inject({ type: 'restart-storm', actors: 'job-controller', kills: 3, everyMs: 1 })
@@ -118,10 +118,10 @@ const live: Readonly<Record<FaultType, (b: Bench) => Promise<void>>> = {
   },
   async pause(b) {
     const { heal } = await b.inject({ type: 'pause', actors: 'apiserver' })
-    const asked = b.write()
-    b.t.ok(await isSilent(asked), 'it says nothing')
+    const pending = b.write()
+    b.t.ok(await isSilent(pending), 'it says nothing')
     await heal()
-    b.t.match(await asked, { status: 201 }, 'then it answers')
+    b.t.match(await pending, { status: 201 }, 'then it answers')
   },
   async slow(b) {
     const { heal } = await b.inject({ type: 'slow', actors: 'store-*', perMessageMs: 60 })
@@ -133,15 +133,15 @@ const live: Readonly<Record<FaultType, (b: Bench) => Promise<void>>> = {
     b.t.ok((await msOf(() => b.write())) >= 60, 'a majority is that far away')
     b.t.ok((await heal()) > 0)
   },
-  reorder: bearable({ type: 'reorder', windowMs: 20 }),
-  drop: bearable({ type: 'drop', probability: 0.3 }),
-  duplicate: bearable({ type: 'duplicate' }),
+  reorder: castFault({ type: 'reorder', windowMs: 20 }),
+  drop: castFault({ type: 'drop', probability: 0.3 }),
+  duplicate: castFault({ type: 'duplicate' }),
   async clog(b) {
     const { heal } = await b.inject({ type: 'clog', from: 'apiserver', to: 'store-*' })
-    const asked = b.write()
-    b.t.ok(await isSilent(asked), 'nothing arrives')
+    const pending = b.write()
+    b.t.ok(await isSilent(pending), 'nothing arrives')
     await heal()
-    b.t.match(await asked, { status: 201 }, 'all of it arrives')
+    b.t.match(await pending, { status: 201 }, 'all of it arrives')
   },
   async partition(b) {
     const alone = await b.leader()
@@ -190,9 +190,9 @@ const live: Readonly<Record<FaultType, (b: Bench) => Promise<void>>> = {
   },
   async 'api-bookmark-withheld'(b) {
     const { heal, hits } = await b.inject({ type: 'api-bookmark-withheld', requests: mine })
-    // The bookmark that ends initial events is told in any case.
+    // Watch from a resourceVersion, because the bookmark that ends the initial events is never withheld.
     const { metadata } = (await b.api.request('GET', configMaps)).body as { metadata: { resourceVersion: string } }
-    // Bookmarks come once a minute, and a minute is soon over for who is this fast.
+    // Bookmarks are sent once a minute, so speed up the API server's clock.
     const drift = await b.inject({ type: 'clock-drift', actors: 'apiserver', rate: 100 })
     const open = await watch(b.api, `&allowWatchBookmarks=true&resourceVersion=${metadata.resourceVersion}`)
     const bookmarks = () => open.events.filter(({ type }) => type === 'BOOKMARK').length
@@ -203,7 +203,7 @@ const live: Readonly<Record<FaultType, (b: Bench) => Promise<void>>> = {
     await until('a bookmark', () => bookmarks() > 0)
     open.end()
     await drift.heal()
-    await b.anew('apiserver')
+    await b.restart('apiserver')
   },
   async 'view-frozen'(b) {
     const { heal } = await b.inject({ type: 'view-frozen', requests: mine, scope: 'all' })
@@ -264,8 +264,8 @@ const live: Readonly<Record<FaultType, (b: Bench) => Promise<void>>> = {
     await heal()
     await b.runsAgain(victim, before)
   },
-  'disk-bit-flip': damaging('disk-bit-flip', 'store-4', true),
-  'disk-misdirected-write': damaging('disk-misdirected-write', 'store-5', false),
+  'disk-bit-flip': corruptingFault('disk-bit-flip', 'store-4', true),
+  'disk-misdirected-write': corruptingFault('disk-misdirected-write', 'store-5', false),
   async 'disk-full'(b) {
     const victim = await b.follower()
     const before = await b.incarnation(victim)
@@ -291,24 +291,23 @@ const live: Readonly<Record<FaultType, (b: Bench) => Promise<void>>> = {
   async 'clock-jump'(b) {
     await b.inject({ type: 'clock-jump', actors: 'apiserver', byMs: '2h' })
     b.t.ok(Math.abs((await b.madeAgo()) + 7_200_000) < 60_000, 'made two hours from now')
-    await b.anew('apiserver')
+    await b.restart('apiserver')
     await until('it is now again', async () => Math.abs(await b.madeAgo()) < 60_000)
   },
   async 'clock-drift'(b) {
     const { heal } = await b.inject({ type: 'clock-drift', actors: 'apiserver', rate: 100 })
     await until('it has gained a minute', async () => (await b.madeAgo()) < -60_000)
     await heal()
-    await b.anew('apiserver')
+    await b.restart('apiserver')
   },
 }
 
-/** Damage on purpose comes last: who has it does not come back. */
-/** Pod and node faults are in pods.test.ts and oci-cases.ts. */
-const faultTypes = allTypes.filter((type) => !['pod', 'node'].includes(catalogue[type].layer))
+/** Pod and node faults are tested in pods.test.ts and oci-cases.ts. Disk corruption runs last, because its victim may not recover. */
+const faultTypes = allTypes.filter((type) => !['pod', 'node'].includes(faultCatalog[type].layer))
 const lastKinds: readonly FaultType[] = ['disk-bit-flip', 'disk-misdirected-write']
 
-t.test('every kind, on live threads', async (t) => {
-  t.same(Object.keys(live).sort(), [...faultTypes].sort(), 'no kind is left out')
+t.test('every fault type works on live threads', async (t) => {
+  t.same(Object.keys(live).sort(), [...faultTypes].sort(), 'every fault type has a test')
   const cluster = await startCluster(t, { nodes: 1, replicas: 5, runtime: 'sim', seed: 'kinds' })
   const api = apiOf(cluster.kubeconfig)
   t.teardown(async () => api.close())
@@ -345,7 +344,7 @@ t.test('every kind, on live threads', async (t) => {
     incarnation,
     lastExit: async (name) => (await actor(name))?.lastExit ?? '',
     runsAgain,
-    async anew(name) {
+    async restart(name) {
       const before = await incarnation(name)
       await cluster.kill(name)
       await runsAgain(name, before)
@@ -363,7 +362,7 @@ t.test('every kind, on live threads', async (t) => {
       return Date.now() - Date.parse(answer.body.metadata.creationTimestamp)
     },
   })
-  const kinds = faultTypes.filter((type) => catalogue[type].stages.includes('threads'))
+  const kinds = faultTypes.filter((type) => faultCatalog[type].stages.includes('threads'))
   for (const type of [...kinds.filter((kind) => !lastKinds.includes(kind)), ...lastKinds])
     await t.test(type, async (t) => {
       await live[type](benchOf(t))

@@ -1,10 +1,10 @@
 /**
- * Chaos on real threads: faults that meet the clients they mean, and a plan with many of them under a writing client.
- * What was acknowledged must be there. CHAOS_SECONDS (default 6) says how long the plan goes on.
+ * Chaos on real threads: API faults affect the selected clients, and a plan with many faults loses no acknowledged write. CHAOS_SECONDS
+ * (default 15) sets the plan's length.
  */
 import t from 'tap'
 import { codeOf } from '../../src/base/errors.js'
-import { reportHtml } from '../../src/chaos/report.js'
+import { reportHtml } from '../../src/chaos/report/html.js'
 import type { Cluster } from '../../src/index.js'
 import { type Api, apiOf, startCluster } from '../support/cluster.js'
 
@@ -15,7 +15,7 @@ const configMaps = '/api/v1/namespaces/default/configmaps'
 const mine = { userAgent: 'tester' }
 const agent = { 'user-agent': 'tester' }
 
-/** Does `work` while the fault is in force. */
+/** Runs `work` while the fault is active. */
 async function under<T>(cluster: Cluster, fault: object, work: () => Promise<T>): Promise<{ outcome: T; hits: number }> {
   const { id } = await cluster.chaos.inject(fault)
   try {
@@ -38,13 +38,13 @@ t.test('chaos on threads', async (t) => {
   const api = apiOf(cluster.kubeconfig)
   t.teardown(async () => api.close())
 
-  await t.test('API faults meet clients of HTTPS', async (t) => {
+  await t.test('API faults affect HTTPS clients', async (t) => {
     const refused = await under(cluster, { type: 'api-error', requests: { ...mine, verb: 'create' }, code: 429 }, () => create(api, 'a'))
     t.match(refused, { outcome: { status: 429, body: { reason: 'TooManyRequests' } }, hits: 1 })
     t.match(await create(api, 'a'), { status: 201 })
     const lost = await under(cluster, { type: 'api-response-lost', requests: { ...mine, verb: 'create' } }, () => create(api, 'b'))
-    t.type(lost.outcome.status, 'string', `no answer: ${lost.outcome.status}`)
-    t.match(await create(api, 'b'), { status: 409, body: { reason: 'AlreadyExists' } }, 'it was carried out')
+    t.type(lost.outcome.status, 'string', `no response: ${lost.outcome.status}`)
+    t.match(await create(api, 'b'), { status: 409, body: { reason: 'AlreadyExists' } }, 'the request was executed')
     const twice = await under(cluster, { type: 'api-applied-twice', requests: { ...mine, verb: 'create' } }, () => create(api, 'c'))
     t.match(twice, { outcome: { status: 409 }, hits: 1 })
     const names = async (query = '') =>
@@ -60,7 +60,7 @@ t.test('chaos on threads', async (t) => {
     t.match(
       await under(cluster, { type: 'api-error', requests: { actor: 'scheduler' }, code: 500 }, () => create(api, 'e')),
       { outcome: { status: 201 } },
-      "another's faults",
+      'a fault for another actor has no effect',
     )
   })
 
@@ -74,7 +74,7 @@ t.test('chaos on threads', async (t) => {
     t.throws(() => cluster.chaos.run('name: x\nduration: never'), { code: 'InvalidPlan' })
   })
 
-  await t.test('nothing acknowledged is lost', async (t) => {
+  await t.test('no acknowledged write is lost', async (t) => {
     const ms = seconds * 1_000
     const store = { from: 'store-replica', to: 'store-replica' }
     const writer = { userAgent: 'troupe-chaos' }
@@ -108,14 +108,17 @@ t.test('chaos on threads', async (t) => {
     })
     const types = new Set<string>()
     for await (const event of run) types.add(event.type)
-    t.ok(types.has('injected') && types.has('healed') && types.has('ended'), 'its events are told')
+    t.ok(types.has('injected') && types.has('healed') && types.has('ended'), 'the run emits its events')
     const result = await run.result
     const { workload } = result
     t.comment(`${workload?.acknowledged} acknowledged, ${workload?.refused} refused, ${workload?.unknown} unknown`)
     t.same(workload?.lost, [])
-    t.ok(workload && workload.acknowledged > 10 && workload.refused > 0 && workload.unknown > 0, 'there was something to lose')
+    t.ok(
+      workload && workload.acknowledged > 10 && workload.refused > 0 && workload.unknown > 0,
+      'the workload had acknowledged, refused and unknown writes',
+    )
     t.same(result.verdict, { outcome: 'passed', within: 'safe', reasons: [] })
-    t.ok(result.recoveries.length >= 5 && result.recoveries.every(({ ms }) => ms !== undefined), 'everybody came back')
+    t.ok(result.recoveries.length >= 5 && result.recoveries.every(({ ms }) => ms !== undefined), 'every actor recovered')
     t.match(reportHtml(result), /everything.*passed/s)
     t.equal(cluster.state, 'running')
   })

@@ -1,7 +1,7 @@
 /** The translation of Chaos Mesh resources. */
 import t from 'tap'
-import { parsePlan } from '../../src/chaos/parse-plan.js'
-import { roundStarts } from '../../src/chaos/schedule.js'
+import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
+import { roundStarts } from '../../src/chaos/plan/schedule.js'
 import { qdiscArguments } from '../../src/node/faults/drivers/traffic.js'
 import { mesh } from './support.js'
 

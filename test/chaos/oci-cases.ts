@@ -1,7 +1,7 @@
 /** Run by oci.test.ts: the network faults as an ordinary user, and those that need cgroups as root. */
 import { spawnSync } from 'node:child_process'
 import t from 'tap'
-import { parsePlan } from '../../src/chaos/parse-plan.js'
+import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 import { openImageStore } from '../../src/index.js'
 import { toolPath } from '../../src/kernel/drivers/host-tools.js'
 import { startCluster } from '../support/cluster.js'

@@ -1,16 +1,16 @@
-/** Plans: what is taken, what is refused and in which words, drawn from a seed, made smaller, read from Chaos Mesh's kinds. */
+/** Plans: parsing and its error messages, random generation, shrinking, and conversion from Chaos Mesh resources. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { codeOf, messageOf } from '../../src/base/errors.js'
-import { catalogue, faultTypes } from '../../src/chaos/catalogue.js'
-import { checkPlan } from '../../src/chaos/check-plan.js'
-import { formatDuration, parseDuration } from '../../src/chaos/duration.js'
-import { parsePlan, parsePlanText } from '../../src/chaos/parse-plan.js'
-import { formatPlan, type Plan } from '../../src/chaos/plan.js'
-import { randomPlan, safeKinds, shrinkPlan } from '../../src/chaos/random-plan.js'
-import type { StageActor } from '../../src/chaos/vocabulary.js'
+import { faultCatalog, faultTypes } from '../../src/chaos/catalog.js'
+import { checkPlan } from '../../src/chaos/plan/check-plan.js'
+import { formatDuration, parseDuration } from '../../src/chaos/plan/duration.js'
+import { parsePlan, parsePlanText } from '../../src/chaos/plan/parse-plan.js'
+import { formatPlan, type Plan } from '../../src/chaos/plan/plan.js'
+import { randomPlan, safeKinds, shrinkPlan } from '../../src/chaos/plan/random-plan.js'
+import type { TargetActor } from '../../src/chaos/vocabulary.js'
 
-const actors: StageActor[] = [
+const actors: TargetActor[] = [
   ...['store-1', 'store-2', 'store-3'].map((name) => ({ name, role: 'store-replica', running: true })),
   { name: 'apiserver', role: 'apiserver', running: true },
   { name: 'scheduler', role: 'scheduler', running: true },
@@ -64,7 +64,7 @@ probes:
   t.same(parsePlan(JSON.parse(formatPlan(plan))), plan)
 })
 
-t.test('what is wrong is refused with its place', async (t) => {
+t.test('an invalid plan is rejected with the path of the error', async (t) => {
   const kill = { type: 'kill', actors: ['store-1'] }
   const pause = { type: 'pause', actors: ['store-1'] }
   const cases: [unknown, string][] = [
@@ -122,7 +122,7 @@ t.test('what is wrong is refused with its place', async (t) => {
   )
 })
 
-t.test('a plan is held against its stage before anything begins', async (t) => {
+t.test('a plan is validated against the cluster before it starts', async (t) => {
   const here = (plan: unknown, stage: 'threads' | 'sim' = 'sim') => refusal(() => checkPlan(parsePlan(plan), stage, actors))
   const names = actors.map(({ name }) => name).join(', ')
   t.equal(
@@ -143,14 +143,26 @@ t.test('a plan is held against its stage before anything begins', async (t) => {
     here({ ...step({ type: 'kill', actors: ['store-1'] }), probes: [{ name: 'x', check: { type: 'command', command: ['true'] } }] }),
     'probes[0].check.type is "command", which the simulator does not support: it cannot run programs or open sockets',
   )
-  const judge = (fault: unknown) => checkPlan(parsePlan(step(fault)), 'threads', actors).within
-  t.equal(judge({ type: 'disk-lost-fsync', actors: ['store-1'] }), 'safe', 'a minority')
-  t.equal(judge({ type: 'disk-lost-fsync', actors: ['store-*'] }), 'unsafe', 'all')
-  t.equal(judge({ type: 'view-frozen', requests: {}, scope: 'all' }), 'unsafe')
-  t.equal(judge({ type: 'view-frozen', requests: {} }), 'safe')
+  const safetyOf = (fault: unknown) => checkPlan(parsePlan(step(fault)), 'threads', actors).within
+  t.equal(safetyOf({ type: 'disk-lost-fsync', actors: ['store-1'] }), 'safe', 'a minority')
+  t.equal(safetyOf({ type: 'disk-lost-fsync', actors: ['store-*'] }), 'unsafe', 'all')
+  t.equal(safetyOf({ type: 'view-frozen', requests: {}, scope: 'all' }), 'unsafe')
+  t.equal(safetyOf({ type: 'view-frozen', requests: {} }), 'safe')
 })
 
-t.test('a random plan is decided by its seed', async (t) => {
+t.test('a request selector accepts troupe:client and its deprecated name cluster', async (t) => {
+  const planFor = (actor) =>
+    parsePlan({
+      name: 'p',
+      duration: '1s',
+      steps: [{ when: { requests: { actor } }, fault: { type: 'api-error', code: 500, requests: { actor: [actor, 'scheduler'] } } }],
+    })
+  t.same(planFor('troupe:client'), planFor('cluster'))
+  t.doesNotThrow(() => checkPlan(planFor('troupe:client'), 'sim', actors))
+  t.throws(() => checkPlan(planFor('troupe:other'), 'sim', actors), { code: 'InvalidPlan' })
+})
+
+t.test('the seed determines a random plan', async (t) => {
   const kinds = new Set<string>()
   const shapes = new Set<string>()
   for (let i = 0; i < 60; i++) {
@@ -161,11 +173,11 @@ t.test('a random plan is decided by its seed', async (t) => {
     for (const { fault } of plan.steps) kinds.add(fault.type)
     shapes.add(JSON.stringify(plan.steps))
   }
-  t.same([...kinds].sort(), [...safeKinds].sort(), 'all safe kinds are drawn')
+  t.same([...kinds].sort(), [...safeKinds].sort(), 'every safe fault type is generated')
   t.equal(shapes.size, 60)
 })
 
-t.test('a random plan asks nothing of actors that there are not', async (t) => {
+t.test('a random plan targets only actors that exist', async (t) => {
   const few = actors.filter(({ name }) => name === 'store-1' || name === 'apiserver')
   for (let i = 0; i < 60; i++)
     t.doesNotThrow(() => checkPlan(randomPlan({ seed: String(i), stage: 'sim', actors: few }), 'sim', few), `seed ${i}`)
@@ -184,12 +196,12 @@ t.test('with one replica, a random plan has message faults only where messages f
   )
 })
 
-t.test('shrinking leaves what fails', async (t) => {
+t.test('shrinking keeps the failing steps', async (t) => {
   const plan = randomPlan({ seed: 'many', stage: 'sim', actors, stepsMax: 8, kinds: ['kill', 'pause', 'slow'] })
   const steps = [...plan.steps, ...parsePlan(step({ type: 'pause', actors: ['store-2'] }, { name: 'guilty', for: '4s' })).steps]
-  let played = 0
+  let runs = 0
   const fails = async ({ steps }: Plan) => {
-    played++
+    runs++
     return steps.some(({ name, forMs = 0 }) => name === 'guilty' && forMs >= 900)
   }
   const small = await shrinkPlan({ ...plan, steps }, fails)
@@ -197,7 +209,7 @@ t.test('shrinking leaves what fails', async (t) => {
     small.steps.map(({ name, forMs }) => [name, forMs]),
     [['guilty', 1000]],
   )
-  t.ok(played < 60, `${played} runs`)
+  t.ok(runs < 60, `${runs} runs`)
 })
 
 t.test("Chaos Mesh's kinds become steps", async (t) => {
@@ -254,9 +266,9 @@ spec:
   )
 })
 
-t.test('every kind says what it is', async (t) => {
+t.test('every fault type and parameter has a description', async (t) => {
   for (const type of faultTypes) {
-    const { about, stages, parameters } = catalogue[type]
+    const { about, stages, parameters } = faultCatalog[type]
     t.ok(about.endsWith('.') && stages.length > 0, type)
     for (const [name, { about }] of Object.entries(parameters)) t.ok(about, `${type} ${name}`)
   }
@@ -266,7 +278,7 @@ t.test('every kind says what it is', async (t) => {
   t.equal(formatDuration(90_000), '90 s')
 })
 
-/** The reference page of all faults, as the code has them. */
+/** Generates the fault reference page from the code. */
 function referencePage(): string {
   const lines = [
     '# Faults',
@@ -282,7 +294,7 @@ function referencePage(): string {
   ]
   let layer = ''
   for (const type of faultTypes) {
-    const kind = catalogue[type]
+    const kind = faultCatalog[type]
     if (kind.layer !== layer) {
       layer = kind.layer
       lines.push('', `## Layer: ${layer}`)
@@ -310,8 +322,8 @@ function referencePage(): string {
   return `${lines.join('\n')}\n`
 }
 
-t.test('the reference has every fault as the code has it', async (t) => {
+t.test('the fault reference matches the code', async (t) => {
   const page = new URL('../../../docs/reference/faults.md', import.meta.url)
-  if (process.env['REWRITE']) writeFileSync(page, referencePage())
-  t.equal(readFileSync(page, 'utf8'), referencePage(), 'rewrite it with REWRITE=1')
+  if (process.env['UPDATE']) writeFileSync(page, referencePage())
+  t.equal(readFileSync(page, 'utf8'), referencePage(), 'rewrite it with UPDATE=1')
 })

@@ -1,10 +1,10 @@
 /** The ways in which probes, steps and load could give a wrong verdict, in virtual time. */
 import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
-import { reportJunit } from '../../src/chaos/junit.js'
-import { parsePlan } from '../../src/chaos/parse-plan.js'
-import { reportHtml } from '../../src/chaos/report.js'
-import { reportText } from '../../src/chaos/report-text.js'
+import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
+import { reportHtml } from '../../src/chaos/report/html.js'
+import { reportJunit } from '../../src/chaos/report/junit.js'
+import { reportText } from '../../src/chaos/report/text.js'
 import { scriptedStage } from './scripted-stage.js'
 
 const checks = { http: { type: 'http', url: 'http://127.0.0.1' }, command: { type: 'command', command: ['check'] } }
@@ -15,14 +15,14 @@ const during = (more = {}, check = checks.http) => ({
 })
 const after = (more = {}) => ({ probes: [{ name: 'data', phases: 'after', check: checks.command, ...more }] })
 
-/** A stage whose probes get `response` in this window, and pass outside it. */
+/** A scripted cluster whose probes get `response` in this window, and pass outside it. */
 function outage(fromMs, toMs, response) {
   const script = scriptedStage()
   script.respond = async () => (script.clock.monotonic() >= fromMs && script.clock.monotonic() < toMs ? response : true)
   return script
 }
 
-/** A stage whose probes pass or fail in this order. The last outcome repeats. */
+/** A scripted cluster whose probes pass or fail in this order. The last outcome repeats. */
 function inOrder(...outcomes) {
   const script = scriptedStage()
   let n = 0
@@ -42,7 +42,7 @@ t.test('tolerance is a share of the time, whether checks hang or fail at once', 
     }
 })
 
-t.test('no time is counted twice when a check runs into the turn of the next', async (t) => {
+t.test('no time is counted twice when a check overruns its interval', async (t) => {
   const script = scriptedStage()
   script.respond = () => script.wait(130).then(() => false)
   t.match(await script.run(during({ tolerance: 1 }, checks.command)), { verdict: { outcome: 'passed' }, probes: [{ failedMs: 20_000 }] })
@@ -94,7 +94,7 @@ t.test('an after check that passes on a retry is in every report, with its outpu
   t.match(reportJunit(result), /output of probe &#34;data&#34; after the plan:\n&#60;b&#62;try/)
 })
 
-t.test('a strict probe is not retried, and successThreshold asks for several checks', async (t) => {
+t.test('a strict probe is not retried, and successThreshold requires several checks', async (t) => {
   t.match(await inOrder(false, true).run(after({ strict: true })), { verdict: { outcome: 'failed' }, probes: [{ looks: 1 }] })
   const third = () => inOrder(true, true, false, true)
   t.match(await third().run(after({ strict: true, successThreshold: 3 })), { verdict: { outcome: 'failed', reasons: [/try {2}3$/] } })
@@ -196,7 +196,7 @@ t.test('under load', async (t) => {
     t.same([await late(4), await late(1)], ['inconclusive', 'failed'])
   })
 
-  t.test('a stalled process neither fails a probe nor vouches for it', async (t) => {
+  t.test('a stalled process makes a probe inconclusive', async (t) => {
     const script = slowed(1, 50)
     script.at(2_020, () => script.clock.stall(10_000))
     t.match(await script.run(during({ tolerance: 0.1 })), {

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { joinCluster } from '../../src/join/drivers/join.js'
+import { joinCluster } from '../../src/entry/join.js'
 import { startCluster, until } from '../support/cluster.js'
 import { mesh, pod } from './support.js'
 

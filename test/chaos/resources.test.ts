@@ -1,6 +1,6 @@
 /**
- * Chaos by `kubectl apply`: Chaos Mesh's kinds on a live cluster, in force and healed, refused when they mean nothing; and
- * the CustomResourceDefinitions that this stands on.
+ * Chaos through `kubectl apply` on a live cluster: Chaos Mesh objects are injected and healed, and invalid ones are refused. It also covers
+ * the CustomResourceDefinition support that this needs.
  */
 import t from 'tap'
 import type { Cluster } from '../../src/index.js'
@@ -20,7 +20,7 @@ interface Condition {
   readonly message?: string
 }
 
-/** The conditions of an object as one word each: 'Selected', or '-Selected' when it is False. */
+/** Returns an object's conditions as words: 'Selected' if True, and '-Selected' if False. */
 async function conditions(api: Api, path: string): Promise<string[]> {
   const { body } = await api.request('GET', path)
   return ((body.status?.conditions ?? []) as Condition[]).map(({ type, status }) => (status === 'True' ? type : `-${type}`))
@@ -36,7 +36,7 @@ async function isServed(api: Api, path: string, served: boolean): Promise<boolea
   return (await api.request('GET', path)).status === (served ? 200 : 404)
 }
 
-/** Whether the scheduler binds a new pod in time. */
+/** Reports whether the scheduler binds a new pod within the timeout. */
 async function schedules(api: Api, name: string, timeoutMs: number): Promise<boolean> {
   const pods = '/api/v1/namespaces/default/pods'
   const spec = { containers: [{ name: 'c', image: 'web' }] }
@@ -69,7 +69,7 @@ spec: {action: ${action}, mode: all, selector: {pods: {kube-system: [${actor}]}}
     t.match(await kubectl('apply -f -', manifest('freeze', 'pod-failure', 'scheduler')), { code: 0, stdout: /freeze created/ })
     t.match(await kubectl('wait --for=condition=AllInjected podchaos/freeze --timeout=30s'), { code: 0 })
     t.match((await kubectl('get podchaos')).stdout, /freeze +pod-failure +True +False/)
-    t.notOk(await schedules(api, 'waits', 1_000), 'the scheduler stands still')
+    t.notOk(await schedules(api, 'waits', 1_000), 'the scheduler is paused')
     t.match(await kubectl('delete podchaos freeze --timeout=30s'), { code: 0, stdout: /deleted/ })
     await until('the pod is bound', async () => (await api.request('GET', '/api/v1/namespaces/default/pods/waits')).body.spec.nodeName)
     t.match(await kubectl('apply -f -', manifest('bad', 'pod-explode', 'scheduler')), {
@@ -82,7 +82,7 @@ spec: {action: ${action}, mode: all, selector: {pods: {kube-system: [${actor}]}}
     t.match(await kubectl('delete podchaos nobody --timeout=30s'), { code: 0 })
   })
 
-  await t.test('what happens once happens once', async (t) => {
+  await t.test('a one-shot fault is not repeated when its object changes', async (t) => {
     const before = await restarts(cluster, 'job-controller')
     t.equal(
       (await create('PodChaos', 'podchaos', 'kill', { action: 'pod-kill', mode: 'one', selector: { pods: { x: ['job-controller'] } } }))
@@ -95,7 +95,7 @@ spec: {action: ${action}, mode: all, selector: {pods: {kube-system: [${actor}]}}
     t.equal(await restarts(cluster, 'job-controller'), before + 1)
   })
 
-  await t.test('each kind is in force, and healed when it is deleted', async (t) => {
+  await t.test('each kind is injected, and healed when its object is deleted', async (t) => {
     const store = { pods: { x: ['store-1'] } }
     const others = { selector: { pods: { x: ['store-2', 'store-3'] } }, mode: 'all' }
     const objects: [string, string, object][] = [
@@ -135,10 +135,10 @@ spec: {action: ${action}, mode: all, selector: {pods: {kube-system: [${actor}]}}
       await api.request('DELETE', path)
       await until(`${kind} is gone`, () => isServed(api, path, false))
     }
-    t.ok(await schedules(api, 'afterwards', 120_000), 'all of it is over')
+    t.ok(await schedules(api, 'afterwards', 120_000), 'all faults are healed')
   })
 
-  await t.test('a duration ends it; a pause heals it and its end begins it anew', async () => {
+  await t.test('a duration ends a fault, pausing heals it, and resuming injects it again', async () => {
     await create('TimeChaos', 'timechaos', 'short', { mode: 'all', selector: scheduler, timeOffset: '1h', duration: '300ms' })
     await become(api, `${base}/timechaos/short`, '-AllInjected', 'AllRecovered')
     const path = `${base}/podchaos/paused`
@@ -159,7 +159,7 @@ spec: {action: ${action}, mode: all, selector: {pods: {kube-system: [${actor}]}}
     await until('it is gone', () => isServed(api, path, false))
   })
 
-  await t.test('a whole plan, judged', async (t) => {
+  await t.test('a ChaosPlan gets a verdict', async (t) => {
     const plans = '/apis/troupe.dev/v1alpha1/namespaces/default/chaosplans'
     const spec = { duration: '1s', steps: [{ at: 200, fault: { type: 'kill', actors: 'store-*', pick: 'leader' } }] }
     const made = await api.request('POST', plans, {
@@ -177,7 +177,7 @@ spec: {action: ${action}, mode: all, selector: {pods: {kube-system: [${actor}]}}
     t.ok(body.status.verdict.acknowledged > 0)
   })
 
-  await t.test('any definition is served', async (t) => {
+  await t.test('any CustomResourceDefinition is served', async (t) => {
     const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
     const text = { type: 'string' }
     const schema = {

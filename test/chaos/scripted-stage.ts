@@ -3,8 +3,8 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { sleep } from '../../src/base/clock.js'
 import { monitorCluster } from '../../src/chaos/live-checks.js'
 import { runPlan } from '../../src/chaos/nemesis.js'
-import { parsePlan } from '../../src/chaos/parse-plan.js'
-import { createEventStream } from '../../src/cluster/event-stream.js'
+import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
+import { createEventStream } from '../../src/cluster/handle/event-stream.js'
 
 export const epoch = Date.UTC(2026, 0, 1)
 

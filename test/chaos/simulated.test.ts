@@ -1,27 +1,27 @@
-/** Every kind of fault shown to act in the simulator, to be healed, and plans carried out there; all in virtual time, under a seed. */
+/** Every fault type takes effect and can be healed in the simulator, and plans run there, in virtual time under a seed. */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { createRandom } from '../../src/base/random.js'
 import { type Injection, inject } from '../../src/chaos/injection.js'
 import { runPlan } from '../../src/chaos/nemesis.js'
-import { parseFault } from '../../src/chaos/parse-fault.js'
-import { parsePlan } from '../../src/chaos/parse-plan.js'
-import { randomPlan } from '../../src/chaos/random-plan.js'
+import { parseFault } from '../../src/chaos/plan/parse-fault.js'
+import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
+import { randomPlan } from '../../src/chaos/plan/random-plan.js'
 import type { ChaosEvent } from '../../src/chaos/result.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import type { Stagehand } from '../../src/sim/stagehand.js'
-import { simulate } from '../../src/sim/world.js'
+import type { ScenarioContext } from '../../src/sim/scenario-context.js'
+import { simulate } from '../../src/sim/simulation.js'
 
 t.setTimeout(120_000)
-// All actors of a world share one thread here, and each may listen to its signals as often as it likes.
+// All simulated actors share this thread, and their signals have many listeners.
 setMaxListeners(0)
 
-async function play<T>(seed: string, scenario: (hand: Stagehand) => Promise<T>): Promise<T & { readonly hash: string }> {
+async function runScenario<T>(seed: string, scenario: (sim: ScenarioContext) => Promise<T>): Promise<T & { readonly hash: string }> {
   let outcome: T | undefined
-  const result = await simulate({ seed, turn: nextTurn, nodes: 1 }, async (hand) => {
-    await hand.until('the API', async () => (await hand.stage.transport.request({ method: 'GET', path: '/readyz' })).status === 200)
-    outcome = await scenario(hand)
+  const result = await simulate({ seed, turn: nextTurn, nodes: 1 }, async (sim) => {
+    await sim.until('the API', async () => (await sim.faultTarget.transport.request({ method: 'GET', path: '/readyz' })).status === 200)
+    outcome = await scenario(sim)
   })
   if (!result.ok) throw new Error(`seed ${seed}: ${result.message}`)
   return { ...(outcome as T), hash: result.hash }
@@ -31,11 +31,12 @@ const path = '/api/v1/namespaces/default/configmaps'
 const encode = (value: unknown) => new TextEncoder().encode(JSON.stringify(value))
 const decode = (bytes: Uint8Array) => JSON.parse(new TextDecoder().decode(bytes))
 
-/** What one scenario does over and over. */
-function tools({ stage, context }: Stagehand) {
-  const { transport } = stage
+/** Helpers that the scenarios share. */
+function tools({ faultTarget, context }: ScenarioContext) {
+  const { transport } = faultTarget
   let ids = 0
-  const put = (fault: object): Promise<Injection> => inject(stage, parseFault(fault), { id: `f${++ids}`, random: createRandom(`f${ids}`) })
+  const put = (fault: object): Promise<Injection> =>
+    inject(faultTarget, parseFault(fault), { id: `f${++ids}`, random: createRandom(`f${ids}`) })
   const send = (method: string, at: string, body?: object, timeoutMs = 20_000) =>
     transport.request({ method, path: at, headers: { 'user-agent': 'tester' }, ...(body ? { body: encode(body) } : {}) }, { timeoutMs })
   return {
@@ -53,7 +54,7 @@ function tools({ stage, context }: Stagehand) {
         .map(({ metadata }) => metadata.name)
         .filter((name) => name !== 'kube-root-ca.crt'),
     send,
-    /** Watches; `seen` fills as events come. */
+    /** Opens a watch, whose events are appended to `seen`. */
     watch: async (query = '') => {
       const { chunks } = await transport.open({ method: 'GET', path: `${path}?watch=1&${query}`, headers: { 'user-agent': 'tester' } })
       const watch = { seen: [] as string[], ended: false }
@@ -62,7 +63,7 @@ function tools({ stage, context }: Stagehand) {
           for (const line of new TextDecoder().decode(chunk).split('\n'))
             if (line) {
               const { type, object } = JSON.parse(line)
-              // What ends the initial events is told whatever becomes of other bookmarks.
+              // Skip the bookmark that ends the initial events, which is never withheld.
               if (object.metadata?.annotations?.['k8s.io/initial-events-end']) continue
               watch.seen.push(type === 'ERROR' ? `ERROR ${object.code}` : `${type} ${object.metadata.name ?? ''}`.trim())
             }
@@ -78,8 +79,8 @@ function tools({ stage, context }: Stagehand) {
 const mine = { userAgent: ['tester'] }
 
 t.test('API faults', async (t) => {
-  const found = await play('api', async (hand) => {
-    const { put, create, names, send, watch, pause } = tools(hand)
+  const found = await runScenario('api', async (sim) => {
+    const { put, create, names, send, watch, pause } = tools(sim)
     const log: Record<string, unknown> = {}
     for (const code of [409, 410, 429, 500, 503, 504]) {
       const fault = await put({ type: 'api-error', requests: { ...mine, verb: 'create' }, code, times: 1 })
@@ -144,9 +145,9 @@ t.test('API faults', async (t) => {
   })
 })
 
-t.test('views', async (t) => {
-  const found = await play('views', async (hand) => {
-    const { put, create, names, send, watch, pause } = tools(hand)
+t.test('view faults', async (t) => {
+  const found = await runScenario('views', async (sim) => {
+    const { put, create, names, send, watch, pause } = tools(sim)
     const log: Record<string, unknown> = {}
     await create('old')
     const rv = decode((await send('GET', path)).body).metadata.resourceVersion as string
@@ -213,14 +214,14 @@ t.test('views', async (t) => {
 })
 
 t.test('actor, message, clock and disk faults', async (t) => {
-  const found = await play('others', async (hand) => {
-    const { put, create, pause, send } = tools(hand)
-    const { stage, supervisor, context } = hand
+  const found = await runScenario('others', async (sim) => {
+    const { put, create, pause, send } = tools(sim)
+    const { faultTarget, supervisor, context } = sim
     const log: Record<string, unknown> = {}
     const restarts = async (what: string, actor: string, fault: object): Promise<void> => {
       const before = supervisor.incarnation(actor)?.address.incarnation ?? 0
       const injection = await put({ actors: actor, ...fault })
-      await hand.until(
+      await sim.until(
         `${actor} restarts`,
         async () => (supervisor.incarnation(actor)?.address.incarnation ?? 0) > before && supervisor.incarnation(actor)?.isReady === true,
       )
@@ -233,7 +234,7 @@ t.test('actor, message, clock and disk faults', async (t) => {
     const first = supervisor.incarnation('scheduler')?.address.incarnation ?? 0
     const storm = await put({ type: 'restart-storm', actors: 'scheduler', kills: 3, everyMs: 100 })
     await storm.heal()
-    await hand.until('the scheduler is back', async () => supervisor.incarnation('scheduler')?.isReady === true)
+    await sim.until('the scheduler is back', async () => supervisor.incarnation('scheduler')?.isReady === true)
     log['storm'] = [(supervisor.incarnation('scheduler')?.address.incarnation ?? 0) - first, storm.hits()]
 
     const pause1 = await put({ type: 'pause', actors: 'apiserver' })
@@ -246,11 +247,11 @@ t.test('actor, message, clock and disk faults', async (t) => {
     await create('faster')
     log['fast'] = (await create('fast')).ms < 200
 
-    const leader = await hand.leader()
+    const leader = await sim.leader()
     const others = ['store-1', 'store-2', 'store-3'].filter((name) => name !== leader)
     const cut = await put({ type: 'partition', a: [leader], b: others })
-    await hand.until('another leads', async () => {
-      const now = await stage.leader()
+    await sim.until('another leads', async () => {
+      const now = await faultTarget.leader()
       return now !== undefined && now !== leader
     })
     log['partition'] = [(await create('other-side', 20_000)).status, cut.hits() > 0]
@@ -272,7 +273,7 @@ t.test('actor, message, clock and disk faults', async (t) => {
     const clogged = await put({ type: 'clog', from: 'apiserver', to: 'store-replica' })
     log['clog'] = (await create('clogged', 1_000)).status
     await clogged.heal()
-    await hand.until('what was clogged arrives', async () => (await send('GET', `${path}/clogged`)).status === 200)
+    await sim.until('what was clogged arrives', async () => (await send('GET', `${path}/clogged`)).status === 200)
 
     const skew = await put({ type: 'clock-skew', actors: 'apiserver', offsetMs: 3_600_000 })
     const skewed = (await create('skewed')).object.metadata.creationTimestamp
@@ -315,11 +316,11 @@ t.test('actor, message, clock and disk faults', async (t) => {
 })
 
 t.test('disk faults', async (t) => {
-  const found = await play('disks', async (hand) => {
-    const { put, create, names } = tools(hand)
-    const { supervisor, context } = hand
+  const found = await runScenario('disks', async (sim) => {
+    const { put, create, names } = tools(sim)
+    const { supervisor, context } = sim
     const log: Record<string, unknown> = {}
-    const ready = (name: string) => hand.until(`${name} runs`, async () => supervisor.incarnation(name)?.isReady === true)
+    const ready = (name: string) => sim.until(`${name} runs`, async () => supervisor.incarnation(name)?.isReady === true)
     const follower = ['store-1', 'store-2', 'store-3'].find((name) => name !== 'x') ?? ''
     const torn = await put({ type: 'disk-torn-write', actors: follower, probability: 1 })
     for (let i = 0; i < 3; i++) log[`torn ${i}`] = (await create(`torn-${i}`)).status
@@ -334,23 +335,23 @@ t.test('disk faults', async (t) => {
     await slow.heal()
     const lost = await put({ type: 'disk-lost-fsync', actors: follower })
     let unsynced = 0
-    await hand.until('a sync is lost', async () => {
+    await sim.until('a sync is lost', async () => {
       await create(`unsynced-${++unsynced}`)
       return lost.hits() > 0
     })
-    hand.kill(follower)
+    sim.kill(follower)
     await lost.heal()
     await ready(follower)
-    const last = (await context.actor(await hand.leader()).call('status', {})).revision
-    await hand.until('it has the lost entries again', async () => (await context.actor(follower).call('status', {})).revision >= last)
+    const last = (await context.actor(await sim.leader()).call('status', {})).revision
+    await sim.until('it has the lost entries again', async () => (await context.actor(follower).call('status', {})).revision >= last)
     log['lost'] = (await names()).filter((name) => name.startsWith('unsynced')).length - unsynced
     const all = await put({ type: 'disk-lost-fsync', actors: ['store-*'] })
     log['written to memory only'] = (await create('gone')).status
-    for (const name of ['store-1', 'store-2', 'store-3']) hand.kill(name)
+    for (const name of ['store-1', 'store-2', 'store-3']) sim.kill(name)
     await all.heal()
     for (const name of ['store-1', 'store-2', 'store-3']) await ready(name)
-    // Outside what the system promises: what was acknowledged is gone, once the API server has no memory of it either.
-    hand.kill('apiserver')
+    // This fault is unsafe: the acknowledged write is lost once the API server's cache is gone too.
+    sim.kill('apiserver')
     await ready('apiserver')
     log['gone'] = (await names()).includes('gone')
     return log
@@ -359,7 +360,7 @@ t.test('disk faults', async (t) => {
   t.match(log, { torn: true, full: 201, slow: true, lost: 0, 'written to memory only': 201, gone: false })
 })
 
-t.test('a plan is carried out, its triggers counted, and the same twice', async (t) => {
+t.test('a plan runs with its triggers, and the same seed gives the same result', async (t) => {
   const plan = parsePlan({
     name: 'third-write',
     duration: '4s',
@@ -385,9 +386,9 @@ t.test('a plan is carried out, its triggers counted, and the same twice', async 
     ],
   })
   const run = () =>
-    play('plan', async (hand) => {
+    runScenario('plan', async (sim) => {
       const events: ChaosEvent[] = []
-      const result = await runPlan(hand.stage, plan, { onEvent: (event) => events.push(event) })
+      const result = await runPlan(sim.faultTarget, plan, { onEvent: (event) => events.push(event) })
       return { result, events }
     })
   const once = await run()
@@ -403,21 +404,21 @@ t.test('a plan is carried out, its triggers counted, and the same twice', async 
   t.same(
     once.result.recoveries.map(({ ms }) => ms !== undefined),
     [true, true, true],
-    'all came back',
+    'every actor recovered',
   )
   t.ok(
     once.result.probes.some(({ name, failures }) => name === 'replicas' && failures > 0),
-    'the probe saw them missing',
+    'the probe saw the replicas go down',
   )
   const twice = await run()
   t.equal(twice.hash, once.hash)
   t.same(twice.result, once.result)
 })
 
-t.test('a violated probe ends the plan; an idle step proves nothing; a lost write is told', async (t) => {
+t.test('a failed probe ends the plan, an idle step is inconclusive, and an unhealthy cluster aborts it', async (t) => {
   const outcome = (plan: object) =>
-    play('verdicts', async (hand) => ({
-      result: await runPlan(hand.stage, parsePlan({ name: 'v', duration: '3s', settle: '20s', ...plan })),
+    runScenario('verdicts', async (sim) => ({
+      result: await runPlan(sim.faultTarget, parsePlan({ name: 'v', duration: '3s', settle: '20s', ...plan })),
     }))
   const violated = await outcome({
     steps: [{ name: 'kill', at: '1s', fault: { type: 'kill', actors: 'scheduler' } }],
@@ -436,11 +437,11 @@ t.test('a violated probe ends the plan; an idle step proves nothing; a lost writ
   })
 })
 
-t.test('random plans lose nothing', async (t) => {
+t.test('random plans lose no writes', async (t) => {
   for (const seed of (process.env['SEEDS'] ?? '1,2,3').split(',')) {
-    const found = await play(seed, async (hand) => {
-      const plan = randomPlan({ seed, stage: 'sim', actors: hand.stage.actors(), durationMs: 4_000, stepsMax: 4 })
-      return { result: await runPlan(hand.stage, plan, { workload: { everyMs: 50 } }) }
+    const found = await runScenario(seed, async (sim) => {
+      const plan = randomPlan({ seed, stage: 'sim', actors: sim.faultTarget.actors(), durationMs: 4_000, stepsMax: 4 })
+      return { result: await runPlan(sim.faultTarget, plan, { workload: { everyMs: 50 } }) }
     })
     const { verdict, plan } = found.result
     t.ok(

@@ -1,7 +1,7 @@
 /** Each check behind a live verdict, with a planted failure. */
 import t from 'tap'
 import { compareEndStates } from '../../src/chaos/invariants/kubernetes/same-end-state.js'
-import { reportJunit } from '../../src/chaos/junit.js'
+import { reportJunit } from '../../src/chaos/report/junit.js'
 import { startCluster, until } from '../support/cluster.js'
 import { pod, runAround, workload } from './support.js'
 

@@ -1,4 +1,4 @@
-/** The HTTP transport against a server of Node's own: answers, streams, and the kinds of no answer. */
+/** The HTTP transport against a Node server: responses, streams and connection failures. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import t from 'tap'
@@ -26,7 +26,7 @@ const codeOf = (promise: Promise<unknown>) =>
     (error) => error.code,
   )
 
-t.test('a request is sent as it is and answered whole', async (t) => {
+t.test('a request is sent unchanged and its response is read in full', async (t) => {
   const { transport, close } = await serve((request, response) => {
     let body = ''
     request.on('data', (chunk) => {
@@ -52,7 +52,7 @@ t.test('a request is sent as it is and answered whole', async (t) => {
   await close()
 })
 
-t.test('a stream arrives as it is sent, and a break is told from an end', async (t) => {
+t.test('a stream delivers its chunks, and a broken connection is an error', async (t) => {
   let broken = false
   const { transport, close } = await serve((_request, response) => {
     response.writeHead(200)
@@ -74,7 +74,7 @@ t.test('a stream arrives as it is sent, and a break is told from an end', async 
   await close()
 })
 
-t.test('no answer: refused, broken, late, given up', async (t) => {
+t.test('refused, broken, timed-out and cancelled requests get distinct codes', async (t) => {
   const { server, transport, close } = await serve((request, response) => {
     if (request.url?.endsWith('/break')) response.destroy()
   })
@@ -112,7 +112,7 @@ t.test('the silence limit covers the wait for headers', async (t) => {
   t.equal(await codeOf(transport.open({ method: 'GET', path: '/' }, { silenceMsMax: 20 })), 'DeadlineExceeded')
 })
 
-t.test('a slow reader is not a silent server', async (t) => {
+t.test('a slow reader does not trigger the silence limit', async (t) => {
   let finish = () => {}
   const { transport, close } = await serve((_, response) => {
     response.write('first')

@@ -1,4 +1,4 @@
-/** Clients, watches and caches over cut connections, lost history, lost answers and late news. */
+/** Clients, watches and informers under broken connections, compaction, lost responses and delayed events. */
 import t from 'tap'
 import { ApiError } from '../../src/api/meta/status.js'
 import type { Pod } from '../../src/api/types/core-v1.js'
@@ -16,19 +16,19 @@ const pod = (name: string, labels: Record<string, string> = {}): Pod => ({
   spec: { containers: [] },
 })
 
-function informed(world: World) {
+function startInformer(world: World) {
   const { context, client } = world.actor('watcher')
   const informer = createInformer(context, client, pods, { indexes: { app: ({ metadata }) => [metadata.labels?.app ?? ''] } })
-  const told: string[] = []
+  const handled: string[] = []
   informer.addHandler({
-    add: (object) => told.push(`+${object.metadata.name}`),
-    update: (_old, object) => told.push(`~${object.metadata.name}`),
-    delete: (object) => told.push(`-${object.metadata.name}`),
+    add: (object) => handled.push(`+${object.metadata.name}`),
+    update: (_old, object) => handled.push(`~${object.metadata.name}`),
+    delete: (object) => handled.push(`-${object.metadata.name}`),
   })
   context.spawn('informer', () => informer.run())
-  return { informer, told, client, context }
+  return { informer, told: handled, client, context }
 }
-/** The cache and the API hold the same objects at the same versions. */
+/** Whether the cache and the API hold the same objects at the same versions. */
 const agrees = ({ api }: World, cache: { list(): Pod[] }) => {
   const view = (list: Pod[]) =>
     list
@@ -38,24 +38,24 @@ const agrees = ({ api }: World, cache: { list(): Pod[] }) => {
   return view(cache.list()) === view(api.all('pods'))
 }
 
-t.test('an informer tells what is there, then what changes, and indexes it', async (t) => {
+t.test('an informer reports existing objects, then changes, and indexes them', async (t) => {
   const world = createWorld(1)
   world.api.put('pods', pod('a', { app: 'web' }))
-  const { informer, told } = informed(world)
+  const { informer, told: handled } = startInformer(world)
   await world.until('synced', () => informer.hasSynced())
   world.api.put('pods', pod('b', { app: 'web' }))
   world.api.put('pods', pod('a', { app: 'db' }))
   world.api.remove('pods', 'default/b')
   await world.run(100)
-  t.strictSame(told, ['+a', '+b', '~a', '-b'])
+  t.strictSame(handled, ['+a', '+b', '~a', '-b'])
   t.strictSame(informer.cache.byIndex('app', 'db').map(keyOf), ['default/a'])
   t.strictSame(informer.cache.byIndex('app', 'web'), [])
   world.stop()
 })
 
-t.test('a cut watch is resumed where it was, with nothing lost and nothing told twice', async (t) => {
+t.test('a broken watch resumes without losing or repeating events', async (t) => {
   const world = createWorld(2)
-  const { informer, told } = informed(world)
+  const { informer, told: handled } = startInformer(world)
   await world.until('synced', () => informer.hasSynced())
   world.api.put('pods', pod('a'))
   await world.run(50)
@@ -63,33 +63,33 @@ t.test('a cut watch is resumed where it was, with nothing lost and nothing told 
   world.api.put('pods', pod('b'))
   world.api.put('pods', pod('b', { v: '2' }))
   await world.until('caught up', () => agrees(world, informer.cache))
-  t.strictSame(told, ['+a', '+b', '~b'])
+  t.strictSame(handled, ['+a', '+b', '~b'])
   t.equal(informer.progress().listSeen, 1, 'no second list was needed')
   world.stop()
 })
 
-t.test('a watch that is too old lists again; what went meanwhile is told as deleted, a namesake as two objects', async (t) => {
+t.test('an expired watch relists, and reports deleted and recreated objects', async (t) => {
   const world = createWorld(3)
-  const { informer, told } = informed(world)
+  const { informer, told: handled } = startInformer(world)
   world.api.put('pods', pod('a'))
   world.api.put('pods', pod('b'))
   world.api.put('pods', pod('c'))
   await world.until('synced', () => informer.hasSynced())
-  told.length = 0
+  handled.length = 0
   world.api.cutWatches()
   world.api.remove('pods', 'default/a')
   world.api.remove('pods', 'default/b')
   world.api.put('pods', pod('b'))
   world.api.compact()
   await world.until('caught up', () => agrees(world, informer.cache))
-  t.strictSame(told, ['-a', '-b', '+b'])
+  t.strictSame(handled, ['-a', '-b', '+b'])
   t.equal(informer.progress().listSeen, 2)
   world.stop()
 })
 
-t.test('a bookmark moves a quiet watch on, so that it survives compaction', async (t) => {
+t.test('a bookmark advances an idle watch, so that it survives compaction', async (t) => {
   const world = createWorld(4)
-  const { informer } = informed(world)
+  const { informer } = startInformer(world)
   await world.until('synced', () => informer.hasSynced())
   world.api.put('configmaps', { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'noise', namespace: 'default' } })
   world.api.bookmark()
@@ -102,10 +102,10 @@ t.test('a bookmark moves a quiet watch on, so that it survives compaction', asyn
   world.stop()
 })
 
-t.test('whatever happens to connections and history, caches end up equal to the API', async (t) => {
+t.test('caches converge under random disconnects and compactions', async (t) => {
   for (let seed = 0; seed < 40; seed++) {
     const world = createWorld(`chaos ${seed}`, { watchDelayMs: () => 5 })
-    const { informer } = informed(world)
+    const { informer } = startInformer(world)
     for (let step = 0; step < 60; step++) {
       const name = `p${world.random.below(6)}`
       const roll = world.random.below(12)
@@ -122,18 +122,18 @@ t.test('whatever happens to connections and history, caches end up equal to the 
   t.pass('40 seeds')
 })
 
-t.test('lists and watches that are refused are tried again until they are not', async (t) => {
+t.test('failed lists and watches are retried until they succeed', async (t) => {
   for (const fate of ['refuse', 'lose-request', 'lose-answer'] as const) {
     let failing = true
     const world = createWorld(`refused ${fate}`, { fate: () => (failing ? fate : 'answer') })
-    const { informer, told } = informed(world)
+    const { informer, told: handled } = startInformer(world)
     world.api.put('pods', pod('a'))
     await world.run(3000)
     t.notOk(informer.hasSynced())
-    t.strictSame(told, [], 'nothing is told before the first list')
+    t.strictSame(handled, [], 'no handler runs before the first list')
     failing = false
     await world.until('synced', () => informer.hasSynced())
-    t.strictSame(told, ['+a'])
+    t.strictSame(handled, ['+a'])
     failing = true
     world.api.cutWatches()
     world.api.put('pods', pod('b'))
@@ -141,21 +141,21 @@ t.test('lists and watches that are refused are tried again until they are not', 
     await world.run(3000)
     failing = false
     await world.until(`caught up (${fate})`, () => agrees(world, informer.cache))
-    t.strictSame(told, ['+a', '+b'])
+    t.strictSame(handled, ['+a', '+b'])
     world.stop()
   }
 })
 
-t.test('a list longer than a page arrives whole', async (t) => {
+t.test('a list longer than a page is complete', async (t) => {
   const world = createWorld(5)
   for (let i = 0; i < 1203; i++) world.api.put('pods', pod(`p${i}`))
-  const { informer } = informed(world)
+  const { informer } = startInformer(world)
   await world.until('synced', () => informer.hasSynced())
   t.equal(informer.cache.size, 1203)
   world.stop()
 })
 
-t.test('watch events are decoded however their bytes are cut', async (t) => {
+t.test('watch events are decoded wherever their chunks are split', async (t) => {
   const text = '{"type":"ADDED","object":{"metadata":{"name":"é"}}}\n{"type":"BOOKMARK","object":{"metadata":{"name":"b"}}}\n'
   const bytes = new TextEncoder().encode(text)
   for (let cut = 0; cut <= bytes.length; cut++) {
@@ -185,10 +185,10 @@ t.test('watch events are decoded however their bytes are cut', async (t) => {
   )
 })
 
-t.test('a cache is fresh only when it shows the own writes', async (t) => {
+t.test("a cache is fresh only once it has observed the controller's writes", async (t) => {
   let delay = 500
   const world = createWorld(6, { watchDelayMs: () => delay })
-  const { informer, client } = informed(world)
+  const { informer, client } = startInformer(world)
   const writes = createReadYourWrites()
   await world.until('synced', () => informer.hasSynced())
   const act = async (work: () => Promise<unknown>) => {
@@ -200,7 +200,7 @@ t.test('a cache is fresh only when it shows the own writes', async (t) => {
   }
   await act(async () => writes.wrote('x', informer, await client.create(pods, pod('a'))))
   t.notOk(writes.fresh('x'))
-  t.ok(writes.fresh('y'), 'nobody else waits')
+  t.ok(writes.fresh('y'), 'other keys are unaffected')
   await world.until('the creation is seen', () => writes.fresh('x'), 600)
   const [seen] = informer.cache.list()
   if (!seen) throw new Error('unreachable')
@@ -217,7 +217,7 @@ t.test('a cache is fresh only when it shows the own writes', async (t) => {
   world.stop()
 })
 
-t.test('a client throws the Status it is answered, and waits when told to', async (t) => {
+t.test('a client throws a Status as an ApiError, and honours Retry-After', async (t) => {
   const world = createWorld(7)
   const { client } = world.actor('tester')
   let error: unknown
@@ -254,7 +254,7 @@ t.test('a client throws the Status it is answered, and waits when told to', asyn
   world.stop()
 })
 
-t.test('events of one kind count, many alike are combined, a flood is muted', async (t) => {
+t.test('identical events are counted, similar ones are combined, and floods are rate limited', async (t) => {
   const world = createWorld(8)
   const { context, client } = world.actor('recorder')
   const recorder = createEventRecorder({ context, client, component: 'tester' })
@@ -274,7 +274,7 @@ t.test('events of one kind count, many alike are combined, a flood is muted', as
   for (let i = 0; i < 14; i++) recorder.event(subject, 'Warning', 'Failed', `failure ${i}`)
   await world.run(1000)
   const failed = world.api.all('events').filter(({ reason }) => reason === 'Failed')
-  t.equal(failed.length, 10, 'nine of their own and one for the rest')
+  t.equal(failed.length, 10, 'nine separate events and one combined event')
   t.match(failed.at(-1), { count: 5, message: '(combined from similar events): failure 13' })
   for (let i = 0; i < 100; i++) recorder.event(subject, 'Normal', `Reason${i}`, 'x')
   await world.run(1000)

@@ -3,7 +3,7 @@ import t from 'tap'
 import { createWorkQueue } from '../../src/client/workqueue.js'
 import { createWorld } from '../support/controller-world.js'
 
-t.test('a key waits once, is with one worker at a time, and is never lost', async (t) => {
+t.test('a key is queued once, has one worker at a time, and is never lost', async (t) => {
   for (let seed = 0; seed < 50; seed++) {
     const world = createWorld(`queue ${seed}`)
     const queue = createWorkQueue(world.clock)
@@ -42,7 +42,7 @@ t.test('a key waits once, is with one worker at a time, and is never lost', asyn
   t.pass('50 seeds')
 })
 
-t.test('a failing key comes back after 5, 10, 20, ... ms up to the bound, and from the start once forgotten', async (t) => {
+t.test('a failing key backs off 5, 10, 20, ... ms up to the maximum, until it is forgotten', async (t) => {
   const world = createWorld('backoff')
   const queue = createWorkQueue(world.clock, { itemDelayMsMax: 60, overallBurst: 1000 })
   const waits: number[] = []
@@ -59,7 +59,7 @@ t.test('a failing key comes back after 5, 10, 20, ... ms up to the bound, and fr
   t.equal(queue.failures('k'), 0)
 })
 
-t.test('failing keys share a rate', async (t) => {
+t.test('failing keys share one rate limit', async (t) => {
   const world = createWorld('rate')
   const queue = createWorkQueue(world.clock, { overallBurst: 2, overallPerSecond: 10 })
   for (const key of ['a', 'b', 'c', 'd']) queue.addRateLimited(key)
@@ -71,7 +71,7 @@ t.test('failing keys share a rate', async (t) => {
   t.equal(queue.size, 4)
 })
 
-t.test('the earlier of two delays counts', async (t) => {
+t.test('the shorter of two delays wins', async (t) => {
   const world = createWorld('delays')
   const queue = createWorkQueue(world.clock)
   queue.addAfter('k', 100)

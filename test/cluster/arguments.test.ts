@@ -1,21 +1,24 @@
-/** Upstream's flags: how they are read, what is refused in which words, and that a cluster really acts on them. */
+/** Tests upstream's component flags: parsing, error messages, and their effect on a running cluster. */
+
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
+import { parseInterval } from '../../src/api/meta/duration.js'
 import { pluginNames } from '../../src/apiserver/admission/chain.js'
 import { nearest } from '../../src/base/nearest.js'
-import { pluginsElsewhere, pluginsHere } from '../../src/cluster/arguments/admission-plugins.js'
-import { type ComponentArguments, catalogue } from '../../src/cluster/arguments/catalogue.js'
-import { configFileFields, joinArguments, readConfigFile } from '../../src/cluster/arguments/config-file.js'
-import { readTokenFile } from '../../src/cluster/arguments/credential-files.js'
-import { parseDuration, splitArguments } from '../../src/cluster/arguments/parse.js'
-import { flagsPage } from '../../src/cluster/arguments/reference.js'
-import { optional, servedApis } from '../../src/cluster/arguments/runtime-config.js'
-import { componentSettings, schedulerPlugins } from '../../src/cluster/arguments/settings.js'
-import { readArgumentFile } from '../../src/cluster/drivers/argument-files.js'
-import { createPki } from '../../src/cluster/drivers/pki.js'
-import { controllerNames } from '../../src/cluster/topology.js'
+import { applyClusterFlags } from '../../src/cli/program/cluster-flags.js'
+import { pluginsElsewhere, pluginsHere } from '../../src/cluster/config/admission-plugins.js'
+import { readConfigFile } from '../../src/cluster/config/config-file.js'
+import { readTokenFile } from '../../src/cluster/config/credential-files.js'
+import { readArgumentFile } from '../../src/cluster/config/drivers/argument-files.js'
+import { flagsPage } from '../../src/cluster/config/reference.js'
+import { optional, servedApis } from '../../src/cluster/config/runtime-config.js'
+import { componentSettings, schedulerPlugins } from '../../src/cluster/config/settings.js'
+import { createPki } from '../../src/cluster/pki/drivers/pki.js'
+import { controllerNames } from '../../src/controllers/catalog.js'
+import { type ComponentArguments, flagCatalog } from '../../src/flags/catalog.js'
+import { splitArguments } from '../../src/flags/parse.js'
 import { createCluster } from '../../src/index.js'
 import { pluginCatalog } from '../../src/scheduler/plugins/catalog.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
@@ -34,40 +37,38 @@ const file = (name: string, text: string): string => {
 const settings = (given: ComponentArguments, simulated = true) =>
   componentSettings(given, { read: readArgumentFile, simulated, controllers: controllerNames })
 
-t.test('the tables agree with the code that they speak of', async (t) => {
+t.test('the flag tables match the code', async (t) => {
   t.same(schedulerPlugins, Object.keys(pluginCatalog), "the scheduler's plugins")
   const internal = ['CertificateRequester', 'PodCertificateSigner']
   const asked = ['MutatingAdmissionPolicy', 'MutatingAdmissionWebhook', 'ValidatingAdmissionPolicy', 'ValidatingAdmissionWebhook']
   t.same(
     [...pluginNames, ...asked].filter((name) => !pluginsHere.includes(name) && !internal.includes(name)),
     [],
-    'every admission plugin can be named',
+    'every admission plugin can be named in a flag',
   )
   t.same(
     pluginsHere.filter((name) => pluginsElsewhere.includes(name)),
     [],
-    'none is both here and elsewhere',
+    'no plugin is listed as both supported and unsupported',
   )
-  for (const { name, acts, agrees, refused } of Object.values(catalogue)) {
+  for (const { name, acts, agrees, refused } of Object.values(flagCatalog)) {
     const names = [...Object.keys(acts), ...Object.keys(agrees), ...Object.keys(refused)]
-    t.equal(new Set(names).size, names.length, `no flag of ${name} is two things at once`)
+    t.equal(new Set(names).size, names.length, `no flag of ${name} is in two tables`)
     t.ok(
       names.every((one) => /^[a-z][a-z0-9-]*$/.test(one)),
-      `flags of ${name} are named as upstream does`,
+      `the flag names of ${name} have upstream's format`,
     )
   }
 })
 
-t.test('docs/reference/flags.md is what the tables say', async (t) => {
+t.test('docs/reference/flags.md matches the flag tables', async (t) => {
   const page = new URL('../../../docs/reference/flags.md', import.meta.url)
   if (process.env.UPDATE) writeFileSync(page, flagsPage())
-  t.equal(readFileSync(page, 'utf8'), flagsPage(), 'run with UPDATE=1 to write it anew')
-  const text = readFileSync(new URL('../../../docs/reference/configuration.md', import.meta.url), 'utf8')
-  for (const field of configFileFields) t.ok(text.includes(`\`${field}\``), `configuration.md tells of ${field}`)
+  t.equal(readFileSync(page, 'utf8'), flagsPage(), 'run with UPDATE=1 to regenerate it')
 })
 
-t.test('words become values', async (t) => {
-  t.same(splitArguments(catalogue.kubeApiServer, ['--anonymous-auth=false', 'oidc-required-claim=a=1', 'oidc-required-claim=b=2', 'v']), {
+t.test('flag values are parsed into settings', async (t) => {
+  t.same(splitArguments(flagCatalog.kubeApiServer, ['--anonymous-auth=false', 'oidc-required-claim=a=1', 'oidc-required-claim=b=2', 'v']), {
     'anonymous-auth': 'false',
     'oidc-required-claim': 'a=1,b=2',
     v: 'true',
@@ -81,7 +82,7 @@ t.test('words become values', async (t) => {
     ['', undefined],
     ['-1s', undefined],
   ]
-  for (const [text, ms] of durations) t.equal(parseDuration(text), ms, JSON.stringify(text))
+  for (const [text, ms] of durations) t.equal(parseInterval(text), ms, JSON.stringify(text))
   t.equal(nearest('anonymus-auth', ['anonymous-auth', 'audit-log-path']), 'anonymous-auth')
   t.equal(nearest('nonsense', ['anonymous-auth']), undefined)
   const { apiServer, port, kubelet, workers, controllerSettings, signing } = settings({
@@ -105,7 +106,12 @@ t.test('words become values', async (t) => {
       'node-eviction-rate': 2,
       'cluster-signing-duration': '24h',
     },
-    kubelet: { 'max-pods': 7, 'node-labels': 'zone=a,node.kubernetes.io/x=1', 'register-with-taints': 'k=v:NoSchedule,only:NoExecute' },
+    kubelet: {
+      'max-pods': 7,
+      'pod-max-pids': -1,
+      'node-labels': 'zone=a,node.kubernetes.io/x=1',
+      'register-with-taints': 'k=v:NoSchedule,only:NoExecute',
+    },
   })
   t.match(apiServer, {
     anonymous: false,
@@ -121,6 +127,7 @@ t.test('words become values', async (t) => {
   t.equal(port, 7443)
   t.same(kubelet, {
     maxPods: 7,
+    podPidsLimit: -1,
     labels: { zone: 'a', 'node.kubernetes.io/x': '1' },
     taints: [
       { key: 'k', value: 'v', effect: 'NoSchedule' },
@@ -132,7 +139,7 @@ t.test('words become values', async (t) => {
   t.same(signing, { durationMs: 86_400_000 })
 })
 
-t.test('what cannot be is refused, in words that help', async (t) => {
+t.test('invalid flags are rejected with a helpful message', async (t) => {
   const refused: [ComponentArguments, RegExp][] = [
     [
       { kubeApiServer: { 'anonymus-auth': 'false' } as never },
@@ -203,7 +210,7 @@ t.test('what cannot be is refused, in words that help', async (t) => {
   await t.rejects(createCluster({ kubeApiServer: { 'bind-address': 'nowhere' } }), { code: 'InvalidOption' })
 })
 
-t.test('files say where they are wrong', async (t) => {
+t.test('an error in a configuration file names its location', async (t) => {
   const policy = (text: string) => () =>
     settings({
       kubeApiServer: {
@@ -263,10 +270,11 @@ t.test('files say where they are wrong', async (t) => {
   t.throws(() => readConfigFile('c.yaml', 'nodes: 1\nnodes: 2\n'), { code: 'FileUnusable' })
   const config = readConfigFile('c.yaml', 'nodes: 0\nkubeApiServer: {anonymous-auth: false, event-ttl: 5m}\ndisable: [scheduler]\n')
   t.match(config, { nodes: 0, disable: ['scheduler'] })
-  t.same(joinArguments(config, { kubeApiServer: { 'event-ttl': '6m' } }), { kubeApiServer: { 'anonymous-auth': false, 'event-ttl': '6m' } })
+  const { kubeApiServer } = await applyClusterFlags(config, { kubeApiserverArg: ['event-ttl=6m'] })
+  t.same(kubeApiServer, { 'anonymous-auth': false, 'event-ttl': '6m' })
 })
 
-t.test('who is left out', async (t) => {
+t.test('components and controllers can be disabled', async (t) => {
   t.match(settings({ disable: ['scheduler', 'job-controller'] }), {
     hasScheduler: false,
     hasKubelets: true,
@@ -277,7 +285,7 @@ t.test('who is left out', async (t) => {
   t.equal(settings({ kubeControllerManager: { controllers: 'job-controller' } }).controllersOff.includes('job-controller'), false)
 })
 
-t.test('--runtime-config goes from the widest set to single versions, as upstream does', async (t) => {
+t.test('--runtime-config applies the widest set first and single versions last, as upstream does', async (t) => {
   const served = (text: string): unknown => {
     const values = Object.fromEntries(text.split(',').map((pair) => pair.split('=') as [string, string]))
     const { apisOn, apisOff } = servedApis(values)
@@ -289,7 +297,7 @@ t.test('--runtime-config goes from the widest set to single versions, as upstrea
   t.same(served('api/ga=true,api/all=false'), [])
 })
 
-t.test('a cluster acts on what it is told', async (t) => {
+t.test('a running cluster applies the flags', async (t) => {
   const own = createPki({ clusterName: 'other', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] })
   const certDir = join(directory, 'certs')
   const cluster = await startCluster(t, {
@@ -334,8 +342,8 @@ t.test('a cluster acts on what it is told', async (t) => {
   t.teardown(async () => api.close())
   const { cert: _, key: __, ...bare } = api.tls
   const as = (headers: Record<string, string>) => api.request('GET', '/api/v1/namespaces', undefined, headers, bare)
-  t.equal((await as({})).status, 401, 'nobody is anonymous')
-  t.equal((await as({ authorization: 'Bearer secret-token' })).status, 200, 'a static token')
+  t.equal((await as({})).status, 401, 'anonymous requests are rejected')
+  t.equal((await as({ authorization: 'Bearer secret-token' })).status, 200, 'a static token is accepted')
   const theirs = await api.request(
     'GET',
     '/apis/authentication.k8s.io/v1',
@@ -343,11 +351,11 @@ t.test('a cluster acts on what it is told', async (t) => {
     {},
     { ...api.tls, cert: own.adminCertificate, key: own.adminKey, agent: false },
   )
-  t.equal(theirs.status, 200, 'a certificate of the other CA')
+  t.equal(theirs.status, 200, 'a certificate from the configured client CA is accepted')
   t.equal((await api.request('GET', '/api/v1/namespaces/default/services/kubernetes')).body.spec.clusterIP, '10.112.0.1')
-  t.equal((await api.request('GET', '/apis/certificates.k8s.io/v1')).status, 404, 'a version that is off')
-  t.equal((await api.request('GET', '/apis/autoscaling/v1')).status, 404, 'another')
-  t.notOk((await api.request('GET', '/apis')).text.includes('certificates.k8s.io'), 'discovery does not know it')
+  t.equal((await api.request('GET', '/apis/certificates.k8s.io/v1')).status, 404, 'a disabled API version is not served')
+  t.equal((await api.request('GET', '/apis/autoscaling/v1')).status, 404, 'a second disabled API version is not served')
+  t.notOk((await api.request('GET', '/apis')).text.includes('certificates.k8s.io'), 'discovery omits the disabled group')
   const node = (await api.request('GET', '/api/v1/nodes/node-1')).body
   t.match(node, {
     metadata: { labels: { zone: 'a' } },
@@ -358,7 +366,7 @@ t.test('a cluster acts on what it is told', async (t) => {
   t.notOk(names.includes('job-controller'))
   t.ok(
     existsSync(join(certDir, 'apiserver.crt')) && existsSync(join(certDir, 'apiserver.key')),
-    'the certificate is where it was asked for',
+    'the serving certificate is written to --cert-dir',
   )
   const pod = { metadata: { name: 'p' }, spec: { schedulerName: 'mine', containers: [{ name: 'c', image: 'busybox' }] } }
   const made = await api.request('POST', '/api/v1/namespaces/default/pods', pod)
@@ -384,12 +392,12 @@ t.test('a cluster acts on what it is told', async (t) => {
     .filter((path) => statSync(path).isFile())
     .map((path) => readFileSync(path, 'latin1'))
     .join('')
-  t.ok(kept.includes('k8s:enc:aesgcm:v1:k:') && !kept.includes('aHVudGVyMg=='), 'the secret is nowhere on the disk')
+  t.ok(kept.includes('k8s:enc:aesgcm:v1:k:') && !kept.includes('aHVudGVyMg=='), 'the Secret is encrypted on disk')
   const watch = await api.request('GET', '/api/v1/namespaces/default/configmaps?watch=1')
-  t.equal(watch.status, 200, 'a watch ends after a second or two')
+  t.equal(watch.status, 200, '--min-request-timeout ends a watch after a second or two')
 })
 
-t.test('a store that cannot be decrypted is told of at once', async (t) => {
+t.test('the start fails if the store cannot be decrypted', async (t) => {
   const config = (letter: string) =>
     file(
       'keys-of-it.yaml',
@@ -409,11 +417,11 @@ t.test('a store that cannot be decrypted is told of at once', async (t) => {
     message: /the API server crashes: .*unable to transform key "\/registry\/configmaps\//,
   })
   const again = await createCluster(options('A'))
-  t.equal(again.state, 'running', 'the right key opens it again')
+  t.equal(again.state, 'running', 'the cluster starts again with the right key')
   await again.stop()
 })
 
-t.test('the command line and its file', async (t) => {
+t.test('troupe up reads component flags from the command line and from --config', async (t) => {
   const home = join(directory, 'home')
   const env = { TROUPE_STATE_DIR: join(home, 'state'), XDG_DATA_HOME: join(home, 'share'), NO_COLOR: '1' }
   const up = (...args: string[]) => troupe(['up', '--name', 'args', '--ephemeral', ...args], env)
@@ -456,7 +464,7 @@ t.test('the command line and its file', async (t) => {
   t.match(ran, { code: 0, stdout: 'true\n' })
 })
 
-t.test('a control plane alone', async (t) => {
+t.test('a cluster runs with only the store and the API server', async (t) => {
   const cluster = await startCluster(t, {
     nodes: 0,
     disable: ['scheduler', 'controllers'],

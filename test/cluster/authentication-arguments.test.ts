@@ -1,12 +1,12 @@
-/** An AuthenticationConfiguration: what is wrong with one is said in upstream's words, and a cluster lets in whom it names. */
+/** Tests --authentication-config: validation with upstream's messages, and authentication on a running cluster. */
 import { generateKeyPairSync } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { exportJWK, SignJWT } from 'jose'
 import t from 'tap'
-import { componentSettings } from '../../src/cluster/arguments/settings.js'
-import { readArgumentFile } from '../../src/cluster/drivers/argument-files.js'
+import { readArgumentFile } from '../../src/cluster/config/drivers/argument-files.js'
+import { componentSettings } from '../../src/cluster/config/settings.js'
 import { apiOf, startCluster } from '../support/cluster.js'
 import { pki, serve } from '../support/review-server.js'
 
@@ -29,16 +29,20 @@ const settings = (configuration: object, others: object = {}) =>
 const issuer = { url: 'https://idp.example', audiences: ['a'] }
 const claimMappings = { username: { claim: 'sub', prefix: '' } }
 
-t.test('a configuration is read', async (t) => {
+t.test('a valid configuration is parsed', async (t) => {
   t.match(settings({ jwt: [{ issuer, claimMappings }], anonymous: { enabled: true, conditions: [{ path: '/livez' }] } }), {
     jwtAuthenticators: [{ issuer, claimMappings, signingAlgorithms: /^/ }],
     anonymous: ['/livez'],
   })
   t.equal(settings({ anonymous: { enabled: false } }).anonymous, false)
-  t.equal(settings({ jwt: [] }, { 'anonymous-auth': false }).anonymous, false, 'the flag holds where the file says nothing')
+  t.equal(
+    settings({ jwt: [] }, { 'anonymous-auth': false }).anonymous,
+    false,
+    '--anonymous-auth applies if the file has no anonymous field',
+  )
 })
 
-t.test('what is wrong with one is said in full', async (t) => {
+t.test('an invalid configuration is rejected with a detailed message', async (t) => {
   const one = (more: object) => ({ jwt: [{ issuer, claimMappings, ...more }] })
   const wrong: [object, string][] = [
     [
@@ -108,7 +112,7 @@ t.test('what is wrong with one is said in full', async (t) => {
     username: { expression: 'claims.email' },
     extra: [{ key: 'x.y/v', valueExpression: 'string(claims.?email_verified.orValue(true))' }],
   }
-  t.ok(settings(one({ claimMappings: email })), 'an address whose being verified is looked at')
+  t.ok(settings(one({ claimMappings: email })), 'claims.email is allowed if email_verified is used too')
   t.throws(() => settings({}, { 'oidc-client-id': 'x' }), {
     message: /authentication-config file and oidc-\* flags are mutually exclusive/,
   })
@@ -117,7 +121,7 @@ t.test('what is wrong with one is said in full', async (t) => {
   })
 })
 
-t.test('a cluster lets in whom it names', async (t) => {
+t.test('a cluster authenticates users as configured', async (t) => {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-384' })
   const jwk = { ...(await exportJWK(publicKey)), kid: 'k', use: 'sig' }
   const urls = ['https://one.example', 'https://two.example'] as const
@@ -169,16 +173,16 @@ t.test('a cluster lets in whom it names', async (t) => {
     return status === 201 ? body.status.userInfo : status
   }
   t.match(await ask(0, { roles: ['dev'] }), { username: 'one:jane', uid: '7', groups: ['dev', 'system:authenticated'] })
-  t.match(await ask(1), { username: 'two:jane' }, 'by another issuer')
-  t.equal(await ask(0, { tenant: 'u' }), 401, 'a claim that fails its rule')
-  t.equal(await ask(0, { roles: ['system:masters'] }), 401, 'a user that fails its rule')
-  t.equal(await ask(1, { aud: 'c' }), 401, 'for others')
+  t.match(await ask(1), { username: 'two:jane' }, 'a token from the second issuer is accepted')
+  t.equal(await ask(0, { tenant: 'u' }), 401, 'a token that fails a claim validation rule is rejected')
+  t.equal(await ask(0, { roles: ['system:masters'] }), 401, 'a token that fails a user validation rule is rejected')
+  t.equal(await ask(1, { aud: 'c' }), 401, 'a token for another audience is rejected')
   const reviewed = await api.request('POST', '/apis/authentication.k8s.io/v1/tokenreviews', {
     apiVersion: 'authentication.k8s.io/v1',
     kind: 'TokenReview',
     spec: { token: await token(0, { tenant: 'u' }) },
   })
   t.match(reviewed.body.status.error, /validation expression 'claims.tenant == "t"' failed: another tenant/)
-  t.equal((await api.request('GET', '/version?x=1', undefined, {}, bare)).status, 200, 'nobody, where nobody may')
-  t.equal((await api.request('GET', '/livez', undefined, {}, bare)).status, 401, 'and elsewhere')
+  t.equal((await api.request('GET', '/version?x=1', undefined, {}, bare)).status, 200, 'an anonymous request to a listed path is allowed')
+  t.equal((await api.request('GET', '/livez', undefined, {}, bare)).status, 401, 'an anonymous request to another path is rejected')
 })

@@ -1,12 +1,12 @@
-/** --authorization-mode and --authorization-config: what they are read as, what is refused, and a cluster that asks a webhook. */
+/** Tests --authorization-mode and --authorization-config: parsing, validation, and a cluster with a webhook authorizer. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import type { ComponentArguments } from '../../src/cluster/arguments/catalogue.js'
-import { componentSettings } from '../../src/cluster/arguments/settings.js'
-import { readArgumentFile } from '../../src/cluster/drivers/argument-files.js'
-import { controllerNames } from '../../src/cluster/topology.js'
+import { readArgumentFile } from '../../src/cluster/config/drivers/argument-files.js'
+import { componentSettings } from '../../src/cluster/config/settings.js'
+import { controllerNames } from '../../src/controllers/catalog.js'
+import type { ComponentArguments } from '../../src/flags/catalog.js'
 import { apiOf, startCluster } from '../support/cluster.js'
 import { pki, serve } from '../support/review-server.js'
 
@@ -23,7 +23,7 @@ const file = (name: string, text: string): string => {
 const read = (kubeApiServer: NonNullable<ComponentArguments['kubeApiServer']>) =>
   componentSettings({ kubeApiServer }, { read: readArgumentFile, simulated: true, controllers: controllerNames }).apiServer.authorizers
 
-/** A kubeconfig that leads to this URL. */
+/** Writes a kubeconfig for the server at `url` and returns its path. */
 function remote(url: string): string {
   const ca = Buffer.from(pki.caCertificate).toString('base64')
   return file(
@@ -45,7 +45,7 @@ const hook = (more: object = {}) => ({
   ...more,
 })
 
-t.test('flags and the file come to the same', async (t) => {
+t.test('the flags and the file are parsed into the same form of settings', async (t) => {
   t.equal(read({}), undefined)
   t.same(read({ 'authorization-mode': 'Node,RBAC' }), [{ type: 'Node' }, { type: 'RBAC' }])
   t.match(
@@ -88,7 +88,7 @@ t.test('flags and the file come to the same', async (t) => {
   )
 })
 
-t.test('what makes no sense is refused', async (t) => {
+t.test('invalid settings are rejected', async (t) => {
   const own = [
     { type: 'Node', name: 'n' },
     { type: 'RBAC', name: 'r' },
@@ -120,7 +120,7 @@ t.test('what makes no sense is refused', async (t) => {
   for (const [given, message] of refused) t.throws(() => read(given), { message }, String(message))
 })
 
-t.test('a cluster whose users are judged by a webhook', async (t) => {
+t.test('a webhook authorizes users', async (t) => {
   const users = new Set<string>()
   const url = await serve(t, (_request, body) => {
     const review = JSON.parse(body) as {
@@ -145,5 +145,5 @@ t.test('a cluster whose users are judged by a webhook', async (t) => {
     api.request('GET', `/api/v1/namespaces/default/${resource}`, undefined, { authorization: 'Bearer secret-token' }, bare)
   t.equal((await jane('configmaps')).status, 200)
   t.equal((await jane('secrets')).status, 403)
-  t.same([...users], ['jane'], "the cluster's own users have their rights from RBAC")
+  t.same([...users], ['jane'], "RBAC authorizes the cluster's own users, so they never reach the webhook")
 })

@@ -1,7 +1,7 @@
-/** What a client must not send, and that it changes nothing. Texts and codes are Kubernetes' own. */
+/** Tests that invalid requests are rejected and change nothing. The messages and status codes are those of Kubernetes. */
 import { connect } from 'node:tls'
 import t, { type Test } from 'tap'
-import { createPki } from '../../src/cluster/drivers/pki.js'
+import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { type Answer, apiOf, startCluster, until } from '../support/cluster.js'
 
 t.setTimeout(290_000)
@@ -32,7 +32,7 @@ t.test('bad input', async (t) => {
     const [namespaces = [], made = []] = (await everything()) as { metadata: { name: string } }[][]
     return namespaces.length >= 4 && made.filter(({ metadata }) => metadata.name === 'kube-root-ca.crt').length === namespaces.length
   })
-  // The rules of `view` reach `admin` last.
+  // The rules of `view` are the last to be aggregated into `admin`.
   await until('the aggregated roles are complete', async () =>
     (await api.request('GET', '/apis/rbac.authorization.k8s.io/v1/clusterroles/admin')).text.includes('pods/log'),
   )
@@ -43,7 +43,7 @@ t.test('bad input', async (t) => {
     (answer, status, reason, message, name) =>
       void t.match(answer, { status, body: { kind: 'Status', status: 'Failure', code: status, reason, message } }, name)
 
-  await t.test('bodies that cannot be read', async (t) => {
+  await t.test('malformed bodies are rejected', async (t) => {
     const refused = refusing(t)
     const bad = (answer: Answer, name: string, message = /./) => refused(answer, 400, 'BadRequest', message, name)
     bad(await post(''), 'nothing')
@@ -73,16 +73,20 @@ t.test('bad input', async (t) => {
     bad(await post(`{"metadata":{"name":"x"},"data":${'['.repeat(50_000)}`, yaml), 'YAML nested too deep')
   })
 
-  await t.test('content types', async (t) => {
+  await t.test('unsupported content types are rejected', async (t) => {
     const refused = refusing(t)
     refused(await post('x', { 'content-type': 'text/plain' }), 415, 'UnsupportedMediaType', /.*/, 'text')
     refused(await post('x', { 'content-type': 'application/xml' }), 415, 'UnsupportedMediaType', /.*/, 'XML')
     const patched = await api.request('PATCH', `${configMaps}/there`, {}, json)
     refused(patched, 415, 'UnsupportedMediaType', /^415: Unsupported Media Type$/, 'a patch as JSON')
-    t.equal((await api.request('GET', configMaps, undefined, { accept: 'application/xml' })).status, 406, 'an answer as XML')
+    t.equal(
+      (await api.request('GET', configMaps, undefined, { accept: 'application/xml' })).status,
+      406,
+      'an XML response is not acceptable',
+    )
   })
 
-  await t.test('fields that are unknown or given twice', async (t) => {
+  await t.test('fieldValidation controls unknown and duplicate fields', async (t) => {
     const refused = refusing(t)
     const text = '{"metadata":{"name":"fields","name":"fields"},"data":{},"nonsense":1}'
     const strict = await post(text, json, '?fieldValidation=Strict&dryRun=All')
@@ -94,11 +98,11 @@ t.test('bad input', async (t) => {
     t.match(String(warned.headers['warning']), /299 - "duplicate field \\"metadata.name\\""/)
     const ignored = await post(text, json, '?fieldValidation=Ignore&dryRun=All')
     t.match(ignored, { status: 201, headers: { warning: undefined } })
-    t.notOk('nonsense' in ignored.body, 'and the field is dropped')
+    t.notOk('nonsense' in ignored.body, 'the unknown field is dropped')
     refused(await post(text, json, '?fieldValidation=Perhaps'), 422, 'Invalid', /fieldValidation: Unsupported value: "Perhaps"/, 'neither')
   })
 
-  await t.test('bodies over 3 MiB', async (t) => {
+  await t.test('bodies over 3 MiB are rejected', async (t) => {
     const refused = refusing(t)
     const big = JSON.stringify({ metadata: { name: 'big' }, data: { a: 'x'.repeat(3 * 1024 * 1024) } })
     refused(await post(big), 413, 'RequestEntityTooLarge', /limit is 3145728/, 'told by its length')
@@ -107,7 +111,7 @@ t.test('bad input', async (t) => {
     refused(await post(over), 422, 'Invalid', /Too long: may not be more than 1048576 bytes/, 'a ConfigMap over its own limit')
   })
 
-  await t.test('names', async (t) => {
+  await t.test('invalid names are rejected', async (t) => {
     const refused = refusing(t)
     for (const name of ['Upper', 'under_score', '-dash', 'dash-', 'a..b', 'a/b', 'a b', 'ü', 'x'.repeat(254)])
       refused(await post({ metadata: { name } }), 422, 'Invalid', /metadata.name: Invalid value: /, `a name: ${name.slice(0, 20)}`)
@@ -132,7 +136,7 @@ t.test('bad input', async (t) => {
     refused(await post({ metadata: { name: 'there' } }), 409, 'AlreadyExists', /configmaps "there" already exists/, 'a name that is taken')
   })
 
-  await t.test('queries and paths', async (t) => {
+  await t.test('invalid queries and paths are rejected', async (t) => {
     const refused = refusing(t)
     const list = (query: string) => api.request('GET', `${configMaps}?${query}`)
     refused(await list('labelSelector=a%3D%3D%3Db'), 400, 'BadRequest', /unable to parse requirement|found/, 'a label selector')
@@ -143,17 +147,25 @@ t.test('bad input', async (t) => {
     refused(await list('continue=nonsense'), 400, 'BadRequest', /continue key is not valid/, 'a continue token')
     const nonsense = /resourceVersion: Invalid value: "nonsense": strconv.ParseUint/
     refused(await list('resourceVersion=nonsense'), 400, 'BadRequest', nonsense, 'a resourceVersion')
-    // Kubernetes answers this with 500 and no reason, and so does Troupe.
-    t.match(await list('watch=1&resourceVersion=nonsense'), { status: 500, body: { message: nonsense } }, 'of a watch')
-    t.match(await api.request('GET', '/apis/none.example.com/v1/things'), { status: 404, text: '404 page not found' }, 'no such group')
+    // Kubernetes responds with 500 and no reason, and so does Troupe.
+    t.match(
+      await list('watch=1&resourceVersion=nonsense'),
+      { status: 500, body: { message: nonsense } },
+      'an invalid resourceVersion in a watch',
+    )
+    t.match(
+      await api.request('GET', '/apis/none.example.com/v1/things'),
+      { status: 404, text: '404 page not found' },
+      'an unknown API group',
+    )
     const noResource = await api.request('GET', '/api/v1/things')
     refused(noResource, 404, 'NotFound', /could not find the requested resource/, 'no such resource')
     refused(await api.request('PUT', configMaps, {}), 405, 'MethodNotAllowed', /does not allow this method/, 'a method')
     t.equal((await api.request('GET', '/api/v1/%zz')).status, 400, 'a path that cannot be decoded')
-    t.equal((await api.request('GET', '/api/v1/namespaces/..%2f..%2fsecrets')).status, 404, 'a path that climbs')
+    t.equal((await api.request('GET', '/api/v1/namespaces/..%2f..%2fsecrets')).status, 404, 'a path with ".." segments')
   })
 
-  await t.test('writes that come too late', async (t) => {
+  await t.test('stale writes are rejected', async (t) => {
     const refused = refusing(t)
     const path = `${configMaps}/there`
     const { metadata } = made.body
@@ -191,7 +203,7 @@ t.test('bad input', async (t) => {
     refused(await api.request('PATCH', path, test, jsonPatch), 422, 'Invalid', /.*/, 'a test that fails')
   })
 
-  await t.test('credentials', async (t) => {
+  await t.test('invalid credentials are rejected', async (t) => {
     const refused = refusing(t)
     const { ca } = api.tls
     const anonymous = ca === undefined ? {} : { ca }
@@ -203,7 +215,7 @@ t.test('bad input', async (t) => {
     const foreign = createPki({ clusterName: 'foreign', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] })
     const stranger = { ...anonymous, cert: foreign.adminCertificate, key: foreign.adminKey }
     const answer = await api.request('GET', configMaps, undefined, {}, stranger).catch((error: Error) => error)
-    t.ok(answer instanceof Error || answer.status === 401, 'a certificate of another CA is not let in')
+    t.ok(answer instanceof Error || answer.status === 401, 'a certificate from another CA is rejected')
     await t.rejects(
       new Promise((resolve, reject) => {
         const { hostname, port } = new URL(api.server)
@@ -215,10 +227,10 @@ t.test('bad input', async (t) => {
     )
   })
 
-  await t.test('and the cluster is as it was', async (t) => {
+  await t.test('the cluster is unchanged afterwards', async (t) => {
     t.same(await everything(), before)
     t.equal(cluster.state, 'running')
     const restarts = (await cluster.actors()).filter(({ restarts }) => restarts > 0).map(({ name, lastExit }) => `${name}: ${lastExit}`)
-    t.same(restarts, [], 'nobody died of it')
+    t.same(restarts, [], 'no actor restarted')
   })
 })

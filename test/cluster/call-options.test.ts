@@ -1,9 +1,9 @@
 /** No call ignores an option in silence. */
 import t from 'tap'
-import { startDashboard } from '../../src/dashboard/drivers/dashboard.js'
+import { startDashboard } from '../../src/entry/dashboard.js'
+import { leaveCluster } from '../../src/entry/join.js'
+import { simulate } from '../../src/entry/sim.js'
 import { openImageStore } from '../../src/index.js'
-import { simulate } from '../../src/jobs/simulator.js'
-import { leaveCluster } from '../../src/join/drivers/join.js'
 import { startCluster } from '../support/cluster.js'
 import { configMap, widgetCrd } from '../support/manifests.js'
 

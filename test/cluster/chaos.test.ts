@@ -1,7 +1,6 @@
 /**
- * Every actor of a cluster is killed in turn while a client writes and another watches. What the cluster acknowledged
- * must be there, watches must tell everything in order, and all must run again. ROUNDS (default 1) says how often each
- * actor is killed.
+ * Kills every actor of a cluster in turn while one client writes and another watches. Acknowledged writes must survive, watches must
+ * deliver every event in order, and every actor must run again. ROUNDS (default 1) sets how often each actor is killed.
  */
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
@@ -19,17 +18,17 @@ const selector = 'labelSelector=written%3Dyes'
 interface Written {
   /** resourceVersions of all acknowledged writes, in order. */
   readonly acknowledged: { readonly name: string; readonly value: string; readonly version: bigint }[]
-  /** For each name what it may hold: the last acknowledged value, and those of later writes whose outcome is unknown. */
+  /** The possible values of each ConfigMap: the last acknowledged value, and those of later writes with an unknown outcome. */
   readonly possible: Map<string, Set<string>>
   readonly surprises: string[]
 }
 
-/** Writes one ConfigMap after the other, creates and changes by turns, until it is stopped. */
+/** Creates and patches ConfigMaps, one request at a time, until it is stopped. */
 function startWriter(api: Api): { readonly written: Written; stop(): Promise<void> } {
   const written: Written = { acknowledged: [], possible: new Map(), surprises: [] }
   let stopped = false
   const write = async (n: number): Promise<void> => {
-    // Four of five writes change a few objects over and over; the fifth makes a new one.
+    // Four of five writes patch the same few objects. The fifth creates a new one.
     const name = n % 5 === 0 ? `new-${n}` : `changed-${n % 5}`
     const value = String(n)
     const known = written.possible.get(name)
@@ -42,12 +41,12 @@ function startWriter(api: Api): { readonly written: Written; stop(): Promise<voi
         written.possible.set(name, new Set([value]))
         return
       }
-      // A create whose outcome was unknown did happen: from now on the object is changed.
+      // An earlier create with an unknown outcome succeeded, so later writes patch the object.
       if (status === 409 && !known && body.reason === 'AlreadyExists') return void written.possible.set(name, new Set(['unknown']))
       if (status < 500 && status !== 429) written.surprises.push(`${name}: ${status} ${text}`)
       known?.add(value)
     } catch {
-      // The connection broke: it may have been written.
+      // The connection broke, so the write may have been applied.
       known?.add(value)
     }
   }
@@ -77,7 +76,7 @@ interface WatchEvent {
   readonly object: { readonly metadata?: { readonly resourceVersion: string }; readonly code?: number }
 }
 
-/** Watches from `from` on, and again from where it was whenever the watch breaks, until it is stopped. */
+/** Watches from resourceVersion `from` until it is stopped. A broken watch resumes at the last version seen. */
 function startWatcher(api: Api, from: string): { readonly seen: Seen; stop(): Promise<void> } {
   const seen: Seen = { versions: new Set(), violations: [], connections: 0, relists: 0, last: BigInt(from) }
   let end: () => void = () => {}
@@ -174,7 +173,7 @@ async function killAndAwait(cluster: Cluster, api: Api, name: string, writes: ()
   await until('a write is acknowledged', () => writes() > acknowledged)
 }
 
-t.test(`every actor dies, ${rounds} times`, async (t) => {
+t.test(`the cluster survives ${rounds} kills of every actor`, async (t) => {
   const cluster = await startCluster(t, { nodes: 2, runtime: 'sim' })
   const api = apiOf(cluster.kubeconfig)
   t.teardown(async () => api.close())
@@ -196,8 +195,8 @@ t.test(`every actor dies, ${rounds} times`, async (t) => {
   await watcher.stop()
   t.comment(`${written.acknowledged.length} acknowledged writes, ${seen.connections} watches, ${seen.relists} relists`)
 
-  await t.test('writes', async (t) => {
-    t.same(written.surprises, [], 'no refusal that a death does not explain')
+  await t.test('no acknowledged write is lost', async (t) => {
+    t.same(written.surprises, [], 'every failed write is explained by a kill')
     const { body } = await api.request('GET', `${configMaps}?${selector}`)
     const stored = new Map(
       (body.items as { metadata: { name: string }; data: { value: string } }[]).map(({ metadata, data }) => [metadata.name, data.value]),
@@ -206,24 +205,24 @@ t.test(`every actor dies, ${rounds} times`, async (t) => {
     t.same(
       wrong.map(([name, values]) => `${name} holds ${stored.get(name)}, not ${[...values].join(' or ')}`),
       [],
-      'every acknowledged write is there',
+      'every acknowledged write is stored',
     )
     const versions = written.acknowledged.map(({ version }) => version)
     t.ok(
       versions.every((version, i) => i === 0 || version > (versions[i - 1] ?? 0n)),
-      'one after the other, so are their versions',
+      'sequential writes have increasing resourceVersions',
     )
   })
 
-  await t.test('watches', async (t) => {
-    t.same(seen.violations, [], 'nothing older after something newer')
+  await t.test('watches deliver events in order', async (t) => {
+    t.same(seen.violations, [], 'resourceVersions never go backwards')
     const untold = written.acknowledged.filter(({ version }) => !seen.versions.has(String(version)))
-    // A relist shows what is, not what was in between.
-    if (seen.relists === 0) t.same(untold, [], 'every acknowledged write was told')
-    t.ok(seen.connections > rounds, 'the watch did break')
+    // A relist returns the current state and skips the events in between.
+    if (seen.relists === 0) t.same(untold, [], 'every acknowledged write was delivered')
+    t.ok(seen.connections > rounds, 'the watch had to reconnect')
   })
 
-  await t.test('the cluster', async (t) => {
+  await t.test('the cluster recovers', async (t) => {
     const restarts = (await cluster.actors()).map(({ name, restarts, state }) => `${name} ${state} ${restarts}`)
     t.same(
       restarts,
@@ -232,7 +231,7 @@ t.test(`every actor dies, ${rounds} times`, async (t) => {
     )
     t.equal(cluster.state, 'running')
     const pods = await until('four pods are ready', () => fourReady(api))
-    t.same(pods.sort(), firstPods.sort(), 'no pod was lost or made anew')
+    t.same(pods.sort(), firstPods.sort(), 'no Pod was lost or recreated')
     const victim = pods[0] ?? ''
     await api.request('DELETE', `/api/v1/namespaces/default/pods/${victim}`)
     const after = await until('its successor is ready', async () => {

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { openDataDir } from '../../src/cluster/drivers/data-dir.js'
 import { startOf } from '../../src/cluster/drivers/process-identity.js'
-import { leaveCluster } from '../../src/join/drivers/join.js'
+import { leaveCluster } from '../../src/entry/join.js'
 import { enterOwnNetwork } from '../support/own-network.js'
 import { troupe as run } from '../support/troupe.js'
 

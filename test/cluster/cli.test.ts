@@ -1,4 +1,4 @@
-/** The command line: what each command prints, how it exits, what it leaves. */
+/** Tests the CLI: each command's output, exit code, and the files and processes that it leaves behind. */
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -29,7 +29,7 @@ interface Registration {
   readonly dataDir: string
 }
 
-t.test('before anything runs', async (t) => {
+t.test('commands report that no cluster is running', async (t) => {
   for (const verb of ['status', 'ps', 'kubeconfig'])
     t.match(await command(verb, ...name), { code: 3, stdout: /^$/, stderr: 'troupe: Cannot find cluster "cli": it is not running' }, verb)
   t.match(await command('kill', 'apiserver', ...name), { code: 3 })
@@ -49,21 +49,25 @@ t.test('a bad command line exits with 2', async (t) => {
     [['kill'], /missing required argument 'actor'/],
   ]
   for (const [args, stderr] of refused) t.match(await command(...args), { code: 2, stdout: /^$/, stderr }, args.join(' '))
-  t.notOk(existsSync(dataDir), 'nothing was made')
+  t.notOk(existsSync(dataDir), 'no data directory was created')
   t.match(await command('--version'), { code: 0, stdout: /^\d+\.\d+\.\d+\n$/ })
   t.match(await command('up', '--help'), { code: 0, stdout: /--data-dir/ })
 })
 
-t.test('a cluster in the background', async (t) => {
+t.test('up -d runs a cluster in the background', async (t) => {
   const started = await command(...up, '-d', '--json')
   t.match(started, { code: 0, stderr: /is up in the background/ })
   const cluster = JSON.parse(started.stdout) as Registration
   t.match(cluster, { name: 'cli', dataDir, server: /^https:\/\/127\.0\.0\.1:\d+$/ })
-  t.equal(statSync(cluster.kubeconfig).mode & 0o777, 0o600, 'its kubeconfig is for its owner only')
+  t.equal(statSync(cluster.kubeconfig).mode & 0o777, 0o600, 'only the owner can read the kubeconfig')
   const family = familyOf(cluster.pid)
-  t.ok(family.length > 0, 'its process lives')
+  t.ok(family.length > 0, 'the process is running')
   if (process.platform === 'linux')
-    t.match(readFileSync(`/proc/${cluster.pid}/environ`, 'latin1'), /MALLOC_MMAP_THRESHOLD_=131072/, 'and gives large buffers back')
+    t.match(
+      readFileSync(`/proc/${cluster.pid}/environ`, 'latin1'),
+      /MALLOC_MMAP_THRESHOLD_=131072/,
+      'malloc is configured to return large buffers to the OS',
+    )
   const api = apiOf(readFileSync(cluster.kubeconfig, 'utf8'))
   t.equal((await api.request('GET', '/readyz')).text, 'ok')
 
@@ -105,14 +109,14 @@ t.test('a cluster in the background', async (t) => {
     )
   })
 
-  await t.test('up again', async (t) => {
+  await t.test('a second up reports the running cluster', async (t) => {
     const again = await command(...up, '--detach', '--json')
     t.match(again, { code: 0, stderr: /already running/ })
     t.same(JSON.parse(again.stdout), cluster)
     t.match(await command(...up), { code: 0, stderr: /already running/ }, 'in the foreground too')
   })
 
-  await t.test('what is in use exits with 5', async (t) => {
+  await t.test('up exits with 5 if the data directory or port is unavailable', async (t) => {
     const other = ['up', '--name', 'other', '--runtime', 'sim', '--nodes', '0']
     const stderr = new RegExp(`Cannot use the data directory "${dataDir}": a cluster of process ${cluster.pid} is using it`)
     t.match(await command(...other, '--data-dir', dataDir), { code: 5, stderr })
@@ -122,7 +126,7 @@ t.test('a cluster in the background', async (t) => {
     const nowhere = ['--data-dir', '/proc/nowhere']
     t.match(await command(...other, ...nowhere), { code: 5, stderr: /Cannot use the data directory "\/proc\/nowhere"/ })
     t.match(await command(...other, ...nowhere, '--detach'), { code: 5, stderr: /Cannot write the log "\/proc\/nowhere.log\/up.log"/ })
-    t.equal((await api.request('GET', '/readyz')).status, 200, 'who was there is undisturbed')
+    t.equal((await api.request('GET', '/readyz')).status, 200, 'the running cluster is not affected')
   })
 
   await t.test('down', async (t) => {
@@ -131,39 +135,39 @@ t.test('a cluster in the background', async (t) => {
     t.same(survivors(family), [], 'no process is left')
     t.match(await command('down', ...name), { code: 0, stderr: /is not running/ })
     t.match(await command('status', ...name), { code: 3 })
-    t.ok(existsSync(join(dataDir, 'store-1')), 'its data stays')
-    t.notOk(existsSync(join(dataDir, 'lock')), 'and is free')
+    t.ok(existsSync(join(dataDir, 'store-1')), 'the data is kept')
+    t.notOk(existsSync(join(dataDir, 'lock')), 'the lock is released')
   })
 })
 
-t.test('short options together', async (t) => {
+t.test('short options can be combined', async (t) => {
   t.match(await command(...up, '-dq', '--json'), { code: 0, stdout: /^\{.*\}\n$/, stderr: /^$/ })
   t.match(await command('down', ...name), { code: 0 })
 })
 
-t.test('a command on a fresh cluster', { skip: noKubectl() }, async (t) => {
+t.test('up -- COMMAND runs the command against a temporary cluster', { skip: noKubectl() }, async (t) => {
   const script = `"${kubectlPath()}" get nodes -o name && echo "$KUBECONFIG"; exit 7`
   const { code, stdout, stderr } = await command('up', '--nodes', '1', '--runtime', 'sim', '--', 'sh', '-c', script)
   t.equal(code, 7, stderr)
   const [node, kubeconfig = ''] = stdout.split('\n')
   t.equal(node, 'node/node-1')
   t.match(kubeconfig, /kubeconfig$/)
-  t.notOk(existsSync(kubeconfig), 'and nothing of it is left')
+  t.notOk(existsSync(kubeconfig), 'the temporary kubeconfig is removed')
   const unused = await command('up', '--nodes', '0', '--runtime', 'sim', '--data-dir', '/no/such/directory', '-d', '--json', '--', 'true')
   t.match(unused, { code: 0, stderr: /temporary cluster.*no effect: --data-dir, --detach, --json/ })
   const killed = await command('up', '--nodes', '0', '--runtime', 'sim', '--', 'sh', '-c', 'kill -KILL $$')
-  t.equal(killed.code, 128 + 9, 'a signal is told as a shell tells it')
+  t.equal(killed.code, 128 + 9, 'the exit code is 128 plus the signal number, as in a shell')
   const missing = await command('up', '--nodes', '0', '--runtime', 'sim', '--', '/no/such/program')
   t.match(missing, { code: 1, stderr: /Cannot run "\/no\/such\/program"/ })
 })
 
-t.test('an end by signal while it starts leaves nothing', async (t) => {
+t.test('SIGTERM during the start leaves no process or lock', async (t) => {
   const running = startTroupe(['up', '--name', 'brief', '--data-dir', join(home, 'brief'), '--nodes', '1'], env)
   await until('it has begun', () => running.stderr().includes('data directory: ready'))
   const family = familyOf(running.pid)
   running.child.kill('SIGTERM')
   const { code } = await running.exited
-  t.ok(code !== undefined, 'it ended by itself')
+  t.ok(code !== undefined, 'the process exited with a code')
   t.same(survivors(family), [])
   t.notOk(existsSync(join(home, 'brief', 'lock')))
 })

@@ -1,4 +1,4 @@
-/** The official JavaScript client on a cluster: lists, informers, writes of every form. */
+/** Tests the official JavaScript client against a cluster: lists, informers and every type of write. */
 import {
   AppsV1Api as Apps,
   type AppsV1Api,
@@ -42,8 +42,8 @@ t.test('@kubernetes/client-node', async (t) => {
     t.equal(first.items.length, 3)
     const token = first.metadata?._continue ?? ''
     const rest = await core.listNamespace({ limit: 3, _continue: token })
-    t.equal(rest.items.length, 1, 'the rest')
-    t.equal(rest.metadata?.resourceVersion, first.metadata?.resourceVersion, 'of the same moment')
+    t.equal(rest.items.length, 1, 'the second page has the remaining item')
+    t.equal(rest.metadata?.resourceVersion, first.metadata?.resourceVersion, 'both pages have the same resourceVersion')
   })
 
   await t.test('create, read, replace, patch, delete', async (t) => {
@@ -55,7 +55,7 @@ t.test('@kubernetes/client-node', async (t) => {
 
     const replaced = await core.replaceNamespacedConfigMap({ name, namespace, body: { ...made, data: { a: '2' } } })
     t.same(replaced.data, { a: '2' })
-    t.equal(await codeOf(core.replaceNamespacedConfigMap({ name, namespace, body: { ...made, data: {} } })), 409, 'a stale write')
+    t.equal(await codeOf(core.replaceNamespacedConfigMap({ name, namespace, body: { ...made, data: {} } })), 409, 'a stale write conflicts')
 
     const patch = (body: unknown, strategy: string) =>
       core.patchNamespacedConfigMap({ name, namespace, body }, setHeaderOptions('Content-Type', strategy))
@@ -88,7 +88,7 @@ t.test('@kubernetes/client-node', async (t) => {
     const errors: unknown[] = []
     informer.on('error', (error: unknown) => void errors.push(error))
     await informer.start()
-    t.same(seen, ['add watched-0 0'], 'what is there already')
+    t.same(seen, ['add watched-0 0'], 'the existing object is reported as added')
 
     await core.createNamespacedConfigMap({ namespace, body: { metadata: { name: name(1), labels }, data: { n: '1' } } })
     const merge = setHeaderOptions('Content-Type', PatchStrategy.MergePatch)
@@ -102,7 +102,7 @@ t.test('@kubernetes/client-node', async (t) => {
     t.same(errors, [])
   })
 
-  await t.test('a Deployment runs, scales and goes with all that it owns', async (t) => {
+  await t.test('a Deployment runs, scales and is deleted with its dependents', async (t) => {
     const name = 'web'
     const app = { app: name }
     const template = { metadata: { labels: app }, spec: { containers: [{ name: 'c', image: 'web' }] } }

@@ -1,6 +1,6 @@
 /**
- * The whole process is killed while a client writes: whatever was acknowledged is there when it starts again on the same
- * directory, and nothing of the first run lives on.
+ * Kills the whole process while clients write. After a restart on the same directory, every acknowledged write must be stored, and no
+ * process of the first run may be left.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -17,7 +17,7 @@ t.setTimeout(290_000)
 const home = mkdtempSync(join(tmpdir(), 'troupe-durability-'))
 const dataDir = join(home, 'data')
 const configMaps = '/api/v1/namespaces/default/configmaps'
-/** Seconds that nobody else sleeps: how the container's processes are told from all others. */
+/** A unique sleep duration, in seconds, that identifies the container's processes. */
 const nap = `${10_000_000 + process.pid}`
 const started: Running[] = []
 
@@ -66,7 +66,7 @@ t.test('kill -9 of the process that runs a cluster', async (t) => {
   await until('the pod is ready', () => podReady(first.api, 0))
   await until('its processes are there', () => napping().length >= 2)
 
-  // Several writers: the log is in the middle of something whenever the kill comes.
+  // Several writers keep the log busy, so that the kill interrupts a write.
   const acknowledged = new Map<string, string>()
   let dead = false
   const writers = Array.from({ length: 4 }, async (_, writer) => {
@@ -77,7 +77,7 @@ t.test('kill -9 of the process that runs a cluster', async (t) => {
         const answer = await first.api.request('POST', configMaps, { metadata: { name }, data: { value } })
         if (answer.status === 201) acknowledged.set(name, value)
       } catch {
-        // Not acknowledged: it may be there or not.
+        // The write was not acknowledged, so it may or may not be stored.
       }
     }
   })
@@ -94,19 +94,19 @@ t.test('kill -9 of the process that runs a cluster', async (t) => {
 
   const second = await up()
   t.teardown(async () => second.api.close())
-  t.equal(second.kubeconfig, first.kubeconfig, 'under the same address with the same keys')
+  t.equal(second.kubeconfig, first.kubeconfig, 'the address and the keys are unchanged')
   const { body } = await second.api.request('GET', configMaps)
   const stored = new Map(
     (body.items as { metadata: { name: string }; data: { value: string } }[]).map((o) => [o.metadata.name, o.data?.value]),
   )
   const lost = [...acknowledged].filter(([name, value]) => stored.get(name) !== value).map(([name]) => name)
-  t.same(lost, [], 'every acknowledged write is there')
+  t.same(lost, [], 'every acknowledged write is stored')
   await until('the pod runs again', () => podReady(second.api, 1))
-  t.equal((await second.api.request('POST', configMaps, { metadata: { name: 'after' } })).status, 201, 'writes go on')
+  t.equal((await second.api.request('POST', configMaps, { metadata: { name: 'after' } })).status, 201, 'new writes succeed')
 
   const secondFamily = familyOf(second.running.pid).concat(napping())
   second.running.child.kill('SIGTERM')
-  t.equal((await second.running.exited).code, 0, 'a stop by SIGTERM is a success')
+  t.equal((await second.running.exited).code, 0, 'SIGTERM exits with 0')
   await until('nothing of the second run lives', () => survivors(secondFamily).length === 0, 30_000).catch(() => {})
-  t.same(survivors(secondFamily).concat(napping()), [], 'and leaves nothing')
+  t.same(survivors(secondFamily).concat(napping()), [], 'no process of the second run survives')
 })

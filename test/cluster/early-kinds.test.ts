@@ -1,4 +1,4 @@
-/** Kinds that only --runtime-config turns on, with the controllers and kubelets that work for them, as real kubectl sees them. */
+/** Uses real kubectl to test the kinds that --runtime-config must enable, together with their controllers and kubelet support. */
 import t from 'tap'
 import { issuedFor } from '../support/certificates.js'
 import { startCluster, until } from '../support/cluster.js'
@@ -8,7 +8,7 @@ t.setTimeout(280_000)
 
 const ofGroups = 'GangScheduling=true,TopologyAwareWorkloadScheduling=true,WorkloadAwarePreemption=true'
 
-t.test('signers, groups of Pods and migrations do their work where they are served', { skip: noKubectl() }, async (t) => {
+t.test('trust bundles, Pod certificates, PodGroups and storage version migrations work when enabled', { skip: noKubectl() }, async (t) => {
   const cluster = await startCluster(t, {
     nodes: 1,
     replicas: 1,
@@ -47,13 +47,13 @@ t.test('signers, groups of Pods and migrations do their work where they are serv
   await addMember('one')
   await ok('run alone --image=busybox')
   await ok('wait pod/alone --for=condition=Ready --timeout=60s')
-  t.equal(await ok('get pod one -o jsonpath={.spec.nodeName}'), '', 'it waits for the other one')
+  t.equal(await ok('get pod one -o jsonpath={.spec.nodeName}'), '', 'the first Pod of the gang waits for the second')
   await addMember('two')
   await ok('wait pod/one pod/two --for=condition=Ready --timeout=60s')
   await ok('wait podgroup/g --for=condition=PodGroupScheduled --timeout=60s')
   t.match(await ok('get podgroups'), /\ng +Gang +<none> +Scheduled/)
   await ok('delete pods -l of=g --grace-period=1')
-  t.match(await ok('delete podgroup g --timeout=60s'), /"g" deleted/, 'its finalizer goes with the last Pod of it')
+  t.match(await ok('delete podgroup g --timeout=60s'), /"g" deleted/, 'the finalizer is removed once the group has no Pods')
 
   const cpu = Number(await ok('get nodes -o jsonpath={.items[0].status.allocatable.cpu}'))
   const needing = (name: string, more: object) => ({
@@ -110,5 +110,5 @@ t.test('signers, groups of Pods and migrations do their work where they are serv
   await ok('wait storageversionmigration/m --for=condition=Running=false --timeout=60s')
   t.match(await ok('get storageversionmigrations'), /NAME +RESOURCE +STATUS\nm +widgets.example.com +Succeeded\n/)
   t.equal(await storedVersions(), '["v2"]')
-  t.not(await ok('get widget w -o jsonpath={.metadata.resourceVersion}'), before, 'it is stored in another version, and so anew')
+  t.not(await ok('get widget w -o jsonpath={.metadata.resourceVersion}'), before, 'the object is rewritten in the new storage version')
 })

@@ -1,11 +1,11 @@
-/** A webhook and an extension API server as they are deployed: a Pod behind a Service, reached by a whole cluster. */
+/** Tests an admission webhook and an extension API server that run in a Pod behind a Service. */
 import t from 'tap'
-import { createPki } from '../../src/cluster/drivers/pki.js'
+import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
 
 t.setTimeout(280_000)
 
-/** Judges every review it gets, and serves the group-version that it is asked for. */
+/** The Pod's server. It denies every AdmissionReview, and responds to other requests with a discovery document. */
 const program = `
 const { createServer } = require('node:https')
 const { KEY: key, CERTIFICATE: cert, CA: ca } = process.env
@@ -23,7 +23,7 @@ createServer({ key, cert, ca, requestCert: true, rejectUnauthorized: false }, (r
   })
 }).listen(8443)`
 
-t.test('a Pod is asked by the API server', async (t) => {
+t.test('the API server calls a webhook and an extension server in a Pod', async (t) => {
   const cluster = await startCluster(t, { nodes: 1 })
   const api = apiOf(cluster.kubeconfig)
   t.teardown(async () => api.close())
@@ -54,7 +54,7 @@ t.test('a Pod is asked by the API server', async (t) => {
     const { status, body } = await api.request('GET', '/apis/pod.example.com/v1')
     return status === 200 && body
   })
-  t.equal(served.user, 'kubernetes-admin', 'by a certificate that the ConfigMap vouches for')
+  t.equal(served.user, 'kubernetes-admin', "the API server's client certificate is signed by the CA in extension-apiserver-authentication")
 
   await must('POST', '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations', {
     metadata: { name: 'extension' },

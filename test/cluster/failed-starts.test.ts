@@ -6,7 +6,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { writeSnapshot } from '../../src/cluster/drivers/backup-files.js'
+import { writeSnapshot } from '../../src/cluster/store/drivers/backup-files.js'
 import { createCluster } from '../../src/index.js'
 import { until } from '../support/cluster.js'
 import { expectCrash } from '../support/crashes.js'
@@ -80,6 +80,7 @@ await t.test('a kill during the first writes does not block the next start', asy
   const early = join(root, 'early')
   mkdirSync(early)
   writeFileSync(join(early, 'version.123.new'), '')
+  writeFileSync(join(early, '.troupe-0123456789ab.tmp'), '')
   await starts(t, early)
 
   const dataDir = join(root, 'killed')

@@ -1,6 +1,6 @@
 /**
- * kubectl's verbs that need real containers, on one cluster whose containers are processes; the others are in
- * test/conformance/kubectl.test.ts.
+ * Tests the kubectl commands that need real containers, on one cluster with the process runtime. The other commands are tested in
+ * test/workloads/kubectl.test.ts.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -30,17 +30,17 @@ t.test('kubectl on a cluster', { skip: noKubectl() }, async (t) => {
     t.match(await ok('logs talks --tail=1 --timestamps'), /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+Z 100\n$/)
     t.match(await ok('logs talks --since=24h'), /^1\n2\n/)
   })
-  await t.test('cp there and back, and a debugger beside it', async (t) => {
+  await t.test('cp copies in both directions, and debug adds a container', async (t) => {
     writeFileSync(file('there'), 'some text')
     await ok(`cp ${file('there')} web:/tmp/there`)
     await ok(`cp web:/tmp/there ${file('back')}`)
     t.equal(readFileSync(file('back'), 'utf8'), 'some text')
-    // What older ones send was never more than alpha.
+    // Older kubectl versions use an API for ephemeral containers that never left alpha.
     if (kubectlMinor() < 23) return
     await ok('debug web --image=busybox --container=probe -- echo hi')
     await until('it has spoken', async () => (await ok('logs web -c probe')) === 'hi\n')
   })
-  await t.test('what a kubelet tells of itself and of what its pods use', async (t) => {
+  await t.test('the kubelet serves its health, configuration, Pods and usage metrics', async (t) => {
     const get = (path: string) => ok(`get --raw /api/v1/nodes/node-1:10250/proxy${path}`)
     t.equal(await get('/healthz'), 'ok')
     t.match(JSON.parse(await get('/configz')), { kubeletconfig: { node: 'node-1', maxPods: 110 } })
@@ -58,7 +58,7 @@ t.test('kubectl on a cluster', { skip: noKubectl() }, async (t) => {
     t.match(resources, /^node_memory_working_set_bytes [1-9]\d+ \d{13}$/m)
     t.match(
       await get('/metrics/cadvisor'),
-      /^container_cpu_usage_seconds_total\{container="web",id="[^"]+",image="docker.io\/library\/busybox:latest",namespace="default",pod="web"\} /m,
+      /^container_cpu_usage_seconds_total\{container="web",cpu="total",id="[^"]+",image="docker.io\/library\/busybox:latest",name="\w+",namespace="default",pod="web"\} /m,
     )
     t.match(await get('/metrics'), /^kubelet_running_pods [1-9]/m)
     await t.rejects(get('/nothing'))
@@ -72,7 +72,7 @@ t.test('kubectl on a cluster', { skip: noKubectl() }, async (t) => {
     t.match(await ok('drain node-1 --force --grace-period=0 --timeout=60s'), /pod\/web evicted[\s\S]*node\/node-1 (drained|evicted)/)
     t.match(await ok('uncordon node-1'), /uncordoned/)
   })
-  await t.test('a claim gets a volume, and what is written there is there for the next', async (t) => {
+  await t.test('a claim gets a volume whose data is kept for the next Pod', async (t) => {
     const claim = {
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
@@ -99,6 +99,6 @@ t.test('kubectl on a cluster', { skip: noKubectl() }, async (t) => {
     t.equal(readFileSync(join(path, 'x'), 'utf8'), 'kept\n')
     await ok('delete pod/writes pod/reads pvc/data')
     await until('the volume is gone', async () => (await ok('get pv -o name')) === '')
-    t.throws(() => readFileSync(join(path, 'x')), /ENOENT/, 'and with it its directory')
+    t.throws(() => readFileSync(join(path, 'x')), /ENOENT/, "the volume's directory is removed")
   })
 })

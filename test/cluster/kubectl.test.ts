@@ -1,4 +1,4 @@
-/** What a person does with kubectl, on a cluster whose containers are processes. */
+/** Tests everyday kubectl workflows on a cluster with the process runtime. */
 import { get } from 'node:http'
 import t from 'tap'
 import type { Cluster } from '../../src/index.js'
@@ -39,7 +39,7 @@ spec:
   ports: [{port: 80, targetPort: http}]
 `
 
-/** The body of GET http://ADDRESS/index.html; rejects unless the answer is 200. */
+/** Returns the body of GET http://ADDRESS/index.html. Rejects unless the status is 200. */
 function fetchSite(address: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const outgoing = get({ host: address, port: 80, path: '/index.html', agent: false, timeout: 5_000 }, (response) => {
@@ -55,7 +55,7 @@ function fetchSite(address: string): Promise<string> {
 
 t.setTimeout(280_000)
 
-t.test('kubectl on a cluster of processes', { skip: noKubectl() }, async (t) => {
+t.test('kubectl on a cluster with the process runtime', { skip: noKubectl() }, async (t) => {
   const cluster: Cluster = await startCluster(t, { nodes: 2 })
   const kubectl = (args: readonly string[], input?: string): Promise<Ran> =>
     run(args, { kubeconfig: cluster.kubeconfigPath, ...(input === undefined ? {} : { input }) })
@@ -67,7 +67,7 @@ t.test('kubectl on a cluster of processes', { skip: noKubectl() }, async (t) => 
   }
   const jsonpath = (what: string, path: string) => ok(['get', ...what.split(' '), '-o', `jsonpath=${path}`])
 
-  await t.test('apply, and the Service answers', async (t) => {
+  await t.test('apply creates a Deployment and a reachable Service', async (t) => {
     t.match(await ok(['apply', '-f', '-'], site), /configmap\/site created\ndeployment.apps\/www created\nservice\/www created/)
     t.match(await ok(['rollout', 'status', 'deployment/www', '--timeout=120s']), /successfully rolled out/)
     t.match(await ok(['apply', '-f', '-'], site), /site unchanged\n.*www unchanged\n.*www unchanged/)
@@ -75,7 +75,7 @@ t.test('kubectl on a cluster of processes', { skip: noKubectl() }, async (t) => 
     t.equal(await until('the Service answers', () => fetchSite(address)), 'hello')
     t.match(await ok(['get', 'deployment', 'www']), /NAME +READY +UP-TO-DATE +AVAILABLE +AGE\nwww +2\/2 +2 +2 /)
     const nodes = (await jsonpath('pods -l app=www', '{.items[*].spec.nodeName}')).split(' ')
-    t.same(nodes.sort(), ['node-1', 'node-2'], 'spread over the nodes')
+    t.same(nodes.sort(), ['node-1', 'node-2'], 'the Pods are spread over the nodes')
   })
 
   await t.test('scale', async (t) => {
@@ -111,7 +111,7 @@ t.test('kubectl on a cluster of processes', { skip: noKubectl() }, async (t) => 
     t.match(await kubectl(['logs', 'nobody']), { code: 1, stderr: /pods "nobody" not found/ })
   })
 
-  await t.test('logs -f tells a line as it comes', async (t) => {
+  await t.test('logs -f streams lines as they are written', async (t) => {
     const talker = ['run', 'talker', '--image=busybox', '--restart=Never', '--', 'sh', '-c']
     await ok([...talker, 'echo first; while [ ! -e /tmp/go ]; do sleep 0.1; done; echo second'])
     await ok(['wait', '--for=condition=Ready', 'pod/talker', '--timeout=120s'])
@@ -123,7 +123,7 @@ t.test('kubectl on a cluster of processes', { skip: noKubectl() }, async (t) => 
     const closed = new Promise((resolve) => follower.once('close', resolve))
     await until('the first line', () => said === 'first\n')
     await ok(['exec', 'talker', '--', 'touch', '/tmp/go'])
-    t.equal(await closed, 0, 'ends when the container does')
+    t.equal(await closed, 0, 'kubectl exits when the container does')
     t.equal(said, 'first\nsecond\n')
     await until('it is over', async () => (await ok(['get', 'pod/talker', '-o', 'jsonpath={.status.phase}'])) === 'Succeeded')
   })
@@ -135,7 +135,7 @@ t.test('kubectl on a cluster of processes', { skip: noKubectl() }, async (t) => 
     t.match(await ok(['get', 'job', 'sum']), /sum +Complete +1\/1 /)
   })
 
-  await t.test('an image that is not there', async (t) => {
+  await t.test('a missing image leads to ImagePullBackOff', async (t) => {
     await ok(['run', 'missing', '--image=registry.invalid/none:1'])
     const reason = () => jsonpath('pod missing', '{.status.containerStatuses[0].state.waiting.reason}')
     t.match(await until('the pull fails', async () => /^(ErrImagePull|ImagePullBackOff)$/.exec(await reason())?.[0]), /Pull/)
@@ -149,7 +149,7 @@ t.test('kubectl on a cluster of processes', { skip: noKubectl() }, async (t) => 
     await ok(['delete', 'pod', 'missing', '--now'])
   })
 
-  await t.test('a volume follows its ConfigMap', async (t) => {
+  await t.test('a ConfigMap volume is updated when the ConfigMap changes', async (t) => {
     await ok(['patch', 'configmap', 'site', '-p', '{"data":{"index.html":"changed"}}'])
     const address = await jsonpath('service www', '{.spec.clusterIP}')
     t.equal(await until('the new text is served', async () => (await fetchSite(address)) === 'changed' && 'changed'), 'changed')

@@ -1,4 +1,4 @@
-/** What an embedder relies on: createCluster(), its errors, its end. */
+/** Tests the library API: createCluster(), its errors, and stopping a cluster. */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { createServer } from 'node:net'
@@ -11,7 +11,7 @@ import { familyOf } from '../support/troupe.js'
 
 t.setTimeout(290_000)
 
-// Everything a cluster makes outside its data directory goes below a directory of this test's own.
+// A private TMPDIR collects everything that a cluster creates outside its data directory.
 const home = mkdtempSync(join(tmpdir(), 'troupe-library-'))
 process.env['TMPDIR'] = home
 t.teardown(() => rmSync(home, { recursive: true, force: true, maxRetries: 5 }))
@@ -44,16 +44,16 @@ t.test('two clusters in one process', async (t) => {
   await t.rejects(
     first.request('GET', new URL('/readyz', two.server).href),
     /self-signed|unable to verify|signature|certificate/i,
-    'each has a CA of its own',
+    'each cluster has its own CA',
   )
   t.equal(statSync(one.kubeconfigPath).mode & 0o777, 0o600)
   first.close()
   await one.stop()
   t.equal(one.state, 'stopped')
-  t.equal(await nodes(second), 2, 'the end of one is not the end of the other')
+  t.equal(await nodes(second), 2, 'stopping one cluster does not affect the other')
   second.close()
   await two.stop()
-  t.same(left(), [], 'their directories are gone')
+  t.same(left(), [], 'both directories are removed')
 })
 
 t.test('events and kills', async (t) => {
@@ -77,7 +77,7 @@ t.test('events and kills', async (t) => {
   t.match(
     (await cluster.actors()).find(({ name }) => name === 'scheduler'),
     { state: 'running', incarnation: 3 },
-    'by hand, though it ran',
+    'restart() also restarts a running actor',
   )
   await t.rejects(cluster.restart('nobody'), { code: 'NoSuchActor' })
   t.equal(cluster.state, 'running')
@@ -88,11 +88,11 @@ t.test('events and kills', async (t) => {
   await cluster[Symbol.asyncDispose]()
   t.equal(cluster.state, 'stopped')
   await reading
-  t.equal(await codeOf(cluster.kill('scheduler')), 'none', 'who is dead may be killed again')
+  t.equal(await codeOf(cluster.kill('scheduler')), 'none', 'killing a stopped actor is not an error')
   await t.rejects(apiOf(cluster.kubeconfig).request('GET', '/readyz'), { code: 'ECONNREFUSED' })
 })
 
-t.test('what cannot be is refused', async (t) => {
+t.test('invalid options, unusable directories and busy ports are rejected', async (t) => {
   const refused: [ClusterOptions, string][] = [
     [{ name: 'No' }, 'name'],
     [{ name: '' }, 'name'],
@@ -122,7 +122,7 @@ t.test('what cannot be is refused', async (t) => {
     code: 'DataDirUnusable',
     message: /it is not empty and holds no cluster/,
   })
-  t.same(readdirSync(foreign), ['letter.txt'], 'untouched')
+  t.same(readdirSync(foreign), ['letter.txt'], 'the directory is untouched')
   const file = join(home, 'file')
   writeFileSync(file, '')
   for (const dataDir of [file, join(file, 'below'), '/proc/nowhere', '/dev/null/below'])
@@ -140,36 +140,36 @@ t.test('what cannot be is refused', async (t) => {
   await t.rejects(createCluster({ nodes: 1, port }), { code: 'ListenFailed', message: /the port is in use/ })
   t.equal(familyOf(process.pid).length, before, 'no process is left')
   await new Promise((resolve) => server.close(resolve))
-  t.same(left(), [], 'nor a directory')
+  t.same(left(), [], 'no directory is left')
 })
 
-t.test('a start that is aborted leaves nothing', async (t) => {
+t.test('an aborted start leaves nothing behind', async (t) => {
   const before = familyOf(process.pid).length
-  await t.rejects(createCluster({ ...small, signal: AbortSignal.abort() }), { code: 'Aborted' }, 'before it begins')
+  await t.rejects(createCluster({ ...small, signal: AbortSignal.abort() }), { code: 'Aborted' }, 'aborted before the start')
   for (const step of ['directory', 'certificates', 'actors', 'api'] as const) {
     const abort = new AbortController()
     const reason = new Error('enough')
     const starting = createCluster({ nodes: 1, signal: abort.signal }, (progress) => {
       if (progress.step === step) abort.abort(reason)
     })
-    await t.rejects(starting, { code: 'Aborted', cause: reason }, `at its ${step}`)
+    await t.rejects(starting, { code: 'Aborted', cause: reason }, `aborted at the step "${step}"`)
     t.same(left(), [], 'no directory is left')
     t.equal(familyOf(process.pid).length, before, 'no process is left')
   }
   const abort = new AbortController()
   const starting = createCluster({ nodes: 1, signal: abort.signal })
   setImmediate(() => abort.abort())
-  t.equal(await codeOf(starting), 'Aborted', 'while its directory is made')
+  t.equal(await codeOf(starting), 'Aborted', 'aborted while the directory is being created')
   t.same(left(), [])
 
   const running = new AbortController()
   const cluster = await createCluster({ ...small, signal: running.signal })
   running.abort()
   await until('it has stopped', () => cluster.state === 'stopped')
-  t.same(left(), [], 'a signal also ends one that runs')
+  t.same(left(), [], 'the signal also stops a running cluster')
 })
 
-t.test('a directory outlives its cluster', async (t) => {
+t.test('a given data directory is kept after the cluster stops', async (t) => {
   const dataDir = join(home, 'kept')
   const kubeconfig = join(home, 'deep', 'kubeconfig')
   let address = ''
@@ -182,7 +182,7 @@ t.test('a directory outlives its cluster', async (t) => {
     t.equal((await api.request('POST', '/api/v1/namespaces/default/configmaps', { metadata: { name: 'kept' } })).status, 201)
     api.close()
   }
-  t.notOk(existsSync(join(dataDir, 'lock')), 'await using has stopped it')
+  t.notOk(existsSync(join(dataDir, 'lock')), 'await using stopped the cluster')
   const again = await startCluster(t, { ...small, dataDir })
   t.equal(again.server, address, 'the port is kept')
   const api = apiOf(again.kubeconfig)
@@ -190,7 +190,7 @@ t.test('a directory outlives its cluster', async (t) => {
   api.close()
 })
 
-t.test('CommonJS', async (t) => {
+t.test('the package can be loaded with require()', async (t) => {
   const required = createRequire(import.meta.url)('troupe') as Record<string, unknown>
   t.equal(required['createCluster'], createCluster)
   t.equal(required['CodedError'], CodedError)

@@ -1,14 +1,14 @@
-/** Where actors run, and which spare threads a cluster keeps. */
+/** Tests the placement of actors on threads, and the spare threads that a cluster keeps. */
 import { isIPv4 } from 'node:net'
 import t from 'tap'
-import { resolveOptions } from '../../src/cluster/options.js'
-import { sparesOf, withPlacement } from '../../src/cluster/placement.js'
-import { topology } from '../../src/cluster/topology.js'
+import { resolveOptions } from '../../src/cluster/config/options.js'
+import { sparesOf, withPlacement } from '../../src/cluster/topology/placement.js'
+import { topology } from '../../src/cluster/topology/topology.js'
 import { tree, worker } from '../kernel/stages.js'
 
 const actors = (...entries: string[]) => tree(entries.map((entry, i) => worker(`${entry}-${i}`, {}, { entry })))
 
-t.test('one that knows the controllers, unless a number is asked for of each role', async (t) => {
+t.test('there is one spare thread for controllers by default, or the requested number for each role', async (t) => {
   const whole = actors('apiserver', 'controller', 'controller')
   t.same(sparesOf(whole), { controller: 1 })
   t.same(sparesOf(whole, 2), { apiserver: 2, controller: 2 })

@@ -1,9 +1,11 @@
-/** A cluster that is worn down says so and comes back; one whose actors have processes of their own bears the same faults. */
+/** Tests that a cluster reports the degraded state and recovers from it, and that faults also work on actors in child processes. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { type ClusterStatus, sendCommand, serveCommands } from '../../src/cli/command-socket.js'
+import { send } from '../../src/cli/socket/client.js'
+import { serveCommands } from '../../src/cli/socket/server.js'
+import type { ClusterStatus } from '../../src/cli/socket/status.js'
 import type { ClusterEvent } from '../../src/index.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
 
@@ -11,7 +13,7 @@ t.setTimeout(280_000)
 
 const configMaps = '/api/v1/namespaces/default/configmaps'
 
-t.test('a cluster is degraded while an actor has failed too often, says so, and comes back', async (t) => {
+t.test('a cluster reports that it is degraded after an actor fails too often, and recovers', async (t) => {
   const cluster = await startCluster(t, { nodes: 1, replicas: 1, runtime: 'sim' })
   const directory = await mkdtemp(join(tmpdir(), 'troupe-degraded-'))
   t.teardown(() => rm(directory, { recursive: true, force: true }))
@@ -19,7 +21,7 @@ t.test('a cluster is degraded while an actor has failed too often, says so, and 
   const commands = await serveCommands(socket, cluster, Date.now(), () => {})
   t.teardown(() => commands.close())
   // What `troupe status --json` prints.
-  const status = () => sendCommand<ClusterStatus>(socket, 'GET', '/status')
+  const status = () => send(socket, 'GET /status').json<ClusterStatus>()
   t.match(await status(), { state: 'running' })
 
   const events: ClusterEvent[] = []
@@ -27,7 +29,7 @@ t.test('a cluster is degraded while an actor has failed too often, says so, and 
   const watching = (async () => {
     for await (const event of cluster.events) {
       events.push(event)
-      // Whoever of the control plane begins to live is killed, until their supervisor has had enough of one.
+      // Kill every controller as it starts, until the supervisor marks one as degraded.
       if (event.type === 'degraded') wearing = false
       else if (wearing && event.type === 'starting' && event.name.endsWith('-controller')) cluster.kill(event.name).catch(() => {})
       if (event.type === 'recovered') return event.name
@@ -40,19 +42,19 @@ t.test('a cluster is degraded while an actor has failed too often, says so, and 
   t.equal(cluster.state, 'degraded')
   t.match(await status(), { state: 'degraded' })
   const shown = (await cluster.actors()).find(({ name }) => name === victim)
-  t.ok(shown?.degraded && shown.degraded.reason !== '', 'why and since when is shown')
+  t.ok(shown?.degraded && shown.degraded.reason !== '', "the actor's status shows why it is degraded")
   const api = apiOf(cluster.kubeconfig)
   t.teardown(async () => api.close())
-  t.match(await api.request('POST', configMaps, { metadata: { name: 'meanwhile' } }), { status: 201 }, 'what still runs goes on')
+  t.match(await api.request('POST', configMaps, { metadata: { name: 'meanwhile' } }), { status: 201 }, 'the other actors keep working')
 
   await cluster.restart(victim)
-  t.equal(await watching, victim, 'it has recovered')
+  t.equal(await watching, victim, 'the actor recovers')
   await until('the cluster is whole', () => cluster.state === 'running')
   t.match(await status(), { state: 'running' })
   await until('all run', async () => (await cluster.actors()).every(({ state }) => state === 'running'))
 })
 
-t.test('actors in processes of their own bear the same faults', async (t) => {
+t.test('actors in child processes support the same faults as actors on threads', async (t) => {
   const cluster = await startCluster(t, { nodes: 1, runtime: 'sim', processes: ['store-3', 'job-controller'] })
   const api = apiOf(cluster.kubeconfig)
   t.teardown(async () => api.close())
@@ -89,12 +91,12 @@ t.test('actors in processes of their own bear the same faults', async (t) => {
       await until('a write is acknowledged meanwhile', write)
       await write()
       const hits = await cluster.chaos.heal(id)
-      // Who is paused counts nothing.
+      // A paused actor counts no hits.
       return hits > 0 || fault.type === 'pause'
     })
   }
   const { body } = await api.request('GET', configMaps)
-  t.ok((body.items as unknown[]).length > lasting.length, 'all is there')
+  t.ok((body.items as unknown[]).length > lasting.length, 'the writes are stored')
   const before = (await actor('store-3'))?.incarnation ?? 0
   await cluster.kill('store-3')
   await until('it runs again', async () => {

@@ -1,4 +1,4 @@
-/** A cluster that serves API versions which are off by default, as real kubectl sees it. */
+/** Uses real kubectl to test a cluster that serves API versions that are off by default. */
 import t from 'tap'
 import { startCluster } from '../support/cluster.js'
 import { noKubectl, shellFor } from '../support/kubectl.js'
@@ -15,7 +15,7 @@ t.test('kubectl finds the versions that --runtime-config turns on, and reads the
   const { ok } = shellFor(cluster.kubeconfigPath)
   const versions = (await ok('api-versions')).split('\n')
   t.ok(versions.includes('resource.k8s.io/v1beta1') && versions.includes('storage.k8s.io/v1beta1'))
-  t.notOk(versions.includes('networking.k8s.io/v1beta1'), 'one that nobody asked for')
+  t.notOk(versions.includes('networking.k8s.io/v1beta1'), 'a version that was not enabled is not served')
   t.match(await ok('get apiservice v1beta1.resource.k8s.io'), /Local +True/)
   t.match(await ok('explain resourceclaims.spec.devices.requests --api-version=resource.k8s.io/v1beta1'), /deviceClassName/)
   const claim = {

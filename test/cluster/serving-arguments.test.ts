@@ -1,11 +1,11 @@
-/** How kube-apiserver's flags have it served: by TLS, to browsers, and on which connections. */
+/** Tests kube-apiserver's serving flags: TLS, CORS, graceful shutdown and GOAWAY. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect as connectHttp2 } from 'node:http2'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
 import t from 'tap'
-import { createPki } from '../../src/cluster/drivers/pki.js'
+import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { httpListener } from '../../src/http/drivers/http.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
 import { watchTimers } from '../support/long-timers.js'
@@ -19,7 +19,7 @@ function file(name: string, text: string): string {
   return join(directory, name)
 }
 
-t.test('a server speaks the ciphers, shows the certificates and lets in the pages that it is told', async (t) => {
+t.test('the API server uses the configured ciphers, SNI certificates and CORS origins', async (t) => {
   const [named, own] = ['other.example', '*.wild.example'].map((name) =>
     createPki({ clusterName: name, dnsNames: [name], ipAddresses: [] }),
   )
@@ -55,10 +55,10 @@ t.test('a server speaks the ciphers, shows the certificates and lets in the page
     headers: { 'access-control-allow-credentials': 'true', 'strict-transport-security': 'max-age=60; includeSubDomains' },
   })
   const foreign = await api.request('GET', '/api', undefined, { origin: 'https://page.example.com' })
-  t.notOk(foreign.headers['access-control-allow-origin'], 'the end of the name is part of it')
+  t.notOk(foreign.headers['access-control-allow-origin'], 'an origin that only starts with the allowed name is not allowed')
 
   const { hostname, port } = new URL(cluster.server)
-  /** The cipher that is agreed on, and whom the certificate is for. */
+  /** Connects and returns the negotiated cipher and the certificate's subject alternative names. */
   const greet = (options: object): Promise<{ readonly cipher: string; readonly names: string }> =>
     new Promise((resolve, reject) => {
       const socket = connect({ host: hostname, port: Number(port), rejectUnauthorized: false, ...options }, () => {
@@ -70,8 +70,8 @@ t.test('a server speaks the ciphers, shows the certificates and lets in the page
   const maxVersion = 'TLSv1.2'
   t.match((await greet({ maxVersion })).cipher, /-AES128-GCM-SHA256$/)
   await t.rejects(greet({ maxVersion, ciphers: 'ECDHE-ECDSA-AES256-GCM-SHA384:ECDHE-RSA-AES256-GCM-SHA384' }))
-  t.match((await greet({ servername: 'said.example' })).names, /other\.example/, 'the names that are said count')
-  t.match((await greet({ servername: 'x.wild.example' })).names, /\*\.wild\.example/, 'or those of the certificate')
+  t.match((await greet({ servername: 'said.example' })).names, /other\.example/, 'the names given in the flag select the certificate')
+  t.match((await greet({ servername: 'x.wild.example' })).names, /\*\.wild\.example/, "without them, the certificate's own names select it")
   t.notMatch((await greet({ servername: 'other.example' })).names, /other\.example/)
 
   const account = '/api/v1/namespaces/default/serviceaccounts'
@@ -81,7 +81,7 @@ t.test('a server speaks the ciphers, shows the certificates and lets in the page
   t.match(token.headers['warning'], /requested expiration of 7200 seconds shortened to 3600 seconds/)
 })
 
-t.test('a cluster that is stopped says so for as long as it is told to, and serves on', async (t) => {
+t.test('during --shutdown-delay-duration, /readyz fails and requests are still served', async (t) => {
   const cluster = await startCluster(t, {
     nodes: 0,
     replicas: 1,
@@ -102,7 +102,7 @@ t.test('a cluster that is stopped says so for as long as it is told to, and serv
   await t.rejects(api.request('GET', '/livez'))
 })
 
-t.test('a connection that is dismissed finishes what it has and takes no more', async (t) => {
+t.test('a connection that gets GOAWAY completes its current request', async (t) => {
   const pki = createPki({ clusterName: 'x', dnsNames: [], ipAddresses: ['127.0.0.1'] })
   const listening = await httpListener.listen({
     host: '127.0.0.1',
@@ -110,7 +110,7 @@ t.test('a connection that is dismissed finishes what it has and takes no more', 
     certificate: pki.serverCertificate,
     key: pki.serverKey,
     clientCa: pki.caCertificate,
-    dismisses: () => true,
+    shouldGoAway: () => true,
     serve: async () => ({ type: 'whole', status: 200, headers: {}, body: 'whole' }),
   })
   t.teardown(() => listening.close(0))
@@ -120,5 +120,5 @@ t.test('a connection that is dismissed finishes what it has and takes no more', 
   let text = ''
   for await (const chunk of stream) text += chunk
   t.equal(text, 'whole')
-  t.equal(await goodbye, 0, 'no error')
+  t.equal(await goodbye, 0, 'the GOAWAY code is NO_ERROR')
 })

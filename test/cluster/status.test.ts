@@ -8,8 +8,8 @@ import t from 'tap'
 import { internals } from '../../src/cluster/cluster.js'
 import { actorProblems } from '../../src/cluster/status/actors.js'
 import { certificateProblems } from '../../src/cluster/status/drivers/host.js'
+import { joinCluster } from '../../src/entry/join.js'
 import { createStore } from '../../src/index.js'
-import { joinCluster } from '../../src/join/drivers/join.js'
 import { startCluster, until } from '../support/cluster.js'
 import { expectCrash } from '../support/crashes.js'
 import { enterOwnNetwork } from '../support/own-network.js'
@@ -146,7 +146,7 @@ t.test('a joined node without its API server, access or Node', async (t) => {
 
   await first.stop()
   await reports(t, node, /^api: No response from .*:6443 or .*:6444: .*ECONNREFUSED/)
-  const { serverCertificate: cert, serverKey: key } = internals.get(first).surroundings.pki
+  const { serverCertificate: cert, serverKey: key } = internals.get(first).environment.pki
   const refusing = createServer({ cert, key }, (_, response) => response.writeHead(401, { connection: 'close' }).end('Unauthorized'))
   refusing.listen(6443, '127.0.0.1')
   await reports(t, node, /^api: https:\/\/127.0.0.1:6443 refuses this node's requests with status 401/).finally(() => refusing.close())
@@ -198,7 +198,7 @@ t.test('a crash loop, a degraded supervisor and expired certificates', async (t)
   t.match(actorProblems([], { ...tree, children }, [], 0), [{ actor: 'nodes', message: /failed too often.*: boom/ }])
 
   const cluster = await startCluster(t, { runtime: 'sim', nodes: 0, replicas: 1 })
-  const certificates = { test: internals.get(cluster).surroundings.pki.serverCertificate }
+  const certificates = { test: internals.get(cluster).environment.pki.serverCertificate }
   t.match(certificateProblems(certificates, Date.parse('2200-01-01'), 'Renew it'), [{ message: /test certificate expired at .*Renew it/ }])
   t.match(certificateProblems(certificates, 0, ''), [{ message: /is not valid until/ }])
 })

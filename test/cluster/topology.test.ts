@@ -1,11 +1,11 @@
-/** The tree of a cluster from its settings: what is decided there reaches the actors in words that they read. */
+/** Tests that topology() turns the cluster's settings into the right configuration for each actor. */
 import t from 'tap'
-import { componentSettings } from '../../src/cluster/arguments/settings.js'
+import { type ComponentSettings, resolveOptions, withComponents, withLoopbackShare } from '../../src/cluster/config/options.js'
+import { componentSettings } from '../../src/cluster/config/settings.js'
 import { probePorts } from '../../src/cluster/drivers/port.js'
-import { nameServerOf } from '../../src/cluster/name-server.js'
-import { type ComponentSettings, resolveOptions, withComponents, withLoopbackShare } from '../../src/cluster/options.js'
-import type { Pki } from '../../src/cluster/pki.js'
-import { topology, urlsOf } from '../../src/cluster/topology.js'
+import type { Pki } from '../../src/cluster/pki/pki.js'
+import { nameServerOf } from '../../src/cluster/topology/name-server.js'
+import { topology, urlsOf } from '../../src/cluster/topology/topology.js'
 import type { ChildSpec, WorkerSpec } from '../../src/kernel/supervision/child-spec.js'
 import { replicaSettings, type StoreReplicaConfig } from '../../src/store/config.js'
 
@@ -26,7 +26,7 @@ const replicas = (raftProfile: 'default' | 'fast'): StoreReplicaConfig[] =>
     .filter(({ start }) => start.role === 'store-replica')
     .map(({ start }) => start.config as StoreReplicaConfig)
 
-t.test('ports are found one behind the other, or wherever they are free, and never twice', async (t) => {
+t.test('probePorts() returns distinct ports, and urlsOf() formats their URLs', async (t) => {
   const [free = 0, ...more] = await probePorts('127.0.0.1', 0, 4)
   t.equal(new Set([free, ...more]).size, 4)
   t.same(urlsOf('0.0.0.0', [6443, 6444]), ['https://127.0.0.1:6443', 'https://127.0.0.1:6444'])
@@ -34,7 +34,7 @@ t.test('ports are found one behind the other, or wherever they are free, and nev
   t.same(await probePorts('127.0.0.1', free, 0), [])
 })
 
-t.test('every API server has a port of its own', async (t) => {
+t.test('every API server has its own port', async (t) => {
   const around = { directory: '/d', pki, port: 6443, morePorts: [6444, 6445], runtimeSocket: '' }
   const servers = workers(topology(resolveOptions({ apiServers: 3, runtime: 'sim' }), around)).filter(
     ({ start }) => start.role === 'apiserver',
@@ -49,7 +49,7 @@ t.test('every API server has a port of its own', async (t) => {
   )
 })
 
-t.test('where Pods have a network there is a DNS, and who needs it is told', async (t) => {
+t.test('a cluster with a Pod network runs DNS and configures the API server and kubelets for it', async (t) => {
   const settings = withLoopbackShare(resolveOptions({ nodes: 2 }), 130)
   const at = nameServerOf(settings)
   t.same(at, { service: '127.3.0.10', ip: '127.130.0.10', port: 10_053 })
@@ -64,7 +64,7 @@ t.test('where Pods have a network there is a DNS, and who needs it is told', asy
   t.match(served['apiserver'], { nameServer: { ip: '127.130.0.10', port: 10_053 } })
   t.match(served['kubelet-node-2'], { clusterDns: '127.3.0.10', nameServer: '127.130.0.10:10053' })
   const unserved = told(false)['kubelet-node-1']
-  t.notOk('clusterDns' in (unserved ?? {}), 'nobody is sent to a port that cannot be had')
+  t.notOk('clusterDns' in (unserved ?? {}), 'clusterDns is not set if the DNS port cannot be served')
   t.match(unserved, { nameServer: '127.130.0.10:10053' })
   const around = { read: () => '', simulated: false, controllers: [] }
   const own = told(true, componentSettings({ kubelet: { 'cluster-dns': '127.0.0.9', 'cluster-domain': 'my.zone' } }, around))
@@ -74,7 +74,7 @@ t.test('where Pods have a network there is a DNS, and who needs it is told', asy
   for (const none of [off, resolveOptions({ nodes: 0 }), resolveOptions({ runtime: 'sim' })]) t.equal(nameServerOf(none), undefined)
 })
 
-t.test("a profile of Raft decides the replicas' ticks", async (t) => {
+t.test("raftProfile sets the replicas' tick interval", async (t) => {
   for (const [profile, tickMs] of [
     ['default', 50],
     ['fast', 10],

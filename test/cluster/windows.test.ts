@@ -26,5 +26,6 @@ for (const flags of ['--runtime=sim --nodes=1', '--nodes=0'])
 
 t.test('what needs Unix is refused with an alternative', async (t) => {
   t.match(await troupe(['up', '--ephemeral'], env), { code: 5, stderr: /on Windows. Use the sim runtime/ })
+  t.match(await troupe(['up', '--ephemeral', '--runtime=oci'], env), { code: 5, stderr: /troupe up --in docker/ })
   t.match(await troupe(['envtest'], env), { code: 2, stderr: /WSL 2/ })
 })

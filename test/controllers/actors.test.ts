@@ -1,23 +1,24 @@
 /**
- * Controllers as actors on the simulated stage: requests are messages, the API server and the controllers are killed
- * while they work, and everything comes right all the same, the same way for the same seed.
+ * Runs controllers as actors in the simulator, with requests as messages. The API server and the controllers are killed mid-work, and the
+ * cluster must still converge, identically for the same seed.
  */
 import t from 'tap'
 import type { ApiServerProtocol } from '../../src/apiserver/protocol.js'
 import { createRandom } from '../../src/base/random.js'
 import { controllerActor } from '../../src/controllers/actor.js'
-import { type ControllerName, controllerNames, loadController } from '../../src/controllers/catalog.js'
+import { type ControllerName, controllerNames } from '../../src/controllers/catalog.js'
+import { loadController } from '../../src/controllers/loader.js'
 import type { Behaviour } from '../../src/kernel/behaviour.js'
 import type { StartSpec } from '../../src/kernel/host.js'
 import { createSupervisor } from '../../src/kernel/supervision/supervisor.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { type Casting, createSimHost } from '../../src/sim/host.js'
+import { type ActorBinding, createSimHost } from '../../src/sim/host.js'
 import { createWire } from '../../src/sim/link.js'
 import { createTimeline, type Timeline } from '../../src/sim/timeline.js'
 import { readyPod, writePod } from '../support/controller-world.js'
 import { createMemoryApi, type Loose, type MemoryApi } from '../support/memory-api.js'
 
-/** The API in memory as an actor; what it stores outlives it, as a store would. */
+/** The in-memory API as an actor. Its data survives a restart, as the store's would. */
 const apiActor: Behaviour<ApiServerProtocol, unknown, MemoryApi> = {
   role: 'apiserver',
   init: (_context, _config, api) => ({
@@ -35,12 +36,12 @@ const apiActor: Behaviour<ApiServerProtocol, unknown, MemoryApi> = {
 
 const names: readonly ControllerName[] = ['deployment-controller', 'replicaset-controller', 'garbage-collector-controller']
 
-function stage(timeline: Timeline, api: MemoryApi) {
+function createTree(timeline: Timeline, api: MemoryApi) {
   const host = createSimHost({
     timeline,
     wire: createWire(timeline),
-    cast: ({ role }: StartSpec) =>
-      (role === 'apiserver' ? { behaviour: apiActor, ports: api } : { behaviour: controllerActor, ports: {} }) as unknown as Casting,
+    bind: ({ role }: StartSpec) =>
+      (role === 'apiserver' ? { behaviour: apiActor, ports: api } : { behaviour: controllerActor, ports: {} }) as unknown as ActorBinding,
   })
   const child = (role: string, name: string, config: unknown) => ({
     type: 'worker' as const,
@@ -92,7 +93,7 @@ function nodes(timeline: Timeline, api: MemoryApi): void {
   })
 }
 
-async function run(seed: string, kills: number): Promise<{ came: boolean; excess: number; hash: string; kinds: string }> {
+async function run(seed: string, kills: number): Promise<{ converged: boolean; excess: number; hash: string; replicaCounts: string }> {
   const timeline = createTimeline({ seed, turn: nextTurn })
   const api = createMemoryApi({ clock: timeline.clock, random: timeline.random.fork('api') })
   const verbs = ['delete', 'list', 'watch']
@@ -104,7 +105,7 @@ async function run(seed: string, kills: number): Promise<{ came: boolean; excess
   api.extra.set('GET /api', () => group('', [served('pods', 'Pod')]))
   api.extra.set('GET /apis', () => group('apps', [served('deployments', 'Deployment'), served('replicasets', 'ReplicaSet')]))
   nodes(timeline, api)
-  // A Deployment counts sizes, not pods: a ReplicaSet may be slow to shrink. But none ever has more than it was told to.
+  // A ReplicaSet may be slow to shrink, so compare its pods with the largest size that it ever had.
   const sizes = new Map<string, number>()
   let excess = 0
   api.onChange(({ collection, object }) => {
@@ -114,22 +115,22 @@ async function run(seed: string, kills: number): Promise<{ came: boolean; excess
     for (const [owner, size] of sizes)
       excess = Math.max(excess, live.filter(({ metadata }: Loose) => metadata.ownerReferences?.[0]?.uid === owner).length - size)
   })
-  const supervisor = stage(timeline, api)
-  const chance = timeline.random.fork('kills')
+  const supervisor = createTree(timeline, api)
+  const killRandom = timeline.random.fork('kills')
   const complete = (image: string) => () => {
     const pods = api.all('pods')
     return pods.length === 4 && pods.every(({ spec, status }: Loose) => spec.containers[0].image === image && status.phase === 'Running')
   }
   void supervisor.start()
   api.put('deployments.apps', deployment('v1'))
-  let came = await timeline.run(complete('v1'), { virtualMs: 60_000 })
+  let converged = await timeline.run(complete('v1'), { virtualMs: 60_000 })
   const current = api.get('deployments.apps', 'default/web')
   api.put('deployments.apps', { ...current, spec: deployment('v2').spec })
   for (let i = 0; i < kills; i++) {
-    await timeline.run(() => false, { virtualMs: chance.below(60) })
-    supervisor.incarnation(chance.pick(['apiserver', ...names]))?.kill('killed', 'test')
+    await timeline.run(() => false, { virtualMs: killRandom.below(60) })
+    supervisor.incarnation(killRandom.pick(['apiserver', ...names]))?.kill('killed', 'test')
   }
-  came &&= await timeline.run(complete('v2'), { virtualMs: 300_000 })
+  converged &&= await timeline.run(complete('v2'), { virtualMs: 300_000 })
   api.put('pods', {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -141,9 +142,9 @@ async function run(seed: string, kills: number): Promise<{ came: boolean; excess
     spec: { containers: [{ image: 'v2' }], nodeName: 'n1' },
     status: { phase: 'Running' },
   })
-  came &&= await timeline.run(() => !api.get('pods', 'default/stray'), { virtualMs: 60_000 })
+  converged &&= await timeline.run(() => !api.get('pods', 'default/stray'), { virtualMs: 60_000 })
   const hash = timeline.hash()
-  const kinds = api
+  const replicaCounts = api
     .all('replicasets.apps')
     .map(({ spec }: Loose) => spec.replicas)
     .sort()
@@ -154,20 +155,20 @@ async function run(seed: string, kills: number): Promise<{ came: boolean; excess
     stopped = true
   })
   await timeline.run(() => stopped, { virtualMs: 20_000 })
-  return { came, excess, hash, kinds }
+  return { converged, excess, hash, replicaCounts }
 }
 
-t.test('a rollout survives the deaths of the API server and of its controllers', async (t) => {
+t.test('a rollout survives kills of the API server and the controllers', async (t) => {
   for (const name of controllerNames) await loadController(name)
   for (let seed = 0; seed < 6; seed++) {
-    const { came, excess, kinds } = await run(`kills ${seed}`, 8)
-    t.ok(came, `seed ${seed}: it came about`)
-    t.equal(excess, 0, `seed ${seed}: no ReplicaSet ever had a pod too many`)
-    t.equal(kinds, '0,4', `seed ${seed}: one ReplicaSet is at its size, the other at none`)
+    const { converged, excess, replicaCounts } = await run(`kills ${seed}`, 8)
+    t.ok(converged, `seed ${seed}: the rollout completed`)
+    t.equal(excess, 0, `seed ${seed}: no ReplicaSet ever had too many pods`)
+    t.equal(replicaCounts, '0,4', `seed ${seed}: the new ReplicaSet has all replicas and the old one none`)
   }
 })
 
-t.test('a seed decides the whole run', async (t) => {
+t.test('the seed determines the whole run', async (t) => {
   const [a, b, c] = [await run('same', 3), await run('same', 3), await run('other', 3)]
   t.equal(a.hash, b.hash)
   t.not(a.hash, c.hash)

@@ -1,4 +1,4 @@
-/** Certificates asked for: who approves, what is signed, and when requests go. */
+/** Approval, signing and cleanup of certificate requests. */
 import 'reflect-metadata'
 import { X509Certificate } from 'node:crypto'
 import {
@@ -11,7 +11,7 @@ import {
 } from '@peculiar/x509'
 import t from 'tap'
 import { certificateRequestOf } from '../../src/api/meta/certificate-request.js'
-import { createPki } from '../../src/cluster/drivers/pki.js'
+import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { certificateApprovingController } from '../../src/controllers/certificatesigningrequest-approving/controller.js'
 import { certificateCleanerController } from '../../src/controllers/certificatesigningrequest-cleaner/controller.js'
 import { authorityOf, issue } from '../../src/controllers/certificatesigningrequest-signing/certificate.js'
@@ -35,7 +35,7 @@ const csr = (name: string, spec: Loose): Loose => ({
   spec,
 })
 
-t.test('approved requests are signed by what their signer allows', async (t) => {
+t.test('an approved request is signed only if it is valid for its signer', async (t) => {
   const world = createWorld('signing')
   world.start(certificateSigningController, { settings: { signing }, ports: { crypto: async () => controllerCrypto } })
   const sign = async (name: string, spec: Loose): Promise<Loose> => {
@@ -51,10 +51,10 @@ t.test('approved requests are signed by what their signer allows', async (t) => 
   const pem = atob((await sign('jane', spec)).certificate)
   const certificate = new X509Certificate(pem)
   const ca = new X509Certificate(pki.caCertificate)
-  t.ok(certificate.verify(ca.publicKey) && certificate.checkIssued(ca), 'by the CA')
+  t.ok(certificate.verify(ca.publicKey) && certificate.checkIssued(ca), 'issued by the CA')
   t.notOk(certificate.ca)
   t.equal(certificate.subject, 'CN=jane\nO=dev\nO=ops')
-  t.equal(Date.parse(certificate.validTo) - Date.parse(certificate.validFrom), 3_900_000, 'an hour, and five minutes before')
+  t.equal(Date.parse(certificate.validTo) - Date.parse(certificate.validFrom), 3_900_000, 'one hour, backdated by five minutes')
   const parsed = new Parsed(pem)
   t.same(parsed.getExtension(ExtendedKeyUsageExtension)?.usages, [ExtendedKeyUsage.clientAuth])
   t.equal(parsed.getExtension(KeyUsagesExtension)?.usages, KeyUsageFlags.digitalSignature | KeyUsageFlags.keyEncipherment)
@@ -67,21 +67,21 @@ t.test('approved requests are signed by what their signer allows', async (t) => 
   ])
   const served = { request: serving.request, signerName: 'kubernetes.io/kubelet-serving', usages: ['server auth', 'digital signature'] }
   const node = new X509Certificate(atob((await sign('serving', served)).certificate))
-  t.ok(node.checkHost('n1') && node.checkIP('10.0.0.1'), 'names are taken over')
+  t.ok(node.checkHost('n1') && node.checkIP('10.0.0.1'), 'the alternative names are copied')
 
-  const refusals: [string, Loose, string][] = [
+  const invalid: [string, Loose, string][] = [
     ['usage', { ...spec, usages: ['server auth'] }, 'invalid usage for client certificate: server auth'],
     ['no-usage', { ...spec, usages: ['digital signature'] }, 'missing required usage for client certificate: client auth'],
     ['no-node', { ...spec, signerName: 'kubernetes.io/kube-apiserver-client-kubelet' }, 'subject organization is not system:nodes'],
     ['names', { ...served, signerName: 'kubernetes.io/kube-apiserver-client-kubelet' }, 'DNS subjectAltNames are not allowed'],
   ]
-  for (const [name, one, message] of refusals) {
+  for (const [name, one, message] of invalid) {
     const { conditions, certificate: none } = await sign(name, one)
     t.match(conditions[1], { type: 'Failed', status: 'True', reason: 'SignerValidationFailure', message }, name)
     t.equal(none, undefined)
   }
 
-  // One that somebody changed under way, and a signer that is not ours.
+  // A tampered request, and a request for an external signer.
   const lines = atob(jane.request).trim().split('\n')
   const der = Buffer.from(lines.slice(1, -1).join(''), 'base64')
   const inSignature = der.length - 10
@@ -94,17 +94,17 @@ t.test('approved requests are signed by what their signer allows', async (t) => 
     world.api.put(collection, csr(name, one))
     world.api.putStatus(collection, { ...world.api.get(collection, name), status: approved })
     await world.run(1000)
-    t.same(world.api.get(collection, name)?.status, approved, `${name}: left alone`)
+    t.same(world.api.get(collection, name)?.status, approved, `${name}: unchanged`)
   }
   world.stop()
 })
 
-t.test('kubelets are let in when they may ask', async (t) => {
+t.test("a kubelet's request is approved if RBAC allows it", async (t) => {
   const world = createWorld('approving')
-  const asked: string[] = []
+  const reviewed: string[] = []
   world.api.extra.set('POST /apis/authorization.k8s.io/v1/subjectaccessreviews', ({ body }) => {
     const { user, resourceAttributes } = JSON.parse(new TextDecoder().decode(body)).spec
-    asked.push(`${user} ${resourceAttributes.subresource}`)
+    reviewed.push(`${user} ${resourceAttributes.subresource}`)
     return {
       status: { allowed: user === 'system:node:n1' ? resourceAttributes.subresource === 'selfnodeclient' : user === 'bootstrapper' },
     }
@@ -119,15 +119,15 @@ t.test('kubelets are let in when they may ask', async (t) => {
   ] as const)
     world.api.put(collection, csr(name, { ...spec, username }))
   await world.run(1000)
-  const verdict = (name: string) => world.api.get(collection, name)?.status?.conditions?.[0]
-  t.match(verdict('own'), { type: 'Approved', status: 'True', reason: 'AutoApproved', message: /^Auto approving self kubelet client/ })
-  t.match(verdict('first'), { type: 'Approved', message: /^Auto approving kubelet client/ })
-  t.equal(verdict('other'), undefined)
-  t.same(asked.sort(), ['bootstrapper nodeclient', 'eve nodeclient', 'system:node:n1 selfnodeclient'])
+  const condition = (name: string) => world.api.get(collection, name)?.status?.conditions?.[0]
+  t.match(condition('own'), { type: 'Approved', status: 'True', reason: 'AutoApproved', message: /^Auto approving self kubelet client/ })
+  t.match(condition('first'), { type: 'Approved', message: /^Auto approving kubelet client/ })
+  t.equal(condition('other'), undefined)
+  t.same(reviewed.sort(), ['bootstrapper nodeclient', 'eve nodeclient', 'system:node:n1 selfnodeclient'])
   world.stop()
 })
 
-t.test('requests go when nobody needs them', async (t) => {
+t.test('old requests are deleted', async (t) => {
   const world = createWorld('cleaning')
   world.start(certificateCleanerController)
   const put = (name: string, status?: Loose) => {
@@ -142,13 +142,13 @@ t.test('requests go when nobody needs them', async (t) => {
   await world.run(3_590_000)
   t.same(left(), ['waiting', 'approved', 'denied', 'signed'])
   await world.run(60_000)
-  t.same(left(), ['waiting', 'approved'], 'an hour after the verdict')
+  t.same(left(), ['waiting', 'approved'], 'issued and denied requests expire after an hour')
   await world.run(24 * 3_600_000)
-  t.same(left(), [], 'a day without one')
+  t.same(left(), [], 'the others expire after a day')
   world.stop()
 })
 
-t.test('what Pods asked for goes after a quarter of an hour', async (t) => {
+t.test('PodCertificateRequests are deleted after 15 minutes', async (t) => {
   const world = createWorld('cleaning pods')
   world.start(podCertificateCleanerController)
   const requests = 'podcertificaterequests.certificates.k8s.io'

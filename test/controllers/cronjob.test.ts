@@ -1,18 +1,18 @@
-/** CronJobs and times to live: the schedule's arithmetic as tables, then what conformance does not ask of the controllers. */
+/** Tests schedule arithmetic, and the behaviour of the CronJob and TTL controllers that the workload tests do not cover. */
 import t from 'tap'
 import { parseSchedule } from '../../src/api/meta/cron.js'
 import type { CronJob } from '../../src/api/types/batch-v1.js'
 import { cronJobs, events, jobs } from '../../src/client/resources.js'
 import { formatTime } from '../../src/client/time.js'
-import { dueStart, nextStartMs } from '../../src/controllers/cronjob/due.js'
+import { mostRecentSchedule, nextStartMs } from '../../src/controllers/cronjob/schedule.js'
 import { zonedTime } from '../../src/controllers/cronjob/zoned-time.js'
 import { playWorkload } from '../support/workload-world.js'
 
 const namespace = 'default'
 const at = (text: string) => Date.parse(text)
 
-t.test('the next time of a schedule', async (t) => {
-  // The first lines are from robfig/cron's own table.
+t.test('computes the next time of a schedule', async (t) => {
+  // The first rows are from robfig/cron's test table.
   const table: [schedule: string, from: string, next: string | undefined, zone?: string][] = [
     ['0/15 * * * *', '2012-07-09T14:45:00Z', '2012-07-09T15:00:00Z'],
     ['20-35/15 * * * *', '2012-07-09T15:45:00Z', '2012-07-09T16:20:00Z'],
@@ -28,7 +28,7 @@ t.test('the next time of a schedule', async (t) => {
     ['0 9 * * *', '2026-07-01T00:00:00Z', '2026-07-01T07:00:00Z', 'Europe/Berlin'],
     ['0 9 * * *', '2026-01-01T00:00:00Z', '2026-01-01T08:00:00Z', 'Europe/Berlin'],
     ['TZ=Asia/Tokyo 0 9 * * *', '2026-01-01T00:00:00Z', '2026-01-02T00:00:00Z', 'Europe/Berlin'],
-    // 02:30 does not exist on 8 March in New York, and comes twice on 1 November.
+    // In New York, 02:30 does not exist on 8 March, and 01:30 occurs twice on 1 November.
     ['30 2 * * *', '2026-03-07T12:00:00Z', '2026-03-09T06:30:00Z', 'America/New_York'],
     ['30 1 * * *', '2026-11-01T05:30:00Z', '2026-11-01T06:30:00Z', 'America/New_York'],
     // There was no midnight in São Paulo on 4 November 2018.
@@ -42,7 +42,7 @@ t.test('the next time of a schedule', async (t) => {
   t.equal(zonedTime(at('2026-07-01T10:00:00Z'), 'America/St_Johns'), '2026-07-01T07:30:00-02:30')
 })
 
-t.test('which start is due', async (t) => {
+t.test('finds the most recent scheduled time', async (t) => {
   const cronJob = (last: string, more: Partial<CronJob['spec']> = {}): CronJob => ({
     apiVersion: 'batch/v1',
     kind: 'CronJob',
@@ -51,19 +51,23 @@ t.test('which start is due', async (t) => {
   })
   const schedule = parseSchedule('0 * * * *')
   const due = (one: CronJob, now: string) => {
-    const { at: time, isManyMissed } = dueStart(one, schedule, at(now))
+    const { at: time, isManyMissed } = mostRecentSchedule(one, schedule, at(now))
     return [time === undefined ? undefined : formatTime(time), isManyMissed]
   }
   t.same(due(cronJob('2026-01-01T10:10:00Z'), '2026-01-01T10:59:59Z'), [undefined, false])
   t.same(due(cronJob('2026-01-01T10:10:00Z'), '2026-01-01T11:00:00Z'), ['2026-01-01T11:00:00Z', false])
-  t.same(due(cronJob('2026-01-01T10:10:00Z'), '2026-01-01T15:30:00Z'), ['2026-01-01T15:00:00Z', false], 'the last of several')
-  t.same(due(cronJob('2026-01-01T10:10:00Z'), '2026-01-09T15:30:00Z'), ['2026-01-09T15:00:00Z', true], 'of too many')
+  t.same(
+    due(cronJob('2026-01-01T10:10:00Z'), '2026-01-01T15:30:00Z'),
+    ['2026-01-01T15:00:00Z', false],
+    'the latest of several missed times',
+  )
+  t.same(due(cronJob('2026-01-01T10:10:00Z'), '2026-01-09T15:30:00Z'), ['2026-01-09T15:00:00Z', true], 'too many missed times')
   t.same(due(cronJob('2026-01-01T10:10:00Z', { startingDeadlineSeconds: 60 }), '2026-01-01T15:30:00Z'), [undefined, false])
-  t.throws(() => dueStart(cronJob('2026-01-01T10:10:00Z'), parseSchedule('0 0 31 2 *'), at('2026-01-01T15:30:00Z')))
+  t.throws(() => mostRecentSchedule(cronJob('2026-01-01T10:10:00Z'), parseSchedule('0 0 31 2 *'), at('2026-01-01T15:30:00Z')))
   t.equal(nextStartMs(cronJob('2026-01-01T10:10:00Z'), schedule, at('2026-01-01T10:50:00Z')), 600_100)
 })
 
-t.test('finished Jobs are kept up to the limit, and those with a time to live until it is over', async (t) => {
+t.test('finished Jobs are kept up to the history limit, or until their TTL expires', async (t) => {
   const controllers = ['cronjob-controller', 'job-controller', 'ttl-after-finished-controller'] as const
   await playWorkload({ controllers, fate: () => 'succeeded' }, async ({ client, until, pause }) => {
     const spec = { template: { spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'i' }] } } }
@@ -91,8 +95,8 @@ t.test('finished Jobs are kept up to the limit, and those with a time to live un
     })
     const { status } = await client.get(cronJobs, 'c', { namespace })
     t.ok(status?.lastSuccessfulTime && status.lastScheduleTime)
-    const told = (await client.list(events, { namespace })).items.map(({ reason }) => reason)
-    for (const reason of ['SuccessfulCreate', 'SawCompletedJob', 'SuccessfulDelete']) t.ok(told.includes(reason), reason)
+    const reasons = (await client.list(events, { namespace })).items.map(({ reason }) => reason)
+    for (const reason of ['SuccessfulCreate', 'SawCompletedJob', 'SuccessfulDelete']) t.ok(reasons.includes(reason), reason)
     await client.patch(cronJobs, 'c', 'merge', { spec: { suspend: true } }, { namespace })
 
     await client.create(jobs, {
@@ -105,8 +109,12 @@ t.test('finished Jobs are kept up to the limit, and those with a time to live un
       ((await client.get(jobs, 'brief', { namespace })).status?.conditions ?? []).some(({ type }) => type === 'Complete')
     await until('it is complete', isComplete)
     await pause(50_000)
-    t.ok(await isComplete(), 'still there')
-    // Its pods go first, which is the garbage collector's to do: that it is on its way is enough.
-    await until('it goes', async () => (await client.get(jobs, 'brief', { namespace })).metadata.deletionTimestamp !== undefined, 20_000)
+    t.ok(await isComplete(), 'the Job exists before its TTL expires')
+    // Foreground deletion needs the garbage collector, which is not running, so only check the deletion timestamp.
+    await until(
+      'the Job is being deleted',
+      async () => (await client.get(jobs, 'brief', { namespace })).metadata.deletionTimestamp !== undefined,
+      20_000,
+    )
   })
 })

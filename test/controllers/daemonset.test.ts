@@ -1,9 +1,9 @@
-/** The DaemonSet controller beyond what conformance asks: which nodes admit its pods, and updates by surge and by hand. */
+/** Tests node eligibility, surge updates and OnDelete updates of DaemonSets, which the workload tests do not cover. */
 import t from 'tap'
 import type { DaemonSet } from '../../src/api/types/apps-v1.js'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import { controllerRevisions, daemonSets, pods } from '../../src/client/resources.js'
-import { mayRun, podFor } from '../../src/controllers/daemonset/placement.js'
+import { nodeShouldRunPod, podFor } from '../../src/controllers/daemonset/placement.js'
 import { playWorkload } from '../support/workload-world.js'
 
 const namespace = 'default'
@@ -19,7 +19,7 @@ const daemonSet = (spec: Partial<DaemonSet['spec']> = {}, podSpec: Partial<Pod['
   },
 })
 
-t.test('a node admits the pods that its taints and labels let in', async (t) => {
+t.test('taints and labels decide whether a daemon pod starts and stays on a node', async (t) => {
   const node = (key: string, effect: string): Node => ({
     apiVersion: 'v1',
     kind: 'Node',
@@ -39,12 +39,12 @@ t.test('a node admits the pods that its taints and labels let in', async (t) => 
     ],
     ['no new pods', daemonSet(), node('own', 'NoSchedule'), false, true],
     ['no pods at all', daemonSet(), node('own', 'NoExecute'), false, false],
-    ['rather not', daemonSet(), node('own', 'PreferNoSchedule'), true, true],
+    ['PreferNoSchedule', daemonSet(), node('own', 'PreferNoSchedule'), true, true],
     ['of another name', daemonSet({}, { nodeName: 'n2' }), node('own', 'PreferNoSchedule'), false, false],
     ['with the label', daemonSet({}, { nodeSelector: { disk: 'ssd' } }), node('own', 'PreferNoSchedule'), true, true],
     ['without the label', daemonSet({}, { nodeSelector: { disk: 'hdd' } }), node('own', 'PreferNoSchedule'), false, false],
   ]
-  for (const [what, set, one, start, stay] of table) t.same(mayRun(set, one), { start, stay }, what)
+  for (const [what, set, one, start, stay] of table) t.same(nodeShouldRunPod(set, one), { start, stay }, what)
   const preferred = [{ weight: 1, preference: {} }]
   const affinity = { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: preferred } }
   t.match(podFor(daemonSet({}, { affinity }), 'n1', 'h').spec?.affinity?.nodeAffinity, {
@@ -55,7 +55,7 @@ t.test('a node admits the pods that its taints and labels let in', async (t) => 
   })
 })
 
-t.test('with a surge the new pod runs before the old one goes', async (t) => {
+t.test('with maxSurge, the new pod is ready before the old one is deleted', async (t) => {
   await playWorkload({ controllers: ['daemonset-controller'], stepMs: 200 }, async ({ client, until }) => {
     const rollingUpdate = { maxSurge: 1, maxUnavailable: 0 }
     await client.create(daemonSets, daemonSet({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } }))
@@ -76,7 +76,7 @@ t.test('with a surge the new pod runs before the old one goes', async (t) => {
   })
 })
 
-t.test('OnDelete waits for the user; old revisions beyond the limit go', async (t) => {
+t.test('OnDelete waits for the user, and revisions beyond the limit are deleted', async (t) => {
   await playWorkload({ controllers: ['daemonset-controller'], nodes: ['n1'] }, async ({ client, until, pause }) => {
     await client.create(daemonSets, daemonSet({ updateStrategy: { type: 'OnDelete' }, revisionHistoryLimit: 0 }))
     const image = async () => {
@@ -88,7 +88,7 @@ t.test('OnDelete waits for the user; old revisions beyond the limit go', async (
     await client.patch(daemonSets, 'agent', 'strategic', { spec }, { namespace })
     await pause(5_000)
     t.equal(await image(), 'agent:1')
-    t.equal((await client.list(controllerRevisions, { namespace })).items.length, 2, 'a revision that a pod is of stays')
+    t.equal((await client.list(controllerRevisions, { namespace })).items.length, 2, 'a revision that a pod uses is kept')
     await client.delete(pods, (await client.list(pods, { namespace })).items[0]?.metadata.name ?? '', { namespace })
     await until('the new one runs', async () => (await image()) === 'agent:2')
     await until('one revision is left', async () => (await client.list(controllerRevisions, { namespace })).items.length === 1)

@@ -1,4 +1,4 @@
-/** The Deployment controller: its arithmetic as tables, single steps as plans, and whole rollouts with ReplicaSets. */
+/** Tests the Deployment controller's arithmetic, single plans, and whole rollouts with the ReplicaSet controller. */
 import t from 'tap'
 import type { Deployment, ReplicaSet } from '../../src/api/types/apps-v1.js'
 import { formatTime } from '../../src/client/time.js'
@@ -54,7 +54,7 @@ const rolling = (maxSurge: number | string, maxUnavailable: number | string) => 
   strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge, maxUnavailable } },
 })
 
-t.test('fenceposts: surge is rounded up, unavailable down, and never both 0', (t) => {
+t.test('maxSurge rounds up and maxUnavailable rounds down, and they are never both 0', (t) => {
   for (const [replicas, surge, unavailable, wantSurge, wantUnavailable] of [
     [10, '25%', '25%', 3, 2],
     [1, '25%', '25%', 1, 0],
@@ -73,7 +73,7 @@ t.test('fenceposts: surge is rounded up, unavailable down, and never both 0', (t
   t.end()
 })
 
-t.test('the new ReplicaSet grows as surge allows', (t) => {
+t.test('the new ReplicaSet scales up within maxSurge', (t) => {
   for (const [desired, surge, sizes, newSize, want] of [
     [10, 0, [10], 0, 0],
     [10, 2, [10], 0, 2],
@@ -88,7 +88,7 @@ t.test('the new ReplicaSet grows as surge allows', (t) => {
   t.end()
 })
 
-t.test('old ReplicaSets shrink as availability allows, unhealthy pods first', (t) => {
+t.test('old ReplicaSets scale down within maxUnavailable, unavailable pods first', (t) => {
   const down = (desired: number, unavailable: number, newSet: ReplicaSet | undefined, old: ReplicaSet[]) =>
     Object.fromEntries(
       scaleDownOld(deployment(desired, rolling(2, unavailable)), newSet, old).map(({ replicaSet, replicas }) => [
@@ -96,16 +96,16 @@ t.test('old ReplicaSets shrink as availability allows, unhealthy pods first', (t
         replicas,
       ]),
     )
-  t.strictSame(down(10, 0, set('new', 2, { available: 0 }), [set('a', 10)]), {}, 'nothing to spare')
+  t.strictSame(down(10, 0, set('new', 2, { available: 0 }), [set('a', 10)]), {}, 'no pod can be removed')
   t.strictSame(down(10, 2, set('new', 2, { available: 0 }), [set('a', 10)]), { a: 8 })
   t.strictSame(down(10, 0, set('new', 2), [set('a', 10)]), { a: 8 })
-  t.strictSame(down(10, 2, set('new', 0), [set('a', 10, { available: 8 })]), { a: 8 }, 'the two that are not available')
+  t.strictSame(down(10, 2, set('new', 0), [set('a', 10, { available: 8 })]), { a: 8 }, 'the two unavailable pods are removed')
   t.strictSame(down(10, 2, set('new', 0), [set('a', 5, { available: 0 }), set('b', 5)]), { a: 3 })
   t.strictSame(down(10, 2, set('new', 10), [set('a', 1), set('b', 2)]), { a: 0, b: 0 })
   t.end()
 })
 
-t.test('a change of scale in the middle of a rollout is shared out in proportion', (t) => {
+t.test('scaling during a rollout is proportional', (t) => {
   const scale = (desired: number, spec: Loose, sets: ReplicaSet[], status = {}) =>
     Object.fromEntries(
       scaleProportionally(deployment(desired, spec, { status }), sets).map(({ replicaSet, replicas }) => [
@@ -120,20 +120,20 @@ t.test('a change of scale in the middle of a rollout is shared out in proportion
   t.strictSame(
     scale(5, rolling(0, 1), [set('new', 5, { max: 10 }), set('old', 5, { max: 10, age: 9 })]),
     { new: 3, old: 2 },
-    "what rounding leaves over is the first one's",
+    'the first ReplicaSet takes the rounding remainder',
   )
   t.strictSame(scale(0, rolling(3, 2), [set('new', 5, { max: 13 }), set('old', 8, { max: 13 })]), { new: 0, old: 0 })
   t.strictSame(scale(20, rolling(0, 1), [set('a', 3, { max: 6 }), set('b', 2, { max: 6 }), set('c', 1, { max: 6 })]), { a: 10, b: 7, c: 3 })
   t.end()
 })
 
-t.test('the template decides which ReplicaSet is the new one; its hash is stable', (t) => {
+t.test('the template identifies the new ReplicaSet, and its hash is stable', (t) => {
   const key = templateKey(template('v1'))
   t.equal(templateKey({ ...template('v1'), metadata: { labels: { app: 'web', 'pod-template-hash': 'abc' } } }), key)
   t.equal(
     templateKey({ spec: { containers: [{ image: 'v1', name: 'c', env: [] }] }, metadata: { labels: { app: 'web' }, annotations: {} } }),
     key,
-    'order and emptiness do not count',
+    'key order and empty fields are ignored',
   )
   t.not(templateKey(template('v2')), key)
   t.match(templateHash(template('v1'), undefined), /^[bcdfghjklmnpqrstvwxz2456789]{5,10}$/)
@@ -142,7 +142,7 @@ t.test('the template decides which ReplicaSet is the new one; its hash is stable
 })
 
 const plan = (one: Deployment, replicaSets: ReplicaSet[], running: string[] = []) => {
-  const { actions, status, revision, againAfterMs } = planDeployment({
+  const { actions, status, revision, requeueAfterMs } = planDeployment({
     deployment: one,
     replicaSets,
     hasRunningPods: (uid) => running.includes(uid),
@@ -151,7 +151,7 @@ const plan = (one: Deployment, replicaSets: ReplicaSet[], running: string[] = []
   return {
     status,
     revision,
-    againAfterMs,
+    requeueAfterMs,
     did: actions.map(
       ({ type, replicaSet }) => `${type} ${type === 'create' ? 'new' : replicaSet.metadata.name} ${replicaSet.spec?.replicas}`,
     ),
@@ -159,7 +159,7 @@ const plan = (one: Deployment, replicaSets: ReplicaSet[], running: string[] = []
 }
 const progressing = ({ status }: { status: Loose }) => status.conditions?.find(({ type }: Loose) => type === 'Progressing')
 
-t.test('one step of a Deployment', (t) => {
+t.test('plans one step of a Deployment', (t) => {
   const first = plan(deployment(3), [])
   t.strictSame(first.did, ['create new 3'])
   t.equal(first.revision, '1')
@@ -167,38 +167,42 @@ t.test('one step of a Deployment', (t) => {
   t.strictSame(
     plan(deployment(10, { image: 'v2' }), [set('a', 10, { image: 'v1', revision: 1 })]).did,
     ['create new 3', 'update a 8'],
-    'surge, and what may be unavailable',
+    'uses both maxSurge and maxUnavailable',
   )
   const rollback = plan(deployment(4, { image: 'v1' }), [
     set('a', 0, { image: 'v1', revision: 1, age: 9 }),
     set('b', 4, { image: 'v2', revision: 2, desired: 4 }),
   ])
-  t.strictSame(rollback.did, ['update a 1'], 'an undo takes up the old ReplicaSet again')
+  t.strictSame(rollback.did, ['update a 1'], 'a rollback reuses the old ReplicaSet')
   t.equal(rollback.revision, '3')
   const adopted = plan(deployment(4, { image: 'v2' }), [set('a', 4, { image: 'v1', revision: '3546343826724305832' })])
   t.equal(adopted.revision, '3546343826724305833', 'a revision has 64 bits')
   const paused = plan(deployment(4, { image: 'v2', paused: true }), [set('a', 4, { image: 'v1', revision: 1, desired: 4, max: 5 })])
-  t.strictSame(paused.did, [], 'a paused Deployment rolls nothing out')
+  t.strictSame(paused.did, [], 'a paused Deployment does not roll out')
   t.match(progressing(paused), { status: 'Unknown', reason: 'DeploymentPaused', message: 'Deployment is paused' })
   t.strictSame(
     plan(deployment(6, { image: 'v2', paused: true }), [set('a', 4, { image: 'v1', desired: 4 })]).did,
     ['update a 6'],
-    'but scales',
+    'a paused Deployment still scales',
   )
   t.strictSame(plan(deployment(3, { image: 'v2', strategy: { type: 'Recreate' } }), [set('a', 3, { image: 'v1' })]).did, ['update a 0'])
   const emptied = { ...set('a', 0, { image: 'v1' }) }
-  t.strictSame(plan(deployment(3, { image: 'v2', strategy: { type: 'Recreate' } }), [emptied], ['a']).did, [], 'old pods still run')
+  t.strictSame(
+    plan(deployment(3, { image: 'v2', strategy: { type: 'Recreate' } }), [emptied], ['a']).did,
+    [],
+    'Recreate waits for the old pods',
+  )
   t.strictSame(plan(deployment(3, { image: 'v2', strategy: { type: 'Recreate' } }), [emptied]).did, ['create new 3'])
   t.strictSame(
     plan({ ...deployment(3, { image: 'v2' }), metadata: { ...deployment(3).metadata, deletionTimestamp: formatTime(now) } }, [set('a', 3)])
       .did,
     [],
-    'one that goes away is left alone',
+    'a terminating Deployment is not changed',
   )
   t.end()
 })
 
-t.test('history beyond the limit goes, the oldest revision first, once a rollout is complete', (t) => {
+t.test('after a rollout, the oldest revisions beyond the history limit are deleted', (t) => {
   const complete = { replicas: 2, updatedReplicas: 2, readyReplicas: 2, availableReplicas: 2, observedGeneration: 1 }
   const sets = [
     set('new', 2, { image: 'v1', revision: 5, desired: 2 }),
@@ -211,7 +215,7 @@ t.test('history beyond the limit goes, the oldest revision first, once a rollout
   t.end()
 })
 
-t.test('progress is complete, under way, or timed out', (t) => {
+t.test('the Progressing condition reports completion, progress and timeout', (t) => {
   const condition = (reason: string, agoS: number, status = 'True') => [
     {
       type: 'Progressing',
@@ -240,9 +244,9 @@ t.test('progress is complete, under way, or timed out', (t) => {
     reason: 'ProgressDeadlineExceeded',
     message: 'ReplicaSet "new" has timed out progressing.',
   })
-  t.equal(late.againAfterMs, undefined)
+  t.equal(late.requeueAfterMs, undefined)
   const waiting = at(1, { ...half, conditions: condition('ReplicaSetUpdated', 10) })
-  t.equal(waiting.againAfterMs, 591_000)
+  t.equal(waiting.requeueAfterMs, 591_000)
   t.equal(progressing(waiting).reason, 'ReplicaSetUpdated')
   t.end()
 })
@@ -270,7 +274,7 @@ const complete = (world: World, image: string, replicas: number) => () => {
 const change = (world: World, spec: Loose) =>
   world.api.put('deployments.apps', { ...current(world), spec: { ...current(world).spec, ...spec } })
 
-t.test('a rollout never has too few available pods nor too many in all, and can be undone', async (t) => {
+t.test('a rollout stays within maxSurge and maxUnavailable, and can be undone', async (t) => {
   for (let seed = 0; seed < 5; seed++) {
     const world = start(`roll ${seed}`)
     world.api.put('deployments.apps', deployment(8))
@@ -284,8 +288,8 @@ t.test('a rollout never has too few available pods nor too many in all, and can 
     })
     change(world, { template: template('v2') })
     await world.until(`v2 is out (seed ${seed})`, complete(world, 'v2', 8))
-    t.ok(fewest >= 6, `at least 6 were available: ${fewest} (seed ${seed})`)
-    t.ok(most <= 10, `at most 10 were there: ${most} (seed ${seed})`)
+    t.ok(fewest >= 6, `at least 6 pods were available: ${fewest} (seed ${seed})`)
+    t.ok(most <= 10, `at most 10 pods existed: ${most} (seed ${seed})`)
     change(world, { template: template('v1') })
     await world.until(`v1 is out again (seed ${seed})`, complete(world, 'v1', 8))
     t.equal(current(world).metadata.annotations['deployment.kubernetes.io/revision'], '3')
@@ -308,7 +312,7 @@ t.test('a rollout never has too few available pods nor too many in all, and can 
   }
 })
 
-t.test('a rollout is overtaken by the next one, and scaled while it is under way', async (t) => {
+t.test('a rollout can be superseded and scaled while it is in progress', async (t) => {
   const world = start('rollover')
   world.api.put('deployments.apps', deployment(6))
   await world.until('v1 is out', complete(world, 'v1', 6))
@@ -324,7 +328,7 @@ t.test('a rollout is overtaken by the next one, and scaled while it is under way
   world.stop()
 })
 
-t.test('Recreate lets no two revisions run at once', async (t) => {
+t.test('Recreate never runs two revisions at once', async (t) => {
   const world = start('recreate')
   world.api.put('deployments.apps', deployment(4, { strategy: { type: 'Recreate' } }))
   await world.until('v1 is out', complete(world, 'v1', 4))
@@ -338,7 +342,7 @@ t.test('Recreate lets no two revisions run at once', async (t) => {
   world.stop()
 })
 
-t.test('a name that is taken by a stranger costs a new hash', async (t) => {
+t.test('a name collision with another ReplicaSet causes a new hash', async (t) => {
   const world = start('collision')
   const name = `web-${templateHash(template('v1'), undefined)}`
   world.api.put('replicasets.apps', {

@@ -1,8 +1,8 @@
-/** What kube-controller-manager's flags say, its controllers do. */
+/** Tests that the controllers obey the settings that come from kube-controller-manager's flags. */
 import t from 'tap'
 import { horizontalPodAutoscalers, pods, replicaSets } from '../../src/client/resources.js'
 import { formatTime } from '../../src/client/time.js'
-import { createPki } from '../../src/cluster/drivers/pki.js'
+import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { certificateSigningController } from '../../src/controllers/certificatesigningrequest-signing/controller.js'
 import { controllerCrypto } from '../../src/controllers/drivers/crypto.js'
 import { endpointSliceController } from '../../src/controllers/endpointslice/controller.js'
@@ -15,7 +15,7 @@ import { playWorkload } from '../support/workload-world.js'
 
 const namespace = 'default'
 
-t.test('a signer has a CA of its own, and its certificates their time', async (t) => {
+t.test('a signer uses its own CA and the configured duration', async (t) => {
   const collection = 'certificatesigningrequests.certificates.k8s.io'
   const { caCertificate: certificate, caKey: key = '' } = createPki({ clusterName: 'other', dnsNames: [], ipAddresses: [] })
   const world = createWorld('signers')
@@ -34,11 +34,11 @@ t.test('a signer has a CA of its own, and its certificates their time', async (t
   t.ok(signed.verify(new X509Certificate(certificate).publicKey))
   t.equal(Date.parse(signed.validTo) - world.clock.now() <= 3_600_000, true)
   await world.run(1_000)
-  t.same(world.api.get(collection, 'legacy-unknown').status, status, 'who has none signs nothing')
+  t.same(world.api.get(collection, 'legacy-unknown').status, status, 'a signer without a CA signs nothing')
   world.stop()
 })
 
-t.test('a slice has as many endpoints as it may', async (t) => {
+t.test('an EndpointSlice has at most the configured number of endpoints', async (t) => {
   const world = createWorld('slices')
   world.start(endpointSliceController, { settings: { endpointsPerSliceMax: 2 } })
   const labels = { app: 'web' }
@@ -60,7 +60,7 @@ t.test('a slice has as many endpoints as it may', async (t) => {
   world.stop()
 })
 
-t.test('nobody is driven away where the rate is nothing', async (t) => {
+t.test('an eviction rate of 0 adds no NoExecute taint', async (t) => {
   const node = (name: string): Loose => ({
     apiVersion: 'v1',
     kind: 'Node',
@@ -88,7 +88,7 @@ t.test('nobody is driven away where the rate is nothing', async (t) => {
   t.same(await effects(1), ['NoExecute', 'NoSchedule'])
 })
 
-t.test('a token that was made by itself goes when nobody has used it', async (t) => {
+t.test('an unused auto-generated token is invalidated and then deleted', async (t) => {
   const world = createWorld('tokens')
   const dayMs = 24 * 3_600_000
   world.start(legacyTokenCleanerController, { settings: { legacyTokenUnusedMs: dayMs } })
@@ -110,7 +110,7 @@ t.test('a token that was made by itself goes when nobody has used it', async (t)
   world.stop()
 })
 
-t.test('a target is looked at as often, and followed as closely, as is said', async (t) => {
+t.test('the autoscaler uses the configured period, window and tolerance', async (t) => {
   const labels = { app: 'web' }
   let use = 70
   let names: string[] = []
@@ -133,7 +133,7 @@ t.test('a target is looked at as often, and followed as closely, as is said', as
       names = (await client.list(pods, { namespace })).items.map(({ metadata }) => metadata.name)
       return (await client.get(replicaSets, 'web', { namespace })).status?.readyReplicas
     }
-    await until('two pods count', async () => (await size()) === 2)
+    await until('two pods are ready', async () => (await size()) === 2)
     await client.create(horizontalPodAutoscalers, {
       apiVersion: 'autoscaling/v2',
       kind: 'HorizontalPodAutoscaler',
@@ -145,7 +145,7 @@ t.test('a target is looked at as often, and followed as closely, as is said', as
       },
     })
     await pause(10_000)
-    t.equal(await size(), 2, '1.4 times the target is near enough')
+    t.equal(await size(), 2, '1.4 times the target is within the tolerance')
     use = 100
     await until('there are more', async () => (await size()) === 4, 5_000)
     use = 10

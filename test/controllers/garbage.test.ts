@@ -1,11 +1,11 @@
-/** The garbage collector and the namespace controller: the graph as a model, then deletions of every kind on an API. */
+/** Tests the garbage collector's graph and deletion policies, and the namespace and ServiceAccount controllers. */
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import type { ApiObject } from '../../src/client/resources.js'
 import { pathOf, pods, replicaSets } from '../../src/client/resources.js'
 import { garbageCollectorController } from '../../src/controllers/garbage-collector/controller.js'
+import { decideDeletion } from '../../src/controllers/garbage-collector/decision.js'
 import { checkGraph, createGraph } from '../../src/controllers/garbage-collector/graph.js'
-import { judge } from '../../src/controllers/garbage-collector/judge.js'
 import { namespaceController } from '../../src/controllers/namespace/controller.js'
 import { rootCaCertificatePublisherController } from '../../src/controllers/root-ca-certificate-publisher/controller.js'
 import { serviceAccountController } from '../../src/controllers/serviceaccount/controller.js'
@@ -99,11 +99,11 @@ async function call(world: World, work: Promise<unknown>): Promise<void> {
       done = error
     },
   )
-  await world.until('answered', () => done !== undefined)
+  await world.until('the request completes', () => done !== undefined)
   if (done !== true) throw done
 }
 
-t.test('the graph keeps its invariants whatever comes in what order', (t) => {
+t.test('the graph keeps its invariants for any order of events', (t) => {
   for (let seed = 0; seed < 200; seed++) {
     const random = createRandom(`graph ${seed}`)
     const graph = createGraph()
@@ -142,14 +142,14 @@ t.test('the graph keeps its invariants whatever comes in what order', (t) => {
   t.end()
 })
 
-t.test('what becomes of an object is decided by its owners', (t) => {
+t.test("the state of an object's owners decides whether it is deleted", (t) => {
   const one: ApiObject = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' } }
   const ref = (uid: string) => ({ apiVersion: 'v1', kind: 'X', name: uid, uid })
   const none = { count: 0, someWaiting: false }
-  t.strictSame(judge(one, [], none), { type: 'keep' })
-  t.strictSame(judge(one, [[ref('a'), 'solid']], none), { type: 'keep' })
+  t.strictSame(decideDeletion(one, [], none), { type: 'keep' })
+  t.strictSame(decideDeletion(one, [[ref('a'), 'solid']], none), { type: 'keep' })
   t.strictSame(
-    judge(
+    decideDeletion(
       one,
       [
         [ref('a'), 'solid'],
@@ -160,13 +160,13 @@ t.test('what becomes of an object is decided by its owners', (t) => {
     ),
     { type: 'disown', uids: ['b', 'c'] },
   )
-  t.strictSame(judge(one, [[ref('a'), 'dangling']], none), { type: 'delete', propagationPolicy: 'Background', unblock: false })
-  t.strictSame(judge(one, [[ref('a'), 'waiting']], { count: 2, someWaiting: true }), {
+  t.strictSame(decideDeletion(one, [[ref('a'), 'dangling']], none), { type: 'delete', propagationPolicy: 'Background', unblock: false })
+  t.strictSame(decideDeletion(one, [[ref('a'), 'waiting']], { count: 2, someWaiting: true }), {
     type: 'delete',
     propagationPolicy: 'Foreground',
     unblock: true,
   })
-  t.strictSame(judge({ ...one, metadata: { name: 'p', finalizers: ['orphan'] } }, [[ref('a'), 'dangling']], none), {
+  t.strictSame(decideDeletion({ ...one, metadata: { name: 'p', finalizers: ['orphan'] } }, [[ref('a'), 'dangling']], none), {
     type: 'delete',
     propagationPolicy: 'Orphan',
     unblock: false,
@@ -186,7 +186,7 @@ async function family(seed: string, format?: 'old'): Promise<{ world: World; cli
 }
 const left = ({ api }: World) => ['deployments.apps', 'replicasets.apps', 'pods'].map((name) => api.all(name).length)
 
-t.test('background: the owner goes at once, its dependents after it', async (t) => {
+t.test('background deletion removes the owner first, then its dependents', async (t) => {
   for (const format of [undefined, 'old'] as const) {
     const { world, client } = await family('background', format)
     t.strictSame(left(world), [1, 1, 3])
@@ -200,7 +200,7 @@ t.test('background: the owner goes at once, its dependents after it', async (t) 
   }
 })
 
-t.test('objects of a new kind have owners as soon as it is served', async (t) => {
+t.test('objects of a new kind are collected as soon as it is served', async (t) => {
   const definitions = ['apiextensions.k8s.io/v1', 'customresourcedefinitions', 'CustomResourceDefinition', false] as const
   const world = createWorld('a new kind')
   serveDiscovery(world, 'old', [...served.filter(([, , kind]) => kind !== 'Widget'), definitions])
@@ -215,22 +215,22 @@ t.test('objects of a new kind have owners as soon as it is served', async (t) =>
       metadata: { name: 'widgets.example.com' },
       spec: { established },
     })
-  // It is served while the collector looks, which asks for the groups first and then for what is in them.
+  // The kind starts being served during discovery, between the request for the groups and those for their resources.
   const before = world.api.extra.get('GET /apis')
-  world.api.extra.set('GET /apis', (...asked) => {
-    const answer = before?.(...asked)
+  world.api.extra.set('GET /apis', (...received) => {
+    const response = before?.(...received)
     serveDiscovery(world, 'old', [...served, definitions])
     define(true)
-    return answer
+    return response
   })
   define(false)
   world.api.remove('configmaps', 'default/owner')
-  await world.until('its owner is missed', () => world.api.all('widgets.example.com').length === 0, 5_000)
+  await world.until('the dependent is collected', () => world.api.all('widgets.example.com').length === 0, 5_000)
   world.stop()
   t.equal(world.api.all('configmaps').length, 0)
 })
 
-t.test('foreground: dependents go first, the owner last', async (t) => {
+t.test('foreground deletion removes the dependents first, then the owner', async (t) => {
   const { world, client } = await family('foreground')
   const order: string[] = []
   world.api.onChange(({ type, collection }) => {
@@ -246,7 +246,7 @@ t.test('foreground: dependents go first, the owner last', async (t) => {
   world.stop()
 })
 
-t.test('foreground waits for a dependent that has a finalizer of its own', async (t) => {
+t.test('foreground deletion waits for a dependent with its own finalizer', async (t) => {
   const { world, client } = await family('guarded')
   const a = world.api.get('pods', 'default/a')
   world.api.put('pods', { ...a, metadata: { ...a.metadata, finalizers: ['example.com/guard'] } })
@@ -259,7 +259,7 @@ t.test('foreground waits for a dependent that has a finalizer of its own', async
   world.stop()
 })
 
-t.test('orphan: dependents stay and forget their owner', async (t) => {
+t.test('orphan deletion keeps the dependents and removes their owner references', async (t) => {
   const { world, client } = await family('orphan')
   await call(world, client.delete(replicaSets, 'web-1', { namespace: 'default', propagationPolicy: 'Orphan' }))
   await world.until('the owner is gone', () => world.api.all('replicasets.apps').length === 0)
@@ -269,7 +269,7 @@ t.test('orphan: dependents stay and forget their owner', async (t) => {
   world.stop()
 })
 
-t.test('an owner that never was, or has another uid, is as good as gone; one of two owners is enough to stay', async (t) => {
+t.test('an owner that is missing or has another UID counts as deleted, and one existing owner keeps an object', async (t) => {
   const world = createWorld('absent')
   serveDiscovery(world)
   world.start(garbageCollectorController)
@@ -300,7 +300,7 @@ t.test('an owner that never was, or has another uid, is as good as gone; one of 
       .map(({ metadata }: Loose) => metadata.name)
       .sort(),
     ['both', 'owned', 'unknown-kind'],
-    'nothing is concluded from a kind that nobody serves',
+    'an owner of an unserved kind does not count as deleted',
   )
   t.strictSame(
     world.api.get('pods', 'default/both').metadata.ownerReferences.map(({ uid }: Loose) => uid),
@@ -309,7 +309,7 @@ t.test('an owner that never was, or has another uid, is as good as gone; one of 
   world.stop()
 })
 
-t.test('a circle of owners, each waiting in the foreground, is not waited for in a circle', async () => {
+t.test('foreground deletion of an ownership cycle does not deadlock', async () => {
   const world = createWorld('circle')
   serveDiscovery(world)
   world.start(garbageCollectorController)
@@ -326,7 +326,7 @@ t.test('a circle of owners, each waiting in the foreground, is not waited for in
   world.stop()
 })
 
-t.test('a namespace is emptied, pods first, and goes; what holds it up is told', async (t) => {
+t.test('a terminating namespace is emptied, pods first, and its conditions report what remains', async (t) => {
   const world = createWorld('namespace')
   serveDiscovery(world)
   world.start(namespaceController)
@@ -336,7 +336,7 @@ t.test('a namespace is emptied, pods first, and goes; what holds it up is told',
   world.api.put('configmaps', object('ConfigMap', 'data'))
   world.api.put('configmaps', { ...object('ConfigMap', 'elsewhere'), metadata: { name: 'elsewhere', namespace: 'other' } })
   await world.run(500)
-  t.equal(world.api.all('pods').length, 2, 'nothing happens to a namespace that stays')
+  t.equal(world.api.all('pods').length, 2, 'an active namespace is not changed')
   await call(world, world.actor('user').client.delete({ ...pods, resource: 'namespaces', namespaced: false }, 'default'))
   const conditions = () =>
     Object.fromEntries(
@@ -345,14 +345,14 @@ t.test('a namespace is emptied, pods first, and goes; what holds it up is told',
         `${status} ${reason}: ${message}`,
       ]),
     )
-  await world.until('it tells', () => conditions().NamespaceContentRemaining !== undefined)
+  await world.until('the conditions are set', () => conditions().NamespaceContentRemaining !== undefined)
   t.match(conditions(), {
     NamespaceDeletionDiscoveryFailure: 'False ResourcesDiscovered: All resources successfully discovered',
     NamespaceContentRemaining: 'True SomeResourcesRemain: Some resources are remaining: pods. has 1 resource instances',
     NamespaceFinalizersRemaining:
       'True SomeFinalizersRemain: Some content in the namespace has finalizers remaining: example.com/guard in 1 resource instances',
   })
-  t.equal(world.api.all('configmaps').length, 2, 'pods first')
+  t.equal(world.api.all('configmaps').length, 2, 'other objects wait for the pods')
   const guarded = world.api.get('pods', 'default/guarded')
   world.api.put('pods', { ...guarded, metadata: { ...guarded.metadata, finalizers: [] } })
   await world.until('it is gone', () => !world.api.get('namespaces', 'default'))
@@ -363,7 +363,7 @@ t.test('a namespace is emptied, pods first, and goes; what holds it up is told',
   world.stop()
 })
 
-t.test('every namespace has an account and the CA; token Secrets live and die with their account', async (t) => {
+t.test('every namespace gets a ServiceAccount and the CA, and token Secrets are populated and deleted with their account', async (t) => {
   const world = createWorld('accounts')
   const settings = { rootCa: 'PEM' }
   world.start(serviceAccountController)
@@ -379,12 +379,12 @@ t.test('every namespace has an account and the CA; token Secrets live and die wi
   const map = world.api.get('configmaps', 'one/kube-root-ca.crt')
   world.api.put('configmaps', { ...map, data: { 'ca.crt': 'forged' } })
   await world.until(
-    'both are put right',
+    'both are restored',
     () => world.api.get('serviceaccounts', 'one/default') && world.api.get('configmaps', 'one/kube-root-ca.crt').data['ca.crt'] === 'PEM',
   )
-  let asked: Loose
+  let received: Loose
   world.api.extra.set(`POST ${pathOf(pods, 'one', 'default', 'token').replace('pods', 'serviceaccounts')}`, ({ body }) => {
-    asked = JSON.parse(new TextDecoder().decode(body))
+    received = JSON.parse(new TextDecoder().decode(body))
     return { status: { token: 'TOKEN' } }
   })
   const secret = world.api.put('secrets', {
@@ -395,17 +395,17 @@ t.test('every namespace has an account and the CA; token Secrets live and die wi
   })
   await world.until('it is filled', () => world.api.get('secrets', 'one/old-style').data?.token)
   t.strictSame(world.api.get('secrets', 'one/old-style').data, { token: btoa('TOKEN'), namespace: btoa('one'), 'ca.crt': btoa('PEM') })
-  t.match(asked.spec.boundObjectRef, { kind: 'Secret', name: 'old-style', uid: secret.metadata.uid })
+  t.match(received.spec.boundObjectRef, { kind: 'Secret', name: 'old-style', uid: secret.metadata.uid })
   t.equal(
     world.api.get('secrets', 'one/old-style').metadata.annotations['kubernetes.io/service-account.uid'],
     world.api.get('serviceaccounts', 'one/default').metadata.uid,
   )
   world.api.remove('serviceaccounts', 'one/default')
-  await world.until('it dies with its account', () => !world.api.get('secrets', 'one/old-style'))
+  await world.until('the Secret is deleted with its account', () => !world.api.get('secrets', 'one/old-style'))
   world.stop()
 })
 
-t.test('the dependent of an owner that came and went during a broken watch is collected', async (t) => {
+t.test('a dependent is collected when a broken watch missed both the creation and the deletion of its owner', async (t) => {
   let delayMs = 1
   const world = createWorld('unseen owner', { watchDelayMs: () => delayMs })
   const { api } = world

@@ -1,10 +1,10 @@
-/** The HorizontalPodAutoscaler: its arithmetic as tables, and targets that follow what a metrics API tells. */
+/** Tests the HorizontalPodAutoscaler's arithmetic, and scaling against a mock metrics API. */
 import t from 'tap'
 import type { HorizontalPodAutoscaler, HorizontalPodAutoscalerSpec, MetricSpec } from '../../src/api/types/autoscaling-v2.js'
 import type { Pod } from '../../src/api/types/core-v1.js'
 import { events, horizontalPodAutoscalers, pods, replicaSets } from '../../src/client/resources.js'
 import { formatTime } from '../../src/client/time.js'
-import { type Memory, sizeOf } from '../../src/controllers/horizontal-pod-autoscaler/behavior.js'
+import { normalizeReplicas, type ScaleHistory } from '../../src/controllers/horizontal-pod-autoscaler/behavior.js'
 import { meanOf, propose } from '../../src/controllers/horizontal-pod-autoscaler/calculator.js'
 import { type Hand, playWorkload } from '../support/workload-world.js'
 
@@ -12,7 +12,7 @@ const namespace = 'default'
 const labels = { app: 'web' }
 const now = 1_767_225_600_000
 
-t.test('pods that tell nothing make a change smaller and never turn it round', async (t) => {
+t.test('pods without metrics dampen a change and never reverse it', async (t) => {
   const pod = (name: string, phase = 'Running'): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -33,34 +33,42 @@ t.test('pods that tell nothing make a change smaller and never turn it round', a
   t.equal(proposal({ a: 200, b: 200, c: 200 }, three), 6)
   t.equal(proposal({ a: 105, b: 105, c: 105 }, three), 3, 'within tolerance')
   t.equal(proposal({ a: 30, b: 30, c: 30 }, three), 1)
-  t.equal(proposal({ a: 300, b: 300 }, three), 6, 'one missing counts as idle when growing')
-  t.equal(proposal({ a: 10, b: 10 }, three), 2, 'and as busy when shrinking')
-  t.equal(proposal({ a: 120, b: 120 }, three), 3, 'and does not turn growth into shrinking')
-  t.equal(proposal({ a: 300, b: 300 }, [pod('a'), pod('b'), pod('c', 'Pending')]), 6, 'so does one that is pending')
+  t.equal(proposal({ a: 300, b: 300 }, three), 6, 'a pod without metrics counts as idle in a scale-up')
+  t.equal(proposal({ a: 10, b: 10 }, three), 2, 'a pod without metrics counts as busy in a scale-down')
+  t.equal(proposal({ a: 120, b: 120 }, three), 3, 'a pod without metrics does not turn a scale-up into a scale-down')
+  t.equal(proposal({ a: 300, b: 300 }, [pod('a'), pod('b'), pod('c', 'Pending')]), 6, 'a pending pod counts as idle in a scale-up')
   t.throws(() => proposal({}, three), /did not receive metrics/)
 })
 
-t.test('sizes are steadied and change no faster than the rules allow', async (t) => {
-  const memory = (proposals: [number, number][], changes: [number, number][] = []): Memory => ({
+t.test('replica counts are stabilized and limited by the scaling policies', async (t) => {
+  const history = (proposals: [number, number][], changes: [number, number][] = []): ScaleHistory => ({
     proposals: proposals.map(([ago, replicas]) => ({ at: now - ago * 1000, replicas })),
     changes: changes.map(([ago, by]) => ({ at: now - ago * 1000, by })),
   })
-  const size = (behavior: HorizontalPodAutoscalerSpec['behavior'], past: Memory, current: number, proposed: number) => {
+  const size = (behavior: HorizontalPodAutoscalerSpec['behavior'], past: ScaleHistory, current: number, proposed: number) => {
     const spec = { maxReplicas: 20, minReplicas: 2, scaleTargetRef: { kind: 'Deployment', name: 'web' }, ...(behavior ? { behavior } : {}) }
-    const { replicas, able, limited } = sizeOf(spec, past, current, proposed, now)
+    const { replicas, able, limited } = normalizeReplicas(spec, past, current, proposed, now)
     return [replicas, able.reason, limited.reason]
   }
-  const none = memory([])
+  const none = history([])
   t.same(size(undefined, none, 3, 5), [5, 'ReadyForNewScale', 'DesiredWithinRange'])
-  t.same(size(undefined, none, 3, 9), [6, 'ReadyForNewScale', 'ScaleUpLimit'], 'twice the size at most')
+  t.same(size(undefined, none, 3, 9), [6, 'ReadyForNewScale', 'ScaleUpLimit'], 'at most doubles')
   t.same(size(undefined, none, 15, 30), [20, 'ReadyForNewScale', 'TooManyReplicas'])
   t.same(size(undefined, none, 3, 1), [2, 'ReadyForNewScale', 'TooFewReplicas'])
-  t.same(size(undefined, memory([[200, 8]]), 8, 3), [8, 'ScaleDownStabilized', 'DesiredWithinRange'])
-  t.same(size(undefined, memory([[400, 8]]), 8, 3), [3, 'ReadyForNewScale', 'DesiredWithinRange'], 'long ago')
+  t.same(size(undefined, history([[200, 8]]), 8, 3), [8, 'ScaleDownStabilized', 'DesiredWithinRange'])
+  t.same(
+    size(undefined, history([[400, 8]]), 8, 3),
+    [3, 'ReadyForNewScale', 'DesiredWithinRange'],
+    'a proposal outside the window is ignored',
+  )
   const rule = (type: string, value: number) => ({ policies: [{ type, value, periodSeconds: 60 }], stabilizationWindowSeconds: 0 })
   const up = { scaleUp: rule('Pods', 4), scaleDown: rule('Percent', 10) }
   t.same(size(up, none, 4, 20), [8, 'ReadyForNewScale', 'ScaleUpLimit'])
-  t.same(size(up, memory([], [[30, 4]]), 8, 20), [8, 'ReadyForNewScale', 'ScaleUpLimit'], 'as much as is allowed was added just now')
+  t.same(
+    size(up, history([], [[30, 4]]), 8, 20),
+    [8, 'ReadyForNewScale', 'ScaleUpLimit'],
+    "a recent scale-up has used up the policy's limit",
+  )
   t.same(size(up, none, 20, 2), [18, 'ReadyForNewScale', 'ScaleDownLimit'])
   t.same(size({ ...up, scaleDown: { ...rule('Pods', 4), selectPolicy: 'Disabled' } }, none, 20, 2), [
     20,
@@ -68,7 +76,7 @@ t.test('sizes are steadied and change no faster than the rules allow', async (t)
     'ScaleDownLimit',
   ])
   const slow = { scaleUp: { ...rule('Pods', 9), stabilizationWindowSeconds: 60 }, scaleDown: rule('Pods', 9) }
-  t.same(size(slow, memory([[30, 4]]), 4, 9), [4, 'ScaleUpStabilized', 'DesiredWithinRange'])
+  t.same(size(slow, history([[30, 4]]), 4, 9), [4, 'ScaleUpStabilized', 'DesiredWithinRange'])
 })
 
 const autoscaler = (...metrics: MetricSpec[]): HorizontalPodAutoscaler => ({
@@ -79,7 +87,7 @@ const autoscaler = (...metrics: MetricSpec[]): HorizontalPodAutoscaler => ({
 })
 const byCpu: MetricSpec = { type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: 50 } } }
 
-async function target({ client, until }: Hand): Promise<void> {
+async function createTarget({ client, until }: Hand): Promise<void> {
   const containers = [{ name: 'c', image: 'i', resources: { requests: { cpu: '200m' } } }]
   await client.create(replicaSets, {
     apiVersion: 'apps/v1',
@@ -87,14 +95,14 @@ async function target({ client, until }: Hand): Promise<void> {
     metadata: { name: 'web', namespace },
     spec: { replicas: 2, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } },
   })
-  await until('two pods count', async () => (await client.get(replicaSets, 'web', { namespace })).status?.readyReplicas === 2)
+  await until('two pods are ready', async () => (await client.get(replicaSets, 'web', { namespace })).status?.readyReplicas === 2)
 }
 const conditions = async ({ client }: Hand) =>
   Object.fromEntries(
     ((await client.get(horizontalPodAutoscalers, 'web', { namespace })).status?.conditions ?? []).map(({ type, reason }) => [type, reason]),
   )
 
-t.test('a target grows and shrinks with its load', async (t) => {
+t.test('a target scales up and down with its load', async (t) => {
   let load = 0
   let names: string[] = []
   const elsewhere = (path: string) => {
@@ -110,7 +118,7 @@ t.test('a target grows and shrinks with its load', async (t) => {
   const controllers = ['horizontal-pod-autoscaler-controller', 'replicaset-controller'] as const
   await playWorkload({ controllers, elsewhere }, async (hand) => {
     const { client, until } = hand
-    await target(hand)
+    await createTarget(hand)
     const size = (replicas: number) =>
       until(`there are ${replicas}`, async () => {
         names = (await client.list(pods, { namespace })).items.map(({ metadata }) => metadata.name)
@@ -127,24 +135,24 @@ t.test('a target grows and shrinks with its load', async (t) => {
     await hand.pause(120_000)
     t.match(await conditions(hand), { AbleToScale: 'ScaleDownStabilized', ScalingActive: 'ValidMetricFound' })
     await size(1)
-    const told = (await client.list(events, { namespace })).items.filter(({ reason }) => reason === 'SuccessfulRescale')
-    t.ok(told.some(({ message }) => message === 'New size: 5; reason: cpu resource utilization (percentage of request) above target'))
-    t.ok(told.some(({ message }) => message === 'New size: 1; reason: All metrics below target'))
+    const rescales = (await client.list(events, { namespace })).items.filter(({ reason }) => reason === 'SuccessfulRescale')
+    t.ok(rescales.some(({ message }) => message === 'New size: 5; reason: cpu resource utilization (percentage of request) above target'))
+    t.ok(rescales.some(({ message }) => message === 'New size: 1; reason: All metrics below target'))
   })
 })
 
-t.test('all kinds of metrics are asked for, and the highest proposal wins', async (t) => {
-  const asked: string[] = []
+t.test('object and external metrics are fetched, and the highest proposal wins', async (t) => {
+  const requested: string[] = []
   const value = (number: string) => ({ items: [{ describedObject: { name: 'x' }, timestamp: '2026-01-01T00:00:00Z', value: number }] })
   const elsewhere = (path: string) => {
     if (!/^\/apis\/(custom|external)\.metrics/.test(path)) return undefined
-    asked.push(path)
+    requested.push(path)
     return path.includes('external') ? value('60') : value('30')
   }
   const metric = { name: 'requests', selector: { matchLabels: { verb: 'GET' } } }
   const controllers = ['horizontal-pod-autoscaler-controller', 'replicaset-controller'] as const
   await playWorkload({ controllers, elsewhere }, async (hand) => {
-    await target(hand)
+    await createTarget(hand)
     const describedObject = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web' }
     const metrics: MetricSpec[] = [
       { type: 'Object', object: { describedObject, metric, target: { type: 'Value', value: '20' } } },
@@ -152,38 +160,38 @@ t.test('all kinds of metrics are asked for, and the highest proposal wins', asyn
     ]
     await hand.client.create(horizontalPodAutoscalers, autoscaler(...metrics))
     await hand.until(
-      'four, as the external one says',
+      'four replicas, from the external metric',
       async () => (await hand.client.get(replicaSets, 'web', { namespace })).spec?.replicas === 4,
     )
-    t.same(asked.slice(0, 2), [
+    t.same(requested.slice(0, 2), [
       '/apis/custom.metrics.k8s.io/v1beta2/namespaces/default/replicasets.apps/web/requests?metricLabelSelector=verb%3DGET',
       '/apis/external.metrics.k8s.io/v1beta1/namespaces/default/requests?labelSelector=verb%3DGET',
     ])
   })
 })
 
-t.test('without a metrics API the size stays, and conditions say why', async (t) => {
+t.test('without a metrics API the target is not scaled, and the conditions give the reason', async (t) => {
   const controllers = ['horizontal-pod-autoscaler-controller', 'replicaset-controller'] as const
   await playWorkload({ controllers }, async (hand) => {
-    await target(hand)
+    await createTarget(hand)
     await hand.client.create(horizontalPodAutoscalers, autoscaler(byCpu))
-    await hand.until('it is told', async () => (await conditions(hand))['ScalingActive'] === 'FailedGetResourceMetric')
+    await hand.until('the failure is reported', async () => (await conditions(hand))['ScalingActive'] === 'FailedGetResourceMetric')
     t.match(await conditions(hand), { AbleToScale: 'SucceededGetScale' })
     t.equal((await hand.client.get(replicaSets, 'web', { namespace })).spec?.replicas, 2)
     await hand.client.patch(horizontalPodAutoscalers, 'web', 'merge', { spec: { minReplicas: 3 } }, { namespace })
     await hand.until(
-      'bounds hold all the same',
+      'minReplicas still applies',
       async () => (await hand.client.get(replicaSets, 'web', { namespace })).spec?.replicas === 3,
     )
     await hand.client.patch(horizontalPodAutoscalers, 'web', 'merge', { spec: { scaleTargetRef: { name: 'none' } } }, { namespace })
-    await hand.until('a target that is not there is told of', async () => (await conditions(hand))['AbleToScale'] === 'FailedGetScale')
+    await hand.until('the missing target is reported', async () => (await conditions(hand))['AbleToScale'] === 'FailedGetScale')
   })
 })
 
 t.test('two autoscalers of the same pods stop scaling until one is deleted', async () => {
   await playWorkload({ controllers: ['horizontal-pod-autoscaler-controller', 'replicaset-controller'] }, async (hand) => {
     const reasonIs = (reason) => hand.until(reason, async () => (await conditions(hand))['ScalingActive'] === reason)
-    await target(hand)
+    await createTarget(hand)
     for (const name of ['other', 'web'])
       await hand.client.create(horizontalPodAutoscalers, { ...autoscaler(byCpu), metadata: { name, namespace } })
     await reasonIs('AmbiguousSelector')

@@ -1,4 +1,4 @@
-/** The Job controller: plans as tables, whole jobs, and counting across a crash between any two writes. */
+/** Tests the Job controller's plans, whole Jobs, and pod counting across a crash at any write. */
 
 import t from 'tap'
 import type { Job } from '../../src/api/types/batch-v1.js'
@@ -67,7 +67,7 @@ const plan = (one: Job, pods: Loose[], record?: Loose) => planJob({ job: one, po
 const conditionsOf = ({ status }: { status: Loose }) =>
   (status.conditions ?? []).filter(({ status: is }: Loose) => is === 'True').map(({ type, reason }: Loose) => `${type}:${reason}`)
 
-t.test('index intervals are read and written as in status', (t) => {
+t.test('parses and formats index intervals', (t) => {
   for (const [text, indexes] of [
     ['', []],
     ['1', [1]],
@@ -78,7 +78,7 @@ t.test('index intervals are read and written as in status', (t) => {
     t.strictSame([...parseIndexes(text, 10)], indexes)
     t.equal(formatIndexes(new Set(indexes)), text)
   }
-  t.strictSame([...parseIndexes('3-9', 5)], [3, 4], 'those beyond the completions are left out')
+  t.strictSame([...parseIndexes('3-9', 5)], [3, 4], 'indexes beyond the completions are dropped')
   t.end()
 })
 
@@ -89,15 +89,15 @@ t.test('a Job completes although the clock was set back after its start', async 
   }
 })
 
-t.test('as many pods are made as may and need run', (t) => {
+t.test('creates the pods that parallelism and completions call for', (t) => {
   for (const [what, spec, pods, status, want] of [
     ['parallelism', { completions: 10, parallelism: 3 }, [], {}, 3],
     ['what is left to do', { completions: 5, parallelism: 3 }, [], { succeeded: 4 }, 1],
-    ['beside those that run', { completions: 5, parallelism: 3 }, [pod('Running')], {}, 2],
-    ['none when one success is enough and there', { parallelism: 3 }, [pod('Succeeded')], {}, 0],
+    ['active pods count', { completions: 5, parallelism: 3 }, [pod('Running')], {}, 2],
+    ['none after a success without completions', { parallelism: 3 }, [pod('Succeeded')], {}, 0],
     ['none when suspended', { completions: 2, parallelism: 2, suspend: true }, [], {}, 0],
     [
-      'not in place of one that is going, if asked so',
+      'a terminating pod is not replaced with podReplacementPolicy Failed',
       { completions: 2, parallelism: 2, podReplacementPolicy: 'Failed' },
       [pod('Running', { going: true })],
       {},
@@ -105,7 +105,7 @@ t.test('as many pods are made as may and need run', (t) => {
     ],
   ] as [string, Loose, Loose[], Loose, number][])
     t.equal(plan(job(spec, { status }), pods).create.length, want, what)
-  t.equal(plan(job({ completions: 5, parallelism: 1 }), [pod('Running'), pod('Running')]).remove.length, 1, 'too many go')
+  t.equal(plan(job({ completions: 5, parallelism: 1 }), [pod('Running'), pod('Running')]).remove.length, 1, 'excess pods are deleted')
   const indexed = { completionMode: 'Indexed', completions: 4, parallelism: 4 }
   t.strictSame(plan(job(indexed, { status: { completedIndexes: '1' } }), [pod('Running', { index: 2 })]).create, [
     { index: 0 },
@@ -114,23 +114,23 @@ t.test('as many pods are made as may and need run', (t) => {
   t.equal(
     plan(job(indexed), [pod('Running', { index: 2 }), pod('Running', { index: 2 }), pod('Running', { index: 7 })]).remove.length,
     2,
-    'a second one of an index, and one beyond',
+    'a duplicate and an out-of-range index are deleted',
   )
   t.end()
 })
 
-t.test('a failure holds new pods back, twice as long each time', (t) => {
+t.test('a failure delays new pods, with exponential backoff', (t) => {
   const one = job({ completions: 2, parallelism: 1 })
   const first = plan(one, [pod('Failed', { agoS: 4 })])
   t.equal(first.create.length, 0)
-  t.equal(first.againAfterMs, 6000)
-  t.equal(plan(one, [pod('Failed', { agoS: 4 })], { failures: 2, lastAt: now - 30_000 }).againAfterMs, 36_000)
+  t.equal(first.requeueAfterMs, 6000)
+  t.equal(plan(one, [pod('Failed', { agoS: 4 })], { failures: 2, lastAt: now - 30_000 }).requeueAfterMs, 36_000)
   t.equal(plan(one, [pod('Failed', { agoS: 11 })]).create.length, 1)
-  t.equal(plan(one, [pod('Failed', { agoS: 9 }), pod('Succeeded', { agoS: 2 })]).create.length, 1, 'a success since then ends it')
+  t.equal(plan(one, [pod('Failed', { agoS: 9 }), pod('Succeeded', { agoS: 2 })]).create.length, 1, 'a later success resets the backoff')
   t.end()
 })
 
-t.test('a job ends, and says why', (t) => {
+t.test('a Job finishes with the right condition and reason', (t) => {
   const policy = (action: string, rule: Loose) => ({ podFailurePolicy: { rules: [{ action, ...rule }] }, podReplacementPolicy: 'Failed' })
   const started = { startTime: formatTime(now - 100_000) }
   for (const [what, spec, pods, status, want] of [
@@ -197,21 +197,21 @@ t.test('a job ends, and says why', (t) => {
   t.end()
 })
 
-t.test('an index retries up to its own limit, its failures being carried on', (t) => {
+t.test('an index retries up to backoffLimitPerIndex, and its failure count passes to the next pod', (t) => {
   const one = job({ completionMode: 'Indexed', completions: 2, parallelism: 2, backoffLimit: 99, backoffLimitPerIndex: 1 })
   const again = plan(one, [pod('Failed', { index: 0, failures: 0 }), pod('Running', { index: 1, failures: 0 })])
   t.strictSame(again.create, [{ index: 0, failures: 1, ignoredFailures: 0 }])
-  t.strictSame(again.release, [], 'the failed pod stays until its successor is there')
+  t.strictSame(again.release, [], 'the failed pod keeps its finalizer until it is replaced')
   const replaced = plan(one, [pod('Failed', { index: 0, failures: 0 }), pod('Running', { index: 0, failures: 1 })])
   t.equal(replaced.release.length, 1)
   t.equal(plan(one, [pod('Failed', { index: 0, failures: 1 })]).status.failedIndexes, '0')
   t.end()
 })
 
-/** Pods of a job end by themselves; `verdict` says how the n-th made ends. */
+/** Finishes a Job's pods after a random delay. `outcomeOf` returns the phase of the n-th pod. */
 function runPods(
   { api, clock, random }: World,
-  verdict: (ordinal: number, pod: Loose) => 'Succeeded' | 'Failed',
+  outcomeOf: (ordinal: number, pod: Loose) => 'Succeeded' | 'Failed',
 ): { ended: Map<string, string> } {
   const own = random.fork('pods')
   const ended = new Map<string, string>()
@@ -221,7 +221,7 @@ function runPods(
     const key = `default/${one.metadata.name}`
     if (collection !== 'pods' || type === 'DELETED') return
     if (type === 'ADDED') {
-      const phase = verdict(ordinal++, one)
+      const phase = outcomeOf(ordinal++, one)
       clock.after(own.between(1, 30), () => {
         const current = api.get('pods', key)
         if (!current || current.metadata.deletionTimestamp) return
@@ -245,7 +245,7 @@ const stored = (world: World): Loose => world.api.get('jobs.batch', 'default/wor
 const has = (world: World, type: string) => () =>
   stored(world)?.status?.conditions?.some((one: Loose) => one.type === type && one.status === 'True') ?? false
 
-t.test('an indexed job runs to its end', async (t) => {
+t.test('an Indexed Job runs to completion', async (t) => {
   const world = createWorld('indexed')
   runPods(world, () => 'Succeeded')
   world.start(jobController)
@@ -259,14 +259,14 @@ t.test('an indexed job runs to its end', async (t) => {
   t.match(first.spec.containers[0].env, [{ name: 'JOB_COMPLETION_INDEX' }])
   t.notOk(
     world.api.all('pods').some(({ metadata }: Loose) => metadata.finalizers?.length),
-    'no pod is tracked any more',
+    'no pod keeps the tracking finalizer',
   )
   await world.run(500)
   t.ok(world.api.all('events').some(({ reason, message }: Loose) => reason === 'Completed' && message === 'Job completed'))
   world.stop()
 })
 
-t.test('a job that fails deletes what still runs, then is Failed', async (t) => {
+t.test('a Job that exceeds its backoff limit gets FailureTarget and then Failed', async (t) => {
   const world = createWorld('fails')
   runPods(world, () => 'Failed')
   world.start(jobController)
@@ -277,7 +277,7 @@ t.test('a job that fails deletes what still runs, then is Failed', async (t) => 
   world.stop()
 })
 
-t.test('suspending takes the pods away, resuming brings them back', async (t) => {
+t.test('suspending deletes the pods, and resuming recreates them', async (t) => {
   const world = createWorld('suspend')
   world.start(jobController)
   const put = (suspend: boolean) =>
@@ -297,7 +297,7 @@ t.test('suspending takes the pods away, resuming brings them back', async (t) =>
   world.stop()
 })
 
-t.test('pods of a job that is gone lose their finalizer', async () => {
+t.test('pods of a deleted Job lose their finalizer', async () => {
   const world = createWorld('orphan')
   world.start(jobController)
   world.api.put('jobs.batch', job({ completions: 2, parallelism: 2 }))
@@ -307,8 +307,8 @@ t.test('pods of a job that is gone lose their finalizer', async () => {
   world.stop()
 })
 
-/** A transport that dies with the controller at its n-th write: before it arrives, or after it was carried out. */
-function dying(world: World, writes: number, carriedOut: boolean, die: () => void): Transport {
+/** A transport that kills the controller at its n-th write, either before or after the server applies it. */
+function crashingTransport(world: World, writes: number, applied: boolean, die: () => void): Transport {
   let left = writes
   return {
     open: world.api.transport.open,
@@ -316,18 +316,18 @@ function dying(world: World, writes: number, carriedOut: boolean, die: () => voi
       if (request.method === 'GET' || request.path.includes('/events')) return world.api.transport.request(request, options)
       left--
       if (left > 0) return world.api.transport.request(request, options)
-      if (left === 0 && carriedOut) await world.api.transport.request(request)
+      if (left === 0 && applied) await world.api.transport.request(request)
       die()
       return new Promise(() => undefined)
     },
   }
 }
 
-async function countAcrossCrash(spec: Loose, writes: number, carriedOut: boolean): Promise<{ crashed: boolean; got: Loose; want: Loose }> {
-  const world = createWorld(`crash ${writes} ${carriedOut} ${JSON.stringify(spec)}`)
+async function countAcrossCrash(spec: Loose, writes: number, applied: boolean): Promise<{ crashed: boolean; got: Loose; want: Loose }> {
+  const world = createWorld(`crash ${writes} ${applied} ${JSON.stringify(spec)}`)
   const { ended } = runPods(world, (ordinal) => (ordinal % 3 === 1 ? 'Failed' : 'Succeeded'))
   let crashed = false
-  const transport = dying(world, writes, carriedOut, () => {
+  const transport = crashingTransport(world, writes, applied, () => {
     if (crashed) return
     crashed = true
     first.kill()
@@ -342,7 +342,7 @@ async function countAcrossCrash(spec: Loose, writes: number, carriedOut: boolean
     if (succeeded < before.succeeded || failed < before.failed) throw new Error(`a counter went back (crash at write ${writes})`)
     before = { succeeded, failed }
   })
-  await world.until(`complete after a crash at write ${writes} (${carriedOut ? 'carried out' : 'lost'})`, has(world, 'Complete'))
+  await world.until(`complete after a crash at write ${writes} (${applied ? 'carried out' : 'lost'})`, has(world, 'Complete'))
   await world.run(1000)
   world.stop()
   const { succeeded = 0, failed = 0 } = stored(world).status
@@ -354,14 +354,14 @@ for (const [name, spec] of [
   ['a job', { completions: 4, parallelism: 2 }],
   ['an indexed job', { completions: 4, parallelism: 2, completionMode: 'Indexed' }],
 ] as const)
-  t.test(`${name} counts each pod once, whichever write the controller dies at`, async (t) => {
+  t.test(`${name} counts each pod once, whichever write the controller crashes at`, async (t) => {
     let writes = 0
     for (let crashed = true; crashed; )
-      for (const carriedOut of [true, false]) {
-        if (carriedOut) writes++
-        const result = await countAcrossCrash(spec, writes, carriedOut)
+      for (const applied of [true, false]) {
+        if (applied) writes++
+        const result = await countAcrossCrash(spec, writes, applied)
         crashed = result.crashed
-        if (crashed) t.strictSame(result.got, result.want, `write ${writes}, ${carriedOut ? 'carried out' : 'lost'}`)
+        if (crashed) t.strictSame(result.got, result.want, `write ${writes}, ${applied ? 'carried out' : 'lost'}`)
       }
     t.ok(writes > 15, `${writes} writes were tried`)
   })

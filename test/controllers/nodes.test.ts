@@ -1,10 +1,10 @@
-/** Node lifecycle and taint eviction: tables, and a node that falls silent and comes back. */
+/** Tests the node lifecycle and taint eviction controllers, including a node that stops sending heartbeats and recovers. */
 
 import t from 'tap'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import { formatMicroTime, formatTime } from '../../src/client/time.js'
 import { nodeLifecycleController } from '../../src/controllers/node-lifecycle/controller.js'
-import { outdatedLabels, silentConditions, wantedTaints } from '../../src/controllers/node-lifecycle/reconcile.js'
+import { outdatedLabels, unknownConditions, wantedTaints } from '../../src/controllers/node-lifecycle/reconcile.js'
 import { Zones } from '../../src/controllers/node-lifecycle/zones.js'
 import { taintEvictionController } from '../../src/controllers/taint-eviction/controller.js'
 import { evictionTime } from '../../src/controllers/taint-eviction/reconcile.js'
@@ -29,7 +29,7 @@ const node = (name: string, conditions: Record<string, string> = { Ready: 'True'
   },
 })
 
-t.test('conditions of a node become taints', (t) => {
+t.test('node conditions become taints', (t) => {
   const keys = (one: Node, mayEvict = true) =>
     wantedTaints(one, mayEvict, now).map(({ key, effect }) => `${key.replace('node.kubernetes.io/', '')}:${effect}`)
   t.strictSame(keys(node('a')), [])
@@ -48,12 +48,12 @@ t.test('conditions of a node become taints', (t) => {
     { Ready: 'Unknown' },
     { spec: { taints: [{ key: 'node.kubernetes.io/not-ready', effect: 'NoExecute', timeAdded: 'x' }] } },
   )
-  t.ok(keys(turned, false).includes('unreachable:NoExecute'), 'a NoExecute taint is exchanged without waiting')
+  t.ok(keys(turned, false).includes('unreachable:NoExecute'), 'a NoExecute taint is swapped without waiting for the rate limit')
   t.end()
 })
 
-t.test('silence makes conditions Unknown, once', (t) => {
-  const silent = silentConditions(node('a', { Ready: 'True', DiskPressure: 'False' }), now) ?? []
+t.test('the conditions of an unresponsive node become Unknown, once', (t) => {
+  const silent = unknownConditions(node('a', { Ready: 'True', DiskPressure: 'False' }), now) ?? []
   t.strictSame(
     silent.map(({ type, status, reason }) => [type, status, reason]),
     [
@@ -63,11 +63,11 @@ t.test('silence makes conditions Unknown, once', (t) => {
       ['PIDPressure', 'Unknown', 'NodeStatusNeverUpdated'],
     ],
   )
-  t.equal(silentConditions({ ...node('a'), status: { conditions: silent } }, now), undefined)
+  t.equal(unknownConditions({ ...node('a'), status: { conditions: silent } }, now), undefined)
   t.end()
 })
 
-t.test('a zone in which most nodes fail is suspected before its nodes are', (t) => {
+t.test('eviction slows or stops in a zone in which most nodes are not ready', (t) => {
   const nodes = (ready: number, unready: number) => [
     ...Array.from({ length: ready }, (_, i) => node(`r${i}`)),
     ...Array.from({ length: unready }, (_, i) => node(`u${i}`, { Ready: 'Unknown' })),
@@ -84,11 +84,11 @@ t.test('a zone in which most nodes fail is suspected before its nodes are', (t) 
   t.equal(evictionRateOf('/', nodes(5, 1)), 0.1)
   t.equal(evictionRateOf('/', nodes(2, 3)), 0)
   t.equal(evictionRateOf('/', nodes(20, 40)), 0.01)
-  t.equal(evictionRateOf('/', nodes(0, 3)), 0, 'when all are gone it is ourselves')
+  t.equal(evictionRateOf('/', nodes(0, 3)), 0, 'eviction stops when every node is unreachable')
   t.end()
 })
 
-t.test('a pod goes when it does not tolerate, or no longer', (t) => {
+t.test('a pod is evicted when it has no toleration or its toleration expires', (t) => {
   const taint = { key: 'k', effect: 'NoExecute', timeAdded: formatTime(now) }
   const pod = (tolerations: Loose[], created = now - 1000_000): Pod => ({
     apiVersion: 'v1',
@@ -103,7 +103,11 @@ t.test('a pod goes when it does not tolerate, or no longer', (t) => {
   t.equal(evictionTime(pod([{ key: 'k', operator: 'Exists', tolerationSeconds: 300 }]), [taint]), now + 300_000)
   t.equal(evictionTime(pod([{ key: 'k', operator: 'Exists', tolerationSeconds: 300 }], now + 50_000), [taint]), now + 350_000)
   t.equal(evictionTime(pod([{ key: 'k', operator: 'Exists', tolerationSeconds: -5 }]), [taint]), now)
-  t.equal(evictionTime(pod([{ operator: 'Exists' }, { operator: 'Exists', tolerationSeconds: 1 }]), [taint]), undefined, 'first match')
+  t.equal(
+    evictionTime(pod([{ operator: 'Exists' }, { operator: 'Exists', tolerationSeconds: 1 }]), [taint]),
+    undefined,
+    'the first matching toleration counts',
+  )
   const untimed = { key: 'k', effect: 'NoExecute' }
   t.equal(
     evictionTime(pod([{ key: 'k', operator: 'Exists', tolerationSeconds: 300 }]), [untimed], () => now + 7),
@@ -123,7 +127,7 @@ const beat = (world: World, name: string) => {
   world.api.put('leases.coordination.k8s.io', lease)
 }
 
-t.test('a node falls silent, its pods go after what they tolerate, and it comes back', async (t) => {
+t.test('a node stops its heartbeats, its pods are evicted after their toleration, and it recovers', async (t) => {
   const world = createWorld('silent')
   world.start(nodeLifecycleController)
   world.start(taintEvictionController)
@@ -148,7 +152,7 @@ t.test('a node falls silent, its pods go after what they tolerate, and it comes 
   await world.run(200_000)
   t.notOk(
     world.api.all('nodes').some(({ spec }: Loose) => spec.taints?.length),
-    'all is well',
+    'healthy nodes have no taints',
   )
   alive.delete('a')
   const from = world.clock.monotonic()
@@ -160,7 +164,7 @@ t.test('a node falls silent, its pods go after what they tolerate, and it comes 
   await world.until('its pod is not ready', () => world.api.get('pods', 'default/on-a').status.conditions[0].status === 'False', 10_000)
   t.has(world.api.get('pods', 'default/on-a').status, { podIP: '10.0.0.1' }, 'fields that the controller does not cache are kept')
   await world.run(290_000)
-  t.notOk(world.api.get('pods', 'default/on-a').metadata.deletionTimestamp, 'tolerated still')
+  t.notOk(world.api.get('pods', 'default/on-a').metadata.deletionTimestamp, 'the taint is still tolerated')
   await world.until('its pod is deleted', () => world.api.get('pods', 'default/on-a')?.metadata.deletionTimestamp, 20_000)
   t.match(
     world.api.get('pods', 'default/on-a').status.conditions.find(({ type }: Loose) => type === 'DisruptionTarget'),
@@ -170,7 +174,7 @@ t.test('a node falls silent, its pods go after what they tolerate, and it comes 
   alive.add('a')
   beat(world, 'a')
   world.api.putStatus('nodes', node('a'))
-  await world.until('the taints go', () => !world.api.get('nodes', 'a').spec.taints?.length)
+  await world.until('the taints are removed', () => !world.api.get('nodes', 'a').spec.taints?.length)
   timer.cancel()
   world.stop()
 })

@@ -1,4 +1,4 @@
-/** The ReplicaSet controller: tables of its pure parts, then the controller on an API that delays and loses answers. */
+/** Tests the ReplicaSet controller's pure functions, and the controller against an API that delays events and loses responses. */
 import t from 'tap'
 import { forbidden } from '../../src/api/meta/status.js'
 import type { ReplicaSet } from '../../src/api/types/apps-v1.js'
@@ -42,7 +42,7 @@ const pod = (name: string, { phase = 'Running', node = 'n1', ready = true, ageS 
   },
 })
 
-t.test('the least useful pod goes first', (t) => {
+t.test('the least valuable pod is deleted first', (t) => {
   const cost = (value: string) => ({ metadata: { annotations: { 'controller.kubernetes.io/pod-deletion-cost': value } } })
   const restarts = (count: number) => ({
     status: { containerStatuses: [{ name: 'c', restartCount: count, ready: true, image: '', imageID: '' }] },
@@ -52,7 +52,7 @@ t.test('the least useful pod goes first', (t) => {
     ['pending before unknown', pod('a', { phase: 'Pending', ready: false }), pod('b', { phase: 'Unknown', ready: false })],
     ['unknown before running', pod('a', { phase: 'Unknown', ready: false }), pod('b', { ready: false })],
     ['not ready before ready', pod('a', { ready: false }), pod('b')],
-    ['cheaper before dearer', pod('a', cost('-5')), pod('b', cost('3'))],
+    ['lower deletion cost first', pod('a', cost('-5')), pod('b', cost('3'))],
     ['a cost that is no number counts as 0', pod('a', cost('+9')), pod('b', cost('1'))],
     ['just ready before long ready', pod('a', { readyS: 1 }), pod('b', { readyS: 900 })],
     ['many restarts before few', pod('a', restarts(4)), pod('b', restarts(1))],
@@ -67,19 +67,19 @@ t.test('the least useful pod goes first', (t) => {
     t.strictSame(
       rankForDeletion([first, second], [], now).map(({ metadata }) => metadata.name),
       ['a', 'b'],
-      `${what}, given the other way round`,
+      `${what}, in reverse input order`,
     )
   }
   const crowded = [pod('alone', { node: 'n2' }), pod('x', { node: 'n1' }), pod('y', { node: 'n1' })]
-  t.equal(rankForDeletion(crowded, crowded, now)[2]?.metadata.name, 'alone', 'the one that shares its node with none goes last')
+  t.equal(rankForDeletion(crowded, crowded, now)[2]?.metadata.name, 'alone', 'the pod that is alone on its node is deleted last')
   t.end()
 })
 
-t.test('as many are made or deleted as are missing or too many', (t) => {
+t.test('plans to create missing pods and delete excess ones', (t) => {
   const active = [pod('a'), pod('b')]
   const ended = [pod('c', { phase: 'Failed' }), pod('d', { metadata: { deletionTimestamp: formatTime(now) } })]
   t.strictSame(planReplicas(replicaSet(5), [...active, ...ended], [], now), { create: 3, remove: [] })
-  t.equal(planReplicas(replicaSet(2000), [], [], now).create, 500, 'in bursts')
+  t.equal(planReplicas(replicaSet(2000), [], [], now).create, 500, 'limited to the burst size')
   t.equal(planReplicas(replicaSet(1), active, [], now).remove.length, 1)
   t.strictSame(
     planReplicas(replicaSet(0), active, [], now).remove.map(({ metadata }) => metadata.name),
@@ -88,7 +88,7 @@ t.test('as many are made or deleted as are missing or too many', (t) => {
   t.end()
 })
 
-t.test('status counts what is observed and keeps the time of a failure', (t) => {
+t.test("the status counts the observed pods and keeps a failure's transition time", (t) => {
   const set = replicaSet(3, { metadata: { generation: 4 }, spec: { minReadySeconds: 60 } })
   const pods = [
     pod('a', { readyS: 100 }),
@@ -114,23 +114,23 @@ t.test('status counts what is observed and keeps the time of a failure', (t) => 
   t.end()
 })
 
-const mine = ({ api }: World) => api.all('pods').filter((one: Loose) => !one.metadata.deletionTimestamp)
+const livePods = ({ api }: World) => api.all('pods').filter((one: Loose) => !one.metadata.deletionTimestamp)
 const settled = (world: World, replicas: number) => () => {
   const set = world.api.get('replicasets.apps', 'default/web')
   return (
-    mine(world).length === replicas &&
+    livePods(world).length === replicas &&
     (set?.status?.readyReplicas ?? 0) === replicas &&
     set?.status?.observedGeneration === set?.metadata.generation
   )
 }
 
-t.test('a ReplicaSet is brought to its size, up and down, with events', async (t) => {
+t.test('a ReplicaSet scales up and down, and records events', async (t) => {
   const world = createWorld('scale')
   simulateNodes(world)
   world.start(replicaSetController)
   world.api.put('replicasets.apps', replicaSet(7))
   await world.until('7 ready', settled(world, 7))
-  const [one] = mine(world)
+  const [one] = livePods(world)
   t.match(one.metadata.ownerReferences, [
     { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', controller: true, blockOwnerDeletion: true },
   ])
@@ -145,7 +145,7 @@ t.test('a ReplicaSet is brought to its size, up and down, with events', async (t
   world.stop()
 })
 
-t.test('orphans that match are adopted, own pods that match no more are released and replaced', async (t) => {
+t.test('matching orphans are adopted, and pods that stop matching are released and replaced', async (t) => {
   const world = createWorld('adopt')
   simulateNodes(world)
   world.start(replicaSetController)
@@ -155,12 +155,12 @@ t.test('orphans that match are adopted, own pods that match no more are released
   t.equal(world.api.get('pods', 'default/orphan').metadata.ownerReferences[0].uid, set.metadata.uid)
   const orphan = world.api.get('pods', 'default/orphan')
   world.api.put('pods', { ...orphan, metadata: { ...orphan.metadata, labels: { app: 'debug' } } })
-  await world.until('3 pods', () => mine(world).length === 3)
+  await world.until('3 pods', () => livePods(world).length === 3)
   t.notOk(world.api.get('pods', 'default/orphan').metadata.ownerReferences?.length)
   world.stop()
 })
 
-/** Runs a set of `replicas` on caches that lag and answers that get lost; returns the most pods there ever were. */
+/** Runs a ReplicaSet of five pods with lagging caches and lost responses. Returns the most pods that ever existed. */
 async function mostPods(seed: number, writes?: typeof blindTrust): Promise<number> {
   let world: World | undefined
   const created: World = createWorld(`stale ${seed}`, {
@@ -177,7 +177,7 @@ async function mostPods(seed: number, writes?: typeof blindTrust): Promise<numbe
   })
   created.start(replicaSetController, writes ? { writes } : {})
   created.api.put('replicasets.apps', replicaSet(5))
-  // A foreign label on the set makes it due again and again, as busy clusters do.
+  // Label changes trigger repeated reconciles, as in a busy cluster.
   for (let i = 0; i < 20; i++) {
     await created.run(30)
     const set = created.api.get('replicasets.apps', 'default/web')
@@ -190,30 +190,30 @@ async function mostPods(seed: number, writes?: typeof blindTrust): Promise<numbe
   return most
 }
 
-t.test('with read-your-own-writes there is never a pod too many, without there is', async (t) => {
+t.test('read-your-writes prevents the excess pods that occur without it', async (t) => {
   let without = 0
   for (let seed = 0; seed < 20; seed++) {
-    t.equal(await mostPods(seed), 5, `with, seed ${seed}`)
+    t.equal(await mostPods(seed), 5, `with read-your-writes, seed ${seed}`)
     without = Math.max(without, await mostPods(seed, blindTrust))
   }
-  t.ok(without > 5, `without, the most was ${without}`)
+  t.ok(without > 5, `without read-your-writes there were up to ${without} pods`)
 })
 
-t.test('a refusal of everything is met with few requests, then reported', async (t) => {
+t.test('an exhausted quota causes few create requests and a ReplicaFailure condition', async (t) => {
   const world = createWorld('quota')
   world.start(replicaSetController)
-  let asked = 0
+  let requests = 0
   world.api.extra.set('POST /api/v1/namespaces/default/pods', () => {
-    asked++
+    requests++
     throw forbiddenByQuota()
   })
   world.api.put('replicasets.apps', replicaSet(50))
   await world.until('the failure is reported', () => world.api.get('replicasets.apps', 'default/web').status?.conditions?.length === 1)
-  t.ok(asked <= 3, `asked ${asked} times`)
+  t.ok(requests <= 3, `${requests} create requests`)
   t.match(world.api.get('replicasets.apps', 'default/web').status.conditions[0], { reason: 'FailedCreate', message: /exceeded quota/ })
   world.api.extra.clear()
   await world.until('pods come when the quota allows', () => world.api.all('pods').length === 50)
-  await world.until('the condition goes', () => !world.api.get('replicasets.apps', 'default/web').status?.conditions?.length)
+  await world.until('the condition is removed', () => !world.api.get('replicasets.apps', 'default/web').status?.conditions?.length)
   world.stop()
 })
 

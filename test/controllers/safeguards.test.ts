@@ -6,7 +6,7 @@ import { controllerCrypto } from '../../src/controllers/drivers/crypto.js'
 import { legacyTokenCleanerController } from '../../src/controllers/legacy-serviceaccount-token-cleaner/controller.js'
 import { volumeExpanderController } from '../../src/controllers/persistentvolume-expander/controller.js'
 import { rootCaCertificatePublisherController } from '../../src/controllers/root-ca-certificate-publisher/controller.js'
-import { noteEnd } from '../../src/controllers/storage-version-migrator/definition.js'
+import { recordMigrationEnd } from '../../src/controllers/storage-version-migrator/crd-status.js'
 import { createWorld, writeWithStatus } from '../support/controller-world.js'
 
 const dayMs = 24 * 3_600_000
@@ -93,6 +93,7 @@ t.test('only a successful migration shortens storedVersions', async (t) => {
   }
   const applied = []
   const client = { get: async () => definition, apply: async (_resource, { status }) => applied.push(status.storedVersions) }
-  for (const succeeded of [false, true]) await noteEnd({ client, now: () => 0 }, { group: 'example.com', resource: 'toys' }, succeeded)
+  for (const succeeded of [false, true])
+    await recordMigrationEnd({ client, now: () => 0 }, { group: 'example.com', resource: 'toys' }, succeeded)
   t.strictSame(applied, [undefined, ['v2']])
 })

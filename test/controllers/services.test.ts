@@ -1,4 +1,4 @@
-/** Endpoints and EndpointSlices: plans as tables and properties, then both controllers on an API. */
+/** Tests the plans for Endpoints and EndpointSlices, and both controllers against an API. */
 
 import t from 'tap'
 import type { Pod, Service } from '../../src/api/types/core-v1.js'
@@ -44,7 +44,7 @@ const pod = (n: number, { ready = true, phase = 'Running', going = false, ports 
 const node = (): Loose => ({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'n1', labels: { 'topology.kubernetes.io/zone': 'z1' } } })
 const plan = (one: Service, pods: Pod[], slices: EndpointSlice[] = []) => planSlices({ service: one, pods, slices, nodeOf: node })
 
-t.test('an endpoint is ready, serving and terminating as its pod is', (t) => {
+t.test("an endpoint's ready, serving and terminating conditions follow its pod", (t) => {
   const conditions = (one: Service, p: Pod) => plan(one, [p]).create[0]?.endpoints?.[0]?.conditions
   t.strictSame(conditions(service(), pod(1)), { ready: true, serving: true, terminating: false })
   t.strictSame(conditions(service(), pod(1, { ready: false })), { ready: false, serving: false, terminating: false })
@@ -58,7 +58,7 @@ t.test('an endpoint is ready, serving and terminating as its pod is', (t) => {
   t.end()
 })
 
-t.test('slices carry what their readers need', (t) => {
+t.test('slices have the expected metadata, ports and endpoints', (t) => {
   const [slice] = plan(service({ clusterIP: 'None', trafficDistribution: 'PreferClose' }), [
     pod(1, { spec: { hostname: 'h', subdomain: 'web' } }),
   ]).create
@@ -109,12 +109,12 @@ t.test('slices carry what their readers need', (t) => {
   t.strictSame(
     byName.map(({ ports }) => ports?.[0]?.port),
     [1, 2],
-    'pods with other numbers for a named port have slices of their own',
+    'pods with different numbers for a named port get separate slices',
   )
   t.end()
 })
 
-t.test('slices hold each endpoint once, at most 100, and change no more than they must', (t) => {
+t.test('each endpoint is in exactly one slice, a slice has at most 100, and a second plan changes nothing', (t) => {
   const random = createRandom('slices')
   let slices: EndpointSlice[] = []
   for (let round = 0; round < 30; round++) {
@@ -131,14 +131,14 @@ t.test('slices hold each endpoint once, at most 100, and change no more than the
     const held = slices.flatMap(({ endpoints = [] }) => endpoints.map(({ targetRef }) => targetRef?.uid))
     if (held.length !== pods.length || new Set(held).size !== pods.length)
       t.fail(`round ${round}: ${held.length} endpoints for ${pods.length} pods`)
-    if (slices.some(({ endpoints = [] }) => endpoints.length > 100)) t.fail('a slice is too full')
+    if (slices.some(({ endpoints = [] }) => endpoints.length > 100)) t.fail('a slice has more than 100 endpoints')
     const again = plan(service(), pods, slices)
-    t.strictSame([again.create.length, again.update.length, again.remove.length], [0, 0, 0], `round ${round} is at rest`)
+    t.strictSame([again.create.length, again.update.length, again.remove.length], [0, 0, 0], `round ${round} needs no further change`)
   }
   t.end()
 })
 
-t.test('Endpoints share subsets by ports and are cut at 1000', (t) => {
+t.test('Endpoints are grouped into subsets by port and truncated at 1000', (t) => {
   t.strictSame(
     planEndpoints(service(), [pod(2), pod(1), pod(3, { ready: false })]).subsets.map(({ addresses, notReadyAddresses, ports }) => [
       addresses?.map(({ ip }) => ip),
@@ -147,7 +147,7 @@ t.test('Endpoints share subsets by ports and are cut at 1000', (t) => {
     ]),
     [[['10.1.0.1', '10.1.0.2'], ['10.1.0.3'], [{ name: 'http', port: 8080, protocol: 'TCP' }]]],
   )
-  t.strictSame(planEndpoints(service(), [pod(1, { going: true })]).subsets, [], 'those that go are not in it')
+  t.strictSame(planEndpoints(service(), [pod(1, { going: true })]).subsets, [], 'terminating pods are left out')
   const many = planEndpoints(
     service(),
     Array.from({ length: 1100 }, (_, i) => pod(i, { ips: [`10.${i >> 8}.0.${i & 255}`], ready: i % 2 === 0 })),
@@ -157,7 +157,7 @@ t.test('Endpoints share subsets by ports and are cut at 1000', (t) => {
   t.end()
 })
 
-t.test('both controllers follow pods and services', async (t) => {
+t.test('both controllers react to changes of pods and Services', async (t) => {
   const world = createWorld('services')
   world.start(endpointsController)
   world.start(endpointSliceController)
@@ -180,22 +180,26 @@ t.test('both controllers follow pods and services', async (t) => {
   const current = world.api.get('pods', 'default/p1')
   world.api.put('pods', { ...current, metadata: { ...current.metadata, labels: { app: 'other' } } })
   await world.until(
-    'it is none any more',
+    'the endpoint is removed',
     () => slices()[0]?.endpoints?.length === 0 && !world.api.get('endpoints', 'default/web')?.subsets?.length,
   )
   world.api.remove('services', 'default/web')
-  await world.until('the Endpoints go with the Service', () => world.api.all('endpoints').length === 0)
+  await world.until('the Endpoints are deleted with the Service', () => world.api.all('endpoints').length === 0)
   world.stop()
 })
 
-t.test('which slices are reused, and which pods are left out', async (t) => {
+t.test('reuses only its own live slices, and skips pods without a node or port', async (t) => {
   const counts = ({ create, update, remove }) => [create.length, update.length, remove.length]
   const [placeholder] = plan(service(), []).create
   const changed = (metadata) => [{ ...placeholder, metadata: { ...placeholder.metadata, ...metadata } }]
   t.strictSame(counts(plan(service(), [pod(1)], [placeholder])), [0, 1, 0], 'the placeholder is rewritten')
   t.strictSame(counts(plan(service(), [], changed({ ownerReferences: [{ uid: 'earlier' }] }))), [1, 0, 1])
   t.strictSame(counts(plan(service(), [], changed({ deletionTimestamp: '2026-01-01T00:00:00Z' }))), [1, 0, 0])
-  t.strictSame(planSlices({ service: service(), pods: [pod(1)], slices: [], nodeOf: () => undefined }).create[0].endpoints, [], 'no node')
+  t.strictSame(
+    planSlices({ service: service(), pods: [pod(1)], slices: [], nodeOf: () => undefined }).create[0].endpoints,
+    [],
+    'a pod on a missing node is skipped',
+  )
   t.strictSame(planEndpoints(service({ clusterIP: 'None', ports: [{ port: 80, targetPort: 'none' }] }), [pod(1)]).subsets, [])
 })
 

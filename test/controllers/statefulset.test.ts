@@ -1,4 +1,4 @@
-/** The StatefulSet controller beyond what conformance asks: claims, ordinals, revisions, availability, adoption. */
+/** Tests StatefulSet claims, ordinals, revisions, availability and adoption, which the workload tests do not cover. */
 import t from 'tap'
 import type { StatefulSet } from '../../src/api/types/apps-v1.js'
 import type { PersistentVolumeClaim, Pod } from '../../src/api/types/core-v1.js'
@@ -41,7 +41,7 @@ async function settled(hand: Hand, replicas: number): Promise<Pod[]> {
 
 const change = ({ client }: Hand, spec: object) => client.patch(statefulSets, 'db', 'strategic', { spec }, { namespace })
 
-t.test('each pod has its name, host name, labels and claims', async (t) => {
+t.test('each pod gets its name, hostname, labels and claims', async (t) => {
   await playWorkload({ controllers }, async (hand) => {
     await hand.client.create(statefulSets, statefulSet(2, { ordinals: { start: 3 }, volumeClaimTemplates }))
     const [first, second] = await settled(hand, 2)
@@ -59,20 +59,20 @@ t.test('each pod has its name, host name, labels and claims', async (t) => {
       claims.items.map(({ metadata }) => metadata),
       ['data-db-3', 'data-db-4'].map((name) => ({ name, labels: { app: 'db', disk: 'fast' } })),
     )
-    t.notOk(claims.items[0]?.metadata.ownerReferences, 'claims are nobody’s unless the policy says so')
-    const told = (await hand.client.list(events, { namespace })).items.map(({ reason, message }) => `${reason} ${message}`)
-    t.ok(told.includes('SuccessfulCreate Create Pod db-3 in StatefulSet db successful'))
-    t.ok(told.includes('SuccessfulCreate Create Claim data-db-3 Pod db-3 in StatefulSet db success'))
+    t.notOk(claims.items[0]?.metadata.ownerReferences, 'claims have no owner by default')
+    const recorded = (await hand.client.list(events, { namespace })).items.map(({ reason, message }) => `${reason} ${message}`)
+    t.ok(recorded.includes('SuccessfulCreate Create Pod db-3 in StatefulSet db successful'))
+    t.ok(recorded.includes('SuccessfulCreate Create Claim data-db-3 Pod db-3 in StatefulSet db success'))
     await change(hand, { ordinals: { start: 4 } })
     t.same(
       (await settled(hand, 2)).map(({ metadata }) => metadata.name),
       ['db-4', 'db-5'],
-      'another start moves the set',
+      'changing the start ordinal shifts the pods',
     )
   })
 })
 
-t.test('claims belong to whom the retention policy says', async (t) => {
+t.test('the retention policy decides who owns a claim', async (t) => {
   const owner = async ({ client }: Hand, name: string) => {
     const { metadata } = await client.get(persistentVolumeClaims, name, { namespace })
     return (metadata.ownerReferences ?? []).map(({ kind, controller }) => [kind, controller])
@@ -84,14 +84,14 @@ t.test('claims belong to whom the retention policy says', async (t) => {
     const isOwned = (name: string, kind: string) => async () => `${await owner(hand, name)}` === `${[[kind, true]]}`
     await hand.until('the set owns the claim', isOwned('data-db-1', 'StatefulSet'))
     await change(hand, { replicas: 1 })
-    await hand.until('the pod that is too many owns its claim', isOwned('data-db-1', 'Pod'))
+    await hand.until('the surplus pod owns its claim', isOwned('data-db-1', 'Pod'))
     await settled(hand, 1)
     await change(hand, { replicas: 2 })
     await hand.pause(3_000)
-    t.equal((await hand.client.list(pods, { namespace })).items.length, 1, 'a pod waits for the claim of the last one to be gone')
+    t.equal((await hand.client.list(pods, { namespace })).items.length, 1, "a new pod waits until its predecessor's claim is deleted")
     await hand.client.delete(persistentVolumeClaims, 'data-db-1', { namespace })
     const { metadata } = await hand.client.get(persistentVolumeClaims, 'data-db-1', { namespace }).catch(() => ({ metadata: undefined }))
-    // The claim's protection is somebody else's to lift.
+    // The protection controller is not running, so remove its finalizer here.
     if (metadata?.finalizers)
       await hand.client.patch(persistentVolumeClaims, 'data-db-1', 'merge', { metadata: { finalizers: null } }, { namespace })
     await settled(hand, 2)
@@ -100,7 +100,7 @@ t.test('claims belong to whom the retention policy says', async (t) => {
   })
 })
 
-t.test('owners of a claim as a table', async (t) => {
+t.test("computes a claim's owners for each retention policy", async (t) => {
   const set = (whenDeleted: string, whenScaled: string): StatefulSet => ({
     ...statefulSet(1, { persistentVolumeClaimRetentionPolicy: { whenDeleted, whenScaled } }),
     metadata: { name: 'db', namespace, uid: 's' },
@@ -130,7 +130,7 @@ t.test('owners of a claim as a table', async (t) => {
     ['an owner that does not control', set('Delete', 'Retain'), 'db-0', claim(reference('StatefulSet', 'db', 's', false)), ['s']],
     ['another controller', set('Delete', 'Retain'), 'db-0', claim(byOther), undefined],
     ['another controller beside ours', set('Delete', 'Retain'), 'db-0', claim(byOther, bySet), ['j']],
-    ['a set of this name that is gone', set('Delete', 'Retain'), 'db-0', claim(reference('StatefulSet', 'db', 'old')), undefined],
+    ['a deleted StatefulSet with the same name', set('Delete', 'Retain'), 'db-0', claim(reference('StatefulSet', 'db', 'old')), undefined],
   ]
   for (const [what, owner, name, found, wanted] of table)
     t.same(
@@ -140,7 +140,7 @@ t.test('owners of a claim as a table', async (t) => {
     )
 })
 
-t.test('a pod counts when it has been ready for long enough, and the next waits for it', async (t) => {
+t.test('the next pod waits until the previous one has been ready for minReadySeconds', async (t) => {
   await playWorkload({ controllers }, async (hand) => {
     await hand.client.create(statefulSets, statefulSet(2, { minReadySeconds: 20 }))
     await hand.until(
@@ -150,12 +150,12 @@ t.test('a pod counts when it has been ready for long enough, and the next waits 
     await hand.pause(15_000)
     t.match((await hand.client.get(statefulSets, 'db', { namespace })).status, { replicas: 1, readyReplicas: 1 })
     const [first, second] = await settled(hand, 2)
-    const born = (pod: Pod | undefined) => Date.parse(pod?.metadata.creationTimestamp ?? '')
-    t.ok(born(second) - born(first) >= 20_000, `${formatTime(born(first))} to ${formatTime(born(second))}`)
+    const createdAt = (pod: Pod | undefined) => Date.parse(pod?.metadata.creationTimestamp ?? '')
+    t.ok(createdAt(second) - createdAt(first) >= 20_000, `${formatTime(createdAt(first))} to ${formatTime(createdAt(second))}`)
   })
 })
 
-t.test('as many are replaced at once as may be unavailable', async (t) => {
+t.test('a rolling update replaces up to maxUnavailable pods at once', async (t) => {
   let most = 0
   await playWorkload({ controllers, stepMs: 200, gatesOn: ['MaxUnavailableStatefulSet'] }, async (hand) => {
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 2 } }
@@ -180,19 +180,19 @@ t.test('pods are adopted by name and label, and released when their labels chang
       ...{ spec: template().spec },
     })
     for (const name of ['db-0', 'other-0']) await hand.client.create(pods, orphan(name))
-    // Else it would be replaced: it is of no revision of the set's.
+    // OnDelete keeps the adopted pod, which has no revision label and would otherwise be replaced.
     await hand.client.create(statefulSets, statefulSet(1, { updateStrategy: { type: 'OnDelete' } }))
     await hand.until('db-0 is adopted and labelled', async () => {
       const { metadata } = await hand.client.get(pods, 'db-0', { namespace })
       return metadata.ownerReferences?.[0]?.name === 'db' && metadata.labels?.['statefulset.kubernetes.io/pod-name'] === 'db-0'
     })
-    t.notOk((await hand.client.get(pods, 'other-0', { namespace })).metadata.ownerReferences, 'one of another name is not')
+    t.notOk((await hand.client.get(pods, 'other-0', { namespace })).metadata.ownerReferences, 'a pod with another name is not adopted')
     await hand.client.patch(pods, 'db-0', 'merge', { metadata: { labels: { app: 'none' } } }, { namespace })
     await hand.until('it is released', async () => !(await hand.client.get(pods, 'db-0', { namespace })).metadata.ownerReferences?.length)
   })
 })
 
-t.test('of old revisions as many are kept as the limit says', async (t) => {
+t.test('old revisions are kept up to revisionHistoryLimit', async (t) => {
   await playWorkload({ controllers }, async (hand) => {
     await hand.client.create(statefulSets, statefulSet(1, { revisionHistoryLimit: 1 }))
     await settled(hand, 1)

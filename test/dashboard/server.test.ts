@@ -4,7 +4,7 @@ import { request } from 'node:http'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { WebSocket } from 'ws'
-import { startDashboard } from '../../src/dashboard/drivers/dashboard.js'
+import { startDashboard } from '../../src/entry/dashboard.js'
 import { startCluster, until } from '../support/cluster.js'
 import { configMap, deployment, podSpec } from '../support/manifests.js'
 

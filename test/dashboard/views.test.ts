@@ -1,7 +1,7 @@
 /** Drives the views in Chromium. One cluster and one page serve all cases. */
 import t from 'tap'
 import { internals } from '../../src/cluster/cluster.js'
-import { startDashboard } from '../../src/dashboard/drivers/dashboard.js'
+import { startDashboard } from '../../src/entry/dashboard.js'
 import { until } from '../support/cluster.js'
 import { openDashboard, withoutChromium } from '../support/dashboard.js'
 import { configMap, deployment, widget, widgetCrd } from '../support/manifests.js'

@@ -17,7 +17,8 @@ t.test('the federation guide', { skip: noKubectl() }, async (t) => {
     t.match((await sh('troupe federation members --name east', 2)).stderr, /not a federation hub/)
     t.match((await sh('troupe federation unjoin north --kubeconfig hub.conf', 4)).stderr, /the members are: east, west/)
     t.match((await sh(block('Clean up', 'sh'))).stdout, /Removed "west"/)
-    t.match((await sh('troupe up -d --name hub', 5)).stderr, /add --federation/)
+    t.match((await sh('troupe up -d --name hub --forget federation', 5)).stderr, /add --federation/)
+    t.match((await sh('troupe up -d --name hub')).stdout, /troupe federation join/, 'a plain start brings the hub back')
   } finally {
     await sh('for name in hub east west; do troupe down --name $name || true; done')
   }

@@ -1,22 +1,25 @@
-/** The tables in docs/reference/pod-fields.md and images.md are generated from the kubelet's data. UPDATE=1 rewrites them. */
+/** The tables in docs/reference/pod-fields.md and process-and-sim.md are generated from the kubelet's data. UPDATE=1 rewrites them. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { groupVersions } from '../../src/api/generated/group-versions.js'
 import { tables } from '../../src/api/generated/tables.js'
 import { SchemaTable } from '../../src/api/schema/table.js'
-import { gatesOn, gatesWithoutEffect } from '../../src/cluster/arguments/feature-gates.js'
+import { gatesOn, gatesWithoutEffect } from '../../src/cluster/config/feature-gates.js'
 import { fieldSupport, type Support } from '../../src/node/kubelet/pod-fields.js'
 import { featuresOf as ociFeatures } from '../../src/node/runtime/drivers/oci/info.js'
 import { featuresOf as processFeatures } from '../../src/node/runtime/drivers/process/features.js'
 import { imageTable } from '../../src/node/runtime/images.js'
 import type { Loose } from '../support/memory-api.js'
 
+/** AppArmor support is read from the machine, so it is set here. */
+const oci = (host) => ({ ...ociFeatures({ controllers: [], podRanges: host.uidCount > 1 ? [{}] : [], ...host }), appArmor: !host.rootless })
+
 /** Each runtime's features on ever better hosts. A cell names the first host that has the feature. */
 const ociHosts = {
-  yes: ociFeatures({ rootless: true, uidCount: 1 } as Loose),
-  'root or subuids': ociFeatures({ rootless: true, uidCount: 65_537 } as Loose),
-  cgroups: ociFeatures({ rootless: true, uidCount: 65_537, limitsCpu: true } as Loose),
-  root: ociFeatures({ rootless: false, uidCount: 2 ** 32 - 1, limitsCpu: true } as Loose),
+  yes: oci({ rootless: true, uidCount: 1 } as Loose),
+  'root or subuids': oci({ rootless: true, uidCount: 65_537 } as Loose),
+  cgroups: oci({ rootless: true, uidCount: 65_537, controllers: ['cpu'] } as Loose),
+  root: oci({ rootless: false, uidCount: 2 ** 32 - 1, controllers: ['cpu'] } as Loose),
 }
 const processHosts = {
   yes: processFeatures({ name: 'plain' } as Loose, false),
@@ -81,7 +84,7 @@ checkPage('pod-fields.md', [
     ),
   ],
 ])
-checkPage('images.md', [
+checkPage('process-and-sim.md', [
   [
     'Stand-in images',
     table(

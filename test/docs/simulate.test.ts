@@ -1,4 +1,7 @@
-/** The controllers of the simulator's guide: the bug in one is found within a minute and replayed by its line, the other has none. */
+/**
+ * Tests the simulator guide and `troupe sim`. The bug in the guide's first controller must be found and replayed with the printed command,
+ * and the fixed controller must pass.
+ */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -22,11 +25,11 @@ t.test('the guide finds the bug, replays it and verifies the fix', { timeout: 30
     t.match(stderr + stdout, shown)
   const replayed = await sh(/^replay: (.*)$/m.exec(stdout)[1], 1)
   t.match(replayed.stdout, `hash ${hashIn(stdout)}`)
-  t.match((await sh(block('Fix it', 'sh'))).stderr, /stale +4 +0 +0/)
+  t.match((await sh(block('Fix it', 'sh'))).stderr, /stale-view +4 +0 +0/)
   t.match((await js(block('Use it in a test', 'js'))).stdout, /^[1-9]\d* runs passed/)
 })
 
-t.test('the guide shows these files as they are, and what it names is there', async (t) => {
+t.test('the guide names both example files and quotes their current code', async (t) => {
   const guide = readFileSync(join(root, 'docs/guides/simulate.md'), 'utf8')
   for (const name of ['simulate.stale.mjs', 'simulate.fixed.mjs']) {
     t.ok(guide.includes(name))
@@ -35,7 +38,7 @@ t.test('the guide shows these files as they are, and what it names is there', as
   }
 })
 
-t.test('what is no scenario is refused before anything starts', async (t) => {
+t.test('invalid scenarios and flags are rejected before a run starts', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'troupe-sim-'))
   t.teardown(() => rmSync(directory, { recursive: true }))
   const file = (name: string, text: string): string => {
@@ -45,8 +48,8 @@ t.test('what is no scenario is refused before anything starts', async (t) => {
   const ofScheduler = JSON.stringify({ name: 'p', duration: '1s', steps: [{ fault: { type: 'kill', actors: 'scheduler' } }] })
   for (const [args, code, message] of [
     [['--scenario-file', join(directory, 'none.mjs')], 8, /file not found/],
-    [['--scenario-file', file('a.mjs', 'export const x = 1\n')], 8, /must export `scenario` or `play`, but exports x/],
-    [['--scenario-file', file('b.mjs', 'export const scenario = {}\n')], 8, /must have a function `play\(hand\)`/],
+    [['--scenario-file', file('a.mjs', 'export const x = 1\n')], 8, /must export `scenario` or `run`, but exports x/],
+    [['--scenario-file', file('b.mjs', 'export const scenario = {}\n')], 8, /must have a function `run\(sim\)`/],
     [['--scenario-file', file('c.mjs', 'this is no module\n')], 8, /Cannot load the scenario/],
     [['--strategy', 'fast'], 2, /available strategies: random, .*directed, exhaustive/],
     [['--target', 'apiserver'], 2, /Cannot use --target/],
@@ -72,7 +75,7 @@ t.test('what is no scenario is refused before anything starts', async (t) => {
   }
 })
 
-t.test('Ctrl-C ends a sweep, which tells what it has seen', { timeout: 120_000 }, async (t) => {
+t.test('Ctrl-C stops a sweep and prints a summary', { timeout: 120_000 }, async (t) => {
   const child = spawn(process.execPath, [cli, 'sim', '--scenario', 'election', '--seeds', '1000000'], { cwd: root })
   let said = ''
   child.stderr.on('data', (text: Buffer) => {

@@ -1,7 +1,7 @@
 /** Runs the commands of the lesson pages as typed. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { lessons } from '../../src/study/catalogue.js'
+import { lessons } from '../../src/study/catalog.js'
 import { docExamples } from '../support/doc-examples.js'
 
 const timeout = 180_000

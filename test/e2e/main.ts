@@ -12,7 +12,7 @@ const cli = join(root, 'dist/src/cli/main.js')
 const suites = {
   conformance: 'Conformance',
   extended: [
-    '(sig-apps || sig-api-machinery || sig-auth || sig-cli || sig-node || sig-network || sig-scheduling)',
+    '(sig-apps || sig-api-machinery || sig-auth || sig-cli || sig-node || sig-network || sig-scheduling || sig-storage)',
     '!Conformance && !Disruptive && !Flaky && Feature: isEmpty',
   ].join(' && '),
 }

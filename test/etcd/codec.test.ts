@@ -1,4 +1,4 @@
-/** Our codec against protobufjs with the published .proto files; and what users may do, against every key asked one by one. */
+/** Compares the codec with protobufjs on the published .proto files, and range permissions with a key-by-key model. */
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import fc from 'fast-check'
@@ -29,7 +29,7 @@ const scalars: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
   int64: fc.oneof(fc.maxSafeInteger(), fc.integer({ min: -2, max: 300 })),
 }
 
-/** Any message of this name, whole. */
+/** Generates messages of this type with all fields present. */
 function anyOf(name: MessageName, depth: number): fc.Arbitrary<Record<string, unknown>> {
   const table: string = messages[name]
   const fields = table === '' ? [] : table.split(', ').map((text) => text.split(' ') as [string, string, string])
@@ -44,7 +44,7 @@ function anyOf(name: MessageName, depth: number): fc.Arbitrary<Record<string, un
   return fc.record(model)
 }
 
-/** Only one of a oneof is kept by protobufjs. */
+/** Messages with a oneof, of which protobufjs keeps only one field. */
 const oneofs: ReadonlySet<string> = new Set(['RequestOp', 'ResponseOp', 'WatchRequest', 'Compare'])
 
 const same = (a: unknown, b: unknown): boolean => JSON.stringify(sortKeys(a)) === JSON.stringify(sortKeys(b))
@@ -60,7 +60,7 @@ function sortKeys(value: unknown): unknown {
   )
 }
 
-t.test('every message is written and read as protobufjs does', async (t) => {
+t.test('every message is encoded and decoded as protobufjs does', async (t) => {
   let compared = 0
   for (const name of Object.keys(messages) as MessageName[]) {
     const type = ['etcdserverpb', 'mvccpb', 'authpb'].map((space) => root.lookup(`${space}.${name}`)).find((one) => one)
@@ -85,7 +85,7 @@ t.test('every message is written and read as protobufjs does', async (t) => {
   t.ok(compared > 80, `${compared} messages`)
 })
 
-t.test('what is of one kind or another is read as it was written', async (t) => {
+t.test('messages with a oneof survive encoding and decoding', async (t) => {
   for (const name of oneofs as ReadonlySet<MessageName>)
     fc.assert(
       fc.property(anyOf(name, 2), (value) => same(decode(name, encode(name, value as never)), value)),
@@ -94,23 +94,23 @@ t.test('what is of one kind or another is read as it was written', async (t) => 
   t.pass('no counterexample')
 })
 
-t.test('numbers beyond what is exact become the nearest that is, and what is no message is refused', async (t) => {
+t.test('integers beyond the safe range are clamped, and malformed bytes are rejected', async (t) => {
   const range = (key: number[]): Messages['RangeRequest'] => decode('RangeRequest', Uint8Array.from(key))
   t.equal(range([0x18, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f]).limit, Number.MAX_SAFE_INTEGER)
   t.equal(range([0x18, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01]).limit, -1)
   t.throws(() => range([0x0a, 5, 1]), RangeError)
   t.throws(() => range([0x18, 0xff]), RangeError)
   t.throws(() => range([0x18, ...Array.from({ length: 12 }, () => 0xff)]), /varint/)
-  t.same(range([0xfa, 0x07, 2, 1, 1, 0x18, 7]).limit, 7, 'an unknown field is passed over')
+  t.same(range([0xfa, 0x07, 2, 1, 1, 0x18, 7]).limit, 7, 'an unknown field is skipped')
 })
 
-t.test('a range is permitted exactly when every key of it is', async (t) => {
+t.test('a range is permitted exactly when all its keys are', async (t) => {
   const letters = ['a', 'b', 'c', 'd', 'e']
   const bound = fc.constantFrom(...letters)
   const end = fc.option(fc.oneof(bound, fc.constant('\0')), { nil: undefined })
   const range = fc.record({ key: bound, end }).map(({ key, end: last }) => (last === undefined ? { key } : { key, end: last }))
   const permission = fc.record({ type: fc.constantFrom('read' as const, 'write' as const, 'readwrite' as const), range })
-  // Between any two bounds, and behind the last.
+  // Sample keys at each bound, between bounds and after the last.
   const keys = letters.flatMap((letter) => [letter, `${letter}\0`, `${letter}m`]).concat('zz')
   const holds = ({ key, end: last }: { key: string; end?: string }, one: string): boolean =>
     last === undefined ? one === key : one >= key && (last === '\0' || one < last)
@@ -130,7 +130,7 @@ t.test('a range is permitted exactly when every key of it is', async (t) => {
         }
         const inside = keys.filter((key) => holds(wanted, key))
         const may = inside.every((key) => granted.some((one) => (one.type === 'readwrite' || one.type === type) && holds(one.range, key)))
-        // An empty range holds no key that could be refused, and is not permitted for that.
+        // Skip empty ranges: the model would permit them, but Auth need not.
         if (inside.length > 0 && auth.permits('u', type, wanted) !== may)
           throw new Error(`${JSON.stringify(granted)} and ${JSON.stringify(wanted)}: ${!may}`)
       },

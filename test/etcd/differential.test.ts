@@ -1,4 +1,4 @@
-/** The same requests, drawn by a seed, to ours and to a real etcd: every answer and every refusal is the same. */
+/** Sends the same seeded random requests to Troupe's store and to a real etcd, and compares every response and error. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,7 +14,7 @@ t.setTimeout(300_000)
 const seed = process.env['TROUPE_SEED'] ?? '1'
 const steps = Number(process.env['TROUPE_STEPS'] ?? 800)
 
-// Few, so that they meet; some of them no text.
+// Few keys, so that requests collide. Some are not valid UTF-8.
 const keys = [[0x61], [0x61, 0x62], [0x61, 0xff], [0x62], [0x62, 0x00], [0xc3, 0xa9], [0xff], [0x7a]].map((key) => Uint8Array.from(key))
 const values = ['', 'x', 'yy', 'zzz'].map((value) => new TextEncoder().encode(value))
 const none = new Uint8Array()
@@ -22,7 +22,7 @@ const none = new Uint8Array()
 const key = (random: Random): Uint8Array => random.pick(keys)
 const end = (random: Random): Uint8Array => (random.chance(0.4) ? none : random.chance(0.2) ? Uint8Array.of(0) : key(random))
 const lease = (random: Random): number => (random.chance(0.7) ? 0 : random.below(4))
-/** At or around what there may be. */
+/** Picks a revision near the current one. */
 const about = (random: Random, revision: number): number => Math.max(0, revision - random.below(12) + random.below(3))
 
 function drawRange(random: Random, revision: number): Sent<RangeRequest> {
@@ -31,7 +31,7 @@ function drawRange(random: Random, revision: number): Sent<RangeRequest> {
   if (how === 0) return { ...some, limit: random.below(4) }
   if (how === 1) return { ...some, count_only: true }
   if (how === 2) return { ...some, keys_only: true, sort_order: random.below(3), sort_target: 0, limit: random.below(3) }
-  // What is equal has no order of its own: these are compared as sets.
+  // Ties have no defined order, so these results are compared as sets.
   if (how === 3) return { ...some, sort_order: random.below(3), sort_target: random.below(5) }
   return {
     ...some,
@@ -67,7 +67,7 @@ function drawOperation(random: Random, revision: number, depth: number): Sent<Re
   const what = random.below(depth > 0 ? 8 : 7)
   if (what < 3) return { request_put: drawPut(random) }
   if (what < 5) return { request_range: drawRange(random, revision) }
-  // With no end etcd does not see that a put comes under it, and takes what it refuses otherwise: docs/reference/etcd.md.
+  // Avoid open-ended deletions: etcd does not detect a put inside one, and accepts what it otherwise rejects (docs/reference/etcd.md).
   const deletion = drawDelete(random)
   if (what < 7)
     return { request_delete_range: { ...deletion, range_end: deletion.range_end?.[0] === 0 ? none : (deletion.range_end ?? none) } }
@@ -85,12 +85,12 @@ function drawTxn(random: Random, revision: number, depth = 2): Sent<TxnRequest> 
 
 type Ask = (client: EtcdClient) => Promise<unknown>
 
-/** One request, and how it reads. */
+/** Draws one request, with a printable form of it. */
 function draw(random: Random, revision: number): { readonly ask: Ask; readonly request: unknown } {
   const what = random.below(20)
   if (what < 5) {
     const put = drawPut(random)
-    // Of two refusals, a put by itself is told the other one first.
+    // Avoid a standalone put with two possible errors, because etcd reports them in a different order.
     const request = put.ignore_value ? { ...put, lease: 0 } : put
     return { request, ask: (client) => client.call('etcdserverpb.KV/Put', request) }
   }
@@ -122,7 +122,7 @@ function draw(random: Random, revision: number): { readonly ask: Ask; readonly r
   }
 }
 
-/** An answer without what names the server; lists of keys and values as sets, because equal ones have no order. */
+/** Normalizes a response: drops the server's identity, and sorts key-value lists because ties have no defined order. */
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('hex')
   if (Array.isArray(value)) return value.map(plain)
@@ -143,7 +143,7 @@ const outcome = (promise: Promise<unknown>): Promise<string> =>
     ({ code, details }: Refusal) => `${code} ${details}`,
   )
 
-t.test('every answer is that of etcd', { skip: noTool('etcd') }, async (t) => {
+t.test("every response matches etcd's", { skip: noTool('etcd') }, async (t) => {
   t.comment(`TROUPE_SEED=${seed}`)
   const directory = await mkdtemp(join(tmpdir(), 'troupe-differential-'))
   const [store, etcd] = await Promise.all([etcdThreads(directory), realEtcd()])
@@ -152,7 +152,7 @@ t.test('every answer is that of etcd', { skip: noTool('etcd') }, async (t) => {
   let revision = 1
   let differences = 0
   const kinds = new Map<string, number>()
-  // What both see of it all, in order.
+  // Watch all keys on both servers.
   const watched = [ours, theirs].map((client) => {
     const stream = client.stream('etcdserverpb.Watch/Watch', {
       create_request: { key: Uint8Array.of(0), range_end: Uint8Array.of(0), prev_kv: true },
@@ -175,7 +175,7 @@ t.test('every answer is that of etcd', { skip: noTool('etcd') }, async (t) => {
       revision = Number(/"header":\{"revision":(\d+)/.exec(other)?.[1] ?? revision)
     }
     for (const [kind, count] of [...kinds].sort()) t.comment(`${count} ${kind}`)
-    t.ok((kinds.get('ok') ?? 0) > steps / 3, 'many were answered')
+    t.ok((kinds.get('ok') ?? 0) > steps / 3, 'more than a third of the requests succeed')
     if (differences > 0) return
     await Promise.all(
       watched.map(async ({ stream, events }) => {
@@ -188,7 +188,7 @@ t.test('every answer is that of etcd', { skip: noTool('etcd') }, async (t) => {
       }),
     )
     t.ok((watched[0]?.events.length ?? 0) > 0)
-    t.strictSame(watched[0]?.events, watched[1]?.events, 'watches told the same')
+    t.strictSame(watched[0]?.events, watched[1]?.events, 'both watches deliver the same events')
   } finally {
     ours.close()
     theirs.close()
@@ -197,7 +197,7 @@ t.test('every answer is that of etcd', { skip: noTool('etcd') }, async (t) => {
   }
 })
 
-t.test('a key that one revision puts and deletes has a previous value only here', { skip: noTool('etcd') }, async (t) => {
+t.test('unlike etcd, a key that is put and deleted in one revision has a previous value', { skip: noTool('etcd') }, async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'troupe-differential-'))
   const [store, etcd] = await Promise.all([etcdThreads(directory), realEtcd()])
   const clients = [grpcClient(store.endpoints[1] as string), grpcClient(etcd.endpoint)]

@@ -1,4 +1,4 @@
-/** npm's etcd3 against ours: the client that most of Node uses. */
+/** Tests the etcd API with etcd3, the most widely used Node client. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -43,7 +43,7 @@ t.test('keys, prefixes and transactions', async (t) => {
   t.equal(await client.get('counter').number(), 1)
 })
 
-t.test('watches tell of what is put and deleted', async (t) => {
+t.test('watches report puts and deletes', async (t) => {
   const watcher = await client.watch().prefix('w/').create()
   const seen: string[] = []
   const done = new Promise<void>((resolve) => {
@@ -62,7 +62,7 @@ t.test('watches tell of what is put and deleted', async (t) => {
   t.same(seen, ['put w/1 a', 'put w/2 c', 'delete w/1'])
 })
 
-t.test('a lease is kept alive by its client, and its keys go when it is revoked', async (t) => {
+t.test('a lease is kept alive by its client, and revoking it deletes its keys', async (t) => {
   const lease = client.lease(6)
   await lease.put('leased').value('x')
   for (let i = 0; i < 3; i++) await new Promise((resolve) => lease.once('keepaliveSucceeded', resolve))
@@ -71,7 +71,7 @@ t.test('a lease is kept alive by its client, and its keys go when it is revoked'
   t.equal(await client.get('leased'), null)
 })
 
-t.test('a lock is had by one at a time', async (t) => {
+t.test('a lock has one holder at a time', async (t) => {
   const held = await client.lock('mutex').ttl(5).acquire()
   await t.rejects(client.lock('mutex').ttl(5).acquire(), /Failed to acquire a lock/)
   await held.release()
@@ -79,7 +79,7 @@ t.test('a lock is had by one at a time', async (t) => {
   await next.release()
 })
 
-t.test('an election has a leader, and another when it resigns', async (t) => {
+t.test('an election picks a new leader when the first resigns', async (t) => {
   const election = client.election('singleton', 5)
   const first = election.campaign('one')
   await new Promise((resolve) => first.on('elected', () => resolve(undefined)))
@@ -117,7 +117,7 @@ t.test('users and roles', async (t) => {
   t.equal(await client.get('closed').string(), 'x')
 })
 
-t.test('the members and their state', async (t) => {
+t.test('member list and status', async (t) => {
   const { members } = await client.cluster.memberList({ linearizable: true })
   t.same(members.map(({ name }) => name).sort(), ['store-1', 'store-2', 'store-3'])
   t.match((await client.maintenance.status()).version, /^3\./)

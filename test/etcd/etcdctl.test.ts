@@ -1,4 +1,4 @@
-/** Real etcdctl against ours, over TLS from the cluster's own options, and the same commands against a real etcd. */
+/** Runs real etcdctl against a cluster's store over TLS, and compares a script's output with a real etcd's. */
 import { execFile, spawn } from 'node:child_process'
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -35,13 +35,13 @@ function etcdctl(endpoints: string, flags: readonly string[] = []): Ctl {
         { env, timeout: 30_000 },
         (error, out, failure) => resolve({ code: error ? Number(error.code ?? 1) : 0, out, error: failure }),
       )
-      // A command that reads nothing may have ended by now.
+      // A command that reads no input may already have exited.
       child.stdin?.on('error', () => {})
       child.stdin?.end(input)
     })
 }
 
-/** Commands whose output says nothing of who answered, or of when. */
+/** Commands whose output does not depend on the server's identity or on timing. */
 const script: readonly (readonly [command: string, input?: string])[] = [
   ['put a 1'],
   ['put b 2'],
@@ -106,7 +106,7 @@ const script: readonly (readonly [command: string, input?: string])[] = [
   ['user list'],
 ]
 
-/** What a command said, without the client's own logging. */
+/** A command's result, without etcdctl's own log lines. */
 const said = ({ code, out, error }: Ran): unknown => ({
   code,
   out,
@@ -133,7 +133,7 @@ t.teardown(async () => {
   await cluster?.stop()
 })
 
-t.test('replicas serve the state of the cluster to who has the certificate, and to nobody else', { skip: noTool('etcdctl') }, async (t) => {
+t.test("replicas serve the cluster's state only to clients with a certificate", { skip: noTool('etcdctl') }, async (t) => {
   const { endpoints, ca, key } = cluster.etcd as NonNullable<Cluster['etcd']>
   t.equal(endpoints.length, 3)
   const { out } = await ours('get /registry/namespaces --prefix --keys-only')
@@ -144,7 +144,7 @@ t.test('replicas serve the state of the cluster to who has the certificate, and 
   t.match(await readFile(ca, 'utf8'), /BEGIN CERTIFICATE/)
 })
 
-t.test('what tells of the cluster tells of three replicas', { skip: noTool('etcdctl') }, async (t) => {
+t.test('member, endpoint and maintenance commands work on three replicas', { skip: noTool('etcdctl') }, async (t) => {
   const list = JSON.parse((await ours('member list -w json')).out)
   t.match(list.members, [{ name: 'store-1' }, { name: 'store-2' }, { name: 'store-3' }])
   const health = await ours('endpoint health')
@@ -196,7 +196,7 @@ t.test('leases, locks, elections and watches work for etcdctl', { skip: noTool('
   await watch.until('t/w')
   await ours('put t/w 1')
   await ours('del t/w')
-  // What it says of a deletion comes in pieces.
+  // The output for a deletion arrives in several chunks.
   await watch.until('DELETE\nt/w\n1\nt/w\n\n')
   t.equal(watch.out(), 'PUT\nt/w\n0\nPUT\nt/w\n0\nt/w\n1\nDELETE\nt/w\n1\nt/w\n\n')
   await watch.end()
@@ -209,10 +209,10 @@ t.test('leases, locks, elections and watches work for etcdctl', { skip: noTool('
   await second.until('two')
   await listener.until('two')
   await Promise.all([second.end(), listener.end()])
-  t.pass('the second was elected when the first had gone')
+  t.pass('the second candidate is elected after the first exits')
 })
 
-t.test('a replica that is killed is served by the others, and serves again', { skip: noTool('etcdctl') }, async (t) => {
+t.test('the other replicas serve while one is killed, and it serves again after its restart', { skip: noTool('etcdctl') }, async (t) => {
   await ours('put t/kill 1')
   await cluster.kill('store-2')
   t.equal((await ours('get t/kill --print-value-only')).out, '1\n')
@@ -221,7 +221,7 @@ t.test('a replica that is killed is served by the others, and serves again', { s
   t.equal(code, 0)
 })
 
-t.test('a certificate speaks for the user of its name', { skip: noTool('etcdctl') }, async (t) => {
+t.test('a client certificate authenticates the user with its common name', { skip: noTool('etcdctl') }, async (t) => {
   await ours('put t/read 1')
   for (const command of ['user add root:rp', 'user grant-role root root', 'user add troupe-etcd-client --no-password', 'role add r'])
     t.equal((await ours(command)).code, 0, command)
@@ -231,14 +231,18 @@ t.test('a certificate speaks for the user of its name', { skip: noTool('etcdctl'
   try {
     t.equal((await ours('get t/read --print-value-only')).out, '1\n')
     t.match((await ours('put t/read 2')).error, /permission denied/)
-    t.match((await ours('--user troupe-etcd-client:x get t/read')).error, /authentication failed/, 'a user without a password has none')
+    t.match(
+      (await ours('--user troupe-etcd-client:x get t/read')).error,
+      /authentication failed/,
+      'a user without a password cannot log in with one',
+    )
     t.equal((await ours('--user root:rp put t/read 3')).code, 0)
   } finally {
     t.equal((await ours('--user root:rp auth disable')).code, 0)
   }
 })
 
-t.test('a member is taken out and in again', { skip: noTool('etcdctl') }, async (t) => {
+t.test('a member can be removed and added again', { skip: noTool('etcdctl') }, async (t) => {
   type Members = { members: { ID: number; name: string; isLearner?: boolean }[] }
   const list = async (): Promise<Members['members']> => (JSON.parse((await one(1)('member list -w json')).out) as Members).members
   const third = (await list()).find(({ name }) => name === 'store-3')
@@ -255,11 +259,11 @@ t.test('a member is taken out and in again', { skip: noTool('etcdctl') }, async 
     await new Promise((resolve) => setTimeout(resolve, 100))
     back = (await list()).find(({ name }) => name === 'store-3')
   }
-  t.ok(back && back.ID !== third?.ID && !back.isLearner, 'another member stands at its place, and votes')
+  t.ok(back && back.ID !== third?.ID && !back.isLearner, 'the replica is a voter again, with a new member id')
   t.equal((await one(1)('member promote 1')).error.match(/Error: .*/)?.[0], 'Error: etcdserver: can only promote a learner member')
 })
 
-t.test('it says to the same commands what etcd says', { skip: noTool('etcdctl') || noTool('etcd') }, async (t) => {
+t.test('a script of commands gives the same output as on etcd', { skip: noTool('etcdctl') || noTool('etcd') }, async (t) => {
   const [etcd, fresh]: [RealEtcd, Awaited<ReturnType<typeof freshStore>>] = await Promise.all([realEtcd(), freshStore()])
   const [theirs, own] = [etcdctl(etcd.endpoint), etcdctl(fresh.endpoint)]
   try {
@@ -272,7 +276,7 @@ t.test('it says to the same commands what etcd says', { skip: noTool('etcdctl') 
   }
 })
 
-/** A store that is empty, in the clear, as the real one is. */
+/** Starts an empty store without TLS, to match the real etcd. */
 async function freshStore() {
   const { etcdThreads } = await import('../support/etcd-threads.js')
   const directory = await mkdtemp(join(tmpdir(), 'troupe-etcdctl-store-'))

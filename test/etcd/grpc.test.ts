@@ -10,16 +10,16 @@ import { createGrpcServer } from '../../src/etcd/drivers/grpc.js'
 import { etcdError } from '../../src/etcd/errors.js'
 import type { RangeRequest, WatchRequest, WatchResponse } from '../../src/etcd/generated/messages.js'
 
-interface Played {
+interface FakeServer {
   readonly session: ClientHttp2Session
   readonly port: number
-  /** The calls of Watch that have come, and whether each is over. */
+  /** The Watch calls received, each with its signal and the number of responses sent. */
   readonly watches: { readonly signal: AbortSignal; sent: number }[]
 }
 
-/** A server that gives keys back as values, and to each request of a watch as many answers as its start revision says. */
-async function played(t: Test): Promise<Played> {
-  const watches: Played['watches'] = []
+/** Starts a fake server. Range echoes the key as the value, and Watch sends as many responses as the request's start revision. */
+async function startFakeServer(t: Test): Promise<FakeServer> {
+  const watches: FakeServer['watches'] = []
   const api = {
     'etcdserverpb.KV/Range': async ({ key, limit }: RangeRequest, call: EtcdCall) => {
       if (limit === 1) throw etcdError(`etcdserver: 100 % größer than "${call.token}"`)
@@ -67,8 +67,8 @@ function begin(session: ClientHttp2Session, path: string, more: Record<string, s
   return session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers', ...more })
 }
 
-/** All of an answer: the messages, and what its trailers say, which are its headers when there is nothing else. */
-async function answerOf(stream: ClientHttp2Stream): Promise<{ body: Buffer; status: unknown; text: unknown }> {
+/** Reads a whole response. The status is in the trailers, or in the headers if there are no messages. */
+async function readResponse(stream: ClientHttp2Stream): Promise<{ body: Buffer; status: unknown; text: unknown }> {
   const pieces: Buffer[] = []
   let last: IncomingHttpHeaders = {}
   stream.on('response', (headers) => {
@@ -84,11 +84,11 @@ async function answerOf(stream: ClientHttp2Stream): Promise<{ body: Buffer; stat
 function ask(session: ClientHttp2Session, body: Buffer, path = '/etcdserverpb.KV/Range', more: Record<string, string> = {}) {
   const stream = begin(session, path, more)
   stream.end(body)
-  return answerOf(stream)
+  return readResponse(stream)
 }
 
-test('messages of any size, many at a time', async (t) => {
-  const { session } = await played(t)
+test('concurrent messages of all sizes are served', async (t) => {
+  const { session } = await startFakeServer(t)
   const sizes = [1, 100, 16_384, 70_000, 3_000_000, ...Array.from({ length: 60 }, (_, i) => i * 1_000)]
   await Promise.all(
     sizes.map(async (size, i) => {
@@ -96,13 +96,13 @@ test('messages of any size, many at a time', async (t) => {
       t.equal(status, '0')
       t.equal(body.readUInt32BE(1), body.length - 5)
       const { kvs, count } = decode('RangeResponse', body.subarray(5))
-      t.ok(count === size && kvs[0]?.value.length === size && kvs[0].value.every((byte) => byte === i), `${size} bytes are the same`)
+      t.ok(count === size && kvs[0]?.value.length === size && kvs[0].value.every((byte) => byte === i), `${size} bytes are echoed intact`)
     }),
   )
 })
 
-test('a message in pieces, and what is no message', async (t) => {
-  const { session } = await played(t)
+test('a fragmented message is reassembled, and invalid messages get gRPC errors', async (t) => {
+  const { session } = await startFakeServer(t)
   const whole = framed(encode('RangeRequest', { key: new Uint8Array(20_000).fill(7) }))
   const stream = begin(session, '/etcdserverpb.KV/Range')
   for (const at of [0, 2, 4, 5, 9, 15_000]) {
@@ -115,7 +115,7 @@ test('a message in pieces, and what is no message', async (t) => {
     await new Promise((resolve) => session.ping(resolve))
   }
   stream.end()
-  t.equal((await answerOf(stream)).status, '0')
+  t.equal((await readResponse(stream)).status, '0')
 
   const refusals: readonly [Buffer, string, RegExp][] = [
     [framed(Uint8Array.of(10, 200)), '13', /^grpc: error unmarshalling request: /],
@@ -130,12 +130,12 @@ test('a message in pieces, and what is no message', async (t) => {
   t.equal((await ask(session, framed(new Uint8Array()), '/etcdserverpb.KV/Rang')).status, '12')
 })
 
-test('streams: answers wait for who reads slowly, and end with who is gone', async (t) => {
-  const { session, watches } = await played(t)
+test('a stream applies backpressure to a slow reader, and is aborted when the client leaves', async (t) => {
+  const { session, watches } = await startFakeServer(t)
   const stream = begin(session, '/etcdserverpb.Watch/Watch')
   stream.pause()
   stream.write(framed(encode('WatchRequest', { create_request: { start_revision: 1_000 } })))
-  // The head comes before anything is said.
+  // The headers arrive before the first message.
   await once(stream, 'response')
   await new Promise((resolve) => session.ping(resolve))
   const [watch] = watches
@@ -145,7 +145,7 @@ test('streams: answers wait for who reads slowly, and end with who is gone', asy
     bytes += (piece as Buffer).length
     if (watch?.sent === 1_000 && !stream.writableEnded) stream.end()
   }
-  t.ok(bytes > 10_000_000, 'all have come')
+  t.ok(bytes > 10_000_000, 'all responses arrive')
 
   const left = begin(session, '/etcdserverpb.Watch/Watch')
   await once(left, 'response')

@@ -1,4 +1,4 @@
-/** The actor that speaks for an etcd, asked as the API server asks it: by the store's own client, on threads. */
+/** Tests the store proxy on threads, through the store client as the API server uses it. */
 import { connect, createServer, type Socket } from 'node:net'
 import t from 'tap'
 import type { Context } from '../../src/kernel/context.js'
@@ -15,7 +15,7 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const put = (key: string, value = '') => ({ type: 'put', key, value: bytes(value) }) as const
 const write = (client: StoreClient, ...keys: string[]) => client.txn({ compare: [], success: keys.map((key) => put(key)), failure: [] })
 
-/** Passes bytes on to a port, until it is told to swallow what comes and to break the connection. */
+/** A TCP proxy. Once `armed`, it discards incoming data and breaks the connection. */
 async function brittle(port: number): Promise<{ readonly port: number; armed: boolean; received: number; close(): void }> {
   const sockets = new Set<Socket>()
   const server = createServer((socket) => {
@@ -109,7 +109,7 @@ t.test('an etcd behind the store protocol', { skip: noTool('etcd') }, async (t) 
     }
   }
 
-  await t.test('answers that are too large come in pages', async (t) => {
+  await t.test('large ranges are read in pages', async (t) => {
     const names = Array.from({ length: 1_200 }, (_, i) => `/many/${String(i).padStart(4, '0')}`)
     for (let i = 0; i < names.length; i += 120) await write(near, ...names.slice(i, i + 120))
     const all = await near.range({ key: '/many/', end: '/many0' })
@@ -119,7 +119,7 @@ t.test('an etcd behind the store protocol', { skip: noTool('etcd') }, async (t) 
     t.match(await near.range({ key: '/many/', end: '/many0', countOnly: true }), { items: { length: 0 }, count: 1_200 })
   })
 
-  await t.test('transactions are decided as ours are', async (t) => {
+  await t.test('transactions behave as in the built-in store', async (t) => {
     const made = await near.txn({
       compare: [{ key: 'k', target: 'modRevision', is: '=', value: 0 }],
       success: [put('k', '1')],
@@ -149,7 +149,7 @@ t.test('an etcd behind the store protocol', { skip: noTool('etcd') }, async (t) 
     })
   })
 
-  await t.test('a watch begins anywhere, and is told how far it is', async (t) => {
+  await t.test('a watch starts at any revision and gets progress notifications', async (t) => {
     const now = open({ key: '/w/', end: '/w0' })
     const first = await near.readRevision()
     await now.until(() => true)
@@ -157,23 +157,23 @@ t.test('an etcd behind the store protocol', { skip: noTool('etcd') }, async (t) 
     await write(near, '/other')
     const last = (await write(near, '/w/a', '/w/b')).revision
     t.same(await now.until(({ revision }) => revision >= last), [`put /w/a@${first + 1}`, `put /w/a@${last}`, `put /w/b@${last}`])
-    // Further back than what is kept: the feed began with the watch above.
+    // Start before the feed's cache, which began with the watch above.
     const old = open({ key: '/many/', end: '/w0', startRevision: 2 })
     const seen = await old.until(({ revision }) => revision >= last)
     t.equal(seen.length, 1_204)
-    t.equal(new Set(seen).size, seen.length, 'none comes twice')
+    t.equal(new Set(seen).size, seen.length, 'no event is duplicated')
     const deleted = (await near.txn({ compare: [], success: [{ type: 'delete', key: '/w/', end: '/w0' }], failure: [] })).revision
     const both = [`delete /w/a@${deleted}`, `delete /w/b@${deleted}`]
-    t.same(await old.until(({ revision }) => revision >= deleted), both, 'it goes on with what is new')
+    t.same(await old.until(({ revision }) => revision >= deleted), both, 'the watch continues with new events')
     t.same(await now.until(({ revision }) => revision >= deleted), both)
     await direct.call('etcdserverpb.KV/Put', { key: bytes('foreign'), value: bytes('1') })
     const newest = await near.readRevision()
-    t.same(await now.until(({ revision }) => revision >= newest), [], "others' writes are progress")
+    t.same(await now.until(({ revision }) => revision >= newest), [], "other clients' writes are reported as progress")
     now.close()
     old.close()
   })
 
-  await t.test('what is compacted, or not there yet, is told of', async (t) => {
+  await t.test('compacted and future revisions are errors', async (t) => {
     const revision = await near.readRevision()
     await near.compact(revision)
     await t.rejects(near.compact(revision), { code: 'Compacted' })
@@ -187,7 +187,7 @@ t.test('an etcd behind the store protocol', { skip: noTool('etcd') }, async (t) 
     await t.rejects(
       open({ key: 'a', startRevision: 2 }, fresh).until(() => false),
       { code: 'Compacted' },
-      'of a feed that is not open too',
+      'also when the feed is not open yet',
     )
   })
 
@@ -205,7 +205,7 @@ t.test('an etcd behind the store protocol', { skip: noTool('etcd') }, async (t) 
     t.match(await ref.call('leaseKeepAlive', { id }), { ttl: -1 })
   })
 
-  await t.test('keys behind a prefix', async (t) => {
+  await t.test('a key prefix is added and hidden', async (t) => {
     const behind = createStoreClient(self, ['behind'])
     const { revision } = await write(behind, '/a')
     t.match(await near.range({ key: '/p', end: '/q' }), { items: [{ key: '/p/a' }] })
@@ -216,14 +216,14 @@ t.test('an etcd behind the store protocol', { skip: noTool('etcd') }, async (t) 
     watch.close()
   })
 
-  await t.test('it is told whether a write may have been done', async (t) => {
+  await t.test('errors distinguish failed writes from unknown outcomes', async (t) => {
     const txn = { compare: [], success: [put('x')], failure: [] }
     await t.rejects(self.actor<StoreProtocol>('none').call('txn', txn), { code: 'NoLeader', message: /ECONNREFUSED/ })
     const ref = self.actor<StoreProtocol>('brittle')
     await ref.call('txn', txn)
     way.armed = true
-    await t.rejects(ref.call('txn', txn), { code: 'LeaderChanged' }, 'it had left when the connection broke')
-    await t.rejects(ref.call('txn', txn), { code: 'NoLeader' }, 'there is no connection by now')
+    await t.rejects(ref.call('txn', txn), { code: 'LeaderChanged' }, 'the request was sent before the connection broke')
+    await t.rejects(ref.call('txn', txn), { code: 'NoLeader' }, 'the next request finds no connection')
     await t.rejects(ref.call('range', { key: 'x' }), { code: 'NoLeader' })
     way.armed = false
     await createStoreClient(self, ['brittle']).txn(txn)

@@ -1,10 +1,10 @@
-/** The API server on a real etcd in place of the replicas: nothing is lost, whoever dies; what cannot be used is told in words. */
+/** Clusters that use a real etcd instead of the replicas: no data is lost when a component dies, and bad options get clear errors. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { request } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { createEtcdPki } from '../../src/cluster/drivers/pki.js'
+import { createEtcdPki } from '../../src/cluster/pki/drivers/pki.js'
 import { type ClusterOptions, createCluster } from '../../src/index.js'
 import { type Api, apiOf, startCluster, until } from '../support/cluster.js'
 import { grpcClient } from '../support/etcd-api.js'
@@ -22,7 +22,7 @@ const names = async (api: Api): Promise<string[]> =>
     .filter((name: string) => name.startsWith('m'))
     .sort()
 
-/** Events of a watch, as 'TYPE name'. */
+/** Collects a watch's events as 'TYPE name'. */
 function watch(api: Api, path: string): { readonly events: string[]; close(): void } {
   const events: string[] = []
   let rest = ''
@@ -43,7 +43,7 @@ function watch(api: Api, path: string): { readonly events: string[]; close(): vo
   return { events, close: () => void asked.destroy() }
 }
 
-t.test('a cluster on an etcd', { skip }, async (t) => {
+t.test('a cluster on etcd survives restarts of the proxy, the API server and etcd', { skip }, async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'troupe-real-store-'))
   const etcd = await durableEtcd()
   t.teardown(async () => {
@@ -56,7 +56,7 @@ t.test('a cluster on an etcd', { skip }, async (t) => {
   const client = grpcClient(new URL(etcd.url).host)
 
   t.equal((await api.request('POST', maps, map('m1', { a: '1' }))).status, 201)
-  t.equal((await api.request('POST', maps, map('m1'))).status, 409, 'what is there is not made twice')
+  t.equal((await api.request('POST', maps, map('m1'))).status, 409, 'a duplicate create conflicts')
   const { body: list } = await api.request('GET', maps)
   const watched = watch(api, `${maps}?watch=1&resourceVersion=${list.metadata.resourceVersion}`)
   const merge = { 'content-type': 'application/merge-patch+json' }
@@ -69,8 +69,12 @@ t.test('a cluster on an etcd', { skip }, async (t) => {
   t.same(watched.events, ['MODIFIED m1', 'ADDED m2', 'DELETED m2'])
 
   const key = Buffer.from('/registry/configmaps/default/m1')
-  t.equal((await client.call('etcdserverpb.KV/Range', { key })).kvs.length, 1, 'it is in etcd, where kube-apiserver has it')
-  // Writes of somebody else's move the revision on, and a list that wants the newest is not kept waiting.
+  t.equal(
+    (await client.call('etcdserverpb.KV/Range', { key })).kvs.length,
+    1,
+    'the object is stored under the key that kube-apiserver uses',
+  )
+  // Another client's write advances the revision, and must not stall a consistent list.
   await client.call('etcdserverpb.KV/Put', { key: Buffer.from('foreign'), value: Buffer.from('1') })
   t.same(await names(api), ['m1'])
 
@@ -93,7 +97,7 @@ t.test('a cluster on an etcd', { skip }, async (t) => {
   const again = watch(api, `${maps}?watch=1&resourceVersion=${(await api.request('GET', maps)).body.metadata.resourceVersion}`)
   await etcd.kill()
   const outage = await api.request('POST', maps, map('m4'))
-  t.ok(outage.status >= 500, 'a write without etcd is no success')
+  t.ok(outage.status >= 500, 'a write fails while etcd is down')
   await etcd.start()
   await until('a write goes through', async () => [201, 409].includes((await api.request('POST', maps, map('m5'))).status))
   await until('the watch goes on', () => again.events.includes('ADDED m5'))
@@ -109,13 +113,13 @@ t.test('a cluster on an etcd', { skip }, async (t) => {
   t.same(
     (await names(reopened)).filter((name) => name !== 'm4'),
     ['m1', 'm3', 'm5'],
-    'all is there for the next cluster',
+    'a new cluster finds all the data',
   )
   reopened.close()
   await second.stop()
 })
 
-t.test('an etcd of three whose leader is killed', { skip }, async (t) => {
+t.test('a cluster survives the loss of the leader of a three-member etcd', { skip }, async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'troupe-real-store-'))
   const etcd = await realCluster(join(directory, 'etcd'))
   t.teardown(async () => {
@@ -130,7 +134,7 @@ t.test('an etcd of three whose leader is killed', { skip }, async (t) => {
   const made: string[] = []
   const make = async (): Promise<boolean> => {
     const name = `m${100 + made.length}`
-    // One that was made without our being told is there when it is tried again.
+    // A write whose response was lost shows as a conflict when it is retried.
     const isThere = [201, 409].includes((await api.request('POST', maps, map(name))).status)
     if (isThere) made.push(name)
     return isThere
@@ -138,15 +142,15 @@ t.test('an etcd of three whose leader is killed', { skip }, async (t) => {
   for (let i = 0; i < 3; i++) await until('a write goes through', make)
   await etcd.kill(await etcd.leader())
   await until('the API server goes on without it', make)
-  t.same(await names(api), made, 'all is there')
+  t.same(await names(api), made, 'no write is lost')
   await until('the watch has seen all', () => made.every((name) => watched.events.includes(`ADDED ${name}`)))
-  t.equal(new Set(watched.events).size, watched.events.length, 'and nothing twice')
+  t.equal(new Set(watched.events).size, watched.events.length, 'no event is duplicated')
   watched.close()
   api.close()
   await cluster.stop()
 })
 
-t.test('an etcd that wants certificates, and clusters that share it', { skip }, async (t) => {
+t.test('etcd with client certificates, shared by two clusters', { skip }, async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'troupe-real-store-'))
   const file = async (name: string, pem: string): Promise<string> => {
     await writeFile(join(directory, name), pem)
@@ -170,7 +174,7 @@ t.test('an etcd that wants certificates, and clusters that share it', { skip }, 
   const at = (more: object) => createCluster({ ...small, store: { etcd: { endpoints: [etcd.url], ca, ...more } } })
   await t.rejects(at({}), { code: 'StoreUnreachable' }, 'no certificate')
   const foreign = { certificate: await file('other.crt', other.clientCertificate), key: await file('other.key', other.clientKey) }
-  await t.rejects(at(foreign), { code: 'StoreUnreachable' }, 'the certificate of another CA')
+  await t.rejects(at(foreign), { code: 'StoreUnreachable' }, 'a certificate from another CA')
   await t.rejects(at({ ca: await file('other-ca.crt', other.caCertificate), certificate, key }), {
     code: 'StoreUnreachable',
     message: /certificate/,
@@ -187,13 +191,13 @@ t.test('an etcd that wants certificates, and clusters that share it', { skip }, 
     message: /ECONNREFUSED/,
   })
 
-  // The first endpoint is nobody's: the second one is asked.
+  // Nothing listens on the first endpoint, so the second is used.
   const endpoints = [`https://127.0.0.1:${nobody}`, etcd.url]
   const one = await startCluster(t, { ...small, name: 'one', store: { etcd: { endpoints, ca, certificate, key, prefix: '/one' } } })
   const two = await startCluster(t, { ...small, name: 'two', store: { etcd: { endpoints, ca, certificate, key, prefix: '/two' } } })
   const [first, second] = [apiOf(one.kubeconfig), apiOf(two.kubeconfig)]
   t.equal((await first.request('POST', maps, map('m1'))).status, 201)
-  t.same(await names(second), [], 'what is behind another prefix is not seen')
+  t.same(await names(second), [], 'keys under another prefix are not visible')
   t.equal((await second.request('POST', maps, map('m1'))).status, 201)
   t.same(await names(first), ['m1'])
   first.close()
@@ -201,7 +205,7 @@ t.test('an etcd that wants certificates, and clusters that share it', { skip }, 
   await Promise.all([one.stop(), two.stop()])
 })
 
-t.test('options that exclude each other', async (t) => {
+t.test('conflicting options and invalid endpoints are rejected', async (t) => {
   const store = { etcd: { endpoints: ['http://127.0.0.1:1'] } }
   for (const more of [{ replicas: 3 }, { etcdPort: 0 }, { backup: { directory: 'x' } }])
     await t.rejects(createCluster({ ...small, store, ...more }), { code: 'InvalidOption' })

@@ -1,4 +1,4 @@
-/** The store without a cluster: `troupe store serve` and createStore(), asked by etcd's own client. */
+/** The store without a cluster: `troupe store serve` and createStore(), tested with etcd clients. */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
@@ -50,7 +50,7 @@ t.test('troupe store serve', { skip: noTool('etcdctl') }, async (t) => {
     t.equal(
       await etcdctl(access, 'get', '--prefix', 'k', '--print-value-only'),
       round === 1 ? '1\n' : '1\n2\n',
-      'what was written before is there',
+      'earlier writes survive the restart',
     )
     running.child.kill(signal)
     t.equal((await running.exited).code, code, `${signal} ends it`)
@@ -72,13 +72,13 @@ t.test('createStore()', async (t) => {
   await t.rejects(store.kill('nobody'), { code: 'NoSuchActor' })
   client.close()
   await store.stop()
-  t.notOk(existsSync(store.dataDir), 'nothing is left of what was to be kept nowhere')
+  t.notOk(existsSync(store.dataDir), 'the temporary data directory is removed')
   const early = new AbortController()
   early.abort()
   await t.rejects(createStore({ signal: early.signal }), { code: 'Aborted' })
 })
 
-t.test('a majority that has lost its data is told of at once, with the way out, and nothing is touched', async (t) => {
+t.test('if a majority has damaged data, the start fails at once, explains the recovery and changes no files', async (t) => {
   const dataDir = join(home, 'lost')
   await (await createStore({ dataDir, raftProfile: 'fast' })).stop()
   const damaged = new Map<string, Buffer>()
@@ -95,5 +95,5 @@ t.test('a majority that has lost its data is told of at once, with the way out, 
     message:
       /2 of 3 replicas have unusable.*\n {2}store-1: Cannot read.*\n {2}store-3: Cannot read.*\n.*troupe store snapshot save FILE --data-dir/s,
   })
-  for (const [path, content] of damaged) t.ok((await readFile(path)).equals(content), 'the damaged log is as it was')
+  for (const [path, content] of damaged) t.ok((await readFile(path)).equals(content), 'the damaged log is unchanged')
 })

@@ -1,9 +1,8 @@
 #!/usr/bin/env node
 /**
- * Derives src/api/generated/*.ts, the tables of facts that src/api/schema reads, from Kubernetes' published API
- * (OpenAPI, discovery, protobuf numbers, columns) and the field flags of its Go types. No prose goes into them. Run it by
- * hand when the API version changes; GO is a folder with k8s.io's api, apimachinery, apiextensions-apiserver and
- * kube-aggregator side by side:
+ * Generates src/api/generated/*.ts, the tables that src/api/schema reads, from Kubernetes' published API (OpenAPI, discovery, protobuf
+ * field numbers, Table columns) and the field tags of its Go types. The tables contain no descriptions. Run it by hand when the API version
+ * changes. GO is a folder that contains k8s.io's api, apimachinery, apiextensions-apiserver and kube-aggregator:
  *
  *   node test/generators/api-tables.mjs PATH/k8s-1.36 PATH/GO
  */
@@ -18,7 +17,7 @@ const { definitions } = readJson('swagger.json')
 const protobuf = readJson('protobuf-fields.json')
 const published = readJson('discovery/aggregated_v2.json')
 
-/** The schemas of OpenAPI v3 say the defaults, those of v2 do not. */
+/** OpenAPI v3 schemas include defaults, and v2 schemas do not. */
 const withDefaults = {}
 for (const file of readdirSync(join(reference, 'openapi-v3')))
   Object.assign(withDefaults, readJson(`openapi-v3/${file}`).components?.schemas)
@@ -27,9 +26,9 @@ for (const file of readdirSync(join(reference, 'openapi-v3')))
 
 const packageOf = (name) => name.slice(0, name.lastIndexOf('.'))
 const short = (name) => name.slice(name.lastIndexOf('.') + 1)
-/** 'core.v1' for io.k8s.api.core.v1; also the name of the table's file, with a dash. */
+/** Returns 'core.v1' for io.k8s.api.core.v1. With a dash for the dot, it is also the table's file name. */
 const idOf = (pkg) => (/version$/.test(pkg) ? 'version' : pkg.split('.').slice(-2).join('.'))
-/** Whether a version is served unless it is told not to be: alpha and beta are not. */
+/** Whether a version is served by default. Alpha and beta versions are not. */
 const isOn = (version) => /^v\d+$/.test(version)
 const packages = [...new Set(Object.keys(definitions).map(packageOf))]
   .filter((pkg) => /\.v\d+\w*$/.test(pkg) || pkg.endsWith('pkg.version'))
@@ -37,7 +36,7 @@ const packages = [...new Set(Object.keys(definitions).map(packageOf))]
 const go = new Map(packages.map((pkg) => [goFolder(pkg) ?? pkg, goFolder(pkg) ? readGoPackage(goRoot, goFolder(pkg)) : new Map()]))
 const goPathOf = (path) => path.replace(/^k8s\.io\//, '')
 
-/** Types with a form of their own; the letters are the notation's (see src/api/schema/table.ts). */
+/** Types with a custom encoding, and their letters in the notation of src/api/schema/table.ts. */
 const special = {
   'io.k8s.apimachinery.pkg.apis.meta.v1.Time': 't',
   'io.k8s.apimachinery.pkg.apis.meta.v1.MicroTime': 'm',
@@ -52,7 +51,7 @@ const special = {
   'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaPropsOrStringArray': 'w',
 }
 
-// ---- Go's view of one definition: JSON name -> facts, through inlined structs ---------------------------------------
+// ---- Go fields of a definition by JSON name, including inlined structs ----------------------------------------------
 
 function resolve(type, here) {
   const [path, name] = type.includes('#') ? type.split('#') : [undefined, type]
@@ -81,22 +80,22 @@ function goFields(folder, name, prefix = []) {
 
 const scalars = new Set(['string', 'bool', 'int', 'int32', 'int64', 'float64', 'byte', 'uint8', 'uint32'])
 
-/** Follows names to what they stand for: 'struct', 'scalar', 'list', 'map'. */
-function natureOf(type, here) {
+/** Resolves aliases and classifies a Go type as 'struct', 'scalar', 'list' or 'map'. */
+function shapeOf(type, here) {
   if (type.startsWith('[]')) return 'list'
   if (type.startsWith('map[')) return 'map'
   if (scalars.has(type)) return 'scalar'
   const found = resolve(type, here)
-  if (found.alias) return natureOf(found.alias, found.folder)
+  if (found.alias) return shapeOf(found.alias, found.folder)
   return /(^|#|\.)UID$/.test(type) ? 'scalar' : 'struct'
 }
 
 // ---- Notation -------------------------------------------------------------------------------------------------------
 
 const unmatched = []
-/** The Go name of a type that is not a struct, as error texts print it: `v1.ResourceList`. */
+/** Returns the Go name of a non-struct type as error messages print it, such as `v1.ResourceList`. */
 function goName(type, here) {
-  if (type === undefined || /^(\[\]|map\[)/.test(type) || scalars.has(type) || natureOf(type, here) === 'struct') return undefined
+  if (type === undefined || /^(\[\]|map\[)/.test(type) || scalars.has(type) || shapeOf(type, here) === 'struct') return undefined
   if (type.includes('.') && !type.includes('#')) return type
   const found = resolve(type, here)
   const versioned = found.folder.split('/').at(-1)
@@ -139,7 +138,7 @@ function fieldLine(key, schema, defaults, required, pkg, fact) {
   const here = fact?.folder
   const pointer = fact?.type.startsWith('*')
   const bare = fact?.type.replace(/^\*/, '')
-  const always = fact && (!fact.omitempty || (!pointer && !fact.omitzero && natureOf(bare, here) === 'struct'))
+  const always = fact && (!fact.omitempty || (!pointer && !fact.omitzero && shapeOf(bare, here) === 'struct'))
   const flags = `${required ? '!' : ''}${always ? '+' : ''}${pointer ? '*' : ''}`
   const listType = schema['x-kubernetes-list-type']
   const keys = schema['x-kubernetes-list-map-keys']
@@ -149,7 +148,7 @@ function fieldLine(key, schema, defaults, required, pkg, fact) {
   const mergeKey = schema['x-kubernetes-patch-merge-key']
   const patch = strategy || mergeKey ? `^${strategy ?? ''}${mergeKey ? `:${mergeKey}` : ''}` : ''
   const value = defaults?.default
-  const preset =
+  const defaultMark =
     value === undefined
       ? ''
       : value === '' || value === 0 || value === false || JSON.stringify(value) === '{}'
@@ -157,7 +156,7 @@ function fieldLine(key, schema, defaults, required, pkg, fact) {
         : `=${JSON.stringify(value)}`
   const path = fact?.path?.length ? `@${fact.path.join('.')}` : ''
   if (schema.type === 'array' && map) throw new Error(`${key}: a list with a map type`)
-  return `${key}${flags}:${typeOf(schema, pkg, fact?.type, here)}${path}${list || map}${patch}${preset}`
+  return `${key}${flags}:${typeOf(schema, pkg, fact?.type, here)}${path}${list || map}${patch}${defaultMark}`
 }
 
 const everywhere = definitions['io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions']['x-kubernetes-group-version-kind']
@@ -206,7 +205,7 @@ const dashed = (id) => id.replace('.', '-')
 const header = (what, notation = 'src/api/schema/table.ts') =>
   `/** ${what} Made by test/generators/api-tables.mjs; do not edit. Notation: ${notation}. */\n`
 mkdirSync(out, { recursive: true })
-// Another generator's tables lie there too.
+// Removes only this generator's output, because another generator writes to the same folder.
 for (const name of readdirSync(out)) if (readFileSync(join(out, name), 'utf8').includes('api-tables.mjs')) rmSync(join(out, name))
 const tables = []
 /** Tables of versions that are off by default, by group-version. */

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * Derives src/api/types/*.ts, TypeScript's view of Kubernetes' published API, from its OpenAPI v2 document: names and
- * types only. Run it by hand when the API version changes:
+ * Generates src/api/types/*.ts, the TypeScript types of the Kubernetes API, from its OpenAPI v2 document. The output has only names and
+ * types. Run it by hand when the API version changes:
  *
  *   node test/generators/api-types.mjs PATH/swagger.json
  */
@@ -13,8 +13,8 @@ const packages = {
   'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1': 'apiextensions-v1',
   'io.k8s.kube-aggregator.pkg.apis.apiregistration.v1': 'apiregistration-v1',
 }
-/** Alpha and beta versions that kinds of their own are in, or another form of a kind. */
-const early = [
+/** The alpha and beta versions that need types, because they have additional kinds or a different shape of a kind. */
+const prereleaseVersions = [
   'apiserverinternal.v1alpha1',
   'certificates.v1beta1',
   'coordination.v1beta1',
@@ -32,13 +32,13 @@ const scalars = {
   'io.k8s.apimachinery.pkg.apis.meta.v1.FieldsV1': 'Record<string, unknown>',
   'io.k8s.apimachinery.pkg.apis.meta.v1.Patch': 'unknown',
 }
-/** Integers of 64 bits that the server counts or that validation keeps small; a double may not hold what others hold. */
+/** int64 fields that validation keeps small enough for a double. The others may also be bigints. */
 const small = /^(expirationSeconds|fsGroup|gid|runAsGroup|runAsUser|supplementalGroups|uid)$/
 const fileOf = (name) => {
   const [, pkg] = /^(.*)\.[^.]+$/.exec(name)
   if (packages[pkg]) return packages[pkg]
   const [, file] = /^io\.k8s\.api\.([^.]+\.v[0-9]+\w*)$/.exec(pkg) ?? []
-  return file && (/v\d+$/.test(file) || early.includes(file)) ? file.replace('.', '-') : undefined
+  return file && (/v\d+$/.test(file) || prereleaseVersions.includes(file)) ? file.replace('.', '-') : undefined
 }
 const short = (name) => name.split('.').at(-1)
 const objectMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * Collects the descriptions of Kubernetes' types from the comments in the declarations of a client that is a development
- * dependency, for OpenAPI and `kubectl explain`. They are no part of the sources: the build writes them into dist/.
+ * Extracts the descriptions of Kubernetes' types, for OpenAPI and `kubectl explain`, from the doc comments of a client library that is a
+ * development dependency. They are not in the source tree. The build writes them to dist/.
  *
  *   import { writeDescriptions } from './test/generators/descriptions.mjs'
  *   writeDescriptions('dist/src/api/generated/descriptions.json.gz')      // false when the dependency is not installed
@@ -16,7 +16,7 @@ import { gzipSync } from 'node:zlib'
 const here = dirname(fileURLToPath(import.meta.url))
 const root = join(here, '../..')
 
-/** Names of the definitions in the committed tables, by their last part. */
+/** Returns the full names of the definitions in the generated tables, keyed by their last segment. */
 function definitionNames() {
   const byLast = new Map()
   const folder = join(root, 'src/api/generated')
@@ -31,7 +31,9 @@ function definitionNames() {
   return byLast
 }
 
-/** A client's class name is the version and the kind, with the group before it where several groups have the kind. */
+/**
+ * Maps a client class to a definition. The class name is the version and kind, prefixed with the group if several groups have that kind.
+ */
 function definitionOf(className, byLast) {
   const m = /^([A-Z][a-z]*?)??(V\d+(?:alpha\d+|beta\d+)?)(.+)$/.exec(className)
   if (!m) return byLast.get(className)?.length === 1 ? byLast.get(className)[0] : undefined
@@ -52,7 +54,7 @@ const textOf = (comment) =>
     .replaceAll('*_/', '*/')
     .replaceAll('/_*', '/*')
 
-/** All descriptions, by definition and field ('' is the definition itself); undefined without the dependency. */
+/** Returns all descriptions by definition and field ('' for the definition itself), or undefined if the dependency is not installed. */
 export function readDescriptions() {
   const models = join(root, 'node_modules/k8s-gen/dist/gen/models')
   if (!existsSync(models)) return undefined
@@ -76,7 +78,7 @@ export function readDescriptions() {
   return all
 }
 
-/** The client writes x-kubernetes-list-type as xKubernetesListType, and $ref as $ref. */
+/** Maps the client's property names back to JSON names, such as xKubernetesListType to x-kubernetes-list-type. */
 const jsonName = (field) =>
   /^xKubernetes/.test(field)
     ? field.replace(/[A-Z]/g, (c) => `-${c.toLowerCase()}`)
@@ -84,7 +86,7 @@ const jsonName = (field) =>
       ? 'continue'
       : field.replace(/^_(?=[a-z])/, '')
 
-/** Writes them to a file; false when the dependency is not installed. */
+/** Writes the descriptions to a file. Returns false if the dependency is not installed. */
 export function writeDescriptions(path) {
   const all = readDescriptions()
   if (!all) return false

@@ -1,6 +1,6 @@
 /**
- * Writes src/etcd/generated/messages.ts from the .proto files of the installed package etcd3: names, numbers and types of fields, and
- * nothing else of them. The lock and election services, which the package lacks, are added as they are published.
+ * Generates src/etcd/generated/messages.ts from the .proto files of the installed etcd3 package, using only field names, numbers and types.
+ * That package lacks the lock and election services, so their published definitions are declared here.
  *
  *   node test/generators/etcd-messages.mjs
  */

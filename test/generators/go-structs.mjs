@@ -1,12 +1,11 @@
 /**
- * Reads the facts that Kubernetes' Go types hold beyond its published schema: the order of fields, which are pointers,
- * which are left out when empty, which types have a name of their own, and protobuf numbers through inlined structs.
- * Names and flags only. Used by api-tables.mjs.
+ * Extracts from Kubernetes' Go types what the OpenAPI schema lacks: field order, pointers, omitempty, named types, and protobuf numbers
+ * through inlined structs. It reads only names and flags. Used by api-tables.mjs.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Where the Go package of an OpenAPI package lives, below a folder with k8s.io's api, apimachinery, ... side by side. */
+/** Maps an OpenAPI package to its Go package's folder, relative to the folder that contains k8s.io's modules. */
 export function goFolder(pkg) {
   const api = /^io\.k8s\.api\.([^.]+)\.([^.]+)$/.exec(pkg)
   if (api) return `api/${api[1]}/${api[2]}`
@@ -18,7 +17,7 @@ export function goFolder(pkg) {
   }[pkg]
 }
 
-/** The types of one Go package: name -> {struct: fields} or {alias: Go type}. */
+/** Reads the types of one Go package: name -> {fields} for a struct, or {alias} for another type. */
 export function readGoPackage(root, folder) {
   const types = new Map()
   const dir = join(root, folder)
@@ -45,14 +44,14 @@ const packageText = (dir) =>
     .map((file) => readFileSync(join(dir, file), 'utf8'))
     .join('\n')
 
-/** The types of one Go package that are marked as enumerations: name -> values, sorted. */
+/** Reads the +enum types of one Go package: name -> sorted values. */
 export function readEnums(root, folder) {
   const dir = join(root, folder)
   if (!existsSync(dir)) return new Map()
   const text = packageText(dir)
   const core = packageText(join(root, 'api/core/v1'))
   const marked = [...text.matchAll(/^\/\/ \+enum\n(?:\/\/.*\n)*type (\w+) string$/gm)].map(([, name]) => name)
-  /** `A T = "a"`, `A = T("a")` and `A = T(v1.B)`. */
+  /** Matches the forms `A T = "a"`, `A = T("a")` and `A = T(v1.B)`. */
   const valuesOf = (name) =>
     [...text.matchAll(new RegExp(`^\\s*(?:const )?\\w+\\s+(?:${name}\\s*= |= ${name}\\()(?:"([^"]*)"|v1\\.(\\w+))`, 'gm'))].map(
       ([, value, other]) => value ?? new RegExp(`^\\s*${other}\\s+\\w+\\s*= "([^"]*)"`, 'm').exec(core)?.[1],
@@ -60,7 +59,7 @@ export function readEnums(root, folder) {
   return new Map(marked.sort().map((name) => [name, [...new Set(valuesOf(name))].sort()]))
 }
 
-/** `*corev1.Pod` with the import's path in place of its alias: `*k8s.io/api/core/v1#Pod`. */
+/** Replaces an import alias with its path: `*corev1.Pod` becomes `*k8s.io/api/core/v1#Pod`. */
 const qualify = (type, imports) =>
   type.replace(/\b(\w+)\.(\w+)/g, (whole, alias, name) => (imports.has(alias) ? `${imports.get(alias)}#${name}` : whole))
 

@@ -1,9 +1,8 @@
 #!/usr/bin/env node
 /**
- * Derives src/api/generated/internal-types.ts from Kubernetes' Go source: the order, names and forms of the fields of the
- * core, batch and resource groups' internal structs, which errors print when a change is forbidden. Names and flags only. KUBERNETES is a
- * folder with the source of k8s.io/kubernetes of that version, API one with k8s.io/api's. Run it by hand when the API
- * version changes:
+ * Generates src/api/generated/internal-types.ts from Kubernetes' Go source: the field order, names and types of the internal structs of the
+ * core, batch and resource groups. Errors about forbidden changes print these structs. Run it by hand when the API version changes.
+ * KUBERNETES is the source folder of k8s.io/kubernetes, and API is that of k8s.io/api:
  *
  *   node test/generators/internal-types.mjs KUBERNETES API
  */
@@ -24,7 +23,7 @@ const roots = [
   'DeviceAttribute',
   'ResourcePoolStatusRequestStatus',
 ]
-// Where two groups have a struct of one name the last one's counts.
+// If two groups have a struct with the same name, the later group wins.
 const groups = ['resource', 'batch', 'core']
 const text = groups
   .map((group) => readFileSync(join(root, `pkg/apis/${group}/types.go`), 'utf8').replace(/\/\*[\s\S]*?\*\//g, ''))
@@ -46,7 +45,7 @@ const foreign = {
 
 const wanted = new Set()
 const lines = []
-/** The letter or notation of a Go type; structs by name, which are then wanted too. */
+/** Returns the notation of a Go type. A struct is referred to by name, and is added to the output. */
 function notation(type) {
   if (plain[type] ?? foreign[type]) return plain[type] ?? foreign[type]
   if (/^(?:api|core)\./.test(type)) return notation(type.slice(type.indexOf('.') + 1))
@@ -60,8 +59,8 @@ function notation(type) {
   return type
 }
 
-/** What the published API calls a field: the leading capitals made small, but for the one that begins a word. */
-const published = (name) => name.replace(/^[A-Z]+(?=[A-Z][a-z])|^[A-Z]+$|^[A-Z]/, (start) => start.toLowerCase())
+/** Derives a field's usual JSON name by lower-casing its leading capitals, except one that starts the next word. */
+const defaultJsonName = (name) => name.replace(/^[A-Z]+(?=[A-Z][a-z])|^[A-Z]+$|^[A-Z]/, (start) => start.toLowerCase())
 const v1 = groups.map((group) => readFileSync(join(api, group, 'v1/types.go'), 'utf8')).join('\n')
 const jsonNames = new Map(
   [...v1.matchAll(/^type (\w+) struct \{\n([\s\S]*?)^\}/gm)].map(([, name, body]) => [
@@ -83,7 +82,7 @@ function want(name) {
       continue
     }
     const json = jsonNames.get(name)?.get(field)
-    fields.push(`${field}${json && json !== published(field) ? `=${json}` : ''}:${notation(type)}`)
+    fields.push(`${field}${json && json !== defaultJsonName(field) ? `=${json}` : ''}:${notation(type)}`)
   }
   lines.push(`${name} ${fields.join(' ')}`)
 }

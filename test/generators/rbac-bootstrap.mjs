@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 /**
- * Derives src/apiserver/authz/bootstrap-*.ts, the roles and bindings that a cluster starts with, from the YAML that
- * upstream keeps of them (plugin/pkg/auth/authorizer/rbac/bootstrappolicy/testdata). What a distribution has added to
- * that data is left out. Run it by hand when the API version changes:
+ * Generates src/apiserver/authz/bootstrap-*.ts, a cluster's default roles and bindings, from upstream's YAML
+ * (plugin/pkg/auth/authorizer/rbac/bootstrappolicy/testdata). Entries that a distribution added to that data are left out. Run it by hand
+ * when the API version changes:
  *
  *   node test/generators/rbac-bootstrap.mjs DIRECTORY && npx biome format --write src/apiserver/authz
  */
@@ -50,14 +50,14 @@ const write = (file, about, parts) => {
 }
 const constant = (name, type, lines) => `export const ${name}: readonly ${type}[] = [\n${lines.join('\n')}\n]`
 
-write('cluster-roles', 'The cluster roles every cluster has.', [constant('clusterRoles', 'RoleSpec', items('cluster-roles').map(role))])
+write('cluster-roles', 'The default ClusterRoles.', [constant('clusterRoles', 'RoleSpec', items('cluster-roles').map(role))])
 write('controller-roles', 'The cluster roles of the controllers.', [
   constant('controllerRoles', 'RoleSpec', items('controller-roles').map(role)),
 ])
 write('namespace-roles', 'The roles in kube-system and kube-public.', [
   constant('namespaceRoles', 'RoleSpec', items('namespace-roles').map(role)),
 ])
-write('bindings', 'Who holds the bootstrap roles from the start.', [
+write('bindings', 'The default RBAC bindings.', [
   constant('clusterRoleBindings', 'BindingSpec', [...items('cluster-role-bindings'), ...items('controller-role-bindings')].map(binding)),
   constant('roleBindings', 'BindingSpec', items('namespace-role-bindings').map(binding)),
 ])

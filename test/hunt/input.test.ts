@@ -1,5 +1,5 @@
 import t from 'tap'
-import { htmlReport, hunt } from '../../src/hunt/drivers/hunt.js'
+import { htmlReport, hunt } from '../../src/entry/hunt.js'
 import { base } from './fixtures.js'
 
 const planOf = (point) => ({ plan: { kind: 'HuntPlan', point } })

@@ -1,7 +1,7 @@
 /** The operator as an external actor, and operators that cannot be tested. */
 import { execFileSync } from 'node:child_process'
 import t from 'tap'
-import { hunt, textReport } from '../../src/hunt/drivers/hunt.js'
+import { hunt, textReport } from '../../src/entry/hunt.js'
 import { until } from '../support/cluster.js'
 import { base, needsPython, python, widget } from './fixtures.js'
 

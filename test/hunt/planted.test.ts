@@ -1,6 +1,6 @@
 /** TROUPE_HUNT_RUNS=20 repeats the hunts of the correct operators. */
 import t from 'tap'
-import { hunt, textReport } from '../../src/hunt/drivers/hunt.js'
+import { hunt, textReport } from '../../src/entry/hunt.js'
 import { huntFaults } from '../../src/hunt/types.js'
 import { base, needsPython, nodeOperator, plantedBugs, python, workload } from './fixtures.js'
 

@@ -1,7 +1,7 @@
 /** Ways in which a broken operator could pass a hunt, or a healthy one fail it. */
 import { join } from 'node:path'
 import t from 'tap'
-import { hunt, textReport } from '../../src/hunt/drivers/hunt.js'
+import { hunt, textReport } from '../../src/entry/hunt.js'
 import { decide } from '../../src/hunt/verdict.js'
 import { interpreter, needsPython, operators } from './fixtures.js'
 

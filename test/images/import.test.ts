@@ -33,6 +33,7 @@ t.test('whiteouts hide lower layers only, and entries replace other types', asyn
     [],
   ])
   t.same(readdirSync(rootfs, { recursive: true }).sort(), [
+    'absent',
     'opaque',
     'opaque/sub',
     'opaque/sub/new',
@@ -87,14 +88,24 @@ t.test('nothing is written outside the root', async (t) => {
   const snapshot = () => [readdirSync(outside), lstatSync(outside).ctimeMs, lstatSync(join(outside, 'a')).ctimeMs]
   const before = snapshot()
   const up = '../../../../outside'
+  for (const [entries, inside] of [
+    [[file(`${up}/b`, 'b')], 'outside/b'],
+    [[symlink('s', up), file('s/b', 'b')], 'outside/b'],
+    [[symlink('s', outside), file('s/b', 'b'), file('s/.wh.a')], `${outside}/b`],
+    [[symlink('.', outside), file('b')], 'b'],
+    [[file('outside/a', 'b'), link('h', `${up}/a`)], 'h'],
+  ]) {
+    const { rootfs, release } = await store.acquire((await importImage(store, await buildImage([entries]), 'contained:1')).id)
+    t.equal(readFileSync(join(rootfs, inside), 'utf8'), 'b', 'the parent of the root is the root')
+    await release()
+  }
+  await store.prune({ all: true })
   for (const [entries, message] of [
-    [[file(`${up}/b`)], /leaves the root/],
-    [[symlink('s', up)], /symbolic link to .* leaves the root/],
-    [[symlink('s', outside), file('s/b')], /leads to no directory in the root/],
-    [[link('h', `${up}/a`)], /hard link to .* leaves the root/],
+    [[link('h', `${up}/a`)], /hard link to .* not a file in the root/],
     [[symlink('s', outside), link('h', 's/a')], /not a file in the root/],
     [[file('.wh...')], /whiteout that leaves/],
-    [[symlink('.', outside)], /replaces the root/],
+    [[file('f'), file('f/b')], /leads through "f", which is not a directory/],
+    [[file('n'.repeat(256))], /too long/],
     [[symlink('s', 's'), file('s/b')], /loop of symbolic links/],
   ])
     await t.rejects(importImage(store, await buildImage([entries]), 'bad:1'), { code: 'InvalidImage', message })
@@ -140,7 +151,7 @@ t.test('a bad archive is refused with its cause', async (t) => {
   ])
     await t.rejects(store.import(Readable.from([archive])), { code, message })
   await t.rejects(store.import(join(home, 'absent.tar')), { code: 'FileUnusable', message: /absent.tar/ })
-  t.same([await store.list(), filesIn(store, 'tmp', 'rootfs')], [[], []])
+  t.same([await store.list(), filesIn(store, 'tmp', 'layers', 'rootfs')], [[], []])
 })
 
 t.test('an imported image keeps its settings and needs no registry, even as latest', async (t) => {

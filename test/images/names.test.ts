@@ -1,6 +1,6 @@
 import t from 'tap'
 import { credentialsFor } from '../../src/images/credentials.js'
-import { proxyFor } from '../../src/images/drivers/http.js'
+import { proxyFor } from '../../src/images/drivers/connections.js'
 import { endpointsFor, readSettings } from '../../src/images/drivers/settings.js'
 import { formatReference, parseReference } from '../../src/images/reference.js'
 

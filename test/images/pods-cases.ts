@@ -1,10 +1,13 @@
 /** Run by pods.test.ts as an ordinary user with subordinate ids, in a private network namespace. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import { openImageStore } from '../../src/index.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
-import { buildImage } from '../support/image-builder.js'
+import { docExamples } from '../support/doc-examples.js'
+import { buildImage, ociArchiveOf } from '../support/image-builder.js'
 import { baseLayer } from '../support/image-recipes.js'
-import { filesIn } from '../support/image-store.js'
+import { filesIn, serve, temporaryStore } from '../support/image-store.js'
 import { registryAccount, startRegistry } from '../support/registry.js'
 
 t.test('pull secrets, pull errors and removal', { timeout: 280_000 }, async (t) => {
@@ -20,7 +23,7 @@ t.test('pull secrets, pull errors and removal', { timeout: 280_000 }, async (t) 
   async function createPod(name, image, secret = 'right') {
     await registry.push(`${name}:latest`, await image)
     const spec = { imagePullSecrets: [{ name: secret }], containers: [{ name, image: `${registry.host}/${name}` }] }
-    await api.request('POST', `${namespace}/pods`, { metadata: { name }, spec })
+    await api.request('POST', `${namespace}/pods`, { metadata: { name, labels: { app: name } }, spec })
   }
 
   const layers = [[{ name: 'a', content: 'x'.repeat(5000) }]]
@@ -29,7 +32,7 @@ t.test('pull secrets, pull errors and removal', { timeout: 280_000 }, async (t) 
     ['foreign', /built for linux\/mips/, buildImage(layers, { architecture: 'mips' })],
     ['short', /truncated/, buildImage(layers, { compress: (tar) => tar.subarray(0, 2000) })],
     ['changed', /wrong digest/, buildImage(layers, { compress: (tar) => Buffer.from(tar).fill(1, 600, 700) })],
-    ['outside', /leaves the root/, buildImage([[{ name: '../a' }]])],
+    ['outside', /whiteout that leaves/, buildImage([[{ name: '.wh...' }]])],
   ]) {
     await createPod(name, image, secret)
     // The status moves on to ImagePullBackOff; the events stay.
@@ -38,6 +41,7 @@ t.test('pull secrets, pull errors and removal', { timeout: 280_000 }, async (t) 
       return text.includes('ErrImagePull') && text.includes('Failed to pull') && text
     })
     t.match(events, cause, name)
+    if (name === 'denied') t.match(events, /troupe image import -.*troupe doctor/, 'the event names the ways out')
   }
 
   const owned = [
@@ -49,10 +53,65 @@ t.test('pull secrets, pull errors and removal', { timeout: 280_000 }, async (t) 
     buildImage([baseLayer(), owned], { config: { User: '999', Cmd: ['/bin/sh', '-c', 'stat -c owner=%u /data/a; sleep 999'] } }),
   )
   await until('the pod reads its file', async () => (await api.request('GET', `${namespace}/pods/app/log`)).text === 'owner=999\n')
+
+  // BusyBox's web server is enough of a registry for one image.
+  const inner = await buildImage([[{ name: 'b' }]])
+  const files = [
+    { name: 'www/v2/inner/manifests/latest', content: inner.root.bytes },
+    ...inner.blobs.map(({ digest, bytes }) => ({ name: `www/v2/inner/blobs/${digest}`, content: bytes })),
+  ]
+  await createPod('registry', buildImage([baseLayer(), files], { config: { Cmd: ['/bin/httpd', '-f', '-h', '/www'] } }))
+  const service = { metadata: { name: 'registry' }, spec: { selector: { app: 'registry' }, ports: [{ port: 5000, targetPort: 80 }] } }
+  const { clusterIP } = JSON.parse((await api.request('POST', `${namespace}/services`, service)).text).spec
+  await until(
+    'the registry has an endpoint',
+    async () => (await api.request('GET', `${namespace}/services/registry/proxy/v2/inner/manifests/latest`)).status === 200,
+  )
+  await api.request('POST', `${namespace}/pods`, {
+    metadata: { name: 'inner' },
+    spec: { containers: [{ name: 'a', image: `${clusterIP}:5000/inner` }] },
+  })
+  await until("a pod pulls from a Service's address", async () =>
+    (await api.request('GET', `${namespace}/events?fieldSelector=involvedObject.name=inner`)).text.includes('Successfully pulled'),
+  )
+
   const store = await openImageStore()
   await t.rejects(store.remove(`${registry.host}/app`), { code: 'ImageInUse' })
   api.close()
   await cluster.stop()
-  t.equal((await store.prune({ all: true })).deleted.length, 1)
-  t.same(filesIn(store, 'blobs', 'rootfs', 'tmp'), [], 'files of subordinate ids are deleted from outside their namespace')
+  t.equal((await store.prune({ all: true })).deleted.length, 3)
+  t.same(
+    filesIn(store, 'blobs', 'listings', 'layers', 'rootfs', 'tmp'),
+    [],
+    'files of subordinate ids are deleted from outside their namespace',
+  )
+})
+
+// These names are looked up, so they are tested here, where no resolver is reachable.
+t.test("names of the developer's machine and of its containers", async (t) => {
+  const image = await buildImage([[{ name: 'a' }]])
+  const host = await serve(t, ({ url }, response) =>
+    response.end((image.blobs.find(({ digest }) => url.includes(digest)) ?? image.root).bytes),
+  )
+  const port = host.split(':')[1]
+  const { store, home } = temporaryStore(t, { TROUPE_REGISTRY_MIRRORS: '' })
+  const ports = `9/tcp -> 0.0.0.0:9\n5000/tcp -> 0.0.0.0:${port}\n5000/tcp -> [::]:${port}`
+  writeFileSync(join(home, 'docker'), '#!/bin/sh\nexit 1', { mode: 0o755 })
+  writeFileSync(join(home, 'podman'), `#!/bin/sh\n[ "$*" = 'port kind-registry' ] && echo '${ports}'`, { mode: 0o755 })
+  for (const name of [`host.docker.internal:${port}`, `host.k3d.internal:${port}`, 'kind-registry:5000', `kind-registry:${port}`])
+    t.equal((await store.pull(`${name}/app`)).id, image.blobs[1].digest, name)
+  await Promise.all(
+    ['kind-registry:5001', `other:${port}`].map((name) => t.rejects(store.pull(`${name}/app`), { code: 'RegistryUnavailable' }, name)),
+  )
+})
+
+t.test("the CI guide's script", { timeout: 280_000 }, async (t) => {
+  const { dir, sh } = docExamples(t, 'docs/guides/ci.md')
+  const image = await buildImage([baseLayer()], { config: { Cmd: ['/bin/sleep', '999'] } })
+  writeFileSync(join(dir, 'app.tar'), await ociArchiveOf(image, ['app:latest']))
+  const template = { metadata: { labels: { app: 'app' } }, spec: { containers: [{ name: 'app', image: 'app' }] } }
+  const spec = { selector: { matchLabels: { app: 'app' } }, template }
+  writeFileSync(join(dir, 'deploy.yaml'), JSON.stringify({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'app' }, spec }))
+  writeFileSync(join(dir, 'e2e.sh'), 'kubectl exec deployment/app -- /bin/echo tested; exit 7')
+  t.match((await sh('sh -e ci.sh', 7)).stdout, /^tested$/m)
 })

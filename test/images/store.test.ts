@@ -44,7 +44,7 @@ t.test('remove and prune delete only what nothing needs', async (t) => {
   await second.release()
   t.same((await store.remove('app:1')).deleted, [current.id])
   await store.close()
-  t.same(filesIn(store, 'blobs', 'rootfs', 'tmp', 'sessions'), [])
+  t.same(filesIn(store, 'blobs', 'listings', 'layers', 'rootfs', 'tmp', 'sessions'), [])
   await t.rejects(store.prune(), { code: 'ImageStoreClosed' })
 })
 
@@ -81,7 +81,7 @@ t.test('a lease from another user and PID namespace lasts until its process dies
   writeFileSync(join(store.dir, 'sessions', `${session}.lock`), '')
   await (await store.acquire(id)).release()
   t.same((await store.prune({ all: true })).deleted, [id])
-  t.same(filesIn(store, 'rootfs', 'tmp'), [])
+  t.same(filesIn(store, 'layers', 'rootfs', 'tmp'), [])
 })
 
 t.test('processes that import, unpack and prune at once lose nothing', async (t) => {

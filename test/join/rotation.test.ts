@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { expiryOf } from '../../src/join/drivers/certificates.js'
-import { joinCluster } from '../../src/join/drivers/join.js'
+import { joinCluster } from '../../src/entry/join.js'
+import { expiryOf } from '../../src/join/certificates.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
 
 t.setTimeout(200_000)

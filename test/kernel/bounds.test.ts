@@ -1,4 +1,4 @@
-/** What is bounded on real threads: the time calls may stay open after a death, mailboxes, memory. */
+/** Limits on real threads: how long calls stay open after a peer dies, mailbox size and memory. */
 import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
 import { createRandom } from '../../src/base/random.js'
@@ -17,12 +17,12 @@ const incarnationOf = (stage: Stage, name: string) => stage.context.running().fi
 const back = (stage: Stage, name: string, incarnation: number) =>
   stage.until(`${name}#${incarnation} is back`, () => incarnationOf(stage, name) === incarnation)
 
-t.test('no call stays unsettled, whoever dies whenever', async (t) => {
+t.test('every call settles when actors are killed at random', async (t) => {
   const random = createRandom(seed)
   const names = ['a', 'b', 'c', 'd']
   const shared = { placement: { type: 'shared', thread: 'pair' } } as const
   const spec = tree([worker('a'), worker('b'), worker('c', {}, shared), worker('d', {}, shared)], { intensity: 1_000 })
-  await onThreads(spec, { oversight: { poison: { crashes: 0 } } }, async (stage) => {
+  await onThreads(spec, { actorMonitor: { poison: { crashes: 0 } } }, async (stage) => {
     const outcomes = new Map<string, number>()
     const calls: Promise<void>[] = []
     const note = (code: string) => void outcomes.set(code, (outcomes.get(code) ?? 0) + 1)
@@ -30,7 +30,7 @@ t.test('no call stays unsettled, whoever dies whenever', async (t) => {
     const load = (async () => {
       while (going) {
         const [from, to] = [random.pick(names), random.pick(names)]
-        // Only the peer's death can settle a call that is never answered: there is a minute until its deadline.
+        // A 'never' call has a one-minute deadline, so only the peer's death can settle it in time.
         const method = random.pick(['echo', 'never'] as const)
         const relayed = stage.echo(from).call('relay', { to, method, params: 1 as never, timeoutMs: 60_000 }, { timeoutMs: 60_000 })
         calls.push(
@@ -52,10 +52,10 @@ t.test('no call stays unsettled, whoever dies whenever', async (t) => {
     await stage.until('a call succeeds', () => outcomes.has('ok')).finally(() => (going = false))
     await load
     for (const name of names) await stage.kill(name)
-    // Everybody was killed once more: nothing can be waiting now for anybody who lives.
+    // Every actor was just killed again, so no call can still be waiting for a live peer.
     const from = performance.now()
     await Promise.all(calls)
-    t.ok(performance.now() - from < 5_000, 'at once, not at a deadline')
+    t.ok(performance.now() - from < 5_000, 'the calls settle before their deadlines')
     t.comment(`${calls.length} calls: ${JSON.stringify(Object.fromEntries(outcomes))}`)
     t.ok((outcomes.get('ok') ?? 0) > 0)
     t.notOk(outcomes.has('DeadlineExceeded'))
@@ -66,7 +66,7 @@ t.test('no call stays unsettled, whoever dies whenever', async (t) => {
   })
 })
 
-t.test('a flooded actor keeps its mailbox within its bound and says what it refused', async (t) => {
+t.test('a flooded actor rejects messages beyond its mailbox limit and counts them', async (t) => {
   await onThreads(tree([worker('a')]), { hangMs: 0 }, async (stage) => {
     const a = stage.echo('a')
     const busy = a.call('spin', { ms: 700 })
@@ -75,14 +75,14 @@ t.test('a flooded actor keeps its mailbox within its bound and says what it refu
     const outcomes = new Map<string, number>()
     for (const code of await Promise.all(flood)) outcomes.set(code, (outcomes.get(code) ?? 0) + 1)
     const health = await stage.supervisor.incarnation('a')?.health()
-    t.same([...outcomes.keys()].sort(), ['Overloaded', 'ok'], 'each call is settled, one way or the other')
+    t.same([...outcomes.keys()].sort(), ['Overloaded', 'ok'], 'every call succeeds or is rejected')
     t.equal(outcomes.get('Overloaded'), health?.deadLetters['overloaded'])
-    t.ok((outcomes.get('ok') ?? 0) + 1 >= 8_192, 'with the first one, as many as a mailbox holds')
-    t.equal(incarnationOf(stage, 'a'), 1, 'and the actor lives')
+    t.ok((outcomes.get('ok') ?? 0) + 1 >= 8_192, 'a full mailbox is served, counting the first call')
+    t.equal(incarnationOf(stage, 'a'), 1, 'the actor survives')
   })
 })
 
-t.test('memory outside the heap has a bound, too', async (t) => {
+t.test('an actor is killed when it holds too much memory outside the heap', async (t) => {
   const more = { watchdog: { hangMs: 0, externalMiBMax: 80 } }
   await onThreads(tree([worker('a')]), { more }, async (stage) => {
     t.equal(await codeOf(stage.echo('a').call('hoard', { MiB: 40 })), 'ok')

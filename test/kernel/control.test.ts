@@ -1,6 +1,6 @@
 /** What a host and a supervisor can do at run time: advance clocks, hold children stopped, and collect problems. */
 import t from 'tap'
-import { describeActors } from '../../src/cluster/actor-info.js'
+import { describeActors } from '../../src/cluster/handle/actor-info.js'
 import { createTracer } from '../../src/kernel/tracer.js'
 import { hourMs, onBothStages, tree, worker } from './stages.js'
 

@@ -1,7 +1,7 @@
-/** What hosts see among their actors: dead letters, poison messages, deadlocks; on threads and in the simulator. */
+/** Dead letters, poison messages and deadlock detection, on threads and in the simulator. */
 import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
-import { createPoisonRegister, culpritOf } from '../../src/kernel/poison.js'
+import { createPoisonRegistry, culpritOf } from '../../src/kernel/poison.js'
 import { createWaitGraph, type Wait } from '../../src/kernel/wait-graph.js'
 import { onBothStages, onThreads, tree, worker } from './stages.js'
 
@@ -36,16 +36,16 @@ onBothStages(t, 'dead letters have reasons, and the last ones can be read', tree
   ])
 })
 
-onBothStages(t, 'a message that crashes its actor again and again is parked', tree([worker('a')]), {}, async (t, stage) => {
+onBothStages(t, 'a message that repeatedly crashes its actor is parked', tree([worker('a')]), {}, async (t, stage) => {
   const poison = () => stage.echo('a').call('fail', {})
   const back = (incarnation: number) =>
     stage.until('it is back', () => stage.context.running().some(({ name, incarnation: now }) => name === 'a' && now === incarnation))
   for (let crash = 1; crash <= 3; crash++) {
-    t.equal(await codeOf(poison()), 'Internal', `crash ${crash} is told as a bug`)
+    t.equal(await codeOf(poison()), 'Internal', `crash ${crash} is reported as Internal`)
     await back(crash + 1)
   }
-  t.equal(await codeOf(poison()), 'PoisonMessage', 'the fourth is refused')
-  t.equal(await codeOf(stage.echo('a').call('fail', { code: 'Teapot' })), 'Teapot', 'the same method with other params is not')
+  t.equal(await codeOf(poison()), 'PoisonMessage', 'the fourth call is rejected')
+  t.equal(await codeOf(stage.echo('a').call('fail', { code: 'Teapot' })), 'Teapot', 'the same method with other params is accepted')
   t.equal(await stage.echo('a').call('echo', 'alive'), 'alive')
   t.match(stage.host.parked(), [{ actor: 'a', type: 'call', method: 'fail', preview: '{}', crashes: 3, from: 'cluster/test#1' }])
   t.match(
@@ -56,11 +56,11 @@ onBothStages(t, 'a message that crashes its actor again and again is parked', tr
   t.equal(stage.host.release('a'), 1)
   await stage.until('it is let through', async () => (await codeOf(poison())) !== 'PoisonMessage')
   await back(5)
-  t.same(stage.host.parked(), [], 'released means forgotten: it starts from nothing')
+  t.same(stage.host.parked(), [], 'releasing a message resets its crash count')
 })
 
-onBothStages(t, 'actors that wait for each other in a circle are told of', tree([worker('a'), worker('b')]), {}, async (t, stage) => {
-  const circle = stage.echo('a').call(
+onBothStages(t, 'a cycle of waiting actors is reported as a deadlock', tree([worker('a'), worker('b')]), {}, async (t, stage) => {
+  const cycleCall = stage.echo('a').call(
     'relay',
     {
       to: 'b',
@@ -70,7 +70,7 @@ onBothStages(t, 'actors that wait for each other in a circle are told of', tree(
     },
     { timeoutMs: 40_000 },
   )
-  circle.catch(() => {})
+  cycleCall.catch(() => {})
   await stage.until('the deadlock', () => stage.host.deadlocks().length > 0)
   t.match(
     stage.events.filter(({ type }) => type === 'deadlock'),
@@ -92,14 +92,14 @@ onBothStages(t, 'actors that wait for each other in a circle are told of', tree(
   )
   await stage.kill('b')
   await stage.until('it is over', () => stage.events.some(({ type }) => type === 'deadlock-over'))
-  t.match(await circle, { code: 'ActorDown' })
+  t.match(await cycleCall, { code: 'ActorDown' })
 })
 
 onBothStages(
   t,
   'a deadlock can be broken by failing its youngest call',
   tree([worker('a'), worker('b')]),
-  { oversight: { breakDeadlocks: true } },
+  { actorMonitor: { breakDeadlocks: true } },
   async (t, stage) => {
     const outcome = await stage.echo('a').call(
       'relay',
@@ -112,17 +112,17 @@ onBothStages(
       { timeoutMs: 40_000 },
     )
     const { broken } = stage.events.find((event) => event.type === 'deadlock') ?? {}
-    // Which of two calls is a fraction of a millisecond younger is certain only where clocks are.
+    // Only the simulator's clock can tell which of two almost simultaneous calls is younger.
     if (stage.name === 'sim') t.match(broken, { caller: 'b', callee: 'a' })
-    t.match(outcome, broken?.caller === 'b' ? { ok: { code: 'Deadlock' } } : { code: 'Deadlock' }, 'one gave up')
+    t.match(outcome, broken?.caller === 'b' ? { ok: { code: 'Deadlock' } } : { code: 'Deadlock' }, 'one of the calls fails with Deadlock')
   },
 )
 
-t.test('a message that hangs its actor is found out, though the actor can say nothing any more', async (t) => {
+t.test('a message that hangs its actor is identified and parked', async (t) => {
   await onThreads(tree([worker('a')]), { hangMs: 200 }, async (stage) => {
     const back = (incarnation: number) =>
       stage.until('it is back', () => stage.context.running().some(({ name, incarnation: now }) => name === 'a' && now === incarnation))
-    // The first hang only makes the host watch.
+    // The first hang only turns on message tracking.
     for (let hang = 1; hang <= 4; hang++) {
       t.equal(await codeOf(stage.echo('a').call('spin', { ms: 600_000 })), 'ActorDown')
       await back(hang + 1)
@@ -136,52 +136,55 @@ t.test('a message that hangs its actor is found out, though the actor can say no
   })
 })
 
-t.test('parking is for a time, which doubles with a relapse', async (t) => {
+t.test('parking expires, and its duration doubles on each further crash', async (t) => {
   let now = 0
   const clock = { now: () => now, monotonic: () => now }
-  const register = createPoisonRegister({ crashes: 2, withinMs: 1_000, parkMs: 100, parkMsMax: 250 }, clock)
+  const registry = createPoisonRegistry({ crashes: 2, withinMs: 1_000, parkMs: 100, parkMsMax: 250 }, clock)
   const culprit = culpritOf({ type: 'cast', method: 'm', params: { bytes: new Uint8Array(3) }, trace: { clock: [] } }, 'r/n#1')
   t.equal(culprit.preview, '{"bytes":"3 bytes"}')
-  t.equal(register.crashed('a', culprit), undefined)
-  t.match(register.crashed('a', culprit), { forMs: 100, crashes: 2 })
+  t.equal(registry.crashed('a', culprit), undefined)
+  t.match(registry.crashed('a', culprit), { forMs: 100, crashes: 2 })
   now = 99
-  t.match(register.brief('a').parked, [{ method: 'm', forMs: 1 }])
-  t.same(register.brief('b').parked, [], 'for this actor only')
+  t.match(registry.stateOf('a').parked, [{ method: 'm', forMs: 1 }])
+  t.same(registry.stateOf('b').parked, [], 'other actors are unaffected')
   now = 101
-  t.same(register.parked(), [], 'it is tried again')
-  t.match(register.crashed('a', culprit), { forMs: 200, crashes: 3 })
+  t.same(registry.parked(), [], 'the message is released when its time is up')
+  t.match(registry.crashed('a', culprit), { forMs: 200, crashes: 3 })
   now += 201
-  t.match(register.crashed('a', culprit), { forMs: 250 }, 'up to the most')
+  t.match(registry.crashed('a', culprit), { forMs: 250 }, 'the duration is capped')
   now += 2_000
-  t.equal(register.crashed('a', culprit), undefined, 'what was well for long enough is forgotten')
-  t.notOk(register.brief('a').watch)
-  register.crashed('a', undefined)
-  t.ok(register.brief('a').watch)
+  t.equal(registry.crashed('a', culprit), undefined, 'an old crash is forgotten')
+  t.notOk(registry.stateOf('a').watch)
+  registry.crashed('a', undefined)
+  t.ok(registry.stateOf('a').watch)
   now += 1_001
-  t.notOk(register.brief('a').watch)
+  t.notOk(registry.stateOf('a').watch)
 })
 
-t.test('a cycle is told of when all of it has been confirmed, once, and only while it stands', async (t) => {
-  const told: string[] = []
+t.test('a cycle is reported once, after all its edges are confirmed, and again when it dissolves', async (t) => {
+  const reported: string[] = []
   const text = (cycle: readonly Wait[]) => cycle.map(({ caller }) => caller).join('>')
-  const graph = createWaitGraph(() => 0, { found: (cycle) => told.push(`+${text(cycle)}`), gone: (cycle) => told.push(`-${text(cycle)}`) })
+  const graph = createWaitGraph(() => 0, {
+    found: (cycle) => reported.push(`+${text(cycle)}`),
+    gone: (cycle) => reported.push(`-${text(cycle)}`),
+  })
   const at = (name: string, incarnation = 1) => ({ role: 'r', name, incarnation })
   const wait = (callee: string, id = '1.1') => ({ id, callee, method: 'm', ageMs: 1 })
   graph.report(at('a'), [wait('b'), wait('x', '1.2')])
   graph.report(at('b'), [wait('c')])
   graph.report(at('c'), [wait('a')])
-  t.same(told, [], 'it may be over by now')
+  t.same(reported, [], 'an unconfirmed cycle is not reported')
   graph.report(at('a'), [wait('b')])
   graph.report(at('b'), [wait('c')])
-  t.same(told, [])
+  t.same(reported, [])
   graph.report(at('c'), [wait('a')])
-  t.same(told, ['+a>b>c'])
+  t.same(reported, ['+a>b>c'])
   graph.report(at('c'), [wait('a')])
-  t.equal(told.length, 1, 'once')
+  t.equal(reported.length, 1, 'it is reported only once')
   graph.report(at('b'), [wait('c', '1.9')])
-  t.same(told, ['+a>b>c', '-a>b>c'], 'another call is another cycle')
+  t.same(reported, ['+a>b>c', '-a>b>c'], 'a different call ends the cycle')
   graph.forget(at('b', 2))
-  t.equal(graph.waits().length, 3, 'news of another incarnation')
+  t.equal(graph.waits().length, 3, 'the exit of another incarnation is ignored')
   graph.forget(at('b'))
   t.equal(graph.waits().length, 2)
 })

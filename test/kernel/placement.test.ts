@@ -1,4 +1,4 @@
-/** Where actors run makes no difference to what they mean to each other: own, shared and spare threads, a process. */
+/** Actors behave the same in their own thread, a shared thread and a child process. */
 import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
 import type { Placement } from '../../src/kernel/host.js'
@@ -31,19 +31,19 @@ for (const placement of placements) {
       t.equal(await stage.echo('b').call('echo', 'untouched'), 'untouched')
       t.equal(incarnationOf(stage, 'b'), 1)
       await stage.until('a reaches b', async () => (await a.call('relay', { to: 'b', method: 'echo', params: 1 })).ok === 1)
-      // A kill, with calls on their way from everywhere.
+      // A kill, with calls in flight from the test and from another actor.
       const hanging = [codeOf(b.call('never', {})), a.call('relay', { to: 'b', method: 'never', params: {} }).then(({ code }) => code)]
-      // Behind the others on the same links: when it is answered they have arrived.
+      // These follow the other calls on the same links, so their responses show that those have arrived.
       await b.call('echo', 1)
       await a.call('relay', { to: 'b', method: 'echo', params: 1 })
       await stage.kill('b')
       t.same(await Promise.all(hanging), ['ActorDown', 'ActorDown'])
       await back(stage, 'b', 2)
-      // A stop of its own.
+      // A voluntary exit.
       await codeOf(a.call('finish', {}))
       await back(stage, 'a', 3)
       t.same(exits(stage, 'a'), ['crashed', 'shutdown'])
-      // A heap that is full.
+      // A full heap.
       await codeOf(stage.echo('a').call('leak', {}))
       await back(stage, 'a', 4)
       t.equal(exits(stage, 'a').at(-1), 'out-of-memory')
@@ -68,7 +68,7 @@ for (const placement of placements) {
   })
 }
 
-t.test('a thread that many share is ended once, whoever must go with it', async (t) => {
+t.test('a hung shared thread is terminated once, and all its actors restart', async (t) => {
   const warnings: string[] = []
   const warned = ({ message }: Error): void => void warnings.push(message)
   process.on('warning', warned)
@@ -79,7 +79,7 @@ t.test('a thread that many share is ended once, whoever must go with it', async 
     { intensity: 100 },
   )
   await onThreads(spec, { hangMs: 300 }, async (stage) => {
-    // Nobody in the thread shows a sign of life now.
+    // This stops the heartbeats of every actor in the thread.
     t.equal(await codeOf(stage.echo('m0').call('spin', { ms: 600_000 })), 'ActorDown')
     for (const name of names) await back(stage, name, 2)
   })

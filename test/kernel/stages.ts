@@ -1,17 +1,17 @@
-/** The same scenario on both stages: on worker threads in real time, and in the simulator under a seed. */
+/** Runs the same scenario on both hosts: on worker threads in real time, and in the simulator under a seed. */
 import type { Test } from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { createRandom } from '../../src/base/random.js'
+import type { ActorMonitorOptions } from '../../src/kernel/actor-monitor.js'
 import type { Context } from '../../src/kernel/context.js'
 import type { Host, StartSpec } from '../../src/kernel/host.js'
-import type { HostEvent, HostInsight } from '../../src/kernel/host-insight.js'
+import type { HostDiagnostics, HostEvent } from '../../src/kernel/host-diagnostics.js'
 import { OffsetClock } from '../../src/kernel/offset-clock.js'
-import type { OversightOptions } from '../../src/kernel/oversight.js'
 import type { ChildSpec, SupervisorSpec, WorkerSpec } from '../../src/kernel/supervision/child-spec.js'
 import { createSupervisor, type SupervisionEvent, type Supervisor } from '../../src/kernel/supervision/supervisor.js'
 import { createThreadHost, type ThreadHostOptions } from '../../src/kernel/thread/host.js'
 import { createSystemClock, nextTurn } from '../../src/kernel/thread/platform.js'
-import { type Casting, createSimHost } from '../../src/sim/host.js'
+import { type ActorBinding, createSimHost } from '../../src/sim/host.js'
 import { createWire } from '../../src/sim/link.js'
 import { createTimeline } from '../../src/sim/timeline.js'
 import { type EchoProtocol, echoActor } from '../support/echo.js'
@@ -19,16 +19,16 @@ import { createObserver } from '../support/observer.js'
 
 export interface Stage {
   readonly name: 'threads' | 'sim'
-  /** The test's own place in the cast. */
+  /** The context of the test's own actor. */
   readonly context: Context
   readonly supervisor: Supervisor
-  readonly host: Host & HostInsight
-  /** Everything supervisor and host have told so far. */
+  readonly host: Host & HostDiagnostics
+  /** All supervision and host events so far. */
   readonly events: readonly (SupervisionEvent | HostEvent)[]
   echo(name: string): ReturnType<typeof echoOf>
-  /** Waits until `check` holds; fails after a minute of the stage's time. */
+  /** Waits until `check` holds. Fails after one minute on the host's clock. */
   until(what: string, check: () => unknown): Promise<void>
-  /** Resolves when it is dead. */
+  /** Kills an actor and waits for its exit. */
   kill(name: string): Promise<unknown>
   /** Advances the supervisor's clock and fires its timers. */
   advanceSupervisor(ms: number): void
@@ -37,11 +37,11 @@ export interface Stage {
 const echoOf = (context: Context, name: string) => context.actor<EchoProtocol>(name)
 
 export interface StageOptions {
-  readonly oversight?: OversightOptions
+  readonly actorMonitor?: ActorMonitorOptions
   readonly hangMs?: number
   readonly more?: Partial<ThreadHostOptions>
   readonly seed?: number
-  /** The supervisor is not started by the stage. */
+  /** Leave it to the scenario to start the supervisor. */
   readonly unstarted?: boolean
 }
 
@@ -73,10 +73,10 @@ export const noRetry = { minMs: hourMs, maxMs: hourMs, jitter: 0, resetAfterMs: 
 
 type Scenario = (stage: Stage) => Promise<void>
 
-async function play(
+async function runScenario(
   name: Stage['name'],
   spec: SupervisorSpec,
-  host: Host & HostInsight & { join: ReturnType<typeof createThreadHost>['join'] },
+  host: Host & HostDiagnostics & { join: ReturnType<typeof createThreadHost>['join'] },
   events: (SupervisionEvent | HostEvent)[],
   clock: Parameters<typeof createSupervisor>[1]['clock'],
   { seed = 1, unstarted = false }: StageOptions,
@@ -124,7 +124,6 @@ async function play(
   await guest.leave()
 }
 
-/** On threads. */
 export async function onThreads(spec: SupervisorSpec, options: StageOptions, scenario: Scenario): Promise<void> {
   const events: (SupervisionEvent | HostEvent)[] = []
   const host = createThreadHost({
@@ -133,27 +132,27 @@ export async function onThreads(spec: SupervisorSpec, options: StageOptions, sce
     watchdog: { hangMs: options.hangMs },
     heapMiBDefault: 64,
     ...options.more,
-    oversight: { ...options.oversight, onEvent: (event) => events.push(event) },
+    actorMonitor: { ...options.actorMonitor, onEvent: (event) => events.push(event) },
   })
   try {
-    await play('threads', spec, host, events, createSystemClock(), options, scenario)
+    await runScenario('threads', spec, host, events, createSystemClock(), options, scenario)
   } finally {
     await host.close()
   }
 }
 
-/** In the simulator; the hash of the run. */
+/** Runs a scenario in the simulator, and returns the run's hash. */
 export async function inSim(spec: SupervisorSpec, options: StageOptions, scenario: Scenario): Promise<string> {
   const events: (SupervisionEvent | HostEvent)[] = []
   const timeline = createTimeline({ seed: options.seed ?? 1, turn: nextTurn })
   const host = createSimHost({
     timeline,
     wire: createWire(timeline),
-    cast: () => ({ behaviour: echoActor as unknown as Casting['behaviour'], ports: {} }),
-    oversight: { ...options.oversight, onEvent: (event) => events.push(event) },
+    bind: () => ({ behaviour: echoActor as unknown as ActorBinding['behaviour'], ports: {} }),
+    actorMonitor: { ...options.actorMonitor, onEvent: (event) => events.push(event) },
   })
   let over: { error?: unknown } | undefined
-  play('sim', spec, host, events, timeline.clock, options, scenario).then(
+  runScenario('sim', spec, host, events, timeline.clock, options, scenario).then(
     () => {
       over = {}
     },
@@ -168,7 +167,7 @@ export async function inSim(spec: SupervisorSpec, options: StageOptions, scenari
   return timeline.hash()
 }
 
-/** One test per stage. */
+/** Registers one test on threads and one in the simulator. */
 export function onBothStages(
   t: Test,
   what: string,

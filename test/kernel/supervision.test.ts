@@ -1,8 +1,8 @@
-/** Supervision: strategies, restart types, escalation and degradation, dynamic and significant children, on both stages. */
+/** Strategies, restart types, escalation, degradation, and dynamic and significant children, on threads and in the simulator. */
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { createRandom } from '../../src/base/random.js'
-import { checkTree, type SupervisorSpec, warnOfTree } from '../../src/kernel/supervision/child-spec.js'
+import { checkTree, type SupervisorSpec } from '../../src/kernel/supervision/child-spec.js'
 import type { SupervisionEvent, TreeNode } from '../../src/kernel/supervision/supervisor.js'
 import { hourMs, inSim, noRetry, onBothStages, type Stage, tree, worker } from './stages.js'
 
@@ -15,7 +15,7 @@ const incarnations = (stage: Stage) =>
   flat(stage.supervisor.tree())
     .filter(({ type }) => type === 'worker')
     .map(({ incarnation }) => incarnation)
-const told = (stage: Stage, ...types: string[]) => stage.events.filter(({ type }) => types.includes(type)) as SupervisionEvent[]
+const eventsOf = (stage: Stage, ...types: string[]) => stage.events.filter(({ type }) => types.includes(type)) as SupervisionEvent[]
 const running = (stage: Stage) =>
   stage.until('everybody runs', () => flat(stage.supervisor.tree()).every(({ state }) => state === 'running'))
 
@@ -25,7 +25,7 @@ for (const [strategy, after] of [
   ['rest-for-one', [1, 2, 2]],
   ['one-for-all', [2, 2, 2]],
 ] as const)
-  onBothStages(t, `${strategy}: who is restarted with whom`, tree(three, { strategy, order: 'sequential' }), {}, async (t, stage) => {
+  onBothStages(t, `${strategy}: the right siblings are restarted`, tree(three, { strategy, order: 'sequential' }), {}, async (t, stage) => {
     const before = stage.events.length
     await stage.kill('b')
     await stage.until('b is back', () => incarnations(stage)[1] === 2)
@@ -37,14 +37,14 @@ for (const [strategy, after] of [
     t.same(names('ended'), ['b', ...restarted.filter((name) => name !== 'b').reverse()], 'stopped in reverse order')
     t.same(names('starting'), restarted, 'started in order')
     t.notOk(
-      told(stage, 'ended').some(({ reason, name }) => name !== 'b' && reason?.type !== 'shutdown'),
-      'and not killed',
+      eventsOf(stage, 'ended').some(({ reason, name }) => name !== 'b' && reason?.type !== 'shutdown'),
+      'siblings are stopped, not killed',
     )
   })
 
 onBothStages(
   t,
-  'children start in order, each when the one before is ready, and stop in reverse within their budgets',
+  'children start in order, each after the previous one is ready, and stop in reverse within their timeouts',
   tree(
     [
       worker('a', { shutdownMs: 'brutal-kill' }, { config: { initTakesMs: 30 } }),
@@ -55,17 +55,17 @@ onBothStages(
   ),
   {},
   async (t, stage) => {
-    const log = told(stage, 'starting', 'running').map(({ type, name }) => `${name} ${type}`)
+    const log = eventsOf(stage, 'starting', 'running').map(({ type, name }) => `${name} ${type}`)
     t.same(log, ['a starting', 'a running', 'b starting', 'b running', 'c starting', 'c running'])
     await stage.supervisor.stop()
-    t.match(told(stage, 'ended'), [
+    t.match(eventsOf(stage, 'ended'), [
       { name: 'c', reason: { type: 'killed', message: 'did not stop within 30 ms' } },
       { name: 'b', reason: { type: 'shutdown' } },
       { name: 'a', reason: { type: 'killed', message: 'killed to stop' } },
     ])
     t.same(new Set(Object.values(states(stage))), new Set(['stopped']))
     await stage.supervisor.start()
-    t.same(incarnations(stage), [2, 2, 2], 'a tree that was stopped can be started')
+    t.same(incarnations(stage), [2, 2, 2], 'a stopped tree can be started again')
   },
 )
 
@@ -85,16 +85,20 @@ onBothStages(
         .call('finish', {})
         .catch(() => {})
     await stage.until('p is back', () => stage.supervisor.tree().children[0]?.incarnation === 3 && states(stage)['p'] === 'running')
-    await stage.until('t has ended', () => told(stage, 'ended').some(({ name, incarnation }) => name === 't' && incarnation === 2))
-    t.same(states(stage), { root: 'running', p: 'running', t: 'stopped', x: 'failed' }, 'who stops by itself has not failed')
+    await stage.until('t has ended', () => eventsOf(stage, 'ended').some(({ name, incarnation }) => name === 't' && incarnation === 2))
+    t.same(states(stage), { root: 'running', p: 'running', t: 'stopped', x: 'failed' }, 'a transient child that finishes is not restarted')
     await stage.supervisor.restart('x')
     await stage.supervisor.restart('t')
-    t.same(states(stage), { root: 'running', p: 'running', t: 'running', x: 'running' }, 'and can be started by hand')
+    t.same(
+      states(stage),
+      { root: 'running', p: 'running', t: 'running', x: 'running' },
+      'stopped and failed children can be restarted manually',
+    )
     t.same(incarnations(stage), [3, 3, 2])
   },
 )
 
-onBothStages(t, 'who stops by itself again and again is started at once each time', tree([worker('p')]), {}, async (t, stage) => {
+onBothStages(t, 'a permanent child that finishes is restarted without backoff', tree([worker('p')]), {}, async (t, stage) => {
   for (let i = 1; i <= 5; i++) {
     await stage.until(
       'it runs',
@@ -104,10 +108,10 @@ onBothStages(t, 'who stops by itself again and again is started at once each tim
       .echo('p')
       .call('finish', {})
       .catch(() => {})
-    await stage.until('it has ended', () => told(stage, 'restarting').length === i)
+    await stage.until('it has ended', () => eventsOf(stage, 'restarting').length === i)
   }
   t.same(
-    told(stage, 'restarting').map(({ delayMs }) => delayMs),
+    eventsOf(stage, 'restarting').map(({ delayMs }) => delayMs),
     [0, 0, 0, 0, 0],
   )
 })
@@ -121,46 +125,40 @@ const failing: SupervisorSpec = tree(
   { intensity: 1, periodMs: hourMs, degradedRetry: quick },
 )
 
-onBothStages(
-  t,
-  'escalation: intensity by intensity, up to a degraded subtree that is tried again and recovers',
-  failing,
-  {},
-  async (t, stage) => {
-    const { supervisor } = stage
-    const kill = async () => {
-      await stage.until('bad runs', () => states(stage)['bad'] === 'running')
-      await stage.kill('bad')
-    }
-    // Two restarts are allowed below, one above: (2 + 1) * (1 + 1) deaths and the root gives up.
-    for (let i = 0; i < 6; i++) await kill()
-    await stage.until('it is degraded', () => told(stage, 'degraded').length > 0)
-    t.same(
-      told(stage, 'escalated').map(({ name }) => name),
-      ['low', 'low'],
-    )
-    t.match(told(stage, 'degraded'), [
-      { name: 'low', supervisor: 'root', delayMs: 20, reason: { message: /more than 1 restarts within 3600000 ms/ } },
-    ])
-    t.match(supervisor.tree(), { state: 'degraded', children: [{ name: 'low', degraded: { retries: 0 } }, { state: 'running' }] })
-    t.equal(supervisor.tree().children[1]?.children[0]?.incarnation, 1, 'others go on')
-    await stage.until('it is tried again', () => states(stage)['bad'] === 'running')
-    t.equal(supervisor.tree().state, 'degraded', 'running again is not yet well again')
-    for (let i = 0; i < 3; i++) await kill()
-    await stage.until('a relapse', () => told(stage, 'degraded').length === 2)
-    t.equal(told(stage, 'degraded')[1]?.delayMs, 20, 'a retry that failed waits')
-    await stage.until('it is tried once more', () => states(stage)['low'] === 'running')
-    t.same(told(stage, 'recovered'), [])
-    stage.advanceSupervisor(hourMs)
-    await stage.until('recovered', () => told(stage, 'recovered').length > 0)
-    t.same([...new Set(Object.values(states(stage)))], ['running'], 'after a period without another end')
-    t.equal(told(stage, 'retrying').length, 2)
-  },
-)
+onBothStages(t, 'failures escalate until the root degrades the subtree, which is retried and recovers', failing, {}, async (t, stage) => {
+  const { supervisor } = stage
+  const kill = async () => {
+    await stage.until('bad runs', () => states(stage)['bad'] === 'running')
+    await stage.kill('bad')
+  }
+  // 'low' allows two restarts and the root one, so the root gives up after (2 + 1) * (1 + 1) kills.
+  for (let i = 0; i < 6; i++) await kill()
+  await stage.until('it is degraded', () => eventsOf(stage, 'degraded').length > 0)
+  t.same(
+    eventsOf(stage, 'escalated').map(({ name }) => name),
+    ['low', 'low'],
+  )
+  t.match(eventsOf(stage, 'degraded'), [
+    { name: 'low', supervisor: 'root', delayMs: 20, reason: { message: /more than 1 restarts within 3600000 ms/ } },
+  ])
+  t.match(supervisor.tree(), { state: 'degraded', children: [{ name: 'low', degraded: { retries: 0 } }, { state: 'running' }] })
+  t.equal(supervisor.tree().children[1]?.children[0]?.incarnation, 1, 'the other subtree keeps running')
+  await stage.until('it is tried again', () => states(stage)['bad'] === 'running')
+  t.equal(supervisor.tree().state, 'degraded', 'it stays degraded while it is on probation')
+  for (let i = 0; i < 3; i++) await kill()
+  await stage.until('a relapse', () => eventsOf(stage, 'degraded').length === 2)
+  t.equal(eventsOf(stage, 'degraded')[1]?.delayMs, 20, 'a failed retry is followed by a backoff')
+  await stage.until('it is tried once more', () => states(stage)['low'] === 'running')
+  t.same(eventsOf(stage, 'recovered'), [])
+  stage.advanceSupervisor(hourMs)
+  await stage.until('recovered', () => eventsOf(stage, 'recovered').length > 0)
+  t.same([...new Set(Object.values(states(stage)))], ['running'], 'it recovers after one period without an exit')
+  t.equal(eventsOf(stage, 'retrying').length, 2)
+})
 
 onBothStages(
   t,
-  'a supervisor may degrade in place, and a restart by hand is a way back',
+  'a supervisor below the root can degrade a child, and a manual restart retries it',
   tree([
     tree([worker('bad', {}, { config: { initFails: true } }), worker('sibling')], {
       name: 'node',
@@ -171,16 +169,16 @@ onBothStages(
   ]),
   { unstarted: true },
   async (t, stage) => {
-    // It does not hold up who starts the tree.
+    // A degraded child does not block start().
     await stage.supervisor.start()
     await stage.until('the sibling runs', () => states(stage)['sibling'] === 'running')
     t.same(states(stage), { root: 'degraded', node: 'degraded', bad: 'degraded', sibling: 'running' })
-    t.equal(told(stage, 'escalated').length, 0, 'its parent was not troubled')
+    t.equal(eventsOf(stage, 'escalated').length, 0, 'nothing was escalated')
     await t.rejects(stage.supervisor.restart('nobody'), { code: 'NoSuchActor' })
-    // By hand means now, not when the backoff allows; what fails still fails.
-    const attempts = told(stage, 'starting').filter(({ name }) => name === 'bad').length
+    // A manual restart ignores the backoff, and fails because the child still does.
+    const attempts = eventsOf(stage, 'starting').filter(({ name }) => name === 'bad').length
     await t.rejects(stage.supervisor.restart('bad'), { code: 'StartFailed' })
-    t.equal(told(stage, 'starting').filter(({ name }) => name === 'bad').length, attempts + 1)
+    t.equal(eventsOf(stage, 'starting').filter(({ name }) => name === 'bad').length, attempts + 1)
   },
 )
 
@@ -199,7 +197,7 @@ const significant = (autoShutdown: 'any-significant' | 'all-significant'): Super
 
 onBothStages(
   t,
-  'the first significant child that ends takes its supervisor with it',
+  'any-significant shuts a supervisor down when one significant child exits',
   significant('any-significant'),
   {},
   async (t, stage) => {
@@ -208,11 +206,11 @@ onBothStages(
     await stage.kill('s2')
     await stage.until('the end', () => states(stage)['job'] === 'stopped')
     t.same(states(stage), { root: 'running', other: 'running', job: 'stopped', s1: 'stopped', s2: 'stopped', w: 'stopped' })
-    t.match(told(stage, 'stopped'), [{ name: 'job', reason: { type: 'shutdown', message: 'significant child "s2" ended' } }])
+    t.match(eventsOf(stage, 'stopped'), [{ name: 'job', reason: { type: 'shutdown', message: 'significant child "s2" ended' } }])
   },
 )
 
-onBothStages(t, 'or the last of them', significant('all-significant'), {}, async (t, stage) => {
+onBothStages(t, 'all-significant waits for the last significant child', significant('all-significant'), {}, async (t, stage) => {
   await stage.kill('s2')
   await stage.until('it stays down', () => states(stage)['s2'] === 'failed')
   t.equal(states(stage)['job'], 'running')
@@ -234,12 +232,12 @@ const simple = tree(
   ],
   {},
 )
-onBothStages(t, 'children come and go at run time', simple, {}, async (t, stage) => {
+onBothStages(t, 'children can be added and removed at run time', simple, {}, async (t, stage) => {
   const { supervisor } = stage
   await Promise.all(['p1', 'p2'].map((name) => supervisor.startChild('pods', { name, config: {} })))
   t.same(supervisor.names(), ['p1', 'p2'])
   await t.rejects(supervisor.startChild('pods', { name: 'p1', config: {} }), { code: 'InvalidChildSpec' })
-  await t.rejects(supervisor.startChild('pods', worker('x')), { code: 'InvalidChildSpec' }, 'from the template only')
+  await t.rejects(supervisor.startChild('pods', worker('x')), { code: 'InvalidChildSpec' }, 'children must come from the template')
   await t.rejects(supervisor.startChild('p1', worker('x')), { code: 'NoSuchActor' })
   await stage.kill('p1')
   await stage.until('p1 is back', () => incarnations(stage)[0] === 2 && states(stage)['p1'] === 'running')
@@ -253,7 +251,7 @@ onBothStages(t, 'children come and go at run time', simple, {}, async (t, stage)
   t.equal(states(stage)['deep'], 'running')
 })
 
-t.test('whatever dies whenever, a tree comes back whole and every name runs once', async (t) => {
+t.test('after random kills the tree recovers, and no name ever runs twice at once', async (t) => {
   for (let i = 0; i < 12; i++) {
     const random = createRandom(seed + i)
     const strategy = random.pick(['one-for-one', 'rest-for-one', 'one-for-all'] as const)
@@ -285,7 +283,7 @@ t.test('whatever dies whenever, a tree comes back whole and every name runs once
   }
 })
 
-t.test('contradictory trees are refused, doubtful ones warned of', async (t) => {
+t.test('contradictory trees are rejected', async (t) => {
   const refused = (spec: SupervisorSpec) => t.throws(() => checkTree(spec), { code: 'InvalidChildSpec' })
   refused(tree([worker('a', { significant: true })], { autoShutdown: 'any-significant' }))
   refused(tree([worker('a', { significant: true, restart: 'transient' })]))
@@ -293,8 +291,4 @@ t.test('contradictory trees are refused, doubtful ones warned of', async (t) => 
   refused(tree([], { strategy: 'simple-one-for-one' }))
   refused({ ...simple, children: [{ ...(simple.children[0] as SupervisorSpec), children: [worker('a')] }] })
   refused(tree([], { degradedRetry: { ...quick, maxMs: 1 } }))
-  t.same(warnOfTree(tree([worker('a')])), [])
-  t.match(warnOfTree(tree([tree([tree([], { name: 'z' })], { name: 'y' })])), [/"z": restarts multiply over levels, here up to 8000/])
-  t.match(warnOfTree(tree([], { intensity: 1 })), [/before a poison message is parked/])
-  t.match(warnOfTree(tree([tree([], { name: 'y', autoShutdown: 'any-significant' })])), [/its parent starts it again/])
 })

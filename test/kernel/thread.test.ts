@@ -20,7 +20,7 @@ function createHost() {
   })
 }
 
-/** Threads of these names and the test itself among them. */
+/** Starts echo actors with these names, and joins the test as a guest. */
 async function withActors(names: string[], run: (context: Context, host: ReturnType<typeof createHost>) => Promise<void>): Promise<void> {
   const host = createHost()
   const self = createObserver()
@@ -41,7 +41,7 @@ const codeOf = (promise: Promise<unknown>) =>
     (error) => (error instanceof CodedError ? error.code : String(error)),
   )
 
-t.test('a call settles: with its answer, with the answer that is an error, or with what the kernel knows', async (t) => {
+t.test("a call settles with a result, the handler's error or a kernel error", async (t) => {
   await withActors(['a', 'b'], async (context) => {
     const a = context.actor<EchoProtocol>('a')
     const bytes = new Uint8Array([1, 2, 3])
@@ -51,7 +51,7 @@ t.test('a call settles: with its answer, with the answer that is an error, or wi
       list: [1, null, { deep: true }],
       bytes,
     })
-    t.equal(await codeOf(a.call('fail', { code: 'Teapot' })), 'Teapot', 'a coded error keeps its code over the hop')
+    t.equal(await codeOf(a.call('fail', { code: 'Teapot' })), 'Teapot', 'a coded error keeps its code across threads')
     t.equal(await codeOf(a.call('nothing' as 'echo', {})), 'NoSuchMethod')
     t.equal(await codeOf(context.actor<EchoProtocol>('nobody').call('echo', 1)), 'ActorNotRunning')
     t.equal(await codeOf(a.call('never', {}, { timeoutMs: 20 })), 'DeadlineExceeded')
@@ -61,11 +61,11 @@ t.test('a call settles: with its answer, with the answer that is an error, or wi
     t.equal(await cancelled, 'Cancelled')
     const relayed = await a.call('relay', { to: 'b', method: 'echo', params: 'via' })
     t.equal(relayed.ok, 'via', 'threads reach each other')
-    t.equal(await codeOf(a.call('echo', new Uint8Array(17 * 1024 * 1024))), 'BadMessage', 'an oversized message is refused')
+    t.equal(await codeOf(a.call('echo', new Uint8Array(17 * 1024 * 1024))), 'BadMessage', 'an oversized message is rejected')
   })
 })
 
-t.test('calls to a thread that dies settle as unknown, wherever they come from', async (t) => {
+t.test('calls to a thread that dies settle as unknown, from guests and from other threads', async (t) => {
   await withActors(['a', 'b'], async (context, _host) => {
     const a = context.actor<EchoProtocol>('a')
     const b = context.actor<EchoProtocol>('b')
@@ -75,11 +75,11 @@ t.test('calls to a thread that dies settle as unknown, wherever they come from',
     b.call('exit', {}).catch(() => {})
     t.same(await Promise.all(hanging), ['ActorDown', 'ActorDown', 'ActorDown'])
     t.match(await relayed, { code: 'ActorDown' })
-    t.equal(await codeOf(b.call('echo', 1)), 'ActorNotRunning', 'afterwards it is certain that nothing was sent')
+    t.equal(await codeOf(b.call('echo', 1)), 'ActorNotRunning', 'later calls fail without being sent')
   })
 })
 
-t.test('a stream carries items under credit, both ways, and ends with its peer', async (t) => {
+t.test('a stream carries items both ways with flow control, and fails when its peer dies', async (t) => {
   await withActors(['a'], async (context) => {
     const a = context.actor<EchoProtocol>('a')
     const got: number[] = []
@@ -130,7 +130,7 @@ const tree = (children: ChildSpec[], more: Partial<SupervisorSpec> = {}): Superv
   ...more,
 })
 
-/** A supervised tree, and a way to wait for what its supervisor reports. */
+/** Creates a supervised tree and a function that waits for its events. */
 function supervise(spec: SupervisorSpec) {
   const host = createHost()
   const waiters: { match: (event: SupervisionEvent) => boolean; resolve: (event: SupervisionEvent) => void }[] = []
@@ -176,7 +176,7 @@ t.test('a supervisor restarts a thread that is killed, that crashes, that hangs 
       ['a', 'running', 4],
       ['b', 'running', 0],
     ],
-    'nobody else was touched',
+    'the sibling was not restarted',
   )
   await guest.leave()
   await supervisor.stop()
@@ -187,7 +187,7 @@ t.test('a supervisor restarts a thread that is killed, that crashes, that hangs 
   await host.close()
 })
 
-t.test('a supervisor that restarts too often gives up visibly, and what still runs goes on', async (t) => {
+t.test('a supervisor that restarts too often degrades the child and keeps the others running', async (t) => {
   const { host, supervisor, event } = supervise(
     tree([worker('good'), worker('bad', { initFails: true })], { intensity: 2, degradedRetry: noRetry }),
   )

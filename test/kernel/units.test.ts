@@ -1,4 +1,4 @@
-/** The kernel's parts one by one: codec, mailbox, stream ends, restart arithmetic, strategies, tracer. */
+/** Unit tests of the codec, mailbox, stream ends, restart limits, strategies and tracer. */
 import fc from 'fast-check'
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
@@ -15,13 +15,13 @@ const seed = Number(process.env['SEED'] ?? 1)
 t.comment(`replay with SEED=${seed}`)
 const check = <T>(property: fc.IProperty<T>) => fc.assert(property, { seed, numRuns: 300 })
 
-t.test('a frame decodes to what JSON would make of the same value', async (t) => {
+t.test('JSON values survive encoding and decoding', async (t) => {
   check(
     fc.property(fc.jsonValue({ maxDepth: 4 }), (params) => {
       const plain = JSON.parse(JSON.stringify(params)) as unknown
       const envelope: Envelope = { type: 'cast', method: 'm', params: plain, trace: { clock: [1, 2] } }
       const back = decodeEnvelope(encodeEnvelope(envelope)) as typeof envelope
-      // msgpackr renames the one key that could change a prototype, which is what we want.
+      // msgpackr renames the key `__proto__`, which prevents prototype pollution.
       return JSON.stringify(plain).includes('__proto__') || JSON.stringify(back.params) === JSON.stringify(plain)
     }),
   )
@@ -31,10 +31,10 @@ t.test('a frame decodes to what JSON would make of the same value', async (t) =>
   const back = decodeEnvelope(encodeEnvelope({ type: 'cast', method: 'm', params: { bytes }, trace: { clock: [] } })) as {
     params: { bytes: Uint8Array }
   }
-  t.same([...back.params.bytes], [0, 255, 7], 'bytes stay bytes')
+  t.same([...back.params.bytes], [0, 255, 7], 'byte arrays are preserved')
 })
 
-t.test('every envelope arrives as it was sent', async (t) => {
+t.test('every envelope type survives encoding and decoding', async (t) => {
   const trace = { clock: [3, 0, 2 ** 33], slot: 2 }
   const error = { code: 'Conflict', message: 'no' }
   const envelopes: readonly Envelope[] = [
@@ -53,7 +53,7 @@ t.test('every envelope arrives as it was sent', async (t) => {
   for (const envelope of envelopes) t.strictSame(decodeEnvelope(encodeEnvelope(envelope)), envelope, envelope.type)
 })
 
-t.test('a clock arrives with every entry as it was', async () => {
+t.test('vector clocks survive encoding and decoding', async () => {
   const entry = fc.oneof(
     fc.nat(),
     fc.maxSafeNat(),
@@ -68,12 +68,12 @@ t.test('a clock arrives with every entry as it was', async () => {
   )
 })
 
-t.test('a mailbox serves its control lane first, keeps order within a lane and refuses beyond its bound', async (t) => {
+t.test('a mailbox serves its control lane first, keeps order within a lane and rejects messages beyond its limit', async (t) => {
   const mailbox = createMailbox<string>(2)
   t.ok(mailbox.offer('d1', 'data'))
   t.ok(mailbox.offer('d2', 'data'))
   t.notOk(mailbox.offer('d3', 'data'))
-  t.ok(mailbox.offer('i1', 'credited'), 'what credit bounds is never refused')
+  t.ok(mailbox.offer('i1', 'credited'), 'stream items are never rejected')
   t.ok(mailbox.offer('c1', 'control'))
   t.ok(mailbox.offer('c2', 'control'))
   t.same(
@@ -82,7 +82,7 @@ t.test('a mailbox serves its control lane first, keeps order within a lane and r
   )
 })
 
-t.test('the streams that an actor opened take turns with its requests', async (t) => {
+t.test('items of the streams that an actor opened alternate with its incoming requests', async (t) => {
   const mailbox = createMailbox<string>(8)
   const envelopes = {
     call1: { type: 'call' },
@@ -103,7 +103,7 @@ t.test('the streams that an actor opened take turns with its requests', async (t
   )
 })
 
-/** Two ends of a stream on a wire that delivers when the test says so. */
+/** Two ends of a stream, connected by a wire that delivers one message per deliver() call. */
 function wired(window: number): { a: StreamHandle; b: StreamHandle; deliver: () => boolean; inFlight: () => number } {
   const wire: (() => void)[] = []
   let ends: { a: StreamHandle; b: StreamHandle } | undefined
@@ -125,7 +125,7 @@ function wired(window: number): { a: StreamHandle; b: StreamHandle; deliver: () 
   }
 }
 
-t.test('a stream delivers every item once and in order, whatever the timing, and ends for both', async () => {
+t.test('a stream delivers every item once and in order under any timing, and closes at both ends', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.integer({ min: 1, max: 8 }),
@@ -163,7 +163,7 @@ t.test('a stream delivers every item once and in order, whatever the timing, and
   )
 })
 
-t.test('closing a stream settles everybody who waits on it', async (t) => {
+t.test('closing a stream settles all pending sends and reads', async (t) => {
   const { a, b, deliver } = wired(1)
   await a.send(1)
   const blocked = a.send(2)
@@ -172,14 +172,14 @@ t.test('closing a stream settles everybody who waits on it', async (t) => {
   a.close(new Error('broken'))
   while (deliver());
   await t.rejects(blocked, { code: 'Internal' })
-  t.same(await first, { done: false, value: 1 }, 'what arrived before is still read')
+  t.same(await first, { done: false, value: 1 }, 'items that arrived earlier can still be read')
   await t.rejects(reader.next(), { code: 'Internal' })
   t.match((await b.closed).error, { code: 'Internal', message: 'broken' })
   await t.rejects(b.send(1), { code: 'Internal' })
   t.notOk(b.trySend(1))
 })
 
-t.test('restarts are counted within their period and slowed down within a burst', async (t) => {
+t.test('restarts are counted per period, and back off exponentially', async (t) => {
   const window = createRestartWindow({ intensity: 2, periodMs: 1000 })
   t.same(
     [0, 100, 200].map((at) => window.allow(at)),
@@ -190,14 +190,14 @@ t.test('restarts are counted within their period and slowed down within a burst'
   t.same(
     [0, 1000, 2000].map((at) => later.allow(at)),
     [true, true, true],
-    'what is older than the period is forgotten',
+    'restarts older than the period do not count',
   )
   const backoff = createBackoff({ minMs: 0, maxMs: 100, jitter: 0, resetAfterMs: 5000 }, createRandom(1))
   t.same(
     [0, 0, 0, 0, 0, 0, 0].map((ran) => backoff.next(ran)),
     [0, 10, 20, 40, 80, 100, 100],
   )
-  t.equal(backoff.next(5000), 0, 'a child that ran long enough starts anew')
+  t.equal(backoff.next(5000), 0, 'the backoff resets after a long run')
 })
 
 const child = (name: string, restart: 'permanent' | 'transient' | 'temporary' = 'permanent'): ChildSpec => ({
@@ -208,7 +208,7 @@ const child = (name: string, restart: 'permanent' | 'transient' | 'temporary' = 
   startMs: 1,
 })
 
-t.test('a strategy says who stops and who starts', async (t) => {
+t.test('each strategy selects the children to stop and start', async (t) => {
   const children = [child('a'), child('b'), child('c')]
   const crash = { type: 'crashed', message: '' } as const
   t.same(planRestart('one-for-one', children, 1, crash), { stop: [], start: [1] })
@@ -219,7 +219,7 @@ t.test('a strategy says who stops and who starts', async (t) => {
   t.ok(planRestart('one-for-one', [child('a', 'transient')], 0, crash))
 })
 
-t.test('a tree that cannot be run is refused', async (t) => {
+t.test('an invalid tree is rejected', async (t) => {
   const tree = (children: ChildSpec[], more: Partial<SupervisorSpec> = {}): SupervisorSpec => ({
     type: 'supervisor',
     name: 'root',
@@ -237,13 +237,13 @@ t.test('a tree that cannot be run is refused', async (t) => {
   t.throws(() => checkTree(tree([], { periodMs: 0 })), { code: 'InvalidChildSpec' })
 })
 
-t.test('vector clocks order what happened before, over restarts too', async (t) => {
+t.test('vector clocks preserve happened-before, including across restarts', async (t) => {
   const a = createTracer(0, 1, () => 0)
   const b = createTracer(1, 1, () => 0)
   const sent = a.send()
   b.receive(sent)
   const relayed = b.send()
-  t.ok((relayed.clock[0] as number) >= (sent.clock[0] as number), 'b knows what a did')
+  t.ok((relayed.clock[0] as number) >= (sent.clock[0] as number), "b's clock includes a's send")
   const again = createTracer(0, 2, () => 0).send()
   t.ok((again.clock[0] as number) > (a.send().clock[0] as number), "a successor's events come after its predecessor's")
 })

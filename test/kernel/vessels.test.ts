@@ -1,4 +1,4 @@
-/** What shared and spare threads are for: memory and time. */
+/** Shared threads, spare threads and heap floors. */
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
@@ -12,7 +12,7 @@ const codeOf = (promise: Promise<unknown>) =>
     () => 'ok',
     (error) => (error instanceof CodedError ? error.code : String(error)),
   )
-/** A host of the tests' actors. */
+/** Creates a host for the test actors. */
 const hostOf = (more: Pick<ThreadHostOptions, 'heapMiBDefault' | 'spares'>) =>
   createThreadHost({
     entryOf: (entry) => new URL(`../support/actors/${entry}.js`, import.meta.url),
@@ -24,7 +24,7 @@ const incarnationOf = (stage: Stage, name: string) => stage.context.running().fi
 const back = (stage: Stage, name: string, incarnation: number) =>
   stage.until(`${name}#${incarnation} is back`, () => incarnationOf(stage, name) === incarnation)
 
-t.test('actors that share a thread take less memory and time than actors that do not', async (t) => {
+t.test('actors that share a thread use less memory than actors that do not', async (t) => {
   const started = async (placement: Placement) => {
     const host = hostOf({ heapMiBDefault: 64 })
     const before = { rss: process.memoryUsage.rss(), at: performance.now() }
@@ -39,7 +39,7 @@ t.test('actors that share a thread take less memory and time than actors that do
   t.ok(shared.MiB < own.MiB)
 })
 
-t.test("a successor begins when its predecessor's thread is gone, though the death is told before", async (t) => {
+t.test("a successor starts only after its predecessor's thread has exited, although the exit is reported earlier", async (t) => {
   const host = hostOf({ heapMiBDefault: 256, spares: { lingering: 1 } })
   const file = join(t.testdir(), 'thread')
   const start = () => host.start({ role: 'test', name: 'a', entry: 'lingering', config: { file } })
@@ -56,7 +56,7 @@ t.test("a successor begins when its predecessor's thread is gone, though the dea
   await host.close()
 })
 
-t.test('a heap with a floor is seldom collected as a whole', async (t) => {
+t.test('a heap floor reduces full garbage collections', async (t) => {
   const host = hostOf({ heapMiBDefault: 512 })
   const collections = async (more: Pick<StartSpec, 'heapFloorMiB' | 'placement'>) => {
     const actor = host.start({ role: 'test', name: 'a', entry: 'churning', config: {}, ...more })
@@ -69,11 +69,11 @@ t.test('a heap with a floor is seldom collected as a whole', async (t) => {
   t.ok(usual > 2, `${usual} without a floor`)
   for (const type of ['thread', 'process'] as const) {
     const few = await collections({ heapFloorMiB: 256, placement: { type } })
-    t.ok(few < usual / 2, `${few} with one, ${type}`)
+    t.ok(few < usual / 2, `${few} with a floor, ${type}`)
   }
-  t.ok((await collections({})) > 2, 'who comes after has none')
+  t.ok((await collections({})) > 2, 'a thread that starts later has no floor')
   host.start({ role: 'test', name: 'floored', entry: 'echo', config: {}, heapFloorMiB: 256 })
-  t.ok((await collections({})) > 2, 'a thread that starts at the same time has none')
+  t.ok((await collections({})) > 2, 'a thread that starts at the same time has no floor')
   await host.close()
 
   const warm = hostOf({ heapMiBDefault: 512, spares: { churning: 1 } })
@@ -81,7 +81,7 @@ t.test('a heap with a floor is seldom collected as a whole', async (t) => {
   await start('a', 256).ready
   while (warm.spares === 0) await pause(10)
   const other = start('b', 0)
-  t.equal(warm.spares, 1, 'the spare is for who needs such a heap')
+  t.equal(warm.spares, 1, 'a spare with a floor is not used for an actor without one')
   await other.ready
   const successor = start('c', 256)
   t.equal(warm.spares, 0)
@@ -91,7 +91,7 @@ t.test('a heap with a floor is seldom collected as a whole', async (t) => {
   await warm.close()
 })
 
-t.test('who finds no spare of its own entry takes another', async (t) => {
+t.test("an actor uses another entry's spare if there is none of its own", async (t) => {
   const host = hostOf({ heapMiBDefault: 256, spares: { lingering: 1 } })
   const start = (name: string) => host.start({ role: 'test', name, entry: 'echo', config: {} })
   await start('a').ready
@@ -104,7 +104,7 @@ t.test('who finds no spare of its own entry takes another', async (t) => {
   t.match(await actor.exit, { type: 'killed' })
 })
 
-t.test('a spare thread becomes the successor at once', async (t) => {
+t.test('a restarted actor runs in a spare thread', async (t) => {
   const restarts = async (spares: Record<string, number>) => {
     const took: number[] = []
     await onThreads(tree([worker('a')]), { more: { spares } }, async (stage) => {
@@ -123,7 +123,7 @@ t.test('a spare thread becomes the successor at once', async (t) => {
           i,
         )
       }
-      // What a spare plays dies as anybody does, and says of what.
+      // An actor in a spare thread crashes like any other, and reports the cause.
       await back(stage, 'a', 4)
       t.equal(await codeOf(stage.echo('a').call('fail', {})), 'Internal')
       await back(stage, 'a', 5)

@@ -4,7 +4,7 @@ import { createServer } from 'node:https'
 import { createServer as createTcpServer } from 'node:net'
 import t from 'tap'
 import WebSocket, { WebSocketServer } from 'ws'
-import { createPki } from '../../src/cluster/drivers/pki.js'
+import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { createCluster } from '../../src/index.js'
 import { apiOf, startCluster } from '../support/cluster.js'
 

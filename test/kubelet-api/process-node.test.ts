@@ -1,6 +1,6 @@
 /** A joined node whose runtime has no streaming server, so that the kubelet speaks SPDY and WebSockets itself. */
 import t from 'tap'
-import { joinCluster } from '../../src/join/drivers/join.js'
+import { joinCluster } from '../../src/entry/join.js'
 import { startCluster, until } from '../support/cluster.js'
 import { noKubectl, shellFor } from '../support/kubectl.js'
 import { shell, webServer } from '../support/real-pods.js'

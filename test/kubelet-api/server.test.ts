@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import t from 'tap'
-import { createPki, reissue } from '../../src/cluster/drivers/pki.js'
+import { createPki, reissue } from '../../src/cluster/pki/drivers/pki.js'
 import { createSystemClock } from '../../src/kernel/thread/platform.js'
 import { listen } from '../../src/node/kubelet/drivers/listen.js'
 import { createAccessCheck } from '../../src/node/kubelet/server-auth.js'

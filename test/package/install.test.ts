@@ -79,7 +79,7 @@ t.test('both ways install the same files', { timeout: 1_200_000 }, async (t) => 
   t.notOk(filesOf(fromGit).find((file) => /\.map$|^dist\/test/.test(file)))
   const { exports } = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8'))
   const targets = (entry) => (typeof entry === 'string' ? [entry] : Object.values(entry).flatMap(targets))
-  for (const target of [...targets(exports), 'dist/src/api/generated/descriptions.json.gz'])
+  for (const target of [...targets(exports), 'dist/src/api/generated/descriptions.json.gz', 'dist/src/cli/container/Containerfile'])
     t.ok(existsSync(join(fromGit, 'node_modules/troupe', target)), target)
 })
 

@@ -1,7 +1,7 @@
 /**
- * Speed of the core alone: three members in one thread, no disk, no network: `node dist/test/raft/bench.js [proposals]`. One JSON line per
- * case: proposals committed and applied everywhere, and reads answered, per second of the processor's time, which leaves out what others do
- * on the machine. Of interest beside another run.
+ * Benchmarks the Raft core alone, with three members on one thread and no disk or network: `node dist/test/raft/bench.js [proposals]`.
+ * Prints one JSON line per case: proposals applied on all members, or reads served, per CPU second. CPU time excludes other load on the
+ * machine. The figures are meant for comparing runs.
  */
 import { createRandom } from '../../src/base/random.js'
 import { createMemoryStorage, type MemoryStorage } from '../../src/raft/memory-storage.js'
@@ -17,11 +17,11 @@ interface Member {
 
 function settle(members: readonly Member[]): void {
   const queue: Message[] = []
-  for (let did = true; did; ) {
-    did = false
+  for (let progressed = true; progressed; ) {
+    progressed = false
     for (const { node, disk } of members) {
       while (node.hasReady()) {
-        did = true
+        progressed = true
         const ready = node.ready()
         disk.append(ready.entries)
         if (ready.hardState) disk.setHardState(ready.hardState)
@@ -53,7 +53,7 @@ function measure(name: string, batch: number, count: number, act: (node: RaftNod
     for (let one = 0; one < batch; one++) act(leader.node, at + one)
     settle(members)
     const applied = leader.node.status().applied
-    // As a replica would, so that the log does not grow without bounds.
+    // Compact the log as a replica would, so that it does not grow without limit.
     if (at % 8192 === 0 && applied > (leader.disk.snapshot()?.index ?? 0)) {
       for (const { disk } of members) {
         disk.createSnapshot(applied, confState([1, 2, 3]), new Uint8Array())

@@ -1,13 +1,13 @@
 /**
- * A whole cluster in one process under one seed: nodes with disks that lose what was not persisted, a network that drops, duplicates,
- * delays and reorders, and a state machine that keeps what it was given. After every move it checks Raft's safety properties (paper,
- * figure 3) against what all nodes together have shown so far. Used by fuzz.test.ts and scenarios.test.ts.
+ * A seeded Raft cluster in one process, for the fuzz, scenario and script tests. A crash loses whatever was not persisted, and the test can
+ * drop, duplicate, delay and reorder messages. After every operation, Raft's safety properties (paper, figure 3) are checked against the
+ * history of all members.
  */
 import { createRandom, type Random } from '../../src/base/random.js'
 import type { RaftOptions } from '../../src/raft/config.js'
 import { decodeConfigChange } from '../../src/raft/membership.js'
 import { createMemoryStorage, type MemoryStorage } from '../../src/raft/memory-storage.js'
-import { type Acceptance, createRaftNode, type RaftNode } from '../../src/raft/node.js'
+import { createRaftNode, type RaftNode, type SubmitResult } from '../../src/raft/node.js'
 import type { Ready } from '../../src/raft/ready.js'
 import {
   type ConfState,
@@ -20,22 +20,27 @@ import {
   type StorageResponse,
 } from '../../src/raft/types.js'
 
-export class SafetyViolation extends Error {}
+class SafetyViolation extends Error {}
 
 export function must(condition: unknown, message: string): asserts condition {
   if (!condition) throw new SafetyViolation(message)
 }
 
-/** One member: its disk survives, the rest does not. */
+/** A mutant's patch is not type-checked. A patch that crashes must not count as a detected bug. */
+export function rethrowCrash(error: unknown): void {
+  if (error instanceof TypeError || error instanceof ReferenceError) throw error
+}
+
+/** Only a member's disk survives a crash. */
 export interface Member {
   readonly id: NodeId
   disk: MemoryStorage
-  /** Undefined while it is down. */
+  /** Undefined while the member is down. */
   node: RaftNode | undefined
-  /** What was given out to be written, oldest first, and what to be applied. Without asyncStorageWrites a Ready is first the one, then the other. */
+  /** Pending writes and applies, oldest first. Without asyncStorageWrites, a Ready moves from `writing` to `applying`. */
   writing: (Ready | StorageAppend)[]
   applying: (Ready | StorageApply)[]
-  /** The state machine: the data of every normal entry, in order, and where it is. */
+  /** The state machine: its applied index, its configuration, and the data of all normal entries in order. */
   machine: { applied: number; members: ConfState; data: string[] }
   commitSeen: number
   termSeen: number
@@ -44,39 +49,39 @@ export interface Member {
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
+export interface ClusterOptions extends Partial<RaftOptions> {
+  /** Replaces the production core, for example with a mutant. */
+  readonly createNode?: typeof createRaftNode
+}
+
 export class Cluster {
   readonly random: Random
   readonly members = new Map<NodeId, Member>()
-  readonly options: Partial<RaftOptions>
+  readonly options: ClusterOptions
   network: Message[] = []
-  /** Ordered pairs "from>to" that are cut. */
+  /** The links that lose all messages, as "from>to". */
   readonly cut = new Set<string>()
-  /** What the whole cluster has shown: leaders by term, entries by name, committed entries, votes. */
+  /** The cluster's history: leaders by term, entries by index and term, committed entries by index, and votes. */
   readonly leaders = new Map<number, NodeId>()
   readonly entries = new Map<string, string>()
   readonly committed = new Map<number, string>()
   readonly votes = new Map<string, NodeId>()
-  /** Reads asked for: where, and the index that the answer must reach. */
+  /** Requested reads by context: the requesting member, and the lowest read index that would be linearizable. */
   readonly reads = new Map<string, { readonly id: NodeId; readonly needed: number }>()
-  /** Answers to reads: the index by name. */
+  /** The read index of each completed read, by context. */
   readonly answers = new Map<string, number>()
   readsAnswered = 0
   snapshotsInstalled = 0
   commitMax = 0
   #starts = 0
 
-  constructor(
-    seed: number | string,
-    ids: readonly NodeId[],
-    options: Partial<RaftOptions> = {},
-    configuration: ConfState = confState(ids),
-  ) {
+  constructor(seed: number | string, ids: readonly NodeId[], options: ClusterOptions = {}, configuration: ConfState = confState(ids)) {
     this.random = createRandom(seed)
     this.options = options
     for (const id of ids) this.add(id, configuration)
   }
 
-  /** A member that has never run, and takes this for the configuration. */
+  /** Adds and starts a new member with the given initial configuration. */
   add(id: NodeId, configuration: ConfState): void {
     this.members.set(id, {
       id,
@@ -91,7 +96,7 @@ export class Cluster {
     this.start(id)
   }
 
-  /** Stops a member and starts it again with another disk. */
+  /** Restarts a member with another disk. */
   replaceDisk(id: NodeId, disk: MemoryStorage): void {
     this.crash(id)
     this.member(id).disk = disk
@@ -110,23 +115,20 @@ export class Cluster {
     return node
   }
 
-  /** Starts a member from its disk: the state machine from the snapshot, the rest from the log. */
+  /** Starts a member from its disk. The state machine starts at the snapshot, and the log replays the rest. */
   start(id: NodeId): void {
     const member = this.member(id)
     const snapshot = member.disk.snapshot()
-    must(snapshot, 'a disk has a snapshot')
+    must(snapshot, 'the disk has no snapshot')
     member.machine = { applied: snapshot.index, members: snapshot.members, data: decodeMachine(snapshot.data) }
     member.commitSeen = 0
     this.#starts += 1
-    member.node = createRaftNode(
-      { electionTicks: 5, ...this.options, id },
-      member.disk,
-      this.random.fork(`node ${id} start ${this.#starts}`),
-    )
+    const { createNode = createRaftNode, ...options } = this.options
+    member.node = createNode({ electionTicks: 5, ...options, id }, member.disk, this.random.fork(`node ${id} start ${this.#starts}`))
     this.check(member)
   }
 
-  /** Everything not persisted is gone. */
+  /** Stops a member, which loses everything that it has not persisted. */
   crash(id: NodeId): void {
     const member = this.member(id)
     member.node = undefined
@@ -134,7 +136,7 @@ export class Cluster {
     member.applying = []
   }
 
-  /** Calls the node and checks it. */
+  /** Calls the node if it is running, then checks the invariants. */
   act(id: NodeId, action: (node: RaftNode) => void): void {
     const member = this.member(id)
     if (!member.node) return
@@ -142,7 +144,7 @@ export class Cluster {
     this.check(member)
   }
 
-  /** Takes the next Ready, sends what may go at once, and leaves the rest to persist() and apply(). */
+  /** Takes the next Ready and sends its immediate messages. persist() and apply() do the rest. */
   take(id: NodeId): boolean {
     const member = this.member(id)
     if (!member.node?.hasReady()) return false
@@ -157,7 +159,7 @@ export class Cluster {
     return true
   }
 
-  /** Makes the oldest write durable, then sends what promised it. */
+  /** Completes the oldest pending write, then sends the responses that waited for it. */
   persist(id: NodeId): boolean {
     const member = this.member(id)
     const work = member.writing.shift()
@@ -171,7 +173,7 @@ export class Cluster {
     return true
   }
 
-  /** Responses of a member's threads: to itself at once, to others through the network. */
+  /** Delivers the responses of a storage request: directly to the member itself, and over the network to others. */
   private deliverOwn(id: NodeId, responses: readonly (Message | StorageResponse)[]): void {
     for (const response of responses) {
       if (response.type === 'storageAppendResponse' || response.type === 'storageApplyResponse' || response.to === id)
@@ -186,7 +188,7 @@ export class Cluster {
     if (ready.snapshot) {
       this.snapshotsInstalled += 1
       disk.applySnapshot(ready.snapshot)
-      // The state machine is loaded together with the write, before anything later is applied.
+      // The snapshot is loaded together with the write, before any later entry is applied.
       if (ready.snapshot.index > member.machine.applied) {
         member.machine = { applied: ready.snapshot.index, members: ready.snapshot.members, data: decodeMachine(ready.snapshot.data) }
       }
@@ -200,7 +202,7 @@ export class Cluster {
     disk.setHardState(ready.hardState)
   }
 
-  /** Applies what the oldest durable Ready, or the oldest order, says. */
+  /** Applies the entries of the oldest durable Ready or apply request. */
   apply(id: NodeId): boolean {
     const member = this.member(id)
     const work = member.applying.shift()
@@ -216,8 +218,8 @@ export class Cluster {
     if (entry.index <= machine.applied) return
     must(entry.index === machine.applied + 1, `member ${member.id} applies ${entry.index} after ${machine.applied}`)
     must(
-      this.committed.get(entry.index) === name(entry),
-      `member ${member.id} applies ${name(entry)}, committed was ${this.committed.get(entry.index)}`,
+      this.committed.get(entry.index) === describeEntry(entry),
+      `member ${member.id} applies ${describeEntry(entry)}, committed was ${this.committed.get(entry.index)}`,
     )
     machine.applied = entry.index
     if (entry.type === 'config' && member.node) machine.members = member.node.applyConfigChange(decodeConfigChange(entry.data))
@@ -225,17 +227,17 @@ export class Cluster {
   }
 
   private answer(id: NodeId, read: { index: number; context: string }): void {
-    const asked = this.reads.get(read.context)
-    must(asked?.id === id, `the read ${read.context} was asked for by member ${id}`)
-    const { needed } = asked
-    must(read.index >= needed, `the read ${read.context} got index ${read.index}, but ${needed} was committed when it was asked`)
+    const request = this.reads.get(read.context)
+    must(request?.id === id, `the read ${read.context} was not requested by member ${id}`)
+    const { needed } = request
+    must(read.index >= needed, `the read ${read.context} got index ${read.index}, but ${needed} was committed when it was requested`)
     this.readsAnswered += 1
     this.answers.set(read.context, read.index)
   }
 
-  read(id: NodeId, context: string): Acceptance {
+  read(id: NodeId, context: string): SubmitResult {
     this.reads.set(context, { id, needed: this.commitMax })
-    let outcome: Acceptance = 'dropped'
+    let outcome: SubmitResult = 'dropped'
     this.act(id, (node) => {
       outcome = node.readIndex(context)
     })
@@ -246,7 +248,7 @@ export class Cluster {
     this.act(id, (node) => void node.propose(encoder.encode(data)))
   }
 
-  /** Keeps a snapshot of the state machine and forgets the log up to `keep` entries before it. */
+  /** Takes a snapshot of the state machine and compacts the log, keeping the last `keep` applied entries. */
   compact(id: NodeId, keep: number): void {
     const member = this.member(id)
     const { applied, members, data } = member.machine
@@ -274,10 +276,10 @@ export class Cluster {
     const key = `${voter} in term ${term}`
     must((this.votes.get(key) ?? candidate) === candidate, `member ${key} votes for ${this.votes.get(key)} and for ${candidate}`)
     this.votes.set(key, candidate)
-    must(this.member(voter).disk.initialState().hardState.term >= term, `the vote of ${key} is durable`)
+    must(this.member(voter).disk.initialState().hardState.term >= term, `the vote of ${key} was sent before it was durable`)
   }
 
-  /** Delivers one message of the queue, or loses it on a cut link. */
+  /** Delivers one queued message, unless its link is cut or its receiver is down. `keep` leaves a duplicate in the queue. */
   deliver(at: number, { keep = false } = {}): void {
     const message = this.network[at]
     if (!message) return
@@ -289,7 +291,7 @@ export class Cluster {
     else if (this.random.chance(0.3)) this.act(message.from, (node) => node.reportUnreachable(message.to))
   }
 
-  /** Everything due at this member, to the end. */
+  /** Completes all pending work of one member. Returns whether there was any. */
   settle(id: NodeId): boolean {
     let any = false
     for (;;) {
@@ -299,7 +301,7 @@ export class Cluster {
     }
   }
 
-  /** No faults: all messages in order, all writes at once, until nothing is left to do. */
+  /** Completes all writes and delivers all messages in order, until the given members are idle. */
   stabilize(ids: readonly NodeId[] = [...this.members.keys()]): void {
     for (let round = 0; round < 10_000; round++) {
       let any = false
@@ -319,7 +321,7 @@ export class Cluster {
       this.network = [...held, ...this.network]
       if (!any) return
     }
-    throw new SafetyViolation('the cluster comes to rest when nothing happens')
+    throw new SafetyViolation('the cluster does not become idle')
   }
 
   get leaderNow(): Member | undefined {
@@ -327,26 +329,26 @@ export class Cluster {
     return leaders.sort((a, b) => (b.node?.status().term ?? 0) - (a.node?.status().term ?? 0))[0]
   }
 
-  /** Raft's properties, as far as this member's last move can have broken them. */
+  /** Checks the safety properties that this member's last operation could have violated. */
   check(member: Member): void {
     const { node } = member
     if (!node) return
     node.check()
     const state = node.inspect()
     const { log } = state
-    must(state.term >= member.termSeen || member.commitSeen === 0, `member ${member.id}: the term does not fall`)
+    must(state.term >= member.termSeen || member.commitSeen === 0, `member ${member.id}: the term decreased`)
     member.termSeen = state.term
-    // Log Matching: an entry's name decides its content and its predecessor's term.
+    // Log Matching: an entry's index and term determine its content and its predecessor's term.
     for (const entry of log.slice(Math.max(log.unstable.offset, log.firstIndex), log.lastIndex + 1, Number.POSITIVE_INFINITY) ?? []) {
       const key = `${entry.index}/${entry.term}`
-      const content = `${log.term(entry.index - 1) ?? '?'} ${name(entry)}`
+      const content = `${log.term(entry.index - 1) ?? '?'} ${describeEntry(entry)}`
       must(
         (this.entries.get(key) ?? content) === content,
         `entry ${key} is ${this.entries.get(key)} and, at member ${member.id}, ${content}`,
       )
       this.entries.set(key, content)
     }
-    must(log.committed >= member.commitSeen, `member ${member.id}: commit falls from ${member.commitSeen} to ${log.committed}`)
+    must(log.committed >= member.commitSeen, `member ${member.id}: commit decreased from ${member.commitSeen} to ${log.committed}`)
     for (let index = Math.max(member.commitSeen + 1, log.firstIndex); index <= log.committed; index++) this.checkCommitted(member, index)
     member.commitSeen = log.committed
     this.commitMax = Math.max(this.commitMax, log.committed)
@@ -356,49 +358,49 @@ export class Cluster {
   private checkCommitted(member: Member, index: number): void {
     const state = member.node?.inspect()
     const entry = state?.log.slice(index, index + 1, 0)?.[0]
-    must(state && entry, `committed entry ${index} is in the log of ${member.id}`)
+    must(state && entry, `committed entry ${index} is missing from the log of ${member.id}`)
     const known = this.committed.get(index)
     must(
-      known === undefined || known === name(entry),
-      `index ${index} is committed as ${known} and, at member ${member.id}, as ${name(entry)}`,
+      known === undefined || known === describeEntry(entry),
+      `index ${index} is committed as ${known} and, at member ${member.id}, as ${describeEntry(entry)}`,
     )
-    this.committed.set(index, name(entry))
+    this.committed.set(index, describeEntry(entry))
     if (state.role !== 'leader' || known !== undefined) return
-    // A commit is a promise: a quorum has the entry on its disks.
+    // A quorum must have a committed entry on disk.
     const has = (id: NodeId): boolean => {
       const disk = this.members.get(id)?.disk
       return disk !== undefined && ((disk.snapshot()?.index ?? 0) >= index || disk.term(index) === entry.term)
     }
-    // Counted here once more, not by the code under test.
+    // Counts the quorum independently of the code under test.
     const durable = [state.members.voters, state.members.votersOutgoing].every(
       (half) => half.length === 0 || 2 * half.filter(has).length > half.length,
     )
-    must(durable, `leader ${member.id} commits ${name(entry)} at ${index}, which no quorum has on its disks`)
+    must(durable, `leader ${member.id} commits ${describeEntry(entry)} at ${index}, which no quorum has on its disks`)
   }
 
   private checkLeader(member: Member): void {
     const state = member.node?.inspect()
     if (!state) return
-    // What a leader counts on is on the disks.
+    // Every match index must be backed by that member's disk.
     for (const [id, { match }] of state.progress) {
       const disk = this.members.get(id)?.disk
       const has = disk === undefined || (disk.snapshot()?.index ?? 0) >= match || disk.lastIndex() >= match
-      must(has, `leader ${member.id} counts on ${match} at ${id}, whose disk ends at ${disk?.lastIndex()}`)
+      must(has, `leader ${member.id} has match ${match} for ${id}, whose disk ends at ${disk?.lastIndex()}`)
     }
     const known = this.leaders.get(state.term)
     must(known === undefined || known === member.id, `members ${known} and ${member.id} both lead term ${state.term}`)
     if (known !== undefined) return
     this.leaders.set(state.term, member.id)
-    // Leader Completeness: whatever is committed is in the log of every later leader.
+    // Leader Completeness: every committed entry is in the log of every later leader.
     for (const [index, content] of this.committed) {
       if (index < state.log.firstIndex) continue
       const entry = index <= state.log.lastIndex ? state.log.slice(index, index + 1, 0)?.[0] : undefined
-      must(entry && name(entry) === content, `leader ${member.id} of term ${state.term} lacks committed ${content} at ${index}`)
+      must(entry && describeEntry(entry) === content, `leader ${member.id} of term ${state.term} lacks committed ${content} at ${index}`)
     }
   }
 }
 
-export function name(entry: Entry): string {
+function describeEntry(entry: Entry): string {
   return `${entry.term} ${entry.type} ${decoder.decode(entry.data)}`
 }
 

@@ -1,17 +1,19 @@
 /**
- * Random moves of a whole cluster: first with faults, checking safety after every move; then without, and it must come back to life.
+ * Runs random operations on a cluster. The first phase injects faults and checks safety after every operation. In the second phase the
+ * faults stop, and the cluster must recover.
  *
- *   RAFT_SEED=7 node dist/test/raft/fuzz.test.js      one seed again
- *   RAFT_SEEDS=10000 node dist/test/raft/fuzz.test.js  more of them
- *   RAFT_MUTANT=votes-twice RAFT_SEED=3 node dist/test/raft/fuzz.test.js    with a bug on purpose (src/raft/mutants.ts)
+ *   RAFT_SEED=7 node dist/test/raft/fuzz.test.js                          Replay one seed
+ *   RAFT_SEEDS=10000 node dist/test/raft/fuzz.test.js                     Run more seeds
+ *   RAFT_MUTANT=votes-twice RAFT_SEED=3 node dist/test/raft/fuzz.test.js  Enable a planted bug (src/sim/mutants/raft.ts)
  */
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import type { ConfigChange } from '../../src/raft/membership.js'
 import { isVoter, memberIds } from '../../src/raft/membership.js'
-import type { RaftMutant } from '../../src/raft/mutants.js'
+import { createRaftNode } from '../../src/raft/node.js'
 import { confState, type NodeId } from '../../src/raft/types.js'
-import { Cluster, type Member, must } from './cluster.js'
+import { loadComponents } from '../../src/sim/mutants/load.js'
+import { Cluster, type Member, must, rethrowCrash } from './cluster.js'
 
 interface Totals {
   commits: number
@@ -20,8 +22,8 @@ interface Totals {
   terms: number
 }
 
-/** One seed, to the end; throws on the first violation. */
-function run(seed: number, mutants: readonly RaftMutant[] = []): Totals {
+/** Runs one seed. Throws on the first violation. */
+function run(seed: number, createNode = createRaftNode): Totals {
   const draw = createRandom(`plan ${seed}`)
   const size = draw.pick([3, 3, 5])
   const ids = Array.from({ length: size }, (_, at) => at + 1)
@@ -39,7 +41,7 @@ function run(seed: number, mutants: readonly RaftMutant[] = []): Totals {
       stepDownOnRemoval: draw.chance(0.5),
       promoteLearners: extra.chance(0.3),
       leaderLossHint: extra.chance(0.3),
-      mutants,
+      createNode,
     },
     confState(reconfigures ? ids.slice(0, size - 1) : ids),
   )
@@ -53,8 +55,8 @@ function run(seed: number, mutants: readonly RaftMutant[] = []): Totals {
     slowDisk: draw.pick([0.2, 0.5, 1]),
     reconfigure: reconfigures ? 0.02 : 0,
   }
-  const moves = 1500
-  for (let at = 0; at < moves; at++) move(cluster, ids, faults, at)
+  const operations = 1500
+  for (let at = 0; at < operations; at++) randomOperation(cluster, ids, faults, at)
   recover(cluster, ids)
   return { commits: cluster.commitMax, reads: cluster.readsAnswered, snapshots: cluster.snapshotsInstalled, terms: cluster.leaders.size }
 }
@@ -70,7 +72,7 @@ type Faults = {
   reconfigure: number
 }
 
-function move(cluster: Cluster, ids: readonly NodeId[], faults: Faults, at: number): void {
+function randomOperation(cluster: Cluster, ids: readonly NodeId[], faults: Faults, at: number): void {
   const { random } = cluster
   const id = random.pick(ids)
   const member = cluster.member(id)
@@ -86,13 +88,13 @@ function move(cluster: Cluster, ids: readonly NodeId[], faults: Faults, at: numb
   if (random.chance(faults.cut)) return cutSomething(cluster, ids)
   if (random.chance(faults.compact)) return cluster.compact(id, random.below(5))
   if (random.chance(faults.reconfigure)) return cluster.act(id, (node) => void node.proposeConfigChange(someChange(cluster, ids, member)))
-  const dice = random.float()
-  if (dice < 0.1) cluster.act(id, (node) => node.tick())
-  else if (dice < 0.16) cluster.propose(id, `p${at}`)
-  else if (dice < 0.19) cluster.read(id, `r${at}`)
-  else if (dice < 0.195) cluster.act(id, (node) => node.campaign())
-  else if (dice < 0.2) cluster.act(id, (node) => node.transferLeadership(random.pick(ids)))
-  else if (dice < 0.55) work(cluster, id, faults)
+  const roll = random.float()
+  if (roll < 0.1) cluster.act(id, (node) => node.tick())
+  else if (roll < 0.16) cluster.propose(id, `p${at}`)
+  else if (roll < 0.19) cluster.read(id, `r${at}`)
+  else if (roll < 0.195) cluster.act(id, (node) => node.campaign())
+  else if (roll < 0.2) cluster.act(id, (node) => node.transferLeadership(random.pick(ids)))
+  else if (roll < 0.55) work(cluster, id, faults)
   else deliverSomething(cluster, faults)
 }
 
@@ -138,7 +140,7 @@ function someChange(cluster: Cluster, ids: readonly NodeId[], member: Member): C
   return { transition: random.pick(['auto', 'auto', 'jointImplicit', 'jointExplicit'] as const), changes }
 }
 
-/** Faults have stopped: within a bound of ticks there is a leader, a write is committed and applied everywhere, and reads are answered. */
+/** Ends all faults. Within 400 ticks, the cluster must elect a leader, apply a new write on every member and serve a read. */
 function recover(cluster: Cluster, ids: readonly NodeId[]): void {
   cluster.cut.clear()
   for (const id of ids) if (!cluster.member(id).node) cluster.start(id)
@@ -156,7 +158,7 @@ function recover(cluster: Cluster, ids: readonly NodeId[]): void {
       continue
     }
     if (!isVoter(members, leader.id)) {
-      // A removed leader goes on until somebody else is elected: it is taken away, as an operator would.
+      // A removed leader keeps leading until another is elected, so stop it as an operator would.
       cluster.crash(leader.id)
       cluster.stabilize()
       continue
@@ -170,36 +172,40 @@ function recover(cluster: Cluster, ids: readonly NodeId[]): void {
     const converged = group.every((member) => member.machine.data.includes(mark) && member.machine.applied === leader.machine.applied)
     if (!converged || cluster.readsAnswered === answeredBefore) continue
     for (const member of group)
-      must(member.machine.data.join() === leader.machine.data.join(), `members ${member.id} and ${leader.id} have the same state`)
+      must(member.machine.data.join() === leader.machine.data.join(), `members ${member.id} and ${leader.id} have different states`)
     return
   }
   const all = [...cluster.members.values()].map((member) => {
     const status = member.node?.status()
     return JSON.stringify({ ...status, progress: [...(status?.progress ?? [])], applied: member.machine.applied })
   })
-  must(false, `the cluster recovers when faults stop:\n${all.join('\n')}`)
+  must(false, `the cluster did not recover after the faults stopped:\n${all.join('\n')}`)
 }
 
-/** Seeds that have found something: 165 a snapshot without its receiver, 709 to 1918 votes refused for ever, 3896 a change applied over a snapshot. */
-const found = [165, 240, 709, 919, 1918, 3896]
+/**
+ * Regression seeds. 165: a snapshot that does not list its receiver. 709 to 1918: votes rejected forever. 3896: a membership change applied
+ * on top of a snapshot.
+ */
+const regressionSeeds = [165, 240, 709, 919, 1918, 3896]
 
-// Long runs take as long as they were asked to.
+// A run with a custom number of seeds has no timeout.
 if (process.env['RAFT_SEEDS'] !== undefined) t.setTimeout(0)
 
-t.test('a seed decides the whole run', async (t) => {
+t.test('a seed determines the whole run', async (t) => {
   t.strictSame(run(5), run(5))
 })
 
-t.test('random faults break no promise, and the cluster recovers', async (t) => {
+t.test('random faults violate no safety property, and the cluster recovers', async (t) => {
   const only = process.env['RAFT_SEED']
-  const mutants = (process.env['RAFT_MUTANT']?.split(',') ?? []) as RaftMutant[]
+  const mutants = process.env['RAFT_MUTANT']?.split(',') ?? []
+  const createNode = (await loadComponents(mutants)).createRaftNode
   const count = Number(process.env['RAFT_SEEDS'] ?? 250)
-  const seeds = only === undefined ? [...found, ...Array.from({ length: count }, (_, at) => at + 1)] : [Number(only)]
+  const seeds = only === undefined ? [...regressionSeeds, ...Array.from({ length: count }, (_, at) => at + 1)] : [Number(only)]
   const totals: Totals = { commits: 0, reads: 0, snapshots: 0, terms: 0 }
   const failed: string[] = []
   for (const seed of seeds) {
     try {
-      const result = run(seed, mutants)
+      const result = run(seed, createNode)
       for (const key of ['commits', 'reads', 'snapshots', 'terms'] as const) totals[key] += result[key]
     } catch (error) {
       failed.push(
@@ -212,15 +218,15 @@ t.test('random faults break no promise, and the cluster recovers', async (t) => 
   t.strictSame(failed, [], 'no seed fails')
   if (only !== undefined) return
   t.ok(totals.commits > seeds.length * 5, 'seeds commit entries')
-  t.ok(totals.reads > seeds.length, 'seeds answer reads')
+  t.ok(totals.reads > seeds.length, 'seeds serve reads')
   t.ok(totals.snapshots > seeds.length / 20, 'seeds install snapshots')
   t.ok(totals.terms > seeds.length, 'seeds elect leaders')
 })
 
-t.test('bugs on purpose are found by chance too', async (t) => {
+t.test('random runs detect the common planted bugs', async (t) => {
   if (process.env['RAFT_SEED'] !== undefined) return
-  // The others need situations that are rarer: scripts.test.ts has one for each.
-  const common: RaftMutant[] = [
+  // The other mutants need rarer situations. scripts.test.ts has a script for each.
+  const common = [
     'vote-not-persisted',
     'vote-ignores-log',
     'votes-twice',
@@ -233,15 +239,17 @@ t.test('bugs on purpose are found by chance too', async (t) => {
     'read-before-own-commit',
     'two-changes-at-once',
   ]
-  for (const mutant of common) t.ok(firstFailure(mutant, 150), mutant)
+  for (const mutant of common) t.ok(await firstFailure(mutant, 150), mutant)
 })
 
-/** The first of so many seeds that fails with this bug. */
-function firstFailure(mutant: RaftMutant, count: number): number | undefined {
+/** Returns the first of seeds 1 to `count` that fails with this mutant. */
+async function firstFailure(mutant: string, count: number): Promise<number | undefined> {
+  const createNode = (await loadComponents([mutant])).createRaftNode
   for (let seed = 1; seed <= count; seed++) {
     try {
-      run(seed, [mutant])
-    } catch {
+      run(seed, createNode)
+    } catch (error) {
+      rethrowCrash(error)
       return seed
     }
   }

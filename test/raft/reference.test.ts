@@ -1,27 +1,27 @@
 /**
- * Published data files of Raft (etcd's raft): 4 of quorums, 9 of changes of membership, 28 scripts of whole members, read from the
- * reference data beside the repository. States, messages and Readys must agree word for word, with no file left out; what the scripts' log
- * lines say is not compared. One word is read as those files mean it: whether a snapshot must be synced (reference/environment.ts).
+ * Runs the data-driven tests of etcd's raft from the reference data: 4 quorum files, 9 membership files and 28 interaction scripts. In
+ * every file, states, messages and Readys must match exactly. Log lines are not compared, and MustSync is adapted for snapshots (see
+ * reference/environment.ts).
  */
 import t from 'tap'
-import { type ConfigChange, enterJoint, leave, memberIds, simple } from '../../src/raft/membership.js'
+import { type ConfigChange, enterJoint, exitJoint, memberIds, simpleChange } from '../../src/raft/membership.js'
 import { quorumIndex, quorumVote } from '../../src/raft/quorum.js'
 import { type ConfState, confState, type NodeId } from '../../src/raft/types.js'
 import { type Case, casesOf, dataFiles, listOf as list, skip } from './reference/data-file.js'
 import { Environment } from './reference/environment.js'
 
-/** All cases of a folder. */
+/** Returns the cases of all files in a folder. */
 function cases(folder: string): Case[] {
   return dataFiles(`${folder}/testdata`).flatMap((file) => casesOf(`${folder}/testdata`, file))
 }
 
-t.test('quorums are as published', { skip }, async (t) => {
+t.test("quorum results match etcd's test data", { skip }, async (t) => {
   let checked = 0
   for (const { name, command, args, expected } of cases('quorum')) {
     const voters = list(args.get('cfg')).map(Number)
     const outgoing = args.get('cfgj')
     const members: ConfState = { ...confState(voters), votersOutgoing: outgoing === 'zero' ? [] : list(outgoing).map(Number) }
-    // Values belong to the members in the order in which these are named first.
+    // The values are listed in the order in which the members first appear.
     const ids = [...new Set([...voters, ...members.votersOutgoing])]
     const values = new Map(ids.map((id, at) => [id, list(args.get(command === 'vote' ? 'votes' : 'idx'))[at] ?? '_']))
     checked += 1
@@ -40,20 +40,21 @@ t.test('quorums are as published', { skip }, async (t) => {
   t.ok(checked > 50, `${checked} cases`)
 })
 
-t.test('changes of membership are as published', { skip }, async (t) => {
+t.test("membership changes match etcd's test data", { skip }, async (t) => {
   let checked = 0
   let [file, members, lastIndex] = ['', confState([]), 0]
   let next = new Map<NodeId, number>()
   for (const { name, command, args, input, expected } of cases('confchange')) {
     if (file !== name.split(':')[0]) [file, members, lastIndex, next] = [name.split(':')[0] ?? '', confState([]), 0, new Map()]
     const types = { v: 'addVoter', l: 'addLearner', r: 'remove' } as const
-    // 'u' says that a member's address changed, which is no change here.
+    // 'u' updates a member's address, which this implementation does not track.
     const changes = input
       .split(' ')
       .filter((word) => /^[vlr]/.test(word))
       .map((word) => ({ type: types[word[0] as keyof typeof types], id: Number(word.slice(1)) }))
     const change: ConfigChange = { transition: args.get('autoleave') === 'true' ? 'jointImplicit' : 'jointExplicit', changes }
-    const result = command === 'simple' ? simple(members, change) : command === 'enter-joint' ? enterJoint(members, change) : leave(members)
+    const result =
+      command === 'simple' ? simpleChange(members, change) : command === 'enter-joint' ? enterJoint(members, change) : exitJoint(members)
     checked += 1
     if (result.type === 'refused') t.equal(result.reason, expected, name)
     else {
@@ -79,7 +80,7 @@ function describe(members: ConfState, next: ReadonlyMap<NodeId, number>): string
   return [head, ...lines].join('\n')
 }
 
-t.test('scripts go as published', { skip }, async (t) => {
+t.test("interactions match etcd's scripts", { skip }, async (t) => {
   const files = dataFiles('testdata')
   let lines = 0
   for (const file of files) {
@@ -90,16 +91,16 @@ t.test('scripts go as published', { skip }, async (t) => {
       lines += expected === '' ? 0 : expected.split('\n').length
       if (outcome === expected) continue
       differing.push({ name: step.name, command: [step.command, ...step.words].join(' '), outcome, expected })
-      // What follows differs for the same reason.
+      // Later steps would differ for the same reason.
       break
     }
     t.strictSame(differing, [], file)
   }
   t.equal(files.length, 28)
-  t.ok(lines > 2500, `${lines} lines of outcomes compared`)
+  t.ok(lines > 2500, `${lines} lines of output compared`)
 })
 
-/** Without what members log, and without the "ok" that stands for nothing to say. */
+/** Removes log lines, and the "ok" that stands for empty output. */
 function comparable(outcome: string): string {
   return outcome
     .split('\n')

@@ -1,4 +1,4 @@
-/** Whole members whose peers are played by the test, where scripts (scripts/*.md) cannot look closely enough. */
+/** Tests of whole members, mostly with mock peers, for details that the scripts in scripts/ cannot observe. */
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import type { RaftOptions } from '../../src/raft/config.js'
@@ -12,15 +12,18 @@ const entry = (index: number, term: number): Entry => ({ index, term, type: 'nor
 const log = (...terms: number[]): Entry[] => terms.map((term, at) => entry(at + 1, term))
 const text = (data: string): Uint8Array => new TextEncoder().encode(data)
 
-interface Alone {
+interface TestMember {
   readonly node: RaftNode
   readonly disk: MemoryStorage
-  /** Does what is due, and gives what was sent and answered. */
+  /** Processes all Readys, and returns the sent messages and completed reads. */
   settle(): { messages: Message[]; reads: ReadState[] }
 }
 
-/** One member whose peers are played by the test. */
-function alone(options: Partial<RaftOptions>, stored: { hardState?: HardState; members?: ConfState; entries?: Entry[] } = {}): Alone {
+/** Creates member 1. The test sends the messages of its peers. */
+function createMember(
+  options: Partial<RaftOptions>,
+  stored: { hardState?: HardState; members?: ConfState; entries?: Entry[] } = {},
+): TestMember {
   const disk = createMemoryStorage({ members: confState([1, 2, 3]), ...stored })
   const node = createRaftNode({ id: 1, ...options }, disk, createRandom(1))
   const settle = (): { messages: Message[]; reads: ReadState[] } => {
@@ -41,8 +44,8 @@ function alone(options: Partial<RaftOptions>, stored: { hardState?: HardState; m
   return { node, disk, settle }
 }
 
-const news = { commit: 0, commitTerm: 0 }
-const vote = (from: number, term: number, reject = false): Message => ({ type: 'voteResponse', from, to: 1, term, reject, ...news })
+const noCommit = { commit: 0, commitTerm: 0 }
+const vote = (from: number, term: number, reject = false): Message => ({ type: 'voteResponse', from, to: 1, term, reject, ...noCommit })
 const accept = (from: number, term: number, index: number): Message => ({
   type: 'appendResponse',
   from,
@@ -54,16 +57,16 @@ const accept = (from: number, term: number, index: number): Message => ({
   hintTerm: 0,
 })
 
-/** Elects member 1 by the vote of member 2. */
-function elect(member: Alone): void {
+/** Elects member 1 with the vote of member 2. */
+function elect(member: TestMember): void {
   member.node.campaign()
   member.settle()
   member.node.step(vote(2, member.node.status().term))
   member.settle()
 }
 
-t.test('a vote compares terms before lengths, and is given once in a term', async (t) => {
-  const ask = (from: number, term: number, lastIndex: number, lastTerm: number): Message => ({
+t.test('a voter compares terms before lengths, and votes once per term', async (t) => {
+  const requestVote = (from: number, term: number, lastIndex: number, lastTerm: number): Message => ({
     type: 'vote',
     from,
     to: 1,
@@ -71,25 +74,25 @@ t.test('a vote compares terms before lengths, and is given once in a term', asyn
     lastIndex,
     lastTerm,
     transfer: false,
-    ...news,
+    ...noCommit,
   })
-  const voter = alone({}, { hardState: { term: 2, vote: 0, commit: 0 }, entries: log(1, 2, 2) })
-  const answer = (message: Message): unknown => {
+  const voter = createMember({}, { hardState: { term: 2, vote: 0, commit: 0 }, entries: log(1, 2, 2) })
+  const responseTo = (message: Message): unknown => {
     voter.node.step(message)
     return voter.settle().messages.find((m) => m.type === 'voteResponse')
   }
-  t.match(answer(ask(2, 3, 9, 1)), { reject: true }, 'longer, but older')
-  t.match(answer(ask(3, 3, 1, 3)), { reject: false }, 'shorter, but newer')
-  t.match(answer(ask(2, 3, 9, 9)), { reject: true }, 'the vote of this term is given')
-  t.match(answer(ask(3, 3, 1, 3)), { reject: false }, 'to the same candidate it is given again')
-  const back = alone({}, { hardState: voter.disk.initialState().hardState, entries: log(1, 2, 2) })
-  back.node.step(ask(2, 3, 9, 9))
-  t.match(back.settle().messages, [{ type: 'voteResponse', reject: true }], 'after a restart too')
+  t.match(responseTo(requestVote(2, 3, 9, 1)), { reject: true }, 'a longer log with an earlier term is rejected')
+  t.match(responseTo(requestVote(3, 3, 1, 3)), { reject: false }, 'a shorter log with a later term is accepted')
+  t.match(responseTo(requestVote(2, 3, 9, 9)), { reject: true }, 'a second candidate in the same term is rejected')
+  t.match(responseTo(requestVote(3, 3, 1, 3)), { reject: false }, 'the same candidate gets the vote again')
+  const restarted = createMember({}, { hardState: voter.disk.initialState().hardState, entries: log(1, 2, 2) })
+  restarted.node.step(requestVote(2, 3, 9, 9))
+  t.match(restarted.settle().messages, [{ type: 'voteResponse', reject: true }], 'the vote survives a restart')
 })
 
-t.test("promises wait for the disk, the leader's appends do not", async (t) => {
-  const member = alone({ preVote: false })
-  member.node.step({ type: 'vote', from: 2, to: 1, term: 1, lastIndex: 0, lastTerm: 0, transfer: false, ...news })
+t.test("votes and acknowledgements wait for the disk, but the leader's appends do not", async (t) => {
+  const member = createMember({ preVote: false })
+  member.node.step({ type: 'vote', from: 2, to: 1, term: 1, lastIndex: 0, lastTerm: 0, transfer: false, ...noCommit })
   const ready = member.node.ready()
   t.match(ready, {
     mustSync: true,
@@ -100,7 +103,7 @@ t.test("promises wait for the disk, the leader's appends do not", async (t) => {
   member.disk.setHardState(ready.hardState ?? member.disk.initialState().hardState)
   member.node.advance(ready)
 
-  const leader = alone({ preVote: false })
+  const leader = createMember({ preVote: false })
   elect(leader)
   leader.node.propose(text('x'))
   const write = leader.node.ready()
@@ -111,14 +114,14 @@ t.test("promises wait for the disk, the leader's appends do not", async (t) => {
   t.equal(leader.node.status().commit, 1, 'the leader does not count itself before its disk has the entry')
   leader.node.advance(write)
   t.equal(leader.node.status().commit, 2)
-  t.equal(leader.node.ready().mustSync, false, 'a commit alone need not be flushed')
+  t.equal(leader.node.ready().mustSync, false, 'a commit alone needs no sync')
 })
 
 t.test('reads', async (t) => {
   const echo = (from: number, readSequence: number): Message => ({ type: 'heartbeatResponse', from, to: 1, term: 1, readSequence })
 
-  t.test('wait for the first commit of the term, and then for a quorum', async (t) => {
-    const leader = alone({ preVote: false })
+  t.test("wait for the term's first commit, and then for a quorum", async (t) => {
+    const leader = createMember({ preVote: false })
     elect(leader)
     leader.node.readIndex('early')
     leader.node.step(echo(2, 0))
@@ -131,8 +134,8 @@ t.test('reads', async (t) => {
     t.strictSame(leader.settle().reads, [{ index: 1, context: 'early' }])
   })
 
-  t.test('of a paused leader are not confirmed by answers from before the pause', async (t) => {
-    const leader = alone({ preVote: false })
+  t.test('at a paused leader are not confirmed by responses from before the pause', async (t) => {
+    const leader = createMember({ preVote: false })
     elect(leader)
     leader.node.step(accept(2, 1, 1))
     leader.settle()
@@ -144,10 +147,10 @@ t.test('reads', async (t) => {
     leader.node.readIndex('one')
     leader.node.step(old)
     leader.node.step({ ...old, from: 3 })
-    t.strictSame(leader.settle().reads, [], 'the same context again is a new attempt')
+    t.strictSame(leader.settle().reads, [], 'a reused context is a new attempt')
   })
 
-  t.test('of a deposed leader get no answer; from a follower they go to the leader', async (t) => {
+  t.test('at a deposed leader never complete, and a follower forwards them to the leader', async (t) => {
     const cluster = new Cluster('reads', [1, 2, 3])
     cluster.act(1, (node) => node.campaign())
     cluster.stabilize()
@@ -169,11 +172,11 @@ t.test('reads', async (t) => {
     cluster.cut.clear()
     cluster.act(1, (node) => node.tick())
     cluster.stabilize()
-    t.equal(cluster.readsAnswered, 1, 'nor after the network has healed')
+    t.equal(cluster.readsAnswered, 1, 'the stale read does not complete after the partition heals')
   })
 
-  t.test('of a single member wait until it has committed in its term', async (t) => {
-    const single = alone({}, { members: confState([1]), entries: log(1, 1, 1), hardState: { term: 1, vote: 1, commit: 1 } })
+  t.test("in a single-member cluster wait for the term's first commit", async (t) => {
+    const single = createMember({}, { members: confState([1]), entries: log(1, 1, 1), hardState: { term: 1, vote: 1, commit: 1 } })
     single.node.campaign()
     single.node.readIndex('now')
     single.settle()
@@ -182,7 +185,7 @@ t.test('reads', async (t) => {
   })
 })
 
-t.test('a member that was cut off does not depose the leader when it comes back', async (t) => {
+t.test('a member that rejoins after a partition does not depose the leader', async (t) => {
   const cluster = new Cluster('prevote', [1, 2, 3])
   cluster.act(1, (node) => node.campaign())
   cluster.stabilize()
@@ -191,7 +194,7 @@ t.test('a member that was cut off does not depose the leader when it comes back'
     for (const id of [1, 2, 3]) cluster.act(id, (node) => node.tick())
     cluster.stabilize()
   }
-  t.match(cluster.node(1).status(), { role: 'leader', term: 1 }, 'a member that can send and not hear does no harm')
+  t.match(cluster.node(1).status(), { role: 'leader', term: 1 }, 'a member that can send but not receive disrupts nothing')
   cluster.cut.clear()
   for (let tick = 0; tick < 3; tick++) {
     for (const id of [1, 2, 3]) cluster.act(id, (node) => node.tick())
@@ -200,22 +203,22 @@ t.test('a member that was cut off does not depose the leader when it comes back'
   t.match(cluster.node(3).status(), { role: 'follower', term: 1, leader: 1 })
 })
 
-t.test('a leader that no quorum answers steps down', async (t) => {
-  const leader = alone({ preVote: false, electionTicks: 10 })
+t.test('a leader steps down if no quorum responds', async (t) => {
+  const leader = createMember({ preVote: false, electionTicks: 10 })
   elect(leader)
   for (let tick = 0; tick < 20; tick++) leader.node.tick()
   t.match(leader.node.status(), { role: 'follower', leader: 0, term: 1 })
 })
 
-t.test('the lead is given to a member that has the whole log, and proposals wait meanwhile', async (t) => {
+t.test('leadership is transferred to a member that has the whole log, and proposals are dropped meanwhile', async (t) => {
   const cluster = new Cluster('transfer', [1, 2, 3])
   cluster.act(1, (node) => node.campaign())
   cluster.stabilize()
   cluster.act(2, (node) => node.transferLeadership(3))
   cluster.stabilize()
-  t.match(cluster.node(3).status(), { role: 'leader', term: 2 }, 'also when a follower was asked')
+  t.match(cluster.node(3).status(), { role: 'leader', term: 2 }, 'a follower forwards the transfer request')
 
-  const leader = alone({ preVote: false })
+  const leader = createMember({ preVote: false })
   elect(leader)
   leader.node.transferLeadership(3)
   t.equal(leader.node.propose(text('x')), 'dropped')
@@ -223,22 +226,22 @@ t.test('the lead is given to a member that has the whole log, and proposals wait
     leader.node.step({ type: 'heartbeatResponse', from: 2, to: 1, term: 1, readSequence: 0 })
     leader.node.tick()
   }
-  t.equal(leader.node.propose(text('x')), 'ok', 'until electionTicks have passed')
+  t.equal(leader.node.propose(text('x')), 'ok', 'the transfer is aborted after electionTicks')
 })
 
-t.test('a learner has the log, does not count, and does not campaign', async (t) => {
-  const leader = alone({ preVote: false }, { members: confState([1, 2], [3]) })
+t.test('a learner does not count toward the quorum and does not campaign', async (t) => {
+  const leader = createMember({ preVote: false }, { members: confState([1, 2], [3]) })
   elect(leader)
   leader.node.step(accept(3, 1, 1))
   t.equal(leader.node.status().commit, 0)
-  const learner = alone({}, { members: confState([2, 3], [1]) })
+  const learner = createMember({}, { members: confState([2, 3], [1]) })
   for (let tick = 0; tick < 60; tick++) learner.node.tick()
   learner.node.campaign()
   t.match(learner.node.status(), { role: 'follower', term: 0 })
 })
 
-t.test('too much uncommitted: proposals are dropped, and taken again when it is applied', async (t) => {
-  const leader = alone({ preVote: false, uncommittedBytesMax: 10 })
+t.test('proposals over the uncommitted limit are dropped until earlier ones are applied', async (t) => {
+  const leader = createMember({ preVote: false, uncommittedBytesMax: 10 })
   elect(leader)
   t.equal(leader.node.propose(text('123456')), 'ok')
   t.equal(leader.node.propose(text('123456')), 'dropped')
@@ -248,8 +251,8 @@ t.test('too much uncommitted: proposals are dropped, and taken again when it is 
   t.equal(leader.node.propose(text('123456')), 'ok')
 })
 
-t.test('a slow follower gets no more than its window', async (t) => {
-  const leader = alone({ preVote: false, inflightMessagesMax: 2 })
+t.test('a slow follower receives no more than its inflight window', async (t) => {
+  const leader = createMember({ preVote: false, inflightMessagesMax: 2 })
   elect(leader)
   leader.node.step(accept(2, 1, 1))
   leader.settle()
@@ -257,11 +260,11 @@ t.test('a slow follower gets no more than its window', async (t) => {
   const carried = (): number => leader.settle().messages.filter((m) => m.type === 'append' && m.to === 2 && m.entries.length > 0).length
   t.equal(carried(), 2)
   leader.node.step(accept(2, 1, 3))
-  t.equal(carried(), 1, 'one message with all the rest')
+  t.equal(carried(), 1, 'one message carries all remaining entries')
 })
 
-t.test('of two writes under way the first one is not taken for the second', async (t) => {
-  const member = alone({ asyncStorageWrites: true })
+t.test('the completion of an earlier write is not mistaken for that of a later one', async (t) => {
+  const member = createMember({ asyncStorageWrites: true })
   const append = (from: number, term: number, entries: Entry[], prev: number): Message => ({
     type: 'append',
     from,
@@ -277,7 +280,7 @@ t.test('of two writes under way the first one is not taken for the second', asyn
   const first = member.node.ready()
   member.node.step(append(3, 2, [entry(1, 2)], 0))
   const second = member.node.ready()
-  // The entry of term 1 comes back, by a leader of term 3: it has the first one's name, but the second write still comes after the first.
+  // A leader of term 3 restores the entry of term 1. The first write stored that same entry, but the second write will overwrite it.
   member.node.step(append(2, 3, [entry(1, 1)], 0))
   const third = member.node.ready()
   for (const [ready, offset] of [
@@ -291,8 +294,8 @@ t.test('of two writes under way the first one is not taken for the second', asyn
   }
 })
 
-t.test('a snapshot older than the change that added this member is taken', async (t) => {
-  const joiner = alone({ id: 1 }, { members: confState([]) })
+t.test('a member accepts a snapshot that predates the change that added it', async (t) => {
+  const joiner = createMember({ id: 1 }, { members: confState([]) })
   joiner.node.step({
     type: 'snapshot',
     from: 2,
@@ -304,8 +307,8 @@ t.test('a snapshot older than the change that added this member is taken', async
   t.match(joiner.node.status(), { commit: 5, applied: 5, members: { voters: [2] } })
 })
 
-t.test('members that know different configurations elect one all the same', async (t) => {
-  // Member 1 left the cluster with the longer log; member 2 does not know yet that this is committed, and needs its vote.
+t.test('members with different configurations still elect a leader', async (t) => {
+  // Member 1 was removed and has the longer log. Member 2 does not know that the removal is committed, so it still needs member 1's vote.
   const remove: Entry = { index: 2, term: 1, type: 'config', data: text('{"transition":"auto","changes":[{"type":"remove","id":1}]}') }
   const cluster = new Cluster('news', [1, 2])
   for (const id of [1, 2]) {

@@ -1,31 +1,31 @@
 /**
- * The interpreter of scripts/*.md. A script is prose for people with commands for the machine between: lines indented by four spaces, at most
- * one command each; what follows "=>" is the expected outcome, and `expect` is a command that is nothing else. The first line is the title;
- * a line "Guards against: a, b" names mutants of the core (src/raft/mutants.ts) with which the script must fail. The whole cluster's
- * safety is checked after every move (cluster.ts), so that a script fails too when a promise is broken that it does not mention.
+ * The interpreter for scripts/*.md. A script is Markdown in which each line indented by four spaces is a command. Text after "=>" is the
+ * command's expected output. The first line is the title, which also seeds the run. A line "Guards against: a, b" names the mutants
+ * (src/sim/mutants/raft.ts) that must make the script fail. cluster.ts checks Raft's safety properties after every command.
  *
- *   cluster 1 2 3 [learners 4] [preVote=off ...]   members and options of the core; the first command
- *   member 4 [empty]                               one more, outside; it knows the cluster's first configuration, or none
- *   disk 1 terms=1,1,2 [term=2 vote=1 commit=1 voters=1,2 outgoing=3 change=2:remove:1]    restarts it with this on its disk
- *   tick 1 [x5] · tick all · run x40               time passes; `run` delivers everything after each tick
- *   timeout 1 7                                    the member's present election timeout, in ticks
- *   campaign 1 · transfer 1 3 · forget 1 · lost 2 1        (the lead is at 1, and goes to 3; 2 is told that 1 has died)
- *   propose 1 word · read 1 name · change 1 addVoter:4 remove:2 [jointExplicit]    with "=> dropped" when nobody takes it
- *   ready 1 · persist 1 · apply 1 · settle 1       take a Ready; write it; apply it; all that is due
- *   deliver|drop [type] [1>2|1>|>2] [x1]           messages that wait in the network now, or so many of them
- *   copy append 1>2 as old · inject old            keeps a copy of the first such message, and puts it back
- *   next 1 3 1                                     leader 1 goes on at index 1 with follower 3, as if it knew nothing
+ *   cluster 1 2 3 [learners 4] [preVote=off ...]   The first command: the members and their Raft options
+ *   member 4 [empty]                               Start a node outside the cluster, with the initial configuration or none
+ *   disk 1 terms=1,1,2 [term=2 vote=1 commit=1 voters=1,2 outgoing=3 change=2:remove:1]    Restart member 1 with this disk
+ *   tick 1 [x5] · tick all · run x40               Advance time. `run` also delivers all messages after each tick
+ *   timeout 1 7                                    Set the current election timeout of member 1 to 7 ticks
+ *   campaign 1 · forget 1                          Start an election; forget the leader
+ *   transfer 1 3 · lost 2 1                        Ask 1 to transfer leadership to 3; report to 2 that 1 has died
+ *   propose 1 word · read 1 name · change 1 addVoter:4 remove:2 [jointExplicit]    The output is "dropped" if the request is dropped
+ *   ready 1 · persist 1 · apply 1 · settle 1       Take a Ready; write it; apply it; do all pending work
+ *   deliver|drop [type] [1>2|1>|>2] [x1]           Deliver or drop the matching queued messages, or the first x of them
+ *   copy append 1>2 as old · inject old            Save a copy of the first matching message; queue the copy
+ *   next 1 3 1                                     Make leader 1 probe follower 3 from index 1, with a match index of 0
  *   stabilize [1 2] · crash 1 · start 1 · compact 1 [keep] · cut 1>2 · isolate 1 · heal · unreachable 1 2
  *   expect 1 role=leader term=2 leader=1 vote=1 commit=3 applied=3 last=3 first=1 log=1,1,2 data=a,b voters=1,2 outgoing= learners=
- *            progress2=replicate/3/4               state, match and next of a follower
+ *            progress2=replicate/3/4               The state, match and next of follower 2
  *   expect reads name=3|none · expect network append 1>2 x1 · expect leaders 1|one|none
  */
 import type { RaftOptions } from '../../src/raft/config.js'
 import { type ConfigChange, encodeConfigChange } from '../../src/raft/membership.js'
 import { createMemoryStorage } from '../../src/raft/memory-storage.js'
-import type { RaftMutant } from '../../src/raft/mutants.js'
+import { createRaftNode } from '../../src/raft/node.js'
 import { type ConfState, confState, type Entry, type Message, type NodeId } from '../../src/raft/types.js'
-import { Cluster } from './cluster.js'
+import { Cluster, rethrowCrash } from './cluster.js'
 
 export interface Script {
   readonly title: string
@@ -33,7 +33,6 @@ export interface Script {
   readonly commands: readonly { readonly line: number; readonly text: string }[]
 }
 
-/** Takes a script apart. */
 export function parseScript(source: string): Script {
   const lines = source.split('\n')
   const guards = lines.find((line) => line.startsWith('Guards against:'))
@@ -48,15 +47,16 @@ export function parseScript(source: string): Script {
   }
 }
 
-/** Runs a script with these bugs on purpose. Returns why it failed; undefined when everything went as written. */
-export function runScript(script: Script, mutants: readonly RaftMutant[] = []): string | undefined {
-  const stage = new Stage(script.title, mutants)
+/** Runs a script. Returns the reason for its failure, or undefined if it passed. */
+export function runScript(script: Script, createNode = createRaftNode): string | undefined {
+  const interpreter = new Interpreter(script.title, createNode)
   for (const { line, text } of script.commands) {
     const [command = '', expected = ''] = text.split(/\s*=>\s*/)
     try {
-      const outcome = stage.run(command)
+      const outcome = interpreter.run(command)
       if (outcome !== expected) return `line ${line}: ${command}\n  expected: ${expected}\n  outcome:  ${outcome}`
     } catch (error) {
+      rethrowCrash(error)
       return `line ${line}: ${text}\n  ${error instanceof Error ? error.message : String(error)}`
     }
   }
@@ -66,37 +66,37 @@ export function runScript(script: Script, mutants: readonly RaftMutant[] = []): 
 const text = (data: string): Uint8Array => new TextEncoder().encode(data)
 const numbers = (list = ''): number[] => (list === '' ? [] : list.split(',').map(Number))
 
-/** `a=1 b=2` among words. */
+/** Collects the words of the form `name=value`. */
 function options(words: readonly string[]): Map<string, string> {
   return new Map(
     words.filter((word) => word.includes('=')).map((word) => [word.slice(0, word.indexOf('=')), word.slice(word.indexOf('=') + 1)]),
   )
 }
 
-class Stage {
+class Interpreter {
   readonly #seed: string
-  readonly #mutants: readonly RaftMutant[]
-  readonly #kept = new Map<string, Message>()
+  readonly #createNode: typeof createRaftNode
+  readonly #savedMessages = new Map<string, Message>()
   #cluster: Cluster | undefined
-  /** The configuration that the cluster began with. */
-  #first = confState([])
+  /** The cluster's initial configuration. */
+  #initialMembers = confState([])
 
-  constructor(seed: string, mutants: readonly RaftMutant[]) {
+  constructor(seed: string, createNode: typeof createRaftNode) {
     this.#seed = seed
-    this.#mutants = mutants
+    this.#createNode = createNode
   }
 
-  get #now(): Cluster {
-    if (!this.#cluster) throw new Error('a script begins with "cluster"')
+  get #running(): Cluster {
+    if (!this.#cluster) throw new Error('a script must begin with "cluster"')
     return this.#cluster
   }
 
-  /** Carries out one command; the outcome is empty unless there is something to say. */
+  /** Runs one command and returns its output, which is usually empty. */
   run(line: string): string {
     const [command = '', ...words] = line.split(/\s+/)
     if (command === 'cluster') return this.#open(words)
     if (command === 'expect') return this.#expect(words)
-    return this.#time(command, words) ?? this.#ask(command, words) ?? this.#move(command, words)
+    return this.#timeCommand(command, words) ?? this.#clientCommand(command, words) ?? this.#otherCommand(command, words)
   }
 
   #open(words: readonly string[]): string {
@@ -106,15 +106,15 @@ class Stage {
     const learners = (learnersAt < 0 ? [] : words.slice(learnersAt)).filter(id).map(Number)
     const values = { on: true, off: false } as Record<string, boolean>
     const given = [...options(words)].map(([name, value]) => [name, values[value] ?? Number(value)])
-    const settings = { ...(Object.fromEntries(given) as Partial<RaftOptions>), mutants: this.#mutants }
-    this.#first = confState(voters, learners)
-    this.#cluster = new Cluster(this.#seed, [...voters, ...learners], settings, this.#first)
+    const settings = { ...(Object.fromEntries(given) as Partial<RaftOptions>), createNode: this.#createNode }
+    this.#initialMembers = confState(voters, learners)
+    this.#cluster = new Cluster(this.#seed, [...voters, ...learners], settings, this.#initialMembers)
     return ''
   }
 
-  /** Time and elections. */
-  #time(command: string, words: readonly string[]): string | undefined {
-    const cluster = this.#now
+  /** Commands for time and elections. Returns undefined for any other command. */
+  #timeCommand(command: string, words: readonly string[]): string | undefined {
+    const cluster = this.#running
     const id = Number(words[0])
     const times = Number(words.find((word) => /^x\d+$/.test(word))?.slice(1) ?? 1)
     const ids = words[0] === 'all' || command === 'run' ? [...cluster.members.keys()] : [id]
@@ -146,13 +146,13 @@ class Stage {
     }
   }
 
-  /** What clients ask for. */
-  #ask(command: string, words: readonly string[]): string | undefined {
-    const cluster = this.#now
+  /** Client requests. Returns undefined for any other command. */
+  #clientCommand(command: string, words: readonly string[]): string | undefined {
+    const cluster = this.#running
     const id = Number(words[0])
     let outcome = ''
-    const note = (acceptance: string): void => {
-      outcome = acceptance === 'ok' ? '' : acceptance
+    const note = (result: string): void => {
+      outcome = result === 'ok' ? '' : result
     }
     switch (command) {
       case 'propose':
@@ -172,14 +172,14 @@ class Stage {
     }
   }
 
-  /** Disks, the network, and faults. */
-  #move(command: string, words: readonly string[]): string {
-    const cluster = this.#now
+  /** Commands for disks, the network and faults. */
+  #otherCommand(command: string, words: readonly string[]): string {
+    const cluster = this.#running
     const id = Number(words[0])
     const all = [...cluster.members.keys()]
     switch (command) {
       case 'member':
-        cluster.add(id, words[1] === 'empty' ? confState([]) : this.#first)
+        cluster.add(id, words[1] === 'empty' ? confState([]) : this.#initialMembers)
         break
       case 'disk':
         this.#disk(id, options(words))
@@ -234,22 +234,22 @@ class Stage {
       case 'copy': {
         const [message] = this.#matching(words.slice(0, words.indexOf('as')))
         if (!message) throw new Error('there is no such message')
-        this.#kept.set(words.at(-1) ?? '', message)
+        this.#savedMessages.set(words.at(-1) ?? '', message)
         break
       }
       case 'inject': {
-        const message = this.#kept.get(words[0] ?? '')
-        if (!message) throw new Error('no message was kept under this name')
+        const message = this.#savedMessages.get(words[0] ?? '')
+        if (!message) throw new Error('no message was saved under this name')
         cluster.network.push(message)
         break
       }
       default:
-        throw new Error(`no command "${command}"`)
+        throw new Error(`unknown command "${command}"`)
     }
     return ''
   }
 
-  /** Entries are named by their term and index, so that logs with equal entries agree. */
+  /** An entry's data is derived from its term and index, so that the logs of different members satisfy Log Matching. */
   #disk(id: NodeId, given: ReadonlyMap<string, string>): void {
     const terms = numbers(given.get('terms'))
     const [changeAt, ...change] = (given.get('change') ?? '').split(':')
@@ -263,7 +263,7 @@ class Stage {
         }
       return { index: at + 1, term, type: 'normal', data: text(`${term}.${at + 1}`) }
     })
-    const before = this.#now.member(id).machine.members
+    const before = this.#running.member(id).machine.members
     const voters = given.get('voters')
     const members: ConfState =
       voters === undefined
@@ -274,14 +274,14 @@ class Stage {
       vote: Number(given.get('vote') ?? 0),
       commit: Number(given.get('commit') ?? 0),
     }
-    this.#now.replaceDisk(id, createMemoryStorage({ members, entries, hardState }))
+    this.#running.replaceDisk(id, createMemoryStorage({ members, entries, hardState }))
   }
 
-  /** Messages waiting, of a type and between members, of which any may be left open. */
+  /** Returns the queued messages that match a type, a sender and a receiver. Each filter is optional. */
   #matching(words: readonly string[]): Message[] {
     const type = words.find((word) => /^[a-z]\w+$/i.test(word) && !/^x\d+$/.test(word))
     const [from = '', to = ''] = words.find((word) => word.includes('>'))?.split('>') ?? []
-    return this.#now.network.filter(
+    return this.#running.network.filter(
       (message) =>
         (type === undefined || message.type === type) &&
         (from === '' || message.from === Number(from)) &&
@@ -292,18 +292,18 @@ class Stage {
   #deliver(words: readonly string[], drop: boolean): void {
     const limit = Number(words.find((word) => /^x\d+$/.test(word))?.slice(1) ?? Number.POSITIVE_INFINITY)
     for (const message of this.#matching(words).slice(0, limit)) {
-      const at = this.#now.network.indexOf(message)
-      if (!drop) this.#now.deliver(at)
+      const at = this.#running.network.indexOf(message)
+      if (!drop) this.#running.deliver(at)
       else {
-        this.#now.network.splice(at, 1)
-        if (message.type === 'snapshot') this.#now.act(message.from, (node) => node.reportSnapshot(message.to, false))
+        this.#running.network.splice(at, 1)
+        if (message.type === 'snapshot') this.#running.act(message.from, (node) => node.reportSnapshot(message.to, false))
       }
     }
   }
 
-  /** The outcome is empty if all is as expected, and else what it is instead. */
+  /** Returns the actual values that differ from the expected ones, or an empty string. */
   #expect(words: readonly string[]): string {
-    const cluster = this.#now
+    const cluster = this.#running
     const wrong: string[] = []
     const compare = (name: string, value: string | number, expected: string): void => {
       if (String(value) !== expected) wrong.push(`${name}=${value}`)
@@ -315,13 +315,13 @@ class Stage {
       const leaders = [...cluster.members.values()].filter(({ node }) => node?.status().role === 'leader').map(({ id }) => id)
       if (words[1] === 'one') compare('leaders', leaders.length, '1')
       else compare('leaders', leaders.length === 0 ? 'none' : leaders.join(), words[1] ?? '')
-    } else for (const [name, expected] of options(words)) compare(name, this.#fact(Number(words[0]), name), expected)
+    } else for (const [name, expected] of options(words)) compare(name, this.#actualValue(Number(words[0]), name), expected)
     return wrong.join(' ')
   }
 
-  #fact(id: NodeId, name: string): string | number {
-    const { machine, disk } = this.#now.member(id)
-    const status = this.#now.node(id).status()
+  #actualValue(id: NodeId, name: string): string | number {
+    const { machine, disk } = this.#running.member(id)
+    const status = this.#running.node(id).status()
     const follower = name.startsWith('progress') ? status.progress.get(Number(name.slice('progress'.length))) : undefined
     switch (name) {
       case 'role':
@@ -358,6 +358,6 @@ class Stage {
 
 function parseChange(word: string): ConfigChange['changes'][number] {
   const [type = '', id] = word.split(':')
-  if (type !== 'addVoter' && type !== 'addLearner' && type !== 'remove') throw new Error(`no change "${type}"`)
+  if (type !== 'addVoter' && type !== 'addLearner' && type !== 'remove') throw new Error(`unknown change "${type}"`)
   return { type, id: Number(id) }
 }

@@ -1,13 +1,14 @@
 /**
- * The scripts of scripts/*.md (script.ts says what they may contain): each goes as written, and fails with each of the mutants that it
- * guards against. Every mutant of the core has a script that guards against it.
+ * Runs scripts/*.md, whose syntax is in script.ts. Each script must pass, and must fail with each mutant that it guards against. Every Raft
+ * mutant must have such a script.
  *
- *   node dist/test/raft/scripts.test.js figure-8     the scripts whose name contains this, alone
+ *   node dist/test/raft/scripts.test.js figure-8     Run only the scripts whose name contains this text
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { type RaftMutant, raftMutants } from '../../src/raft/mutants.js'
+import { loadComponents } from '../../src/sim/mutants/load.js'
+import { raftMutants } from '../../src/sim/mutants/raft.js'
 import { parseScript, runScript } from './script.js'
 
 const directory = join(process.cwd(), 'test/raft/scripts')
@@ -15,20 +16,20 @@ const only = process.argv[2] ?? ''
 const names = readdirSync(directory)
   .filter((name) => name.endsWith('.md') && name.includes(only))
   .sort()
-const isMutant = (name: string): name is RaftMutant => Object.hasOwn(raftMutants, name)
+const isMutant = (name: string): boolean => Object.hasOwn(raftMutants, name)
 
-t.test('scripts go as written, and fail where they should', async (t) => {
+t.test('every script passes, and fails with the mutants that it guards against', async (t) => {
   const guarded = new Set<string>()
   for (const name of names) {
     const script = parseScript(readFileSync(join(directory, name), 'utf8'))
     t.equal(runScript(script), undefined, `${name}: ${script.title}`)
     for (const mutant of script.mutants) {
       if (!isMutant(mutant)) {
-        t.fail(`${name}: no mutant is called "${mutant}"`)
+        t.fail(`${name}: unknown mutant "${mutant}"`)
         continue
       }
       guarded.add(mutant)
-      const failure = runScript(script, [mutant])
+      const failure = runScript(script, (await loadComponents([mutant])).createRaftNode)
       t.ok(failure, `${name} fails with ${mutant}`)
       if (only !== '') t.comment(`${mutant}: ${failure}`)
     }
@@ -38,6 +39,6 @@ t.test('scripts go as written, and fail where they should', async (t) => {
   t.strictSame(
     Object.keys(raftMutants).filter((mutant) => !guarded.has(mutant)),
     [],
-    'every mutant has its script',
+    'every mutant has a script',
   )
 })

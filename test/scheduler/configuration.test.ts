@@ -3,10 +3,10 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { json } from 'node:stream/consumers'
 import t from 'tap'
-import { readSchedulerConfiguration } from '../../src/cluster/arguments/scheduler-configuration.js'
+import { readSchedulerConfiguration } from '../../src/cluster/config/scheduler-configuration.js'
 import { postToExtender } from '../../src/scheduler/drivers/extender-http.js'
 import { pluginCatalog } from '../../src/scheduler/plugins/catalog.js'
-import { at, hostKey, stage, zoneKey } from './plugin-stage.js'
+import { at, harnessFor, hostKey, zoneKey } from './plugin-harness.js'
 import { createSchedulerWorld, kubelets, node, pod } from './world.js'
 
 const header = { apiVersion: 'kubescheduler.config.k8s.io/v1', kind: 'KubeSchedulerConfiguration' }
@@ -58,10 +58,15 @@ t.test('plugin arguments', async (t) => {
   const labels = { app: 'web' }
   const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: hostKey, labelSelector: { matchLabels: labels } }] }
   const plugin = (name, args) =>
-    stage(name, [node('a', { zone: 'x' }), node('b', { zone: 'y' })], [at('old', 'a', { cpu: '2', labels, affinity: { podAffinity } })], {
-      args: read(withArgs(name, args)).profiles[0].args,
-      services: () => [{ spec: { selector: labels } }],
-    })
+    harnessFor(
+      name,
+      [node('a', { zone: 'x' }), node('b', { zone: 'y' })],
+      [at('old', 'a', { cpu: '2', labels, affinity: { podAffinity } })],
+      {
+        args: read(withArgs(name, args)).profiles[0].args,
+        services: () => [{ spec: { selector: labels } }],
+      },
+    )
   const web = pod('p', { cpu: '1', labels })
   const shape = [
     { utilization: 0, score: 0 },

@@ -1,4 +1,4 @@
-/** Devices and the scheduler that gives them out, on an API in memory that loses answers. */
+/** Tests device allocation by the scheduler, against an in-memory API that loses responses. */
 import t from 'tap'
 import { readinessOf } from '../../src/scheduler/devices/readiness.js'
 import { loadDeviceSelectors } from '../../src/scheduler/devices/selectors.js'
@@ -15,7 +15,7 @@ const resource = (kind: string, name: string, more: Loose): Loose => ({
   ...more,
 })
 
-/** As many devices, on no node in particular, and a class of all of them. */
+/** Adds `count` devices that every node can use, and a DeviceClass that selects them. */
 function addDevices(world: SchedulerWorld, count: number): void {
   const devices = Array.from({ length: count }, (_, i) => ({ name: `d${i}` }))
   const pool = { name: 'p', generation: 1, resourceSliceCount: 1 }
@@ -23,7 +23,7 @@ function addDevices(world: SchedulerWorld, count: number): void {
   world.api.put(group('resourceslices'), resource('ResourceSlice', 's', { spec: { driver: 'a.com', pool, allNodes: true, devices } }))
 }
 
-/** A pod with a claim of the same name for one device. */
+/** Adds a pod and a claim with the same name for one device. */
 function addClaimant(world: SchedulerWorld, name: string, status?: Loose, more: Loose = {}): void {
   const requests = [{ name: 'r', exactly: { deviceClassName: 'any', allocationMode: 'ExactCount', count: 1 } }]
   const claim = resource('ResourceClaim', name, { spec: { devices: { requests } }, ...(status ? { status } : {}) })
@@ -31,8 +31,8 @@ function addClaimant(world: SchedulerWorld, name: string, status?: Loose, more: 
   world.addPod(name, { resourceClaims: [{ name: 'c', resourceClaimName: name }], ...more })
 }
 
-/** Where no node is. */
-const away = { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['gone'] }] }] }
+/** A node selector that matches no node. */
+const missingNode = { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['gone'] }] }] }
 const claimOf = (world: SchedulerWorld, name: string): Loose => world.api.get(group('resourceclaims'), `default/${name}`) as Loose
 const devicesOf = (world: SchedulerWorld): string[] =>
   world.api
@@ -42,7 +42,7 @@ const bound = (world: SchedulerWorld): Loose[] => world.api.all('pods').filter((
 
 t.before(loadDeviceSelectors)
 
-t.test('no device is given twice, whatever is lost', async (t) => {
+t.test('no device is allocated twice when requests and responses are lost', async (t) => {
   for (const seed of [1, 2, 3]) {
     let world: SchedulerWorld | undefined
     const created: SchedulerWorld = createSchedulerWorld(`devices ${seed}`, {
@@ -64,7 +64,7 @@ t.test('no device is given twice, whatever is lost', async (t) => {
     await created.run(30_000)
     const given = devicesOf(created)
     t.equal(new Set(given).size, given.length, `each device has one claim (seed ${seed})`)
-    t.equal(bound(created).length, 12, 'and one pod')
+    t.equal(bound(created).length, 12, 'each device has one pod')
     for (const { metadata, status } of bound(created))
       t.strictSame(claimOf(created, status.extendedResourceClaimStatus?.resourceClaimName ?? metadata.name).status.reservedFor, [
         { resource: 'pods', name: metadata.name, uid: metadata.uid },
@@ -74,22 +74,22 @@ t.test('no device is given twice, whatever is lost', async (t) => {
   }
 })
 
-t.test('devices that a claim holds where its pod cannot go are taken back', async (t) => {
+t.test('a claim whose devices are on an unusable node is deallocated', async (t) => {
   const world = createSchedulerWorld('away')
   world.addNode('n1')
   addDevices(world, 1)
   const results = [{ request: 'r', driver: 'a.com', pool: 'p', device: 'd0' }]
   world.schedule()
-  addClaimant(world, 'a', { allocation: { devices: { results }, nodeSelector: away } })
+  addClaimant(world, 'a', { allocation: { devices: { results }, nodeSelector: missingNode } })
   await world.until('a bound', () => world.nodeOf('a') === 'n1', 60_000)
   t.strictSame(world.events('FailedScheduling'), [
     '0/1 nodes are available: 1 resourceclaim not available on the node. deallocation of ResourceClaim completed, preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.',
   ])
-  t.notOk(claimOf(world, 'a').status.allocation.nodeSelector, 'and it has others')
+  t.notOk(claimOf(world, 'a').status.allocation.nodeSelector, 'the claim has a new allocation')
   world.stop()
 })
 
-t.test('pods of a group share its devices, and give them back where none of them finds a place', async (t) => {
+t.test("a group's pods share its claims, which are unreserved when no pod of the group fits", async (t) => {
   const world = createSchedulerWorld('groups')
   world.addNode('n1')
   addDevices(world, 2)
@@ -102,30 +102,30 @@ t.test('pods of a group share its devices, and give them back where none of them
   const group = { apiVersion: 'scheduling.k8s.io/v1alpha2', kind: 'PodGroup', metadata: { name: 'g', namespace: 'default' } }
   world.api.put('podgroups.scheduling.k8s.io', { ...group, spec: { schedulingPolicy: { basic: {} }, resourceClaims } })
   await world.until('early bound', () => world.nodeOf('early') === 'n1', 60_000)
-  // As long as one of them has a node the others may need it there.
+  // A claim stays reserved while any pod of the group has a node.
   world.api.remove('pods', 'default/early')
 
   const { uid } = (world.api.get('podgroups.scheduling.k8s.io', 'default/g') as Loose).metadata
   const reservedFor = [{ apiGroup: 'scheduling.k8s.io', resource: 'podgroups', name: 'g', uid }]
   const results = [{ request: 'r', driver: 'a.com', pool: 'p', device: 'd0' }]
-  addClaimant(world, 'a', { allocation: { devices: { results }, nodeSelector: away }, reservedFor }, claiming)
+  addClaimant(world, 'a', { allocation: { devices: { results }, nodeSelector: missingNode }, reservedFor }, claiming)
   await world.until('a bound', () => world.nodeOf('a') === 'n1', 60_000)
-  // One of them gets the devices for both, and neither is refused meanwhile.
+  // One pod allocates the claim for both, and neither is rejected meanwhile.
   addClaimant(world, 'b', undefined, { ...claiming, resourceClaims: [second] })
   world.addPod('b2', { ...claiming, resourceClaims: [second] })
   await world.until('both bound', () => world.nodeOf('b') === 'n1' && world.nodeOf('b2') === 'n1', 60_000)
   t.strictSame(claimOf(world, 'b').status.reservedFor, reservedFor)
-  const helpless = 'preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.'
+  const notHelpful = 'preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.'
   t.strictSame(world.events('FailedScheduling'), [
-    `0/1 nodes are available: podgroup.scheduling.k8s.io "g" not found. no new claims to deallocate, ${helpless}`,
+    `0/1 nodes are available: podgroup.scheduling.k8s.io "g" not found. no new claims to deallocate, ${notHelpful}`,
     `0/1 nodes are available: 1 resourceclaim not available on the node. ResourceClaim unreserved for PodGroup`,
-    `0/1 nodes are available: 1 resourceclaim not available on the node. deallocation of ResourceClaim completed, ${helpless}`,
+    `0/1 nodes are available: 1 resourceclaim not available on the node. deallocation of ResourceClaim completed, ${notHelpful}`,
   ])
-  t.strictSame(claimOf(world, 'a').status.reservedFor, reservedFor, 'and it has others, for all its pods')
+  t.strictSame(claimOf(world, 'a').status.reservedFor, reservedFor, 'the new allocation is reserved for the group')
   world.stop()
 })
 
-t.test('a gang that is tried in several places, and makes room, is given each device once', async (t) => {
+t.test('gangs that use placements and preemption get each device once', async (t) => {
   const world = createSchedulerWorld('gang with devices')
   kubelets(world)
   for (const name of ['a1', 'b1', 'b2']) world.addNode(name, { cpu: '2', labels: { rack: name[0] } })

@@ -1,4 +1,4 @@
-/** Pods of one PodGroup get nodes together or not at all. */
+/** Tests all-or-nothing scheduling of a PodGroup's pods. */
 import t from 'tap'
 import type { Loose } from '../support/memory-api.js'
 import { addGroup, addMember, bound, scheduled } from './groups.js'
@@ -6,7 +6,7 @@ import { createSchedulerWorld, kubelets } from './world.js'
 
 const config = { gatesOn: ['GangScheduling'] }
 
-t.test('a gang waits for its group, for enough pods, and for nodes for all of them', async (t) => {
+t.test('a gang waits for its PodGroup, for minCount pods, and for enough nodes', async (t) => {
   const world = createSchedulerWorld('gang')
   for (const name of ['n1', 'n2']) world.addNode(name)
   const { check } = world.schedule({ config })
@@ -14,20 +14,24 @@ t.test('a gang waits for its group, for enough pods, and for nodes for all of th
   world.addPod('alone', { cpu: '100m' })
   await world.until('the other pod bound', () => world.nodeOf('alone') !== undefined)
   await world.run(1000)
-  t.strictSame(bound(world, 'a', 'b', 'c'), [], 'there is no group')
-  t.strictSame(world.events('FailedScheduling'), [], 'nobody has tried')
+  t.strictSame(bound(world, 'a', 'b', 'c'), [], 'the PodGroup does not exist')
+  t.strictSame(world.events('FailedScheduling'), [], 'no pod was tried')
 
   addGroup(world, 'g', { gang: { minCount: 4 } })
   await world.run(1000)
-  t.strictSame(bound(world, 'a', 'b', 'c'), [], 'there are three of four')
+  t.strictSame(bound(world, 'a', 'b', 'c'), [], 'only three of the four pods exist')
   t.strictSame(world.events('FailedScheduling'), [])
 
   addMember(world, 'd', 'g')
-  await world.until('the group was told', () => scheduled(world, 'g') !== undefined)
+  await world.until('the group has its condition', () => scheduled(world, 'g') !== undefined)
   t.match(scheduled(world, 'g'), { status: 'False', reason: 'Unschedulable', message: 'pod group is unschedulable' })
   await world.run(20_000)
-  t.strictSame(bound(world, 'a', 'b', 'c', 'd'), [], 'two would have a node')
-  t.equal(world.events('FailedScheduling').filter((text) => text === 'pod group is unschedulable').length, 2, 'and were tried once')
+  t.strictSame(bound(world, 'a', 'b', 'c', 'd'), [], 'only two pods fit')
+  t.equal(
+    world.events('FailedScheduling').filter((text) => text === 'pod group is unschedulable').length,
+    2,
+    'the two pods that fit were tried once',
+  )
   check()
 
   world.addNode('n3')
@@ -41,30 +45,30 @@ t.test('a gang waits for its group, for enough pods, and for nodes for all of th
 
   world.addNode('n5')
   addMember(world, 'late', 'g')
-  await world.until('who comes later is bound alone', () => world.nodeOf('late') === 'n5')
+  await world.until('a later pod is bound alone', () => world.nodeOf('late') === 'n5')
   addMember(world, 'later', 'g')
   await world.run(5000)
-  t.match(scheduled(world, 'g'), { status: 'True' }, 'and who then has no place changes nothing')
+  t.match(scheduled(world, 'g'), { status: 'True' }, 'a later unschedulable pod does not change the condition')
   check()
   world.stop()
 })
 
-t.test('of two gangs that do not fit beside each other one gets all it needs', async (t) => {
+t.test('when two gangs do not fit together, one of them is scheduled completely', async (t) => {
   const world = createSchedulerWorld('two gangs')
   for (const name of ['n1', 'n2', 'n3']) world.addNode(name)
   for (const group of ['x', 'y']) addGroup(world, group, { gang: { minCount: 2 } })
-  // One of each in turn, as two Jobs make them.
+  // Interleaved, as two Jobs would create them.
   for (const name of ['x1', 'y1', 'x2', 'y2']) addMember(world, name, name.slice(0, 1))
   const { check } = world.schedule({ config })
   await world.run(30_000)
   t.strictSame(bound(world, 'x1', 'x2', 'y1', 'y2'), ['x1', 'x2'])
   for (const name of ['x1', 'x2']) world.api.remove('pods', `default/${name}`)
-  await world.until('the other one has its turn', () => bound(world, 'y1', 'y2').length === 2)
+  await world.until('the second gang is bound', () => bound(world, 'y1', 'y2').length === 2)
   check()
   world.stop()
 })
 
-t.test('pods of a group without a gang get what nodes there are', async (t) => {
+t.test('the pods of a basic group are scheduled as far as they fit', async (t) => {
   const world = createSchedulerWorld('basic')
   world.addNode('n1')
   addGroup(world, 'g', { basic: {} })
@@ -78,7 +82,7 @@ t.test('pods of a group without a gang get what nodes there are', async (t) => {
   world.stop()
 })
 
-t.test('a pod of a group makes room by itself, and is not tried meanwhile', async (t) => {
+t.test("a gang's pod preempts on its own, and is not retried during the preemption", async (t) => {
   const world = createSchedulerWorld('by itself', { delayMs: 50 })
   kubelets(world, 1)
   world.addNode('n1')
@@ -89,9 +93,9 @@ t.test('a pod of a group makes room by itself, and is not tried meanwhile', asyn
   addMember(world, 'boss', 'g', { cpu: '4', priority: 10 })
   await world.until('it is bound', () => world.nodeOf('boss') === 'n1', 10_000)
   await world.run(1000)
-  const refusals = world.api.all('events').filter(({ reason }: Loose) => reason === 'FailedScheduling')
+  const failures = world.api.all('events').filter(({ reason }: Loose) => reason === 'FailedScheduling')
   t.strictSame(
-    refusals.map(({ count }: Loose) => count),
+    failures.map(({ count }: Loose) => count),
     [1],
   )
   world.stop()

@@ -1,4 +1,4 @@
-/** A group that is tried leaves nothing behind, and while it is only thought about no plugin makes room. */
+/** Tests that trying a group leaves no reservations, and that trials during preemption do not run PostFilter. */
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { createCache } from '../../src/scheduler/cache.js'
@@ -11,14 +11,14 @@ import { createNominator } from '../../src/scheduler/nominator.js'
 import { gangScheduling } from '../../src/scheduler/plugins/gang-scheduling.js'
 import { prioritySort } from '../../src/scheduler/plugins/priority-sort.js'
 import type { QueuedPod } from '../../src/scheduler/queue.js'
-import { infoOf } from './plugin-stage.js'
+import { infoOf } from './plugin-harness.js'
 import { node, pod } from './world.js'
 
-t.test('three pods that want a node each are tried on two nodes, and then in thought on three', async (t) => {
+t.test('a gang of three fails on two nodes and fits in a preemption trial with three', async (t) => {
   const cache = createCache()
   for (const name of ['n1', 'n2']) cache.setNode(node(name))
   const entries = ['a', 'b', 'c'].map(
-    (name) => ({ pod: infoOf(pod(name, { schedulingGroup: { podGroupName: 'g' } })), place: 'in-flight' }) as QueuedPod,
+    (name) => ({ pod: infoOf(pod(name, { schedulingGroup: { podGroupName: 'g' } })), state: 'in-flight' }) as QueuedPod,
   )
   const members = entries.map((entry) => entry.pod)
   const groupView = () =>
@@ -27,12 +27,12 @@ t.test('three pods that want a node each are tried on two nodes, and then in tho
       members,
       placed: members.filter(({ uid }) => cache.nodeOf(uid)),
     }) as unknown as GroupView
-  const asked: string[] = []
+  const postFiltered: string[] = []
   const oneEach: Plugin = {
     name: 'OneEach',
     filter: (_state, _pod, { pods }) => (pods.size === 0 ? success : unschedulable('taken')),
     postFilter(_state, { name }) {
-      asked.push(name)
+      postFiltered.push(name)
       return { status: unschedulable('no help') }
     },
     async podGroupPostFilter(_group, _pods, fits) {
@@ -58,22 +58,22 @@ t.test('three pods that want a node each are tried on two nodes, and then in tho
   nominator.nominate(a.pod, 'n2')
   const found = groups.schedule(framework, entries, groupView())
   t.equal(found.status.code, 'Unschedulable')
-  t.strictSame(asked, ['c'])
+  t.strictSame(postFiltered, ['c'])
 
-  const made = await groups.makeRoom(framework, entries, groupView(), found)
-  t.ok(made?.waits, 'it would fit')
-  t.strictSame(asked, ['c'])
+  const preempted = await groups.preempt(framework, entries, groupView(), found)
+  t.ok(preempted?.waits, 'the group waits for the preemption')
+  t.strictSame(postFiltered, ['c'])
   const nominated = [0, 1, 2]
-    .map((place) => made && decisionFor(made, place))
+    .map((index) => preempted && decisionFor(preempted, index))
     .map((one) => one?.type === 'unschedulable' && one.nominatedNode)
-  t.strictSame(nominated.sort(), ['n1', 'n2', undefined], 'those that had a node keep it in view')
+  t.strictSame(nominated.sort(), ['n1', 'n2', undefined], 'the pods that fit are nominated to their nodes')
 
   t.equal(nominator.nodeOf(a.pod.uid), 'n2')
   t.strictSame(groupView().placed, [])
   t.ok(members.every(({ uid }) => framework.waitingPod(uid) === undefined))
   cache.check()
 
-  c.place = 'gone'
+  c.state = 'gone'
   cache.deleteNode('n3')
-  t.notOk((await groups.makeRoom(framework, entries, groupView(), found))?.waits, 'without the third there is no gang')
+  t.notOk((await groups.preempt(framework, entries, groupView(), found))?.waits, 'the gang is incomplete without its third pod')
 })

@@ -1,18 +1,18 @@
-/** Pods of a PodGroup with a topology constraint get nodes in one domain of it. */
+/** Tests that a PodGroup with a topology constraint is scheduled within one domain. */
 import t from 'tap'
 import { addGroup, addMember, bound, scheduled } from './groups.js'
 import { createSchedulerWorld, type SchedulerWorld } from './world.js'
 
 const config = { gatesOn: ['GangScheduling', 'TopologyAwareWorkloadScheduling'] }
 const inOneRack = { schedulingConstraints: { topology: [{ key: 'rack' }] } }
-/** Nodes with 2 cpu, named after their racks: a1, a2, b1. */
+/** Adds nodes with 2 CPUs, named after their racks: a1, a2, b1. */
 const addRacks = (world: SchedulerWorld, racks: Readonly<Record<string, number>>): void => {
   for (const [rack, count] of Object.entries(racks))
     for (let i = 1; i <= count; i++) world.addNode(`${rack}${i}`, { cpu: '2', labels: { rack } })
 }
 const racksOf = (world: SchedulerWorld, ...names: string[]) => [...new Set(names.map((name) => world.nodeOf(name)?.[0]))].sort()
 
-t.test('of the racks that hold the whole gang the fullest is taken', async (t) => {
+t.test('the fullest rack that fits the whole gang is chosen', async (t) => {
   for (const seed of [1, 2, 3, 4, 5]) {
     const world = createSchedulerWorld(seed)
     addRacks(world, { a: 2, b: 3, c: 3, d: 1 })
@@ -22,7 +22,7 @@ t.test('of the racks that hold the whole gang the fullest is taken', async (t) =
     const { check } = world.schedule({ config })
     for (const name of ['x', 'y', 'z']) addMember(world, name, 'g', { cpu: '1' })
     await world.until('all bound', () => bound(world, 'x', 'y', 'z').length === 3)
-    // 3 of 4 cpu would be used in a, 5 of 6 in b, 4 of 6 in c; d has but 2.
+    // CPU usage would be 3 of 4 in a, 5 of 6 in b, and 4 of 6 in c. Rack d has only 2.
     t.strictSame(racksOf(world, 'x', 'y', 'z'), ['b'])
     await world.run(100)
     t.match(scheduled(world, 'g'), { status: 'True', reason: 'Scheduled' })
@@ -31,7 +31,7 @@ t.test('of the racks that hold the whole gang the fullest is taken', async (t) =
   }
 })
 
-t.test('a group without a gang goes where most of it has room', async (t) => {
+t.test('a basic group gets the rack in which most of its pods fit', async (t) => {
   for (const seed of [1, 2, 3, 4, 5]) {
     const world = createSchedulerWorld(seed)
     addRacks(world, { a: 1, b: 2 })
@@ -41,13 +41,13 @@ t.test('a group without a gang goes where most of it has room', async (t) => {
     for (const name of ['w', 'x', 'y', 'z']) addMember(world, name, 'g', { cpu: '1' })
     await world.run(20_000)
     t.strictSame(racksOf(world, ...bound(world, 'w', 'x', 'y', 'z')), ['b'])
-    t.equal(bound(world, 'w', 'x', 'y', 'z').length, 3, 'the fourth stays, though there is room in a')
+    t.equal(bound(world, 'w', 'x', 'y', 'z').length, 3, 'the fourth pod stays pending although rack a has room')
     check()
     world.stop()
   }
 })
 
-t.test('a gang that no rack holds waits, whatever there is in all of them, until a node comes to one', async (t) => {
+t.test('a gang that fits in no single rack waits until a rack gains a node', async (t) => {
   const world = createSchedulerWorld('too small')
   addRacks(world, { a: 1, b: 1 })
   world.addNode('c1', { cpu: '2' })
@@ -61,7 +61,7 @@ t.test('a gang that no rack holds waits, whatever there is in all of them, until
     reason: 'Unschedulable',
     message: '0/2 placements are available, first placement status: pod group is unschedulable',
   })
-  t.equal(world.events('FailedScheduling').length, 2, 'and was tried once')
+  t.equal(world.events('FailedScheduling').length, 2, 'each pod was tried once')
   check()
   world.addNode('c1', { cpu: '2', labels: { rack: 'b' } })
   await world.until('both bound', () => bound(world, 'x', 'y').length === 2)
@@ -70,7 +70,7 @@ t.test('a gang that no rack holds waits, whatever there is in all of them, until
   world.stop()
 })
 
-t.test('who comes later joins its group, which may lie elsewhere when none of it is left', async (t) => {
+t.test("a later pod must use its group's rack until the group has no scheduled pods", async (t) => {
   const world = createSchedulerWorld('later')
   addRacks(world, { a: 1 })
   addGroup(world, 'g', { basic: {} }, inOneRack)
@@ -80,14 +80,14 @@ t.test('who comes later joins its group, which may lie elsewhere when none of it
   world.addNode('b1', { cpu: '2', labels: { rack: 'b', disk: 'fast' } })
   addMember(world, 'y', 'g', { nodeSelector: { disk: 'fast' }, cpu: '1' })
   await world.run(20_000)
-  t.strictSame(bound(world, 'y'), [], 'its disk is in b only')
+  t.strictSame(bound(world, 'y'), [], 'only rack b has its disk')
   world.api.remove('pods', 'default/x')
   await world.until('it is bound', () => bound(world, 'y').length === 1)
   check()
   world.stop()
 })
 
-t.test('without nodes in any rack, or without the group, nobody is placed', async (t) => {
+t.test('pods stay pending while no node has a rack or their PodGroup is missing', async (t) => {
   const world = createSchedulerWorld('nowhere')
   world.addNode('a1', { cpu: '2' })
   addGroup(world, 'g', { basic: {} }, inOneRack)
@@ -104,7 +104,7 @@ t.test('without nodes in any rack, or without the group, nobody is placed', asyn
   world.stop()
 })
 
-t.test('no pod makes room for itself while its group is tried here and there', async (t) => {
+t.test('a pod in a group with a topology constraint does not preempt', async (t) => {
   const world = createSchedulerWorld('no room')
   addRacks(world, { a: 1, b: 1 })
   for (const name of ['a1', 'b1']) world.addPod(`low-${name}`, { cpu: '2', nodeName: name })

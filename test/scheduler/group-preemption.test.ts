@@ -1,4 +1,4 @@
-/** A PodGroup that does not fit makes room for all of it, and groups that are disrupted as one go as one. */
+/** Tests preemption for a whole PodGroup, and victims with disruptionMode PodGroup. */
 import t from 'tap'
 import { createCache } from '../../src/scheduler/cache.js'
 import { podInfoOf } from '../../src/scheduler/framework/pod-info.js'
@@ -6,13 +6,13 @@ import { success, unschedulable } from '../../src/scheduler/framework/status.js'
 import { selectGroupVictims } from '../../src/scheduler/preemption/group-victims.js'
 import type { Loose } from '../support/memory-api.js'
 import { addGroup, addMember, bound, scheduled } from './groups.js'
-import { at, infoOf, stage } from './plugin-stage.js'
+import { at, harnessFor, infoOf } from './plugin-harness.js'
 import { createSchedulerWorld, kubelets, node, pod, type SchedulerWorld } from './world.js'
 
 const config = { gatesOn: ['GangScheduling', 'WorkloadAwarePreemption'] }
 const high = { priority: 100 }
 
-/** Pods that run, with the cpu that they have, as `name@node`. */
+/** Adds running pods, given as `name@node`. */
 const addRunning = (world: SchedulerWorld, places: readonly string[], more: Loose = {}): void => {
   for (const place of places) {
     const [name = '', nodeName] = place.split('@')
@@ -21,7 +21,7 @@ const addRunning = (world: SchedulerWorld, places: readonly string[], more: Loos
 }
 const left = (world: SchedulerWorld, ...names: string[]) => names.filter((name) => world.pod(name) !== undefined)
 
-t.test('a gang takes off as many as it needs for all of it, the least important ones', async (t) => {
+t.test('a gang preempts the fewest and least important pods that let all of it fit', async (t) => {
   const world = createSchedulerWorld('gang')
   kubelets(world)
   for (const name of ['n1', 'n2']) world.addNode(name)
@@ -40,7 +40,7 @@ t.test('a gang takes off as many as it needs for all of it, the least important 
   t.match(
     context.metrics.text(),
     /\nscheduler_preemption_victims_count 1\n/,
-    'they are chosen once, though each wakes the gang when it leaves',
+    'victims are selected once, although each deletion requeues the gang',
   )
   t.strictSame(world.events('Preempted'), Array(2).fill(`Preempted by podgroup ${uid} on node cluster`))
   await world.run(100)
@@ -49,7 +49,7 @@ t.test('a gang takes off as many as it needs for all of it, the least important 
   world.stop()
 })
 
-t.test('nobody goes for a gang that would not fit all the same', async (t) => {
+t.test('nothing is preempted for a gang that would still not fit', async (t) => {
   const world = createSchedulerWorld('in vain')
   kubelets(world)
   world.addNode('n1')
@@ -66,7 +66,7 @@ t.test('nobody goes for a gang that would not fit all the same', async (t) => {
   world.stop()
 })
 
-t.test('pods of a group that is disrupted as one go together, by the priority of their group', async (t) => {
+t.test("a group with disruptionMode PodGroup is preempted as a unit, by the group's priority", async (t) => {
   for (const [mode, priority, gone] of [
     ['PodGroup', 50, ['w1', 'w2']],
     ['PodGroup', 100, []],
@@ -76,7 +76,7 @@ t.test('pods of a group that is disrupted as one go together, by the priority of
     kubelets(world)
     for (const name of ['n1', 'n2']) world.addNode(name, { cpu: '2' })
     addGroup(world, 'w', { basic: {} }, { disruptionMode: mode, priority })
-    // By themselves they are not less important.
+    // The pods' own priority equals the preemptor's.
     addRunning(world, ['w1@n1', 'w2@n2'], { priority: 100, schedulingGroup: { podGroupName: 'w' } })
     addGroup(world, 'g', { basic: {} }, high)
     const { check } = world.schedule({ config })
@@ -93,7 +93,7 @@ t.test('pods of a group that is disrupted as one go together, by the priority of
   }
 })
 
-t.test('who is of a group, is of a large one, or has a budget is spared before others', async (t) => {
+t.test('group members, larger groups and pods with a disruption budget are preempted last', async (t) => {
   const world = createSchedulerWorld('spared')
   kubelets(world)
   for (let i = 1; i <= 6; i++) world.addNode(`n${i}`, { cpu: '2' })
@@ -113,20 +113,20 @@ t.test('who is of a group, is of a large one, or has a budget is spared before o
   })
   const { check } = world.schedule({ config })
   const all = ['young', 'old', 's', 'l1', 'l2', 'kept']
-  // One after another, as more room is needed.
+  // Each new group preempts the next victim.
   for (const [i, gone] of [1, 2, 3, 5, 6].entries()) {
     addGroup(world, `g${i}`, { basic: {} }, high)
     addMember(world, `x${i}`, `g${i}`, { cpu: '2', ...high })
     await world.until('it is bound', () => bound(world, `x${i}`).length === 1)
     t.strictSame(left(world, ...all), all.slice(gone))
-    // The second node that went with the large group is taken as well.
+    // Fill the second node that preempting the large group freed.
     if (gone === 5) addRunning(world, [`rest@${['n2', 'n3'].find((name) => name !== world.nodeOf(`x${i}`))}`], { priority: 100 })
   }
   check()
   world.stop()
 })
 
-t.test('a group of which one may not preempt does not, and a pod without a group preempts by itself', async (t) => {
+t.test('a group with a preemptionPolicy=Never pod does not preempt, and a pod without a group does', async (t) => {
   const world = createSchedulerWorld('never')
   kubelets(world)
   for (const name of ['n1', 'n2']) world.addNode(name, { cpu: '2' })
@@ -141,12 +141,12 @@ t.test('a group of which one may not preempt does not, and a pod without a group
   t.match(scheduled(world, 'g').message, /, not eligible due to preemptionPolicy=Never.$/)
   world.addPod('alone', { cpu: '2', ...high })
   await world.until('it is bound', () => bound(world, 'alone').length === 1)
-  t.equal(left(world, 'w1', 'w2').length, 1, 'it does not ask how their group is disrupted')
+  t.equal(left(world, 'w1', 'w2').length, 1, "a single pod ignores its victims' disruptionMode")
   check()
   world.stop()
 })
 
-t.test('who is to go is decided in several turns, and between them nobody is missing', async (t) => {
+t.test('victim selection yields, and the cache is consistent whenever it does', async (t) => {
   const names = ['n1', 'n2', 'n3', 'n4']
   const running = names.flatMap((name, i) => Array.from({ length: 8 }, (_, k) => at(`${name}-${k}`, name, { priority: i === 2 ? 0 : 1 })))
   for (const isTaken of [false, true]) {
@@ -169,7 +169,7 @@ t.test('who is to go is decided in several turns, and between them nobody is mis
         return { cancel() {} }
       },
     }
-    const { handle } = stage('DefaultPreemption', [], [], { clock, snapshot: () => cache.snapshot(), disruptionBudgets: () => [] })
+    const { handle } = harnessFor('DefaultPreemption', [], [], { clock, snapshot: () => cache.snapshot(), disruptionBudgets: () => [] })
     const needsNode = () => (cache.snapshot().nodes.some(({ pods }) => pods.size === 0) ? success : unschedulable('no node is free'))
     const { status, pods } = await selectGroupVictims(handle, 10, needsNode)
     t.ok(turns > 2, `${turns} turns`)
@@ -177,18 +177,18 @@ t.test('who is to go is decided in several turns, and between them nobody is mis
     t.strictSame(
       pods.map(({ name }) => name).sort(),
       isTaken ? [] : Array.from({ length: 7 }, (_, k) => `n3-${k}`),
-      'and who went by himself is not told to',
+      'a pod that was deleted meanwhile is not a victim',
     )
     cache.check()
   }
 })
 
-t.test('a group that fits as it is after all is tried again at once', async (t) => {
-  const woken: string[] = []
-  const lent = { activate: (key: string) => woken.push(key), disruptionBudgets: () => [], podGroup: () => undefined }
-  const { plugin } = stage('DefaultPreemption', [node('n1')], [at('low', 'n1')], lent as never)
+t.test('a group that fits without victims is activated immediately', async (t) => {
+  const activated: string[] = []
+  const overrides = { activate: (key: string) => activated.push(key), disruptionBudgets: () => [], podGroup: () => undefined }
+  const { plugin } = harnessFor('DefaultPreemption', [node('n1')], [at('low', 'n1')], overrides as never)
   const group = { metadata: { name: 'g', namespace: 'default', uid: 'u' }, spec: { priority: 1 } }
   const status = await plugin.podGroupPostFilter?.({ group, members: [], placed: [] } as never, [infoOf(pod('x'))], () => success)
   t.equal(status?.code, 'Success')
-  t.strictSame(woken, ['default/x'])
+  t.strictSame(activated, ['default/x'])
 })

@@ -1,17 +1,18 @@
-/** The plugins that look at what else runs where: near and away, and spread out. */
+/** Tests the plugins that depend on other pods: InterPodAffinity and PodTopologySpread. */
 import t from 'tap'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import type { ClusterEvent } from '../../src/scheduler/framework/events.js'
 import type { Loose } from '../support/memory-api.js'
-import { at, hostKey, stage, zoneKey } from './plugin-stage.js'
+import { at, harnessFor, hostKey, zoneKey } from './plugin-harness.js'
 import { node, pod } from './world.js'
 
-t.test('InterPodAffinity: near and away', (t) => {
-  const nodes = [node('n1', { zone: 'z1' }), node('n2', { zone: 'z1' }), node('n3', { zone: 'z2' }), node('bare', { labels: {} })]
-  const term = (app: string, topologyKey = zoneKey, more: Loose = {}) => ({ labelSelector: { matchLabels: { app } }, topologyKey, ...more })
-  const near = (...terms: Loose[]) => ({ affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } } })
-  const away = (...terms: Loose[]) => ({ affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } } })
-  const labels = (app: string) => ({ labels: { app } })
+const nodes = [node('n1', { zone: 'z1' }), node('n2', { zone: 'z1' }), node('n3', { zone: 'z2' }), node('bare', { labels: {} })]
+const term = (app: string, topologyKey = zoneKey, more: Loose = {}) => ({ labelSelector: { matchLabels: { app } }, topologyKey, ...more })
+const near = (...terms: Loose[]) => ({ affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } } })
+const away = (...terms: Loose[]) => ({ affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } } })
+const labels = (app: string) => ({ labels: { app } })
+
+t.test('InterPodAffinity: filters', (t) => {
   const [noAffinity, noAnti, noExisting] = [
     "node(s) didn't match pod affinity rules",
     "node(s) didn't match pod anti-affinity rules",
@@ -35,21 +36,21 @@ t.test('InterPodAffinity: near and away', (t) => {
     ],
     ['away from one', [at('a', 'n1', labels('db'))], pod('p', away(term('db'))), [noAnti, noAnti, 'fits', 'fits']],
     ['away on the same host only', [at('a', 'n1', labels('db'))], pod('p', away(term('db', hostKey))), [noAnti, 'fits', 'fits', 'fits']],
-    ['kept away by one that is there', [at('a', 'n3', away(term('web')))], pod('p', labels('web')), ['fits', 'fits', noExisting, 'fits']],
+    ["an existing pod's anti-affinity", [at('a', 'n3', away(term('web')))], pod('p', labels('web')), ['fits', 'fits', noExisting, 'fits']],
     [
-      'another namespace is not meant',
+      'other namespaces are ignored',
       [at('a', 'n1', { ...labels('db'), metadata: { namespace: 'other' } })],
       pod('p', away(term('db'))),
       ['fits', 'fits', 'fits', 'fits'],
     ],
     [
-      'unless it is named',
+      'a listed namespace counts',
       [at('a', 'n1', { ...labels('db'), metadata: { namespace: 'other' } })],
       pod('p', away(term('db', zoneKey, { namespaces: ['other'] }))),
       [noAnti, noAnti, 'fits', 'fits'],
     ],
     [
-      'or all are',
+      'an empty namespace selector matches all',
       [at('a', 'n1', { ...labels('db'), metadata: { namespace: 'other' } })],
       pod('p', away(term('db', zoneKey, { namespaceSelector: {} }))),
       [noAnti, noAnti, 'fits', 'fits'],
@@ -67,41 +68,49 @@ t.test('InterPodAffinity: near and away', (t) => {
       [noAnti, noAnti, 'fits', 'fits'],
     ],
   ]
-  for (const [what, pods, one, verdicts] of table)
+  for (const [what, pods, one, expected] of table)
     t.strictSame(
-      Object.entries(stage('InterPodAffinity', nodes, pods).filter(one)).sort(),
+      Object.entries(harnessFor('InterPodAffinity', nodes, pods).filter(one)).sort(),
       [
-        ['bare', verdicts[3]],
-        ['n1', verdicts[0]],
-        ['n2', verdicts[1]],
-        ['n3', verdicts[2]],
+        ['bare', expected[3]],
+        ['n1', expected[0]],
+        ['n2', expected[1]],
+        ['n3', expected[2]],
       ],
       what,
     )
 
+  t.end()
+})
+
+t.test('InterPodAffinity: scores and queueing hints', (t) => {
   const prefer = (kind: 'podAffinity' | 'podAntiAffinity', app: string, weight: number) => ({
     affinity: { [kind]: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight, podAffinityTerm: term(app) }] } },
   })
-  const scores = (pods: Pod[], one: Pod) => stage('InterPodAffinity', nodes.slice(0, 3), pods).score(one)
+  const scores = (pods: Pod[], one: Pod) => harnessFor('InterPodAffinity', nodes.slice(0, 3), pods).score(one)
   t.strictSame(
     scores([at('a', 'n1', labels('db'))], pod('p', prefer('podAffinity', 'db', 5))),
     { n1: 100, n2: 100, n3: 0 },
-    'near is better',
+    'preferred affinity',
   )
   t.strictSame(
     scores([at('a', 'n1', labels('db'))], pod('p', prefer('podAntiAffinity', 'db', 5))),
     { n1: 0, n2: 0, n3: 100 },
-    'away is better',
+    'preferred anti-affinity',
   )
   t.strictSame(
     scores([at('a', 'n3', prefer('podAffinity', 'web', 5))], pod('p', labels('web'))),
     { n1: 0, n2: 0, n3: 100 },
-    'where it is wanted',
+    "an existing pod's preferred affinity",
   )
-  t.strictSame(scores([at('a', 'n3', near(term('web')))], pod('p', labels('web'))), { n1: 0, n2: 0, n3: 100 }, 'where it is required')
-  t.equal(scores([at('a', 'n3')], pod('p')), undefined, 'nobody prefers anything')
+  t.strictSame(
+    scores([at('a', 'n3', near(term('web')))], pod('p', labels('web'))),
+    { n1: 0, n2: 0, n3: 100 },
+    "an existing pod's required affinity",
+  )
+  t.equal(scores([at('a', 'n3')], pod('p')), undefined, 'Score is skipped without any terms')
 
-  const { hint } = stage('InterPodAffinity', nodes)
+  const { hint } = harnessFor('InterPodAffinity', nodes)
   const event = (action: 'Add' | 'Delete', one: Pod): ClusterEvent => ({
     type: 'AssignedPod',
     action,
@@ -142,7 +151,7 @@ t.test('PodTopologySpread: hard constraints', (t) => {
       ['fits', 'fits', 'fits', missing],
     ],
     [
-      'those on their way out do not count',
+      'terminating pods do not count',
       [one('a', 'n1', { metadata: { deletionTimestamp: 'x' } })],
       pod('p', spread(constraint())),
       ['fits', 'fits', 'fits', missing],
@@ -154,25 +163,25 @@ t.test('PodTopologySpread: hard constraints', (t) => {
       ['fits', 'fits', 'fits', missing],
     ],
     [
-      'fewer domains than there must be',
+      'fewer domains than minDomains',
       [one('a', 'n1'), one('b', 'n3')],
       pod('p', spread(constraint({ minDomains: 3 }))),
       [skewed, skewed, skewed, missing],
     ],
     [
-      'as many domains as there must be',
+      'as many domains as minDomains',
       [one('a', 'n1'), one('b', 'n3')],
       pod('p', spread(constraint({ minDomains: 2 }))),
       ['fits', 'fits', 'fits', missing],
     ],
     [
-      'nodes it may not have do not count',
+      'nodes that fail its node affinity do not count',
       [one('a', 'n1')],
       pod('p', { ...spread(constraint()), nodeSelector: { [zoneKey]: 'z1' } }),
       ['fits', 'fits', 'fits', missing],
     ],
     [
-      'unless they shall',
+      'nodeAffinityPolicy Ignore counts them',
       [one('a', 'n1')],
       pod('p', { ...spread(constraint({ nodeAffinityPolicy: 'Ignore' })), nodeSelector: { [zoneKey]: 'z1' } }),
       [skewed, skewed, 'fits', missing],
@@ -190,20 +199,24 @@ t.test('PodTopologySpread: hard constraints', (t) => {
       [skewed, 'fits', skewed, missing],
     ],
   ]
-  for (const [what, pods, incoming, verdicts] of table) {
-    const found = stage('PodTopologySpread', zones, pods).filter(incoming)
-    t.strictSame([found.n1, found.n2, found.n3, found.bare], verdicts, what)
+  for (const [what, pods, incoming, expected] of table) {
+    const found = harnessFor('PodTopologySpread', zones, pods).filter(incoming)
+    t.strictSame([found.n1, found.n2, found.n3, found.bare], expected, what)
   }
   const tainted = [node('n1', { zone: 'z1' }), node('n2', { zone: 'z2', taints: [{ key: 'k', effect: 'NoSchedule' }] })]
-  const verdict = (nodeTaintsPolicy: string) =>
-    stage('PodTopologySpread', tainted, [one('a', 'n1')]).filter(pod('p', spread(constraint({ nodeTaintsPolicy })))).n1
-  t.strictSame([verdict('Ignore'), verdict('Honor')], [skewed, 'fits'], 'taints, when they are honoured')
+  const resultWith = (nodeTaintsPolicy: string) =>
+    harnessFor('PodTopologySpread', tainted, [one('a', 'n1')]).filter(pod('p', spread(constraint({ nodeTaintsPolicy })))).n1
+  t.strictSame([resultWith('Ignore'), resultWith('Honor')], [skewed, 'fits'], 'nodeTaintsPolicy Honor excludes tainted nodes')
   t.end()
 })
 
 t.test('PodTopologySpread: soft constraints and defaults', (t) => {
   const nodes = [node('n1', { zone: 'z1' }), node('n2', { zone: 'z1' }), node('n3', { zone: 'z2' })]
-  const there = [at('a', 'n1', { labels: { app: 'a' } }), at('b', 'n1', { labels: { app: 'a' } }), at('c', 'n2', { labels: { app: 'a' } })]
+  const existing = [
+    at('a', 'n1', { labels: { app: 'a' } }),
+    at('b', 'n1', { labels: { app: 'a' } }),
+    at('c', 'n2', { labels: { app: 'a' } }),
+  ]
   const soft = (topologyKey: string) =>
     pod('p', {
       labels: { app: 'a' },
@@ -211,24 +224,31 @@ t.test('PodTopologySpread: soft constraints and defaults', (t) => {
         { maxSkew: 1, topologyKey, whenUnsatisfiable: 'ScheduleAnyway', labelSelector: { matchLabels: { app: 'a' } } },
       ],
     })
-  t.strictSame(stage('PodTopologySpread', nodes, there).score(soft(hostKey)), { n1: 0, n3: 100, n2: 33 }, 'by host')
-  t.strictSame(stage('PodTopologySpread', nodes, there).score(soft(zoneKey)), { n1: 0, n3: 100, n2: 0 }, 'by zone')
-  t.equal(stage('PodTopologySpread', [...nodes, node('bare')], there).score(soft(zoneKey))?.bare, 0, 'a node in no zone scores nothing')
+  t.strictSame(harnessFor('PodTopologySpread', nodes, existing).score(soft(hostKey)), { n1: 0, n3: 100, n2: 33 }, 'by host')
+  t.strictSame(harnessFor('PodTopologySpread', nodes, existing).score(soft(zoneKey)), { n1: 0, n3: 100, n2: 0 }, 'by zone')
   t.equal(
-    stage('PodTopologySpread', nodes, there).score(pod('p', { labels: { app: 'a' } })),
+    harnessFor('PodTopologySpread', [...nodes, node('bare')], existing).score(soft(zoneKey))?.bare,
+    0,
+    'a node without a zone scores 0',
+  )
+  t.equal(
+    harnessFor('PodTopologySpread', nodes, existing).score(pod('p', { labels: { app: 'a' } })),
     undefined,
-    'a pod that belongs to nothing is not spread',
+    'a pod without a Service or controller is not spread',
   )
   const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 's', namespace: 'default' }, spec: { selector: { app: 'a' } } }
-  const byService = stage('PodTopologySpread', nodes, there, { services: () => [service] as never }).score(
+  const byService = harnessFor('PodTopologySpread', nodes, existing, { services: () => [service] as never }).score(
     pod('p', { labels: { app: 'a' } }),
   )
-  t.ok(byService && (byService.n3 ?? 0) > (byService.n2 ?? 0) && (byService.n2 ?? 0) > (byService.n1 ?? 0), 'a pod of a Service is')
+  t.ok(
+    byService && (byService.n3 ?? 0) > (byService.n2 ?? 0) && (byService.n2 ?? 0) > (byService.n1 ?? 0),
+    "a Service's pods are spread by default",
+  )
   const owned = pod('p', {
     labels: { app: 'a' },
     metadata: { ownerReferences: [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'r', uid: 'u', controller: true }] },
   })
   const replicaSet = () => ({ spec: { selector: { matchLabels: { app: 'a' } } } }) as never
-  t.ok(stage('PodTopologySpread', nodes, there, { replicaSet }).score(owned), 'and one of a ReplicaSet')
+  t.ok(harnessFor('PodTopologySpread', nodes, existing, { replicaSet }).score(owned), "a ReplicaSet's pods are spread by default")
   t.end()
 })

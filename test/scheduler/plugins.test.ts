@@ -1,4 +1,4 @@
-/** The in-tree plugins one by one, as tables: pods on nodes, a pod to place, who refuses it and who scores what. */
+/** Table tests of the in-tree plugins' filters, scores and queueing hints. */
 import t from 'tap'
 import { Quantity } from '../../src/api/meta/quantity.js'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
@@ -11,10 +11,10 @@ import { Framework } from '../../src/scheduler/framework/runtime.js'
 import { tolerates } from '../../src/scheduler/framework/taints.js'
 import { pluginCatalog } from '../../src/scheduler/plugins/catalog.js'
 import type { Loose } from '../support/memory-api.js'
-import { at, infoOf, requests, stage } from './plugin-stage.js'
+import { at, harnessFor, infoOf, requests } from './plugin-harness.js'
 import { node, pod } from './world.js'
 
-t.test('what a pod requests', (t) => {
+t.test("computes a pod's effective requests", (t) => {
   const cpuOf = (spec: Loose, status?: Loose) => podRequests({ ...pod('p', spec), ...(status ? { status } : {}) }).get('cpu') ?? 0
   const container = (name: string, cpu: string, more: Loose = {}) => ({ name, image: 'i', ...requests(cpu), ...more })
   const table: [string, number, Loose, Loose?][] = [
@@ -42,15 +42,15 @@ t.test('what a pod requests', (t) => {
       { initContainers: [container('i', '3'), container('s', '1', { restartPolicy: 'Always' })], containers: [container('a', '1')] },
     ],
     ['overhead on top', 1250, { containers: [container('a', '1')], overhead: { cpu: '250m' } }],
-    ['what the pod as a whole says, before the sum', 5000, { containers: [container('a', '1')], resources: { requests: { cpu: '5' } } }],
+    ['pod-level requests replace the sum', 5000, { containers: [container('a', '1')], resources: { requests: { cpu: '5' } } }],
     [
-      'the more of wanted and given while it is resized',
+      'the maximum of desired and allocated during a resize',
       2000,
       { containers: [container('a', '1')] },
       { containerStatuses: [{ name: 'a', allocatedResources: { cpu: '2' } }] },
     ],
     [
-      'what was given when more cannot be had',
+      'the allocated amount if the resize is infeasible',
       2000,
       { containers: [container('a', '9')] },
       {
@@ -60,14 +60,14 @@ t.test('what a pod requests', (t) => {
     ],
   ]
   for (const [what, cpu, spec, status] of table) t.equal(cpuOf(spec, status), cpu, what)
-  const silent = podRequests(pod('p'), { nonZero: true })
-  t.strictSame([silent.get('cpu'), silent.get('memory')], [100, 200 * 1024 * 1024], 'silence counts as something in scores')
+  const defaults = podRequests(pod('p'), { nonZero: true })
+  t.strictSame([defaults.get('cpu'), defaults.get('memory')], [100, 200 * 1024 * 1024], 'missing requests get defaults for scoring')
   t.equal(podRequests(pod('p', { memory: '1.5Gi' })).get('memory'), Number(Quantity.parse('1536Mi').value()))
   t.end()
 })
 
-t.test('NodeResourcesFit: what is requested must be left', (t) => {
-  const { filter, hint, plugin } = stage(
+t.test('NodeResourcesFit: a node must have the requested resources free', (t) => {
+  const { filter, hint, plugin } = harnessFor(
     'NodeResourcesFit',
     [node('n', { cpu: '2', memory: '4Gi', pods: '3', extended: { 'example.com/gpu': '2', 'ephemeral-storage': '1Gi' } })],
     [at('a', 'n', { cpu: '1', memory: '1Gi' })],
@@ -77,22 +77,22 @@ t.test('NodeResourcesFit: what is requested must be left', (t) => {
     ['exactly what is left', { cpu: '1', memory: '3Gi' }, 'fits'],
     ['too much cpu', { cpu: '1001m' }, 'Insufficient cpu'],
     ['too much of both', { cpu: '2', memory: '4Gi' }, 'Insufficient cpu, Insufficient memory'],
-    ['devices there are', { requests: { 'example.com/gpu': '2' } }, 'fits'],
+    ['available devices', { requests: { 'example.com/gpu': '2' } }, 'fits'],
     ['more devices than there are', { requests: { 'example.com/gpu': '3' } }, 'Insufficient example.com/gpu'],
     ['devices of another kind', { requests: { 'example.com/fpga': '1' } }, 'Insufficient example.com/fpga'],
     ['none of them', { requests: { 'example.com/fpga': '0' } }, 'fits'],
     ['storage', { requests: { 'ephemeral-storage': '2Gi' } }, 'Insufficient ephemeral-storage'],
   ]
-  for (const [what, more, verdict] of table) t.equal(filter(pod('p', more)).n, verdict, what)
-  t.equal(stage('NodeResourcesFit', [node('n', { pods: '1' })], [at('a', 'n')]).filter(pod('p')).n, 'Too many pods')
+  for (const [what, more, result] of table) t.equal(filter(pod('p', more)).n, result, what)
+  t.equal(harnessFor('NodeResourcesFit', [node('n', { pods: '1' })], [at('a', 'n')]).filter(pod('p')).n, 'Too many pods')
   const code = (cpu: string) =>
     plugin.filter?.(
       new CycleState(),
       infoOf(pod('p', { cpu })),
-      stage('NodeResourcesFit', [node('n', { cpu: '2' })], [at('a', 'n', { cpu: '1' })]).handle.snapshot().nodes[0] as never,
+      harnessFor('NodeResourcesFit', [node('n', { cpu: '2' })], [at('a', 'n', { cpu: '1' })]).handle.snapshot().nodes[0] as never,
     ).code
-  t.equal(code('2'), 'Unschedulable', 'removing pods would help')
-  t.equal(code('3'), 'UnschedulableAndUnresolvable', 'it would not')
+  t.equal(code('2'), 'Unschedulable', 'preemption could help')
+  t.equal(code('3'), 'UnschedulableAndUnresolvable', 'preemption could not help')
   const waits = pod('p', { cpu: '2' })
   t.ok(hint(waits, { type: 'Node', action: 'Add', node: node('m', { cpu: '2' }) }))
   t.notOk(hint(waits, { type: 'Node', action: 'Add', node: node('m', { cpu: '1' }) }))
@@ -105,9 +105,9 @@ t.test('NodeResourcesFit: what is requested must be left', (t) => {
 
 t.test('NodeResourcesFit: emptier nodes score higher', (t) => {
   const nodes = [node('n1', { cpu: '4', memory: '10000' }), node('n2', { cpu: '6', memory: '10000' })]
-  t.strictSame(stage('NodeResourcesFit', nodes).score(pod('p', { cpu: '3', memory: '5000' })), { n1: 37, n2: 50 })
+  t.strictSame(harnessFor('NodeResourcesFit', nodes).score(pod('p', { cpu: '3', memory: '5000' })), { n1: 37, n2: 50 })
   t.strictSame(
-    stage(
+    harnessFor(
       'NodeResourcesFit',
       [node('n1', { cpu: '10', memory: '20000' }), node('n2', { cpu: '10', memory: '20000' })],
       [at('a', 'n1', { cpu: '6', memory: '0' }), at('b', 'n2', { cpu: '6', memory: '5000' })],
@@ -115,19 +115,19 @@ t.test('NodeResourcesFit: emptier nodes score higher', (t) => {
     { n1: 70, n2: 57 },
   )
   t.strictSame(
-    stage('NodeResourcesFit', [node('n', { cpu: '1', memory: '1Gi' })]).score(pod('p', { cpu: '2', memory: '512Mi' })),
+    harnessFor('NodeResourcesFit', [node('n', { cpu: '1', memory: '1Gi' })]).score(pod('p', { cpu: '2', memory: '512Mi' })),
     { n: 25 },
-    'what does not fit scores 0',
+    'an exceeded resource scores 0',
   )
   t.end()
 })
 
-t.test('NodeResourcesBalancedAllocation: better where it evens out', (t) => {
+t.test('NodeResourcesBalancedAllocation: nodes that the pod balances score higher', (t) => {
   const nodes = [node('even', { cpu: '4', memory: '4000' }), node('odd', { cpu: '4', memory: '4000' })]
-  const scores = stage('NodeResourcesBalancedAllocation', nodes, [at('a', 'odd', { cpu: '2', memory: '0' })])
+  const scores = harnessFor('NodeResourcesBalancedAllocation', nodes, [at('a', 'odd', { cpu: '2', memory: '0' })])
   t.strictSame(scores.score(pod('p', { cpu: '0', memory: '2000' })), { even: 62, odd: 87 })
-  t.strictSame(scores.score(pod('p', { cpu: '1', memory: '1000' })), { even: 75, odd: 75 }, 'nothing gained or lost')
-  t.equal(scores.score(pod('p')), undefined, 'a pod that requests nothing changes nothing')
+  t.strictSame(scores.score(pod('p', { cpu: '1', memory: '1000' })), { even: 75, odd: 75 }, 'a balanced pod scores the same everywhere')
+  t.equal(scores.score(pod('p')), undefined, 'a pod without requests is not scored')
   t.end()
 })
 
@@ -154,14 +154,14 @@ t.test('TaintToleration and NodeUnschedulable', (t) => {
     node('soft', { taints: [soft('a')] }),
     node('softer', { taints: [soft('a'), soft('b')] }),
   ]
-  const { filter, score, hint } = stage('TaintToleration', nodes)
+  const { filter, score, hint } = harnessFor('TaintToleration', nodes)
   t.strictSame(filter(pod('p')), { free: 'fits', hard: 'node(s) had untolerated taint(s)', soft: 'fits', softer: 'fits' })
   t.equal(filter(pod('p', { tolerations: [{ key: 'k', operator: 'Exists' }] })).hard, 'fits')
   t.strictSame(score(pod('p')), { free: 100, hard: 100, soft: 50, softer: 0 })
   t.strictSame(score(pod('p', { tolerations: [{ key: 'b', operator: 'Exists' }] })), { free: 100, hard: 100, soft: 0, softer: 0 })
   t.ok(hint(pod('p'), { type: 'Node', action: 'UpdateTaint', old: nodes[1] as Node, node: nodes[0] as Node }))
   t.notOk(hint(pod('p'), { type: 'Node', action: 'Add', node: nodes[1] as Node }))
-  const cordoned = stage('NodeUnschedulable', [node('n', { unschedulable: true })])
+  const cordoned = harnessFor('NodeUnschedulable', [node('n', { unschedulable: true })])
   t.equal(cordoned.filter(pod('p')).n, 'node(s) were unschedulable')
   t.equal(
     cordoned.filter(pod('p', { tolerations: [{ key: 'node.kubernetes.io/unschedulable', operator: 'Exists', effect: 'NoSchedule' }] })).n,
@@ -172,7 +172,7 @@ t.test('TaintToleration and NodeUnschedulable', (t) => {
 
 t.test('NodeAffinity', (t) => {
   const nodes = [node('n1', { labels: { disk: 'ssd', gen: '3' } }), node('n2', { labels: { disk: 'hdd' } })]
-  const { filter, score, plugin, handle, hint } = stage('NodeAffinity', nodes)
+  const { filter, score, plugin, handle, hint } = harnessFor('NodeAffinity', nodes)
   const wants = (...terms: Loose[]) =>
     pod('p', { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: terms } } } })
   const label = (key: string, operator: string, ...values: string[]) => ({ matchExpressions: [{ key, operator, values }] })
@@ -200,7 +200,7 @@ t.test('NodeAffinity', (t) => {
   t.strictSame(
     [...(plugin.preFilter?.(new CycleState(), infoOf(named), handle.snapshot()).nodes ?? [])],
     ['n2'],
-    'a node that is named is all that is looked at',
+    'PreFilter restricts the search to the named node',
   )
   const prefers = pod('p', {
     affinity: {
@@ -239,47 +239,47 @@ t.test('NodePorts', (t) => {
     ['any address', port(80, '127.0.0.1'), port(80), no],
     ['an address of any', port(80), port(80, '127.0.0.1'), no],
   ]
-  for (const [what, there, wanted, verdict] of table)
-    t.equal(stage('NodePorts', [node('n')], [at('a', 'n', there)]).filter(pod('p', wanted)).n, verdict, what)
-  const { hint } = stage('NodePorts', [node('n')])
+  for (const [what, existing, wanted, result] of table)
+    t.equal(harnessFor('NodePorts', [node('n')], [at('a', 'n', existing)]).filter(pod('p', wanted)).n, result, what)
+  const { hint } = harnessFor('NodePorts', [node('n')])
   t.ok(hint(pod('p', port(80)), { type: 'AssignedPod', action: 'Delete', old: pod('a', port(80)) }))
   t.notOk(hint(pod('p', port(80)), { type: 'AssignedPod', action: 'Delete', old: pod('a', port(81)) }))
   t.end()
 })
 
-t.test('ImageLocality: better where the images are, and where many have them', (t) => {
+t.test('ImageLocality: scores by image size and by the number of nodes that have the image', (t) => {
   const mib = 1024 * 1024
   const image = (name: string, size: number) => ({ names: [`${name}:latest`], sizeBytes: size * mib })
   const nodes = [node('n1', { images: [image('web', 250)] }), node('n2', { images: [image('web', 250), image('db', 1000)] }), node('n3')]
-  const scores = stage('ImageLocality', nodes).score({ ...pod('p', { containers: [{ name: 'c', image: 'web' }] }) })
+  const scores = harnessFor('ImageLocality', nodes).score({ ...pod('p', { containers: [{ name: 'c', image: 'web' }] }) })
   t.strictSame(scores, { n1: Math.floor((100 * (Math.floor((250 * mib * 2) / 3) - 23 * mib)) / (977 * mib)), n2: 14, n3: 0 })
   t.end()
 })
 
-t.test('gates hold back, and priority goes first', (t) => {
-  const gates = stage('SchedulingGates', []).plugin
+t.test('SchedulingGates and NodeName', (t) => {
+  const gates = harnessFor('SchedulingGates', []).plugin
   t.strictSame(gates.preEnqueue?.(infoOf(pod('p', { schedulingGates: [{ name: 'a' }, { name: 'b' }] }))).reasons, [
     'waiting for scheduling gates: [a b]',
   ])
   t.equal(gates.preEnqueue?.(infoOf(pod('p'))).code, 'Success')
-  const named = stage('NodeName', [node('n1'), node('n2')]).filter(pod('p', { nodeName: 'n2' }))
+  const named = harnessFor('NodeName', [node('n1'), node('n2')]).filter(pod('p', { nodeName: 'n2' }))
   t.strictSame(named, { n1: "node(s) didn't match the requested node name", n2: 'fits' })
   t.end()
 })
 
-t.test('room that is being made for a pod is not for those below it', (t) => {
+t.test("a nominated pod's resources are unavailable to pods of lower or equal priority", (t) => {
   const boss = podInfoOf(pod('boss', { uid: 'boss', cpu: '1', priority: 5 }))
-  const { handle } = stage('NodeResourcesFit', [node('n', { cpu: '1' })], [], { nominated: () => [boss] })
-  const verdict = (priority: number, uid = 'p') => {
+  const { handle } = harnessFor('NodeResourcesFit', [node('n', { cpu: '1' })], [], { nominated: () => [boss] })
+  const result = (priority: number, uid = 'p') => {
     const info = podInfoOf(pod('p', { uid, cpu: '1', priority }))
     const found = handle.snapshot().get('n')
     return found && handle.filterWithNominated(new CycleState(), info, found).code
   }
-  t.strictSame([verdict(4), verdict(5), verdict(6), verdict(5, 'boss')], ['Unschedulable', 'Unschedulable', 'Success', 'Success'])
+  t.strictSame([result(4), result(5), result(6), result(5, 'boss')], ['Unschedulable', 'Unschedulable', 'Success', 'Success'])
   t.end()
 })
 
-t.test('as many nodes are looked at as are worth it', (t) => {
+t.test('the number of feasible nodes to find depends on the cluster size', (t) => {
   const table: [number, number, number][] = [
     [10, 0, 10],
     [99, 5, 99],
@@ -296,8 +296,8 @@ t.test('as many nodes are looked at as are worth it', (t) => {
   t.end()
 })
 
-t.test('among equals chance decides', (t) => {
-  const { handle } = stage('NodeResourcesFit', [node('n1'), node('n2'), node('n3')])
+t.test('ties between nodes are broken randomly', (t) => {
+  const { handle } = harnessFor('NodeResourcesFit', [node('n1'), node('n2'), node('n3')])
   const framework = new Framework(
     'x',
     [{ factory: pluginCatalog.PrioritySort.factory }, { factory: pluginCatalog.NodeResourcesFit.factory }],

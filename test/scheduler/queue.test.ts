@@ -1,4 +1,4 @@
-/** The scheduling queue and the cache: properties, in virtual time. */
+/** Tests the scheduling queue, the cache and the nominator with a manual clock. */
 import t from 'tap'
 import type { Clock, Timer } from '../../src/base/clock.js'
 import { createRandom } from '../../src/base/random.js'
@@ -13,13 +13,13 @@ import { prioritySort } from '../../src/scheduler/plugins/priority-sort.js'
 import { createSchedulingQueue, type QueuedPod, type SchedulingQueue } from '../../src/scheduler/queue.js'
 import { node, pod } from './world.js'
 
-interface Lab {
+interface Fixture {
   readonly queue: SchedulingQueue
   pass(ms: number): void
-  /** Takes a pod and refuses it by these plugins. */
-  refuse(name: string, rejectors?: string[], pending?: string[]): QueuedPod
+  /** Pops the pod and requeues it as rejected by these plugins. */
+  reject(name: string, rejectors?: string[], pending?: string[]): QueuedPod
   fail(name: string): QueuedPod
-  /** The names of all pods that may be tried now, taken in order. */
+  /** Pops every pod that is ready, and returns their names in order. */
   drain(): string[]
   held: Set<string>
 }
@@ -27,8 +27,8 @@ interface Lab {
 const added: ClusterEvent = { type: 'Node', action: 'Add', node: node('n') }
 const info = (name: string, priority = 0): PodInfo => podInfoOf(pod(name, { uid: `uid-${name}`, priority }))
 
-function lab(): Lab {
-  const { clock, pass } = handClock()
+function createFixture(): Fixture {
+  const { clock, pass } = manualClock()
   const held = new Set<string>()
   const plugin = (name: string, more: Partial<Plugin> = {}) => ({ factory: (): Plugin => ({ name, ...more }) })
   const framework = new Framework(
@@ -55,14 +55,14 @@ function lab(): Lab {
     queue,
     pass,
     held,
-    refuse(name, rejectors = ['OnNode'], pending = []) {
+    reject(name, rejectors = ['OnNode'], pending = []) {
       const entry = take(name)
-      queue.refused(entry, { rejectors: new Set(rejectors), pending: new Set(pending), failure: false })
+      queue.requeue(entry, { rejectors: new Set(rejectors), pending: new Set(pending), failure: false })
       return entry
     },
     fail(name) {
       const entry = take(name)
-      queue.refused(entry, { rejectors: new Set(), pending: new Set(), failure: true })
+      queue.requeue(entry, { rejectors: new Set(), pending: new Set(), failure: true })
       return entry
     },
     drain() {
@@ -76,7 +76,7 @@ function lab(): Lab {
   }
 }
 
-function handClock(): { clock: Clock; pass(ms: number): void } {
+function manualClock(): { clock: Clock; pass(ms: number): void } {
   let now = 0
   const timers = new Set<{ at: number; run: () => void }>()
   const after = (delayMs: number, run: () => void): Timer => {
@@ -114,8 +114,8 @@ function handClock(): { clock: Clock; pass(ms: number): void } {
   }
 }
 
-t.test('pods come by priority, then in the order in which they were queued', (t) => {
-  const { queue, drain } = lab()
+t.test('pods are popped by priority, then in the order in which they were queued', (t) => {
+  const { queue, drain } = createFixture()
   for (const [name, priority] of [
     ['a', 0],
     ['b', 5],
@@ -128,15 +128,15 @@ t.test('pods come by priority, then in the order in which they were queued', (t)
   t.end()
 })
 
-t.test('a pod that was refused waits for an event that one of its refusers takes', (t) => {
-  const { queue, refuse, drain, pass } = lab()
+t.test('a rejected pod waits for an event that a rejecting plugin accepts', (t) => {
+  const { queue, reject, drain, pass } = createFixture()
   for (const name of ['a', 'b', 'c']) queue.add(info(name))
-  refuse('a', ['OnNode'])
-  refuse('b', ['Never'])
-  refuse('c', ['Deaf'])
+  reject('a', ['OnNode'])
+  reject('b', ['Never'])
+  reject('c', ['Deaf'])
   t.strictSame(drain(), [])
   queue.move({ type: 'Node', action: 'UpdateTaint' })
-  t.strictSame(drain(), [], 'nobody registered for that')
+  t.strictSame(drain(), [], 'no plugin registered for the event')
   pass(5000)
   queue.move(added)
   t.strictSame(drain(), ['a'])
@@ -144,24 +144,24 @@ t.test('a pod that was refused waits for an event that one of its refusers takes
   t.end()
 })
 
-t.test('pauses double from one second to ten', (t) => {
-  const { queue, refuse } = lab()
+t.test('the backoff doubles from one second to ten', (t) => {
+  const { queue, reject } = createFixture()
   queue.add(info('a'))
-  const pauses = Array.from({ length: 6 }, () => {
-    const entry = refuse('a')
-    const pause = entry.backoffUntil
+  const backoffs = Array.from({ length: 6 }, () => {
+    const entry = reject('a')
+    const backoff = entry.backoffUntil
     queue.move(added)
-    t.equal(entry.place, 'backoff', 'not before its pause is over')
-    return pause
+    t.equal(entry.state, 'backoff', 'the pod waits out its backoff')
+    return backoff
   })
-  t.strictSame(pauses, [1000, 2000, 4000, 8000, 10_000, 10_000])
+  t.strictSame(backoffs, [1000, 2000, 4000, 8000, 10_000, 10_000])
   t.end()
 })
 
-t.test('with nothing else to do a pod is taken before its pause is over, unless its last try broke', (t) => {
-  const { queue, refuse, fail, drain, pass } = lab()
+t.test('a pod in backoff is popped early when the queue is idle, unless its last attempt was an error', (t) => {
+  const { queue, reject, fail, drain, pass } = createFixture()
   queue.add(info('a'))
-  refuse('a')
+  reject('a')
   queue.move(added)
   t.strictSame(queue.sizes(), { active: 0, backoff: 1, unschedulable: 0, gated: 0, inFlight: 0 })
   queue.add(info('b'))
@@ -176,31 +176,31 @@ t.test('with nothing else to do a pod is taken before its pause is over, unless 
   t.end()
 })
 
-t.test('what happens while a pod is tried is not lost', (t) => {
-  const { queue, drain } = lab()
+t.test('an event that occurs while a pod is in flight is not lost', (t) => {
+  const { queue, drain } = createFixture()
   queue.add(info('a'))
   const entry = queue.pop()
   if (!entry) throw new Error('a')
   queue.move(added)
-  queue.refused(entry, { rejectors: new Set(['OnNode']), pending: new Set(), failure: false })
-  t.equal(entry.place, 'backoff')
+  queue.requeue(entry, { rejectors: new Set(['OnNode']), pending: new Set(), failure: false })
+  t.equal(entry.state, 'backoff')
   t.strictSame(drain(), ['a'])
   t.end()
 })
 
-t.test('a pod that waits for something outside of it is tried without a pause', (t) => {
-  const { queue, refuse } = lab()
+t.test('a Pending pod is retried without backoff', (t) => {
+  const { queue, reject } = createFixture()
   queue.add(info('a'))
-  const entry = refuse('a', ['OnNode'], ['OnNode'])
+  const entry = reject('a', ['OnNode'], ['OnNode'])
   queue.move(added)
-  t.equal(entry.place, 'active')
+  t.equal(entry.state, 'active')
   t.end()
 })
 
-t.test('after five minutes a pod is tried whatever happened', (t) => {
-  const { queue, refuse, drain, pass } = lab()
+t.test('an unschedulable pod is retried after five minutes without an event', (t) => {
+  const { queue, reject, drain, pass } = createFixture()
   queue.add(info('a'))
-  refuse('a', ['Deaf'])
+  reject('a', ['Deaf'])
   pass(299_000)
   t.strictSame(drain(), [])
   pass(61_000)
@@ -208,8 +208,8 @@ t.test('after five minutes a pod is tried whatever happened', (t) => {
   t.end()
 })
 
-t.test('a pod held back by PreEnqueue is in no queue until it is let go', (t) => {
-  const { queue, held, drain } = lab()
+t.test('a pod gated by PreEnqueue is not popped until the gate is lifted', (t) => {
+  const { queue, held, drain } = createFixture()
   held.add('a')
   queue.add(info('a'))
   t.strictSame(queue.sizes(), { active: 0, backoff: 0, unschedulable: 0, gated: 1, inFlight: 0 })
@@ -218,14 +218,14 @@ t.test('a pod held back by PreEnqueue is in no queue until it is let go', (t) =>
   t.strictSame(drain(), [])
   held.delete('a')
   queue.move(added)
-  t.strictSame(drain(), [], 'that event is not for the plugin that holds it')
+  t.strictSame(drain(), [], 'the gating plugin did not register for the event')
   queue.move(gone)
   t.strictSame(drain(), ['a'])
   t.end()
 })
 
-t.test('ready() resolves when there is a pod, and when a pause is over', async (t) => {
-  const { queue, fail, pass } = lab()
+t.test('ready() resolves when a pod is added and when a backoff ends', async (t) => {
+  const { queue, fail, pass } = createFixture()
   let woken = 0
   const wait = () => queue.ready().then(() => void woken++)
   void wait()
@@ -246,12 +246,12 @@ t.test('ready() resolves when there is a pod, and when a pause is over', async (
   t.equal(woken, 2)
 })
 
-t.test('whatever is done to it in whatever order, a pod is in one place and none is lost', (t) => {
+t.test('under random operations each pod is in one state and none is lost', (t) => {
   for (let seed = 0; seed < 40; seed++) {
     const random = createRandom(`queue ${seed}`)
-    const { queue, pass, held } = lab()
+    const { queue, pass, held } = createFixture()
     const living = new Map<string, PodInfo>()
-    const flying: QueuedPod[] = []
+    const inFlight: QueuedPod[] = []
     for (let step = 0; step < 200; step++) {
       const name = `p${random.below(8)}`
       const what = random.below(10)
@@ -265,11 +265,11 @@ t.test('whatever is done to it in whatever order, a pod is in one place and none
         living.delete(uid)
       } else if (what <= 3) {
         const entry = queue.pop()
-        if (entry) flying.push(entry)
+        if (entry) inFlight.push(entry)
       } else if (what <= 5) {
-        const [entry] = flying.splice(random.below(flying.length || 1), 1)
+        const [entry] = inFlight.splice(random.below(inFlight.length || 1), 1)
         if (entry)
-          queue.refused(entry, {
+          queue.requeue(entry, {
             rejectors: new Set(random.chance(0.3) ? [] : [random.pick(['OnNode', 'Never', 'Deaf'])]),
             pending: new Set(),
             failure: random.chance(0.2),
@@ -281,13 +281,13 @@ t.test('whatever is done to it in whatever order, a pod is in one place and none
       queue.check()
       for (const one of living.keys()) if (!queue.has(one)) t.fail(`${one} was lost (seed ${seed}, step ${step})`)
     }
-    for (const entry of flying) queue.refused(entry, { rejectors: new Set(), pending: new Set(), failure: true })
+    for (const entry of inFlight) queue.requeue(entry, { rejectors: new Set(), pending: new Set(), failure: true })
     held.clear()
     queue.move({ type: 'AssignedPod', action: 'Delete' })
     pass(400_000)
     const tried = new Set<string>()
     for (let entry = queue.pop(); entry; entry = queue.pop()) tried.add(entry.pod.uid)
-    t.strictSame([...tried].sort(), [...living.keys()].sort(), `all are tried in the end (seed ${seed})`)
+    t.strictSame([...tried].sort(), [...living.keys()].sort(), `every pod is eventually popped (seed ${seed})`)
   }
   t.end()
 })
@@ -309,18 +309,18 @@ t.test('the cache counts a pod where it was assumed, then where the watch shows 
   cache.addPod(one, 'n2')
   t.strictSame([on('n1'), on('n2')], [[], ['a']])
   cache.forget('u')
-  t.strictSame(on('n2'), ['a'], 'what the watch has shown is not forgotten')
+  t.strictSame(on('n2'), ['a'], 'forget() keeps a pod that the watch has confirmed')
   cache.deleteNode('n2')
   t.equal(cache.snapshot().get('n2'), undefined)
   cache.setNode(node('n2', { cpu: '8' }))
-  t.equal(cache.snapshot().get('n2')?.requested.get('cpu'), 1000, 'a node that comes back has its pods')
+  t.equal(cache.snapshot().get('n2')?.requested.get('cpu'), 1000, 'a recreated node still counts its pods')
   cache.deletePod('u')
   t.equal(cache.snapshot().get('n2')?.requested.get('cpu'), 0)
   cache.check()
   t.end()
 })
 
-t.test('nodes of different zones are neighbours in the list', (t) => {
+t.test('the snapshot interleaves nodes by zone', (t) => {
   const cache = createCache()
   for (const [name, zone] of [
     ['a1', 'a'],
@@ -338,16 +338,16 @@ t.test('nodes of different zones are neighbours in the list', (t) => {
   t.end()
 })
 
-t.test('a nomination holds until the status says otherwise', (t) => {
+t.test("a nomination lasts until the pod's status changes it", (t) => {
   const nominator = createNominator()
-  const silent = pod('a', { uid: 'u' })
-  const saying = (nominatedNodeName: string) => ({ ...silent, status: { nominatedNodeName } })
-  nominator.nominate(podInfoOf(silent), 'n1')
-  nominator.update(silent, podInfoOf(silent))
-  t.equal(nominator.nodeOf('u'), 'n1', 'a status that does not say it yet changes nothing')
-  nominator.update(silent, podInfoOf(saying('n2')))
+  const plain = pod('a', { uid: 'u' })
+  const nominatedTo = (nominatedNodeName: string) => ({ ...plain, status: { nominatedNodeName } })
+  nominator.nominate(podInfoOf(plain), 'n1')
+  nominator.update(plain, podInfoOf(plain))
+  t.equal(nominator.nodeOf('u'), 'n1', 'a status without the nomination yet does not clear it')
+  nominator.update(plain, podInfoOf(nominatedTo('n2')))
   t.equal(nominator.nodeOf('u'), 'n2')
-  nominator.update(saying('n2'), podInfoOf(silent))
+  nominator.update(nominatedTo('n2'), podInfoOf(plain))
   t.equal(nominator.nodeOf('u'), undefined)
   t.strictSame(nominator.on('n2'), [])
   t.end()

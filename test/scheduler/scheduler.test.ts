@@ -1,4 +1,4 @@
-/** The scheduler on an API in memory that delays and loses answers, in virtual time. */
+/** Tests the scheduler in virtual time, against an in-memory API that delays events and loses responses. */
 import t from 'tap'
 import type { Plugin } from '../../src/scheduler/framework/plugin.js'
 import { success } from '../../src/scheduler/framework/status.js'
@@ -22,7 +22,7 @@ t.test('a pod is bound to a node that has room, with an event and its condition'
   world.stop()
 })
 
-t.test('pods of other schedulers are left alone, and profiles have names', async (t) => {
+t.test('each profile schedules the pods with its scheduler name, and other pods are ignored', async (t) => {
   const world = createSchedulerWorld('profiles')
   world.addNode('n1')
   world.schedule({ config: { profiles: [{ schedulerName: 'one' }, { schedulerName: 'two', disabled: ['NodeResourcesFit'] }] } })
@@ -31,8 +31,8 @@ t.test('pods of other schedulers are left alone, and profiles have names', async
   world.addPod('c')
   await world.until('b bound', () => world.nodeOf('b') === 'n1')
   await world.run(5000)
-  t.equal(world.nodeOf('a'), undefined, 'it does not fit')
-  t.equal(world.nodeOf('c'), undefined, 'nobody schedules it')
+  t.equal(world.nodeOf('a'), undefined, 'the pod does not fit')
+  t.equal(world.nodeOf('c'), undefined, 'no profile has its scheduler name')
   t.strictSame(
     world.api
       .all('events')
@@ -58,7 +58,7 @@ t.test('pods are spread over nodes', async (t) => {
   world.stop()
 })
 
-t.test('no node is filled over its capacity, whatever is lost', async (t) => {
+t.test('no node is overcommitted when requests and responses are lost', async (t) => {
   for (const seed of [1, 2, 3]) {
     let world: SchedulerWorld | undefined
     const created: SchedulerWorld = createSchedulerWorld(`capacity ${seed}`, {
@@ -78,42 +78,49 @@ t.test('no node is filled over its capacity, whatever is lost', async (t) => {
       t.equal(
         created.api.all('pods').filter((pod: Loose) => pod.spec.nodeName === `n${i}`).length,
         8,
-        `n${i} is full and no fuller (seed ${seed})`,
+        `n${i} is exactly full (seed ${seed})`,
       )
-    t.strictSame(created.refusedBindings, [], 'none was bound twice')
+    t.strictSame(created.refusedBindings, [], 'no pod was bound twice')
     scheduler.check()
     created.stop()
   }
 })
 
-t.test('a pod that fits nowhere says why, and is tried when a node comes', async (t) => {
+t.test('an unschedulable pod reports the reason, and is retried when a node is added', async (t) => {
   const world = createSchedulerWorld('unschedulable')
   world.addNode('n1', { cpu: '1' })
   world.addNode('n2', { taints: [{ key: 'k', value: 'v', effect: 'NoSchedule' }] })
   world.addNode('n3', { taints: [{ key: 'k', value: 'v', effect: 'NoExecute' }] })
   world.schedule()
   world.addPod('a', { cpu: '2' })
-  await world.until('it says so', () => condition(world, 'a')?.reason === 'Unschedulable')
+  await world.until('the pod has its PodScheduled condition', () => condition(world, 'a')?.reason === 'Unschedulable')
   const message =
     '0/3 nodes are available: 1 Insufficient cpu, 2 node(s) had untolerated taint(s). no new claims to deallocate, preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.'
   t.equal(condition(world, 'a').message, message)
   t.equal(condition(world, 'a').status, 'False')
   await world.run(20_000)
-  t.strictSame(world.events('FailedScheduling'), [message], 'and is not tried again for nothing')
+  t.strictSame(world.events('FailedScheduling'), [message], 'the pod is not retried without an event')
   t.equal(world.api.all('events').find((event: Loose) => event.reason === 'FailedScheduling').count, 1)
   world.addNode('n4', { cpu: '1' })
   await world.run(20_000)
-  t.equal(world.api.all('events').find((event: Loose) => event.reason === 'FailedScheduling').count, 1, 'a node too small wakes nobody')
+  t.equal(
+    world.api.all('events').find((event: Loose) => event.reason === 'FailedScheduling').count,
+    1,
+    'a node that is too small does not requeue the pod',
+  )
   world.addNode('n5', { cpu: '3' })
   await world.until('a bound', () => world.nodeOf('a') === 'n5', 2000)
   world.stop()
 })
 
-t.test('without nodes pods wait for one', async (t) => {
+t.test('without nodes, a pod waits for one', async (t) => {
   const world = createSchedulerWorld('empty')
   world.schedule()
   world.addPod('a')
-  await world.until('it says so', () => condition(world, 'a')?.message === 'no nodes available to schedule pods')
+  await world.until(
+    'the pod has its PodScheduled condition',
+    () => condition(world, 'a')?.message === 'no nodes available to schedule pods',
+  )
   await world.run(60_000)
   t.equal(world.events('FailedScheduling').length, 1)
   world.addNode('n1')
@@ -121,7 +128,7 @@ t.test('without nodes pods wait for one', async (t) => {
   world.stop()
 })
 
-t.test('the departure of a pod wakes who waits for its room', async (t) => {
+t.test('a pod that finishes requeues the pods that need its resources', async (t) => {
   const world = createSchedulerWorld('departure')
   world.addNode('n1', { cpu: '1' })
   world.schedule()
@@ -135,12 +142,12 @@ t.test('the departure of a pod wakes who waits for its room', async (t) => {
   world.stop()
 })
 
-t.test('gated pods wait for their gates to go, and are not tried', async (t) => {
+t.test('a gated pod is not tried until its gates are removed', async (t) => {
   const world = createSchedulerWorld('gates')
   world.addNode('n1')
   world.schedule()
   world.addPod('a', { schedulingGates: [{ name: 'g1' }, { name: 'g2' }] })
-  await world.until('it says so', () => condition(world, 'a')?.reason === 'SchedulingGated')
+  await world.until('the pod has its PodScheduled condition', () => condition(world, 'a')?.reason === 'SchedulingGated')
   t.equal(condition(world, 'a').message, 'Scheduling is blocked due to non-empty scheduling gates')
   const lift = (...gates: string[]) =>
     world.api.put('pods', { ...world.pod('a'), spec: { ...world.pod('a').spec, schedulingGates: gates.map((name) => ({ name })) } })
@@ -153,7 +160,7 @@ t.test('gated pods wait for their gates to go, and are not tried', async (t) => 
   world.stop()
 })
 
-t.test('a pod of higher priority takes the place of the least, after it has gone', async (t) => {
+t.test('a pod preempts the pod of lowest priority, and is bound after that is gone', async (t) => {
   const world = createSchedulerWorld('preemption')
   kubelets(world, 3000)
   world.addNode('n1', { cpu: '2' })
@@ -170,7 +177,7 @@ t.test('a pod of higher priority takes the place of the least, after it has gone
   await world.run(100)
   world.addPod('boss', { cpu: '1', priority: 7 })
   await world.until('nominated', () => world.pod('boss').status.nominatedNodeName === 'n2')
-  await world.until('low goes', () => world.pod('low')?.metadata.deletionTimestamp)
+  await world.until('low is terminating', () => world.pod('low')?.metadata.deletionTimestamp)
   t.match(world.pod('low').status.conditions, [
     {
       type: 'DisruptionTarget',
@@ -179,7 +186,7 @@ t.test('a pod of higher priority takes the place of the least, after it has gone
       message: 'default-scheduler: preempting to accommodate a higher priority pod',
     },
   ])
-  // One that would fit into the room that is being made must not take it.
+  // A pod of lower priority must not take the resources that are being freed.
   world.addPod('thief', { cpu: '1', priority: 2 })
   await world.until('boss bound', () => world.nodeOf('boss') === 'n2')
   t.notOk(world.pod('low'))
@@ -196,14 +203,14 @@ t.test('a pod of higher priority takes the place of the least, after it has gone
   world.stop()
 })
 
-t.test('preemptionPolicy Never preempts nobody', async (t) => {
+t.test('a pod with preemptionPolicy Never does not preempt', async (t) => {
   const world = createSchedulerWorld('never')
   world.addNode('n1', { cpu: '1' })
   world.schedule()
   world.addPod('low', { cpu: '1', nodeName: 'n1' })
   await world.run(100)
   world.addPod('polite', { cpu: '1', priority: 10, preemptionPolicy: 'Never' })
-  await world.until('it says so', () => condition(world, 'polite')?.reason === 'Unschedulable')
+  await world.until('the pod has its PodScheduled condition', () => condition(world, 'polite')?.reason === 'Unschedulable')
   t.equal(
     condition(world, 'polite').message,
     '0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: not eligible due to preemptionPolicy=Never.',
@@ -212,7 +219,7 @@ t.test('preemptionPolicy Never preempts nobody', async (t) => {
   world.stop()
 })
 
-t.test('while its victims are being taken off, a pod is not tried', async (t) => {
+t.test('a pod is not retried while its victims are being evicted', async (t) => {
   const world = createSchedulerWorld('victims', { delayMs: 50 })
   kubelets(world, 1)
   world.addNode('n1', { cpu: '4' })
@@ -222,16 +229,16 @@ t.test('while its victims are being taken off, a pod is not tried', async (t) =>
   world.addPod('boss', { cpu: '4', priority: 10 })
   await world.until('boss bound', () => world.nodeOf('boss') === 'n1', 10_000)
   await world.run(1000)
-  const refusals = world.api.all('events').filter((event: Loose) => event.reason === 'FailedScheduling')
+  const failures = world.api.all('events').filter((event: Loose) => event.reason === 'FailedScheduling')
   t.strictSame(
-    refusals.map(({ count, message }: Loose) => [count, message]),
+    failures.map(({ count, message }: Loose) => [count, message]),
     [[1, '0/1 nodes are available: 1 Insufficient cpu.']],
   )
   t.equal(world.events('Preempted').length, 4)
   world.stop()
 })
 
-t.test('victims that go by themselves do not leave the pod waiting', async (t) => {
+t.test('a preemptor is requeued when its victims disappear on their own', async (t) => {
   const world = createSchedulerWorld('vanish', { delayMs: 20 })
   world.addNode('n1', { cpu: '2' })
   world.schedule()
@@ -243,7 +250,7 @@ t.test('victims that go by themselves do not leave the pod waiting', async (t) =
   })
   world.addPod('boss', { cpu: '2', priority: 10 })
   await world.until('boss bound', () => world.nodeOf('boss') === 'n1', 10_000)
-  t.pass('it was woken')
+  t.pass('the pod was requeued')
   world.stop()
 })
 
@@ -268,7 +275,7 @@ t.test('a pod that changes while it is being bound is bound once', async (t) => 
   world.stop()
 })
 
-t.test('disruption budgets are kept when another node will do', async (t) => {
+t.test('preemption prefers a node on which it violates no disruption budget', async (t) => {
   const world = createSchedulerWorld('budgets')
   kubelets(world)
   for (const name of ['n1', 'n2', 'n3']) {
@@ -291,7 +298,7 @@ t.test('disruption budgets are kept when another node will do', async (t) => {
   world.stop()
 })
 
-t.test('a scheduler that dies between assuming and binding loses nothing', async (t) => {
+t.test('a scheduler crash between assuming and binding loses no pod', async (t) => {
   for (const seed of [1, 2, 3, 4]) {
     const world = createSchedulerWorld(`crash ${seed}`, { delayMs: 20 })
     for (let i = 0; i < 3; i++) world.addNode(`n${i}`, { cpu: '4' })
@@ -311,7 +318,7 @@ t.test('a scheduler that dies between assuming and binding loses nothing', async
   }
 })
 
-t.test('a binding whose answer is lost is looked up, not repeated', async (t) => {
+t.test('after a lost binding response, the pod is read instead of bound again', async (t) => {
   let lost = 0
   const world = createSchedulerWorld('lost', { fate: ({ path }) => (path.includes('/binding') && ++lost === 1 ? 'lose-answer' : 'answer') })
   world.addNode('n1')
@@ -325,23 +332,23 @@ t.test('a binding whose answer is lost is looked up, not repeated', async (t) =>
   world.stop()
 })
 
-t.test('what broke is tried again after a pause, and what it took is given back', async (t) => {
-  let refusals = 0
+t.test('a failed binding releases the node and is retried with backoff', async (t) => {
+  let failures = 0
   const world = createSchedulerWorld('refused', {
-    fate: ({ path }) => (path.includes('/binding') && ++refusals <= 2 ? 'lose-request' : 'answer'),
+    fate: ({ path }) => (path.includes('/binding') && ++failures <= 2 ? 'lose-request' : 'answer'),
   })
   world.addNode('n1', { cpu: '1' })
   const scheduler = world.schedule()
   world.addPod('a', { cpu: '1' })
   await world.until('a bound', () => world.nodeOf('a') === 'n1')
-  t.equal(refusals, 3)
-  t.ok(world.clock.monotonic() >= 3000, 'one second, then two')
+  t.equal(failures, 3)
+  t.ok(world.clock.monotonic() >= 3000, 'backoffs of one and two seconds')
   t.equal(world.pod('a').status.conditions.length, 1)
   scheduler.check()
   world.stop()
 })
 
-t.test('a pod deleted while it is being bound leaves nothing behind', async (t) => {
+t.test('a pod deleted during its binding leaves no state behind', async (t) => {
   const world = createSchedulerWorld('deleted', { delayMs: 30 })
   world.addNode('n1', { cpu: '1' })
   const scheduler = world.schedule()
@@ -360,7 +367,7 @@ t.test('a pod deleted while it is being bound leaves nothing behind', async (t) 
   world.stop()
 })
 
-t.test('Permit holds a pod back until it is allowed, or gives its room back', async (t) => {
+t.test('Permit holds a pod until it is allowed, and a rejection releases its node', async (t) => {
   const world = createSchedulerWorld('permit')
   world.addNode('n1', { cpu: '1' })
   const holds = new Map<string, (allow: boolean) => void>()
@@ -390,10 +397,10 @@ t.test('Permit holds a pod back until it is allowed, or gives its room back', as
   world.addPod('b', { cpu: '1' })
   await world.run(3000)
   t.equal(world.nodeOf('a'), undefined)
-  t.notOk(holds.has('b'), 'a counts as being there')
+  t.notOk(holds.has('b'), 'the waiting pod occupies the node')
   holds.get('a')?.(false)
   await world.until('b held', () => holds.has('b'))
-  await world.until('a says so', () => condition(world, 'a') !== undefined)
+  await world.until('a reports its rejection', () => condition(world, 'a') !== undefined)
   t.equal(condition(world, 'a').message, '0/1 nodes are available: 1 pod "a" rejected while waiting on permit: no.')
   holds.get('b')?.(true)
   await world.until('b bound', () => world.nodeOf('b') === 'n1')
@@ -401,7 +408,7 @@ t.test('Permit holds a pod back until it is allowed, or gives its room back', as
   world.stop()
 })
 
-t.test('a run is decided by its seed', async (t) => {
+t.test('the seed determines the whole run', async (t) => {
   const run = async () => {
     const world = createSchedulerWorld('same')
     for (let i = 0; i < 6; i++) world.addNode(`n${i}`)

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { CycleState } from '../../src/scheduler/framework/cycle-state.js'
 import { writeWithStatus } from '../support/controller-world.js'
-import { at, infoOf, stage, zoneKey } from './plugin-stage.js'
+import { at, harnessFor, infoOf, zoneKey } from './plugin-harness.js'
 import { createSchedulerWorld, kubelets, node, pod } from './world.js'
 
 const using = (claimName, more = {}) => ({ volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }], ...more })
@@ -47,7 +47,7 @@ t.test('a ReadWriteOncePod claim has one user', async (t) => {
 
 t.test('only readers share a disk', async (t) => {
   const disk = (readOnly) => ({ volumes: [{ name: 'v', iscsi: { iqn: 'x', readOnly } }] })
-  const { filter } = stage('VolumeRestrictions', [node('a'), node('b')], [at('reader', 'a', disk(true))])
+  const { filter } = harnessFor('VolumeRestrictions', [node('a'), node('b')], [at('reader', 'a', disk(true))])
   t.strictSame(filter(pod('p', disk(true))), { a: 'fits', b: 'fits' })
   t.strictSame(filter(pod('p', disk(false))), { a: 'node(s) had no available disk', b: 'fits' })
 })
@@ -176,7 +176,7 @@ t.test('an empty term or a missing label does not match allowedTopologies', asyn
 })
 
 t.test('binding stops waiting when the pod is deleted', async (t) => {
-  const { plugin } = stage('VolumeBinding', [node('a')], [], {
+  const { plugin } = harnessFor('VolumeBinding', [node('a')], [], {
     pod: () => undefined,
     client: { patch: async () => {}, update: async () => {} },
     persistentVolumeClaim: () => ({ metadata: { name: 'data' } }),

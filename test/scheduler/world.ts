@@ -1,13 +1,14 @@
 /**
- * A scheduler on an API in memory, in virtual time: the controllers' world, with bindings and the pod watch's field
- * selector added, and makers of nodes and pods.
+ * A test harness that runs the scheduler against the in-memory API in virtual time. It extends the controllers' harness with the binding
+ * subresource, and with builders for nodes and pods.
  */
 import { conflict, notFound } from '../../src/api/meta/status.js'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import { formatTime } from '../../src/client/time.js'
 import type { ApiRequest, Transport } from '../../src/client/transport.js'
+import type { SchedulerConfig } from '../../src/scheduler/config.js'
 import type { PluginChoice } from '../../src/scheduler/framework/runtime.js'
-import { type RunningScheduler, runScheduler, type SchedulerConfig } from '../../src/scheduler/scheduler.js'
+import { type RunningScheduler, runScheduler } from '../../src/scheduler/scheduler.js'
 import { createWorld, type TestActor, type World, writeWithStatus } from '../support/controller-world.js'
 import type { Loose, MemoryApiOptions } from '../support/memory-api.js'
 
@@ -16,11 +17,11 @@ export interface SchedulerWorld extends World {
   addNode(name: string, more?: Loose): void
   addPod(name: string, more?: Loose): void
   pod(name: string): Loose
-  /** The node of a pod, or undefined. */
+  /** Returns the pod's node, if it has one. */
   nodeOf(name: string): string | undefined
-  /** Messages of events of this reason. */
+  /** Returns the messages of the events with this reason. */
   events(reason: string): string[]
-  /** Pods bound more than once, which the API server would never allow. */
+  /** Pods for which a second binding was attempted and rejected. */
   readonly refusedBindings: string[]
 }
 
@@ -58,7 +59,7 @@ export function createSchedulerWorld(
   }
   const special = api.extra.get.bind(api.extra)
   api.extra.get = (key) => (/^POST .*\/binding$/.test(key.split('?')[0] ?? '') ? bindPod : special(key))
-  /** The API in memory knows no field selectors; ended pods are left in and the scheduler must cope. */
+  /** The in-memory API has no field selectors, so the scheduler also sees terminal pods and must handle them. */
   const withoutFields = ({ path, ...rest }: ApiRequest): ApiRequest => ({ ...rest, path: path.replace(/fieldSelector=[^&]*&?/, '') })
   const transport: Transport = {
     request: (request, more) => api.transport.request(withoutFields(request), more),
@@ -90,7 +91,7 @@ export function createSchedulerWorld(
   }
 }
 
-/** Lets terminating pods go after `ms`, as kubelets do. */
+/** Removes terminating pods after `ms`, as a kubelet would. */
 export function kubelets({ api, clock }: SchedulerWorld, ms = 500): void {
   const uidOf = (name: string): string | undefined => api.get('pods', `default/${name}`)?.metadata.uid
   api.onChange(({ collection, type, object }) => {
@@ -100,7 +101,7 @@ export function kubelets({ api, clock }: SchedulerWorld, ms = 500): void {
   })
 }
 
-/** A node with 4 cpu, 8Gi and 110 pods. */
+/** Builds a node, by default with 4 CPUs, 8Gi and room for 110 pods. */
 export function node(
   name: string,
   { cpu = '4', memory = '8Gi', pods = '110', extended = {}, labels = {}, taints, unschedulable, zone, images }: Loose = {},
@@ -114,7 +115,7 @@ export function node(
   }
 }
 
-/** A pod with one container that requests `cpu` and `memory`, if given. */
+/** Builds a pod with one container that requests `cpu` and `memory`, if given. */
 export function pod(
   name: string,
   { cpu, memory, requests = {}, labels = {}, priority, metadata = {}, status, uid, ...spec }: Loose = {},

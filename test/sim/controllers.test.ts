@@ -1,25 +1,25 @@
 /** The `controllers` scenario covers the whole catalogue. A new controller fails here until the scenario gives it work. */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
-import { parsePlan } from '../../src/chaos/parse-plan.js'
+import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 import { controllerNames } from '../../src/controllers/catalog.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { listen } from '../../src/sim/listen.js'
-import { playScenario } from '../../src/sim/play.js'
+import { createObserver } from '../../src/sim/observer.js'
+import { runScenario } from '../../src/sim/run-scenario.js'
 import { controllers } from '../../src/sim/scenarios/controllers.js'
 
 setMaxListeners(0)
 
 t.test('every controller writes, and the run replays', { timeout: 300_000 }, async (t) => {
   const writers = new Set()
-  const observer = listen({
+  const observer = createObserver({
     message({ actor, direction, envelope }) {
       if (direction !== 'sent' || envelope.type !== 'call') return
       const { method = 'GET', path = '' } = envelope.params ?? {}
       if (method !== 'GET' && !/\/events\b|reviews\b/.test(path)) writers.add(actor.name)
     },
   })
-  const run = async () => (await playScenario({ scenario: controllers, seed: '1', observer }, { turn: nextTurn })).result
+  const run = async () => (await runScenario({ scenario: controllers, seed: '1', observer }, { turn: nextTurn })).result
   const { message, hash } = await run()
   t.equal(message, '')
   t.strictSame(
@@ -33,7 +33,7 @@ t.test('controllers retry a conflict that no watch event follows', { timeout: 30
   const fault = { type: 'api-error', code: 409, probability: 0.5, requests: { actor: ['controller', 'scheduler'], verb: ['write'] } }
   const plan = parsePlan({ name: 'conflicts', duration: '10s', steps: [{ name: 'conflict', at: '0s', for: '10s', fault }] })
   for (const seed of ['1', '2', '3']) {
-    const { result } = await playScenario({ scenario: controllers, seed, options: { plan } }, { turn: nextTurn })
+    const { result } = await runScenario({ scenario: controllers, seed, options: { plan } }, { turn: nextTurn })
     t.equal(result.message, '', `seed ${seed}`)
   }
 })
@@ -41,6 +41,6 @@ t.test('controllers retry a conflict that no watch event follows', { timeout: 30
 t.test('a token cleaner whose clock is set back is no failure', { timeout: 300_000 }, async (t) => {
   const fault = { type: 'clock-skew', actors: ['legacy-serviceaccount-token-cleaner-controller'], offsetMs: -3_600_000 }
   const plan = parsePlan({ name: 'skew', duration: '12s', steps: [{ name: 'skew', at: '0s', for: '12s', fault }] })
-  const { result } = await playScenario({ scenario: controllers, seed: '1', options: { plan } }, { turn: nextTurn })
+  const { result } = await runScenario({ scenario: controllers, seed: '1', options: { plan } }, { turn: nextTurn })
   t.equal(result.message, '')
 })

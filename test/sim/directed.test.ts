@@ -1,16 +1,16 @@
 /**
- * Directed exploration finds what each of its patterns is for, in controllers with one bug each, and nothing in those without; what it
- * finds is played again by its number.
+ * Directed exploration finds the bug that each pattern targets, reports nothing for correct controllers, and replays a failure by its point
+ * number.
  */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
-import { checkPlan } from '../../src/chaos/check-plan.js'
-import type { StageActor } from '../../src/chaos/vocabulary.js'
-import { type Client, configMaps, directed, type OwnController, type OwnScenario, simulate, sleep } from '../../src/jobs/simulator.js'
+import { checkPlan } from '../../src/chaos/plan/check-plan.js'
+import type { TargetActor } from '../../src/chaos/vocabulary.js'
+import { type Client, configMaps, directed, type OwnController, type OwnScenario, simulate, sleep } from '../../src/entry/sim.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { playPoint, pointsIn } from '../../src/sim/directed/explore.js'
+import { injectionPoints, runPoint } from '../../src/sim/directed/explore.js'
 import { byVariety } from '../../src/sim/directed/variety.js'
-import { scenarioOf } from '../../src/sim/scenarios/catalogue.js'
+import { scenarioOf } from '../../src/sim/scenarios/catalog.js'
 import type { Scenario } from '../../src/sim/scenarios/scenario.js'
 
 const namespace = 'default'
@@ -22,18 +22,18 @@ const configMap = (name: string, data: Record<string, string>, more: Record<stri
   data,
 })
 const copyOf = (client: Client) => client.get(configMaps, 'shop-copy', { namespace }).catch(() => undefined)
-const gone = (error: unknown) => {
+const ignoreNotFound = (error: unknown) => {
   if (!/not found/.test(String(error))) throw error
 }
-const there = (error: unknown) => {
+const ignoreAlreadyExists = (error: unknown) => {
   if (!/already exists/.test(String(error))) throw error
 }
 
-/** A shop is opened; users wait until there is what belongs to it. */
+/** A scenario that creates the `shop` ConfigMap and waits for the controller's work. */
 const opening = (shopkeeper: OwnController, isDone: (client: Client) => Promise<boolean>): OwnScenario => ({
   controllers: { shopkeeper },
   replicas: 1,
-  async play({ client, until }) {
+  async run({ client, until }) {
     await until('the shop is open', async () => {
       const found = await client.get(configMaps, 'shop', { namespace }).catch(() => undefined)
       return (found ?? (await client.create(configMaps, configMap('shop', { sells: 'tea' }, labels)))) !== undefined
@@ -42,23 +42,23 @@ const opening = (shopkeeper: OwnController, isDone: (client: Client) => Promise<
   },
 })
 
-/** Two writes, and the second only by who has just done the first. */
+/** A controller that makes two writes. Unless it is careful, it skips the second if the first already exists. */
 const inTwoSteps = (careful: boolean): OwnScenario =>
   opening(
     {
       watches: configMaps,
       async reconcile(client, { name }, cache) {
         if (name !== 'shop' || !cache.get(configMaps, name, namespace)) return
-        const begun = await client.get(configMaps, 'lease', { namespace }).catch(gone)
+        const begun = await client.get(configMaps, 'lease', { namespace }).catch(ignoreNotFound)
         if (begun && !careful) return
         if (!begun) await client.create(configMaps, configMap('lease', {}))
-        await client.create(configMaps, configMap('sign', {})).catch(there)
+        await client.create(configMaps, configMap('sign', {})).catch(ignoreAlreadyExists)
       },
     },
     async (client) => (await client.list(configMaps, { namespace })).items.some(({ metadata }) => metadata.name === 'lease'),
   )
 
-t.test('a crash between two writes is found, by crash points, and replayed by its number', { timeout: 300_000 }, async (t) => {
+t.test('crash points find a non-resumable pair of writes, and the point number replays the failure', { timeout: 300_000 }, async (t) => {
   const buggy = inTwoSteps(false)
   const { failed, runs } = await directed(buggy)
   t.ok(runs >= 10, `${runs} points`)
@@ -74,7 +74,7 @@ t.test('a crash between two writes is found, by crash points, and replayed by it
   t.equal(again.message, first.message)
 })
 
-t.test('without the bug no point fails, and every fault comes about', { timeout: 300_000 }, async (t) => {
+t.test('without the bug no point fails, and every fault takes effect', { timeout: 300_000 }, async (t) => {
   const inconclusive: string[] = []
   const { failed } = await directed(inTwoSteps(true), {
     onRun: (run) => {
@@ -88,7 +88,7 @@ t.test('without the bug no point fails, and every fault comes about', { timeout:
   t.same(inconclusive, [])
 })
 
-/** Edge-triggered: what is sold is written when a shop is first seen, so a shop that was replaced unseen sells the old. */
+/** An edge-triggered controller copies a shop only when it first sees it, so it misses a delete followed by a re-create. */
 const replaced = (levelTriggered: boolean): OwnScenario => {
   const shops = new Set<string>()
   return {
@@ -101,7 +101,7 @@ const replaced = (levelTriggered: boolean): OwnScenario => {
           const shop = cache.get(configMaps, name, namespace)
           if (!shop) {
             shops.delete(name)
-            await client.delete(configMaps, 'shop-copy', { namespace }).catch(gone)
+            await client.delete(configMaps, 'shop-copy', { namespace }).catch(ignoreNotFound)
           } else if (levelTriggered || !shops.has(name)) {
             const found = await copyOf(client)
             if (!found) await client.create(configMaps, configMap('shop-copy', shop.data ?? {}))
@@ -111,7 +111,7 @@ const replaced = (levelTriggered: boolean): OwnScenario => {
         },
       },
     },
-    async play({ client, context, until }) {
+    async run({ client, context, until }) {
       shops.clear()
       const open = (sells: string) => async () => {
         const found = await client.get(configMaps, 'shop', { namespace }).catch(() => undefined)
@@ -120,7 +120,7 @@ const replaced = (levelTriggered: boolean): OwnScenario => {
       await until('the shop is open', open('tea'))
       await until('there is a copy', async () => (await copyOf(client))?.data?.['sells'] === 'tea')
       await until('it is closed', async () => {
-        await client.delete(configMaps, 'shop', { namespace }).catch(gone)
+        await client.delete(configMaps, 'shop', { namespace }).catch(ignoreNotFound)
         return true
       })
       await sleep(context.clock, 200)
@@ -129,7 +129,7 @@ const replaced = (levelTriggered: boolean): OwnScenario => {
   }
 }
 
-t.test('a change that is never seen is found, by unobserved states', { timeout: 300_000 }, async (t) => {
+t.test('missed-event points find an edge-triggered controller', { timeout: 300_000 }, async (t) => {
   const unseen = /does not see that configmaps default\/shop was deleted/
   const { failed } = await directed(replaced(false), { untilFail: true })
   t.ok(
@@ -138,47 +138,47 @@ t.test('a change that is never seen is found, by unobserved states', { timeout: 
   )
 })
 
-t.test(
-  'a whole cluster at work has thousands of points, all of which can be played, the most telling first',
-  { timeout: 300_000 },
-  async (t) => {
-    setMaxListeners(0)
-    const storm = scenarioOf('storm')
-    let actors: readonly StageActor[] = []
-    const scenario: Scenario = {
-      ...storm,
-      play(hand, options) {
-        actors = hand.stage.actors()
-        return storm.play(hand, options)
-      },
-    }
-    const { points } = await pointsIn({ seed: '1', scenario }, { turn: nextTurn })
-    t.ok(points.length > 1_000, `${points.length} points`)
-    for (const { plan } of points) checkPlan(plan, 'sim', actors)
-    const order = byVariety(points)
-    t.same(
-      [...order].sort((a, b) => a.number - b.number),
-      points,
-    )
-    for (const field of ['pattern', 'kind'] as const) {
-      const all = new Set(points.map((point) => point[field]))
-      t.same(new Set(order.slice(0, all.size).map((point) => point[field])), all, `one of each ${field} first`)
-    }
-    // What users did is kept from a controller.
-    const unseen = points.find(({ about }) => /deployment-controller does not see that deployments.apps default\/web/.test(about))
-    const { result, chaos } = await playPoint({ seed: '1', scenario, number: unseen?.number ?? 0 }, { turn: nextTurn })
-    t.equal(result.message, '')
-    t.equal(chaos?.verdict.outcome, 'passed')
-  },
-)
+t.test('a whole cluster has thousands of valid points, ordered with one of each kind first', { timeout: 300_000 }, async (t) => {
+  setMaxListeners(0)
+  const storm = scenarioOf('storm')
+  let actors: readonly TargetActor[] = []
+  const scenario: Scenario = {
+    ...storm,
+    run(sim, options) {
+      actors = sim.faultTarget.actors()
+      return storm.run(sim, options)
+    },
+  }
+  const { points } = await injectionPoints({ seed: '1', scenario }, { turn: nextTurn })
+  t.ok(points.length > 1_000, `${points.length} points`)
+  for (const { plan } of points) checkPlan(plan, 'sim', actors)
+  const order = byVariety(points)
+  t.same(
+    [...order].sort((a, b) => a.number - b.number),
+    points,
+  )
+  for (const field of ['pattern', 'kind'] as const) {
+    const all = new Set(points.map((point) => point[field]))
+    t.same(new Set(order.slice(0, all.size).map((point) => point[field])), all, `one of each ${field} first`)
+  }
+  // Hide one of the scenario's own writes from a controller.
+  const unseen = points.find(({ about }) => /deployment-controller does not see that deployments.apps default\/web/.test(about))
+  const { result, chaos } = await runPoint({ seed: '1', scenario, number: unseen?.number ?? 0 }, { turn: nextTurn })
+  t.equal(result.message, '')
+  t.equal(chaos?.verdict.outcome, 'passed')
+})
 
-t.test('what cannot be explored is refused before it starts', async (t) => {
+t.test('invalid scenarios, targets and points are rejected', async (t) => {
   await t.rejects(directed('crashes'), { code: 'InvalidOption' })
   await t.rejects(directed(inTwoSteps(true), { targets: ['nobody'] }), { code: 'InvalidOption', message: /"nobody".*shopkeeper/ })
   await t.rejects(simulate(inTwoSteps(true), { strategy: 'directed:999' }), { code: 'InvalidOption' })
   for (const [scenario, message] of [
-    [{}, /play/],
+    [{}, /`run\(sim\)`/],
     [{ play: 1 }, /play/],
+    [{ run: 1 }, /`run\(sim\)`/],
+    [{ run() {}, topology: 'none' }, /topology must be/],
+    [{ run() {}, play() {} }, /both `run` and its deprecated name `play`/],
+    [{ run() {}, topology: 'api', cast: 'api' }, /both `topology` and its deprecated name `cast`/],
     [{ play() {}, cost: 1 }, /"cost"/],
     [{ play() {}, cast: 'none' }, /cast/],
     [{ play() {}, controllers: { a: {} } }, /reconcile/],
@@ -188,11 +188,11 @@ t.test('what cannot be explored is refused before it starts', async (t) => {
   let calls = 0
   const undecided: OwnScenario = {
     replicas: 1,
-    async play({ client }) {
+    async run({ client }) {
       await client.create(configMaps, configMap(`a${++calls}`, {}))
     },
   }
   await t.rejects(directed(undecided), { code: 'NotDeterministic' })
-  const broken: OwnScenario = { replicas: 1, play: async () => {}, finally: () => ['it is never good'] }
+  const broken: OwnScenario = { replicas: 1, run: async () => {}, finally: () => ['it is never good'] }
   await t.rejects(directed(broken), { code: 'ReferenceFailed', message: /never good/ })
 })

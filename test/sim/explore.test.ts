@@ -1,6 +1,6 @@
-/** Swarms, all orders of small scenarios, and what a sweep went through. */
+/** Swarm testing, exhaustive exploration and coverage. */
 import t from 'tap'
-import { type Client, configMaps, exhaustive, type OwnScenario, simulate, sweep } from '../../src/jobs/simulator.js'
+import { type Client, configMaps, exhaustive, type OwnScenario, simulate, sweep } from '../../src/entry/sim.js'
 import { mergeCoverage, missing } from '../../src/sim/coverage.js'
 import { swarmOf } from '../../src/sim/swarm.js'
 
@@ -12,14 +12,14 @@ const actors = [
   { name: 'apiserver', role: 'apiserver', running: true },
 ]
 
-t.test('a swarm is decided by its seed, and seeds are made of different things', async (t) => {
+t.test('the seed determines a swarm configuration, and configurations vary', async (t) => {
   const plan = (seed: string) => swarmOf(seed).draw({ seed, stage: 'sim', actors, durationMs: 5_000 })
   const seeds = Array.from({ length: 60 }, (_, n) => String(n))
   t.same(seeds.map(plan), seeds.map(plan))
-  t.equal(swarmOf('a').told, swarmOf('a').told)
+  t.equal(swarmOf('a').description, swarmOf('a').description)
   const kinds = seeds.map((seed) => new Set(plan(seed).steps.map(({ fault }) => fault.type)).size)
-  t.ok(kinds.includes(0), 'some have no faults')
-  t.ok(Math.max(...kinds) >= 5, 'some have many kinds')
+  t.ok(kinds.includes(0), 'some seeds have no faults')
+  t.ok(Math.max(...kinds) >= 5, 'some seeds have many fault types')
   const strategies = new Set(seeds.map((seed) => swarmOf(seed).strategy.split(':')[0]))
   t.same([...strategies].sort(), ['delay', 'fair-pct', 'pct', 'random'])
   t.equal(new Set(seeds.map((seed) => swarmOf(seed).nodes)).size, 4)
@@ -29,7 +29,7 @@ t.test('a swarm is decided by its seed, and seeds are made of different things',
   t.equal((await simulate('store', once.replay)).hash, once.hash)
 })
 
-t.test('all orders of an election are tried, and Raft keeps its promises in all of them', { timeout: 300_000 }, async (t) => {
+t.test("Raft's invariants hold in every interleaving of an election", { timeout: 300_000 }, async (t) => {
   const orders: number[] = []
   const few = await exhaustive('election', { depth: 5 })
   t.same({ ...few, orders: 0 }, { orders: 0, complete: true, cutShort: true, failed: undefined })
@@ -39,12 +39,12 @@ t.test('all orders of an election are tried, and Raft keeps its promises in all 
   for (const depth of [1, 2, 3]) orders.push((await exhaustive('election', { depth })).orders)
   t.ok(
     orders.every((count, at) => count > (orders[at - 1] ?? 0) && count < few.orders),
-    `more decisions, more orders: ${orders}`,
+    `more decisions give more interleavings: ${orders}`,
   )
   await t.rejects(exhaustive('storm'), { code: 'InvalidOption' })
 })
 
-/** Two controllers add one to a number; with a condition on what was read, or without. */
+/** Two controllers increment a counter, with or without a resourceVersion precondition. */
 const adding = (onCondition: boolean): OwnScenario => {
   const adder = (name: string) => ({
     watches: configMaps,
@@ -61,7 +61,7 @@ const adding = (onCondition: boolean): OwnScenario => {
   return {
     replicas: 1,
     controllers: Object.fromEntries(names.map((name) => [name, adder(name)])),
-    async play({ client, until }) {
+    async run({ client, until }) {
       await client.create(configMaps, {
         apiVersion: 'v1',
         kind: 'ConfigMap',
@@ -80,8 +80,8 @@ const adding = (onCondition: boolean): OwnScenario => {
   }
 }
 
-t.test('an update that is lost in some order is found, with the order that loses it', { timeout: 300_000 }, async (t) => {
-  // A seed whose own order is a good one.
+t.test('exhaustive exploration finds an interleaving that loses an update', { timeout: 300_000 }, async (t) => {
+  // This seed passes in time order.
   const { failed, orders } = await exhaustive(adding(false), { seed: '143', depth: 8, ordersMax: 60 })
   t.match(failed?.result.message, /the number is 1/)
   t.ok(orders > 1, `${orders} orders`)
@@ -90,12 +90,12 @@ t.test('an update that is lost in some order is found, with the order that loses
   t.equal(sound.complete, true)
 })
 
-t.test('coverage tells what was delivered to whom in which state, and changes nothing', { timeout: 300_000 }, async (t) => {
+t.test('coverage counts deliveries by role and state, and does not change the run', { timeout: 300_000 }, async (t) => {
   const plain = await simulate('store', { seed: '5' })
   const { coverage, hash } = await simulate('store', { seed: '5', coverage: true })
-  t.equal(hash, plain.hash, 'reading along leaves no trace')
+  t.equal(hash, plain.hash, 'observing does not change the hash')
   t.equal(plain.coverage, undefined)
-  t.ok(coverage, 'it was asked for')
+  t.ok(coverage, 'coverage is returned on request')
   if (!coverage) return
   const { delivered, known, ended, faults } = coverage
   t.ok((delivered['store-replica\tfollower\traft append'] ?? 0) > 0)
@@ -111,7 +111,7 @@ t.test('coverage tells what was delivered to whom in which state, and changes no
   t.same(missing(both), never)
 })
 
-t.test('a sweep plays seeds from the first on', async (t) => {
+t.test('a sweep runs consecutive seeds', async (t) => {
   const seen: string[] = []
   const { runs, failed } = await sweep('election', { seed: '7', seeds: 3, onRun: ({ seed }) => seen.push(seed) })
   t.same([runs, failed, seen], [3, [], ['7', '8', '9']])

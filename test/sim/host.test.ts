@@ -1,4 +1,4 @@
-/** The simulated stage: the kernel's promises in virtual time, and runs that are decided by their seed. */
+/** The simulator's host keeps the kernel's guarantees in virtual time, and the seed determines each run. */
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { CodedError } from '../../src/base/errors.js'
@@ -6,18 +6,18 @@ import { createRandom } from '../../src/base/random.js'
 import type { Context } from '../../src/kernel/context.js'
 import { createSupervisor } from '../../src/kernel/supervision/supervisor.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { type Casting, createSimHost } from '../../src/sim/host.js'
+import { type ActorBinding, createSimHost } from '../../src/sim/host.js'
 import { createWire } from '../../src/sim/link.js'
 import { createTimeline } from '../../src/sim/timeline.js'
 import { type EchoProtocol, echoActor } from '../support/echo.js'
 import { createObserver } from '../support/observer.js'
 
-async function world(seed: number, scenario: (context: Context, kill: (name: string) => void) => Promise<unknown>) {
+async function simulate(seed: number, scenario: (context: Context, kill: (name: string) => void) => Promise<unknown>) {
   const timeline = createTimeline({ seed, turn: nextTurn })
   const host = createSimHost({
     timeline,
     wire: createWire(timeline),
-    cast: () => ({ behaviour: echoActor as unknown as Casting['behaviour'], ports: {} }),
+    bind: () => ({ behaviour: echoActor as unknown as ActorBinding['behaviour'], ports: {} }),
   })
   const supervisor = createSupervisor(
     {
@@ -41,12 +41,12 @@ async function world(seed: number, scenario: (context: Context, kill: (name: str
   let outcome: unknown
   let done = false
   const self = createObserver()
-  const play = async () => {
+  const start = async () => {
     await supervisor.start()
     await host.join('test', self.behaviour)
     outcome = await scenario(self.context(), (name) => supervisor.incarnation(name)?.kill('killed', 'test'))
   }
-  play().then(
+  start().then(
     () => (done = true),
     (error) => {
       outcome = error
@@ -58,7 +58,7 @@ async function world(seed: number, scenario: (context: Context, kill: (name: str
   return { finished, outcome, hash: timeline.hash(), ms: timeline.clock.monotonic(), events: timeline.events }
 }
 
-/** Waits until `a` has heard that its peer runs: news of it takes its own way. */
+/** Waits until `a` knows that its peer is running. The announcement arrives asynchronously. */
 async function reaches(context: Context, peer: string): Promise<void> {
   const a = context.actor<EchoProtocol>('a')
   while ((await a.call('relay', { to: peer, method: 'echo', params: 1 })).ok !== 1) await sleep(context.clock, 5)
@@ -78,36 +78,36 @@ const scenario = async (context: Context, kill: (name: string) => void) => {
   return results
 }
 
-t.test('actors keep their promises in virtual time', async (t) => {
-  const { finished, outcome, ms } = await world(1, scenario)
+t.test('calls, streams and failures work in virtual time', async (t) => {
+  const { finished, outcome, ms } = await simulate(1, scenario)
   t.ok(finished)
   const [relay, read, code, later] = outcome as [{ ok: unknown }, { items: number[] }, string, { ok: unknown }]
   t.equal(relay.ok, 'x')
   t.equal(read.items.length, 500)
   t.equal(code, 'ActorDown')
   t.type(later.ok, 'number')
-  t.ok(ms > 300_000, 'minutes went by')
+  t.ok(ms > 300_000, 'minutes of virtual time passed')
 })
 
-t.test('the same seed gives the same run, another seed another', async (t) => {
+t.test('the same seed gives the same run, and different seeds give different runs', async (t) => {
   const hashes = new Set<string>()
   for (let seed = 1; seed <= 10; seed++) {
-    const once = await world(seed, scenario)
-    const twice = await world(seed, scenario)
+    const once = await simulate(seed, scenario)
+    const twice = await simulate(seed, scenario)
     t.equal(once.hash, twice.hash, `seed ${seed}`)
     hashes.add(once.hash)
   }
   t.equal(hashes.size, 10)
 })
 
-t.test('a bug in a handler crashes its actor and tells the caller', async (t) => {
-  await world(3, async (context) => {
+t.test('a bug in a handler crashes its actor and fails the call', async (t) => {
+  await simulate(3, async (context) => {
     const error = await context
       .actor<EchoProtocol>('a')
       .call('fail', {})
       .catch((e) => e)
     t.type(error, CodedError)
-    t.match(['Internal', 'ActorDown'], [/./], error.code)
+    t.match(error.code, /^(Internal|ActorDown)$/)
     await new Promise<void>((resolve) => {
       const poll = () => (context.running().find(({ name }) => name === 'a')?.incarnation === 2 ? resolve() : context.clock.after(1, poll))
       poll()

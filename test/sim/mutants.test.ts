@@ -1,10 +1,10 @@
 /**
- * Every checker is proved by a bug on purpose that it catches in a simulated run: for each the cheapest one that is known
- * (mutants.json) is played, from the seed that is known to find it on, until the checker speaks; without the bug the same runs pass.
+ * Proves each checker with a planted bug. For each checker, the cheapest known mutant (mutants.json) is run, starting with the seed known
+ * to expose it, until the checker reports it. The same runs must pass without the bug.
  *
- *   MUTANTS=all node dist/test/sim/mutants.test.js           all that can be found by chance
- *   MUTANTS=votes-twice node dist/test/sim/mutants.test.js   this one
- *   WRITE_TABLE=1 node dist/test/sim/mutants.test.js         writes the table of docs/internals/mutants.md anew
+ *   MUTANTS=all node dist/test/sim/mutants.test.js           run every mutant that a seed can find
+ *   MUTANTS=votes-twice node dist/test/sim/mutants.test.js   run one mutant
+ *   UPDATE=1 node dist/test/sim/mutants.test.js              regenerate the table in docs/internals/mutants.md
  */
 
 import { setMaxListeners } from 'node:events'
@@ -12,33 +12,33 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import type { KubeObject } from '../../src/api/meta/object.js'
-import { kubernetesInvariants } from '../../src/chaos/invariants/kubernetes/catalogue.js'
+import { storeInvariants } from '../../src/chaos/invariants/check-store.js'
+import { kubernetesInvariants } from '../../src/chaos/invariants/kubernetes/catalog.js'
 import { objectWatchGuarantees } from '../../src/chaos/invariants/object-watch.js'
 import { raftInvariants } from '../../src/chaos/invariants/raft.js'
-import { storeInvariants } from '../../src/chaos/invariants/store-judge.js'
 import { watchGuarantees } from '../../src/chaos/invariants/watch-guarantees.js'
-import { parsePlan } from '../../src/chaos/parse-plan.js'
+import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { calmPlan } from '../../src/sim/directed/prepare.js'
-import { mutants } from '../../src/sim/mutants.js'
-import { playScenario } from '../../src/sim/play.js'
-import { playRun, type RunSpec } from '../../src/sim/run.js'
-import { scenarioOf } from '../../src/sim/scenarios/catalogue.js'
+import { referencePlan } from '../../src/sim/directed/prepare.js'
+import { mutants } from '../../src/sim/mutants/catalog.js'
+import { executeRun, type RunSpec } from '../../src/sim/run.js'
+import { runScenario } from '../../src/sim/run-scenario.js'
+import { scenarioOf } from '../../src/sim/scenarios/catalog.js'
 
-/** What seeds-to-find.ts told of one mutant. */
+/** The result of seeds-to-find.ts for one mutant. */
 interface Found {
   readonly mutant: string
   readonly scenario: string
-  /** The first that finds it; absent: none of so many does. */
+  /** The first seed that exposes it. Absent if none of `seeds` does. */
   readonly seed?: number
   readonly seeds?: number
-  /** Who said so, as a run tells it: the first three. */
+  /** The first three invariants that the run reported. */
   readonly invariants?: readonly string[]
-  /** Of the processor, to find it. */
+  /** The CPU time needed to find it. */
   readonly seconds: number
-  /** The faults, in place of those that the seed draws. */
+  /** The faults to inject, instead of a random plan. */
   readonly plan?: object
-  /** Whether it takes a run without faults to compare with. */
+  /** Whether it needs a reference run without faults. */
   readonly twice?: boolean
 }
 
@@ -52,7 +52,7 @@ const chosen = process.env['MUTANTS']
 setMaxListeners(0)
 t.setTimeout(3_600_000)
 
-/** The known one first. A change of the simulator changes what a seed is: the one that finds it may be another by now. */
+/** Starts with the known seed. Others follow, because a change to the simulator changes what each seed does. */
 function seedsOf({ seed = 1 }: Found): number[] {
   const others = Array.from({ length: Math.max(8, 3 * seed) }, (_, i) => i + 1).filter((one) => one !== seed)
   return [seed, ...others]
@@ -67,34 +67,36 @@ function specOf({ scenario, plan, mutant }: Found, seed: number, bug = true): Ru
   }
 }
 
-const told = (message: string): string[] => [...message.matchAll(/^(\w+):/gm)].map(([, name]) => name ?? '')
+const reportedInvariants = (message: string): string[] => [...message.matchAll(/^(\w+):/gm)].map(([, name]) => name ?? '')
 
-/** Plays the tour without faults and again with a crash, which must leave no trace. */
-async function playTwice(mutant: string, seed: string): Promise<string> {
-  const play = { scenario: scenarioOf('tour'), seed, mutants: mutant ? [mutant] : [] }
+/** Runs the tour without faults and then with a crash. Both runs must end in the same state. */
+async function runWithReference(mutant: string, seed: string): Promise<string> {
+  const request = { scenario: scenarioOf('tour'), seed, mutants: mutant ? [mutant] : [] }
   let reference: readonly KubeObject[] = []
-  const calm = await playScenario(
-    { ...play, options: { plan: calmPlan(seed), onEnd: (objects) => (reference = objects) } },
+  const baseline = await runScenario(
+    { ...request, options: { plan: referencePlan(seed), onEnd: (objects) => (reference = objects) } },
     { turn: nextTurn },
   )
-  if (!calm.result.ok) return calm.result.message
+  if (!baseline.result.ok) return baseline.result.message
   const steps = [{ name: 'crash', at: '2s', fault: { type: 'kill', actors: 'deployment-controller' } }]
   const plan = parsePlan({ name: 'crash', stage: 'sim', seed, duration: '3s', steps })
-  const { result } = await playScenario({ ...play, options: { plan, reference } }, { turn: nextTurn })
+  const { result } = await runScenario({ ...request, options: { plan, reference } }, { turn: nextTurn })
   return result.message
 }
 
-/** A seed with which one of `wanted` speaks. */
+/** Returns a seed with which one of the `wanted` checkers reports a violation. */
 async function search(one: Found, wanted: readonly string[]): Promise<number | undefined> {
   for (const seed of seedsOf(one)) {
-    const message = one.twice ? await playTwice(one.mutant, String(seed)) : (await playRun(specOf(one, seed), { turn: nextTurn })).message
-    // Without a checker it is the run's end that tells: somebody does not come back.
-    if (wanted.length === 0 ? message !== '' : told(message).some((name) => wanted.includes(name))) return seed
+    const message = one.twice
+      ? await runWithReference(one.mutant, String(seed))
+      : (await executeRun(specOf(one, seed), { turn: nextTurn })).message
+    // A mutant without a checker shows as a failed run, such as an actor that never recovers.
+    if (wanted.length === 0 ? message !== '' : reportedInvariants(message).some((name) => wanted.includes(name))) return seed
   }
   return undefined
 }
 
-/** For each checker the cheapest mutant that it is known to catch; a mutant stands for all the checkers that it needs. */
+/** Picks the cheapest known mutant for each checker, reusing mutants that are already picked. */
 function representatives(): Map<Found, string[]> {
   const picked = new Map<Found, string[]>()
   for (const checker of checkers) {
@@ -106,27 +108,27 @@ function representatives(): Map<Found, string[]> {
 }
 
 t.test('every mutant is in the table, and every checker has one', async (t) => {
-  t.equal(new Set(mutants.map(({ name }) => name)).size, mutants.length, 'names are given once')
+  t.equal(new Set(mutants.map(({ name }) => name)).size, mutants.length, 'names are unique')
   t.same(
     mutants.filter(({ name }) => !known.has(name)).map(({ name }) => name),
     [],
-    'what finds it is known of every one',
+    'mutants.json lists every mutant',
   )
   t.same(
     found.filter(({ mutant }) => !mutants.some(({ name }) => name === mutant)).map(({ mutant }) => mutant),
     [],
-    'the table has no others',
+    'mutants.json lists no unknown mutant',
   )
   t.same(
     checkers.filter((checker) => !found.some(({ invariants }) => invariants?.includes(checker))),
     [],
-    'every checker is known to catch one',
+    'every checker detects a mutant',
   )
   const scripts = scriptsOf()
   t.same(
     found.filter(({ mutant, seed }) => seed === undefined && !scripts.has(mutant)).map(({ mutant }) => mutant),
     [],
-    'what chance does not find a script does',
+    'a Raft script detects each mutant that no seed finds',
   )
 })
 
@@ -134,15 +136,15 @@ t.test('the page shows the table', async (t) => {
   const page = 'docs/internals/mutants.md'
   const text = readFileSync(page, 'utf8')
   const next = text.replace(/(<!-- table -->\n)[\s\S]*(<!-- \/table -->)/, (_, begin: string, end: string) => `${begin}${table()}${end}`)
-  if (process.env['WRITE_TABLE']) writeFileSync(page, next)
-  else t.equal(text, next, 'WRITE_TABLE=1 writes it anew')
+  if (process.env['UPDATE']) writeFileSync(page, next)
+  else t.equal(text, next, 'regenerate it with UPDATE=1')
 })
 
-const played =
+const selected =
   chosen === 'all' ? new Map(found.filter(({ seed }) => seed !== undefined).map((one) => [one, one.invariants ?? []])) : representatives()
-const wanted = [...played].filter(([{ mutant }]) => chosen === undefined || chosen === 'all' || chosen === mutant)
+const wanted = [...selected].filter(([{ mutant }]) => chosen === undefined || chosen === 'all' || chosen === mutant)
 
-t.test('each checker catches the bug that is made for it', { timeout: 1_800_000 }, async (t) => {
+t.test('each checker detects its planted bug', { timeout: 1_800_000 }, async (t) => {
   for (const [one, catchers] of wanted) {
     const seed = await search(one, catchers)
     t.ok(seed, `${one.mutant}: ${catchers.join(', ')}, ${one.scenario}, seed ${seed ?? seedsOf(one).join(', ')}`)
@@ -150,16 +152,16 @@ t.test('each checker catches the bug that is made for it', { timeout: 1_800_000 
 })
 
 t.test('without the bugs the same runs pass', { timeout: 1_800_000 }, async (t) => {
-  // One that is played twice stands for those of its scenario that are played once.
+  // A mutant with a reference run also covers the single runs of its scenario.
   const once = wanted.map(([one]) => one).sort((a, b) => Number(a.twice ?? false) - Number(b.twice ?? false))
   const sound = new Map(once.map((one) => [JSON.stringify([one.scenario, one.plan]), one]))
   for (const one of sound.values()) {
-    const message = one.twice ? await playTwice('', '1') : (await playRun(specOf(one, 1, false), { turn: nextTurn })).message
+    const message = one.twice ? await runWithReference('', '1') : (await executeRun(specOf(one, 1, false), { turn: nextTurn })).message
     t.equal(message, '', one.scenario)
   }
 })
 
-/** The scripts of Raft that guard against each of its mutants. */
+/** Maps each Raft mutant to the scripts that guard against it. */
 function scriptsOf(): ReadonlyMap<string, readonly string[]> {
   const scripts = new Map<string, string[]>()
   const directory = 'test/raft/scripts'
@@ -181,7 +183,7 @@ function table(): string {
         : [...new Set(one.invariants)].join(', ') || 'the plan fails'
     const where =
       one?.seed === undefined
-        ? `${one?.scenario}, none of ${one?.seeds} seeds`
+        ? 'none'
         : `${one.scenario}, ${one.seed}${one.plan ? ' with a plan' : one.twice ? ', with and without faults' : ''}`
     return `| ${layer} | \`${name}\` | ${about} | ${by} | ${where} |`
   })

@@ -1,4 +1,4 @@
-/** Schedules of the simulator: what they may reorder and what not, what they find, and that they can be replayed and shrunk. */
+/** Scheduling strategies: what they may reorder, which bugs they find, and their replay and shrinking. */
 import t from 'tap'
 import { createExploration, createScript, formatDeviations, parseDeviations, recorded } from '../../src/sim/schedule/script.js'
 import { shrink } from '../../src/sim/schedule/shrink.js'
@@ -8,11 +8,11 @@ import { createTimeline } from '../../src/sim/timeline.js'
 
 const turn = (run: () => void) => void setImmediate(run)
 
-/** Plays happenings [at, actor, name] under a schedule; the names in the order in which they happened. */
-async function play(happenings: readonly (readonly [number, string, string])[], schedule: Schedule | undefined): Promise<string[]> {
+/** Runs events, given as [at, actor, name], under a schedule. Returns their names in execution order. */
+async function runEvents(events: readonly (readonly [number, string, string])[], schedule: Schedule | undefined): Promise<string[]> {
   const timeline = createTimeline({ seed: 1, turn, schedule })
   const order: string[] = []
-  for (const [at, actor, name] of happenings) timeline.after(at, name, () => order.push(name), { actor, lane: actor })
+  for (const [at, actor, name] of events) timeline.after(at, name, () => order.push(name), { actor, lane: actor })
   await timeline.run(() => false, { virtualMs: 1_000 })
   return order
 }
@@ -26,12 +26,16 @@ t.test('a schedule reorders within its window, never within a lane', async (t) =
     [3, 'b', 'b1'],
     [20, 'c', 'late'],
   ] as const
-  t.same(await play(three, undefined), ['a1', 'a2', 'b1', 'late'])
-  t.same(await play(three, always(0)), ['a1', 'a2', 'b1', 'late'])
-  t.same(await play(three, always(9)), ['b1', 'a1', 'a2', 'late'], 'a2 does not overtake a1, and nobody waits for what is late')
+  t.same(await runEvents(three, undefined), ['a1', 'a2', 'b1', 'late'])
+  t.same(await runEvents(three, always(0)), ['a1', 'a2', 'b1', 'late'])
+  t.same(
+    await runEvents(three, always(9)),
+    ['b1', 'a1', 'a2', 'late'],
+    'a2 does not overtake a1, and an event outside the window is no candidate',
+  )
 })
 
-t.test('time never runs back', async (t) => {
+t.test('time never goes back', async (t) => {
   const timeline = createTimeline({ seed: 1, turn, schedule: always(9) })
   const times: number[] = []
   for (let i = 0; i < 10; i++) timeline.after(i, `${i}`, () => times.push(timeline.clock.monotonic()), { actor: `${i}`, lane: `${i}` })
@@ -43,20 +47,20 @@ t.test('time never runs back', async (t) => {
   )
 })
 
-/** Two actors add to a number by reading and, later, writing it: an update is lost when both read first. */
+/** Two actors increment a number by a read and a later write. An update is lost if both read first. */
 async function lostUpdate(schedule: Schedule | undefined): Promise<boolean> {
   const timeline = createTimeline({ seed: 1, turn, schedule })
   let value = 0
   const add = (actor: string, at: number) => {
-    const place = { actor, lane: actor }
+    const owner = { actor, lane: actor }
     timeline.after(
       at,
       `${actor} reads`,
       () => {
         const read = value
-        timeline.after(0.1, `${actor} writes`, () => (value = read + 1), place)
+        timeline.after(0.1, `${actor} writes`, () => (value = read + 1), owner)
       },
-      place,
+      owner,
     )
   }
   add('x', 1)
@@ -66,7 +70,7 @@ async function lostUpdate(schedule: Schedule | undefined): Promise<boolean> {
   return value !== 2
 }
 
-t.test('pct and delays find what the order as it is due does not; a script replays and shrinks it', async (t) => {
+t.test('pct finds a lost update that time order misses, and a script replays and shrinks it', async (t) => {
   t.notOk(await lostUpdate(undefined))
   const windowMs = 5
   const found = []
@@ -77,21 +81,24 @@ t.test('pct and delays find what the order as it is due does not; a script repla
   }
   t.ok(found.length > 0, `${found.length} of 200 seeds lose the update`)
   const [deviations = []] = found
-  t.ok(await lostUpdate({ windowMs, strategy: createScript(deviations) }), 'the script of a run is that run')
+  t.ok(await lostUpdate({ windowMs, strategy: createScript(deviations) }), 'the recorded script reproduces the run')
   const smallest = await shrink(deviations, (some) => lostUpdate({ windowMs, strategy: createScript(some) }))
   t.ok(smallest.length >= 1 && smallest.length <= deviations.length)
   for (let i = 0; i < smallest.length; i++)
-    t.notOk(await lostUpdate({ windowMs, strategy: createScript(smallest.filter((_, at) => at !== i)) }), 'every deviation left is needed')
+    t.notOk(
+      await lostUpdate({ windowMs, strategy: createScript(smallest.filter((_, at) => at !== i)) }),
+      'every remaining deviation is needed',
+    )
   t.same(parseDeviations(formatDeviations(smallest)), smallest)
 })
 
-t.test('an exploration tries every order once', async (t) => {
+t.test('an exploration tries every interleaving once', async (t) => {
   const exploration = createExploration({ depth: 10, windowMs: 5 })
   const orders: string[] = []
   for (let schedule = exploration.next(); schedule; schedule = exploration.next())
     orders.push(
       (
-        await play(
+        await runEvents(
           [
             [1, 'a', 'a'],
             [1, 'b', 'b'],
@@ -108,10 +115,10 @@ t.test('an exploration tries every order once', async (t) => {
   const bounded = createExploration({ depth: 1, windowMs: 5 })
   let runs = 0
   for (let schedule = bounded.next(); schedule; schedule = bounded.next(), runs++) await lostUpdate(schedule)
-  t.equal(runs, 7, 'one decision between all that is due in the window')
+  t.equal(runs, 7, 'one decision among all events in the window')
 })
 
-t.test('strategies are decided by the seed, and the portfolio takes each in turn', (t) => {
+t.test('the seed determines a strategy, and the portfolio cycles through its members', (t) => {
   const choices = (name: string, seed: string) => {
     const schedule = scheduleOf(name, seed) as Schedule
     const actors = ['a', 'b', 'c', 'd'].map((actor) => ({ actor, label: actor, at: 0 }))
@@ -128,7 +135,7 @@ t.test('strategies are decided by the seed, and the portfolio takes each in turn
   t.end()
 })
 
-t.test('what is no strategy and no schedule is refused', (t) => {
+t.test('malformed strategies and schedules are rejected', (t) => {
   for (const name of ['', 'fast', 'pct', 'pct:0', 'pct:x', 'delay:1.5', 'random:1'])
     t.throws(() => scheduleOf(name, '1'), { code: 'InvalidOption', message: `Unknown strategy "${name}"` })
   for (const text of ['1', '1.', 'x.1', '1.1;2.2'])
@@ -136,7 +143,7 @@ t.test('what is no strategy and no schedule is refused', (t) => {
   t.end()
 })
 
-t.test('shrinking keeps what is needed and gives up in time', async (t) => {
+t.test('shrinking keeps the needed items and respects its trial limit', async (t) => {
   const numbers = Array.from({ length: 64 }, (_, i) => i)
   t.same(await shrink(numbers, async (some) => some.includes(17) && some.includes(42)), [17, 42])
   t.same(await shrink(numbers, async () => true), [])

@@ -1,9 +1,9 @@
-/** The whole cluster under twenty seeds, over all cores; a run is decided by its seed. */
+/** Runs the whole cluster under twenty seeds on all cores, and checks that the seed determines each run. */
 import { availableParallelism } from 'node:os'
 import t from 'tap'
-import { jobsEntry } from '../../src/cluster/entries.js'
+import { jobsEntry } from '../../src/cluster/topology/entries.js'
 import { createJobPool } from '../../src/kernel/thread/pool.js'
-import type { SimulationResult } from '../../src/sim/world.js'
+import type { SimulationResult } from '../../src/sim/simulation.js'
 
 const first = Number(process.env['SEED'] ?? 1)
 const count = Number(process.env['SEEDS'] ?? 20)
@@ -18,7 +18,7 @@ t.test('a cluster survives the crash of its leader, its API server and a kubelet
     failed.map(({ seed, message }) => `${message}; replay: npm run sim -- --seed ${seed}`),
     [],
   )
-  t.equal(new Set(results.map(({ hash }) => hash)).size, count, 'every seed is a run of its own')
+  t.equal(new Set(results.map(({ hash }) => hash)).size, count, 'every seed gives a different run')
 
   const again = await Promise.all(seeds.slice(0, 5).map(run))
   t.same(
@@ -29,7 +29,7 @@ t.test('a cluster survives the crash of its leader, its API server and a kubelet
   await pool.close()
 })
 
-t.test('runs begin in their order, also those that can be given up', async (t) => {
+t.test('runs start in submission order, even with an abort signal', async (t) => {
   const pool = createJobPool({ entry: jobsEntry, threadsMax: 1 })
   const { signal } = new AbortController()
   const ended: number[] = []

@@ -4,19 +4,19 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
 import { assert as invariant } from '../../src/base/assert.js'
-import { configMaps, directed, exhaustive, secrets, simulate, sleep, sweep } from '../../src/jobs/simulator.js'
+import { configMaps, directed, exhaustive, secrets, simulate, sleep, sweep } from '../../src/entry/sim.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { simulate as simulateWorld } from '../../src/sim/world.js'
+import { simulate as simulateWorld } from '../../src/sim/simulation.js'
 
 const timeout = 600_000
 t.setTimeout(timeout)
 const plan = { name: 'calm', duration: '100ms', steps: [] }
 const shop = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'shop', namespace: 'default' } }
-const play = ({ client }) => client.create(configMaps, shop)
+const workload = ({ client }) => client.create(configMaps, shop)
 const scenarioOf = (reconcile, more = {}) => ({
   replicas: 1,
   controllers: { mine: { watches: configMaps, reconcile: async (...args) => args[1].name === 'shop' && reconcile(...args) } },
-  play,
+  run: workload,
   ...more,
 })
 const run = (reconcile, more) => simulate(scenarioOf(reconcile, more), { plan })
@@ -31,7 +31,8 @@ t.test('a bug in a controller or a scenario fails the run', { timeout }, async (
     [/add the resource to `watches`/, (_, __, cache) => cache.list(secrets)],
     [/^mine crashed: detached\n {2}TypeError/, detached(new TypeError('detached'))],
     [/^mine crashed: detached\n {2}No entry of expectedCrashes/, detached(new Error('detached')), { expectedCrashes: [] }],
-    [/^Unhandled rejection in play\(\): detached/, nothing, { play: detached(new Error('detached')) }],
+    [/^Unhandled rejection in run\(\): detached/, nothing, { run: detached(new Error('detached')) }],
+    [/^Unhandled rejection in play\(\): detached/, nothing, { run: undefined, play: detached(new Error('detached')) }],
     [/reading 'length'.*\n {2}TypeError/, nothing, { invariants: [broken] }],
     [/finally\(\) must return a list/, nothing, { finally: nothing }],
     [/first; second/, nothing, { finally: () => ['first', 'second'] }],
@@ -39,23 +40,35 @@ t.test('a bug in a controller or a scenario fails the run', { timeout }, async (
     t.match(await run(reconcile, more), { ok: false, message }, String(message))
 })
 
+t.test('the deprecated names play, cast and stage give the same run as run, topology and faultTarget', { timeout }, async (t) => {
+  const roles = []
+  const listRoles = (field) => async (sim) => void roles.push([...new Set(sim[field].actors().map(({ role }) => role))])
+  const current = await simulate({ replicas: 1, topology: 'cluster', run: listRoles('faultTarget') }, { plan })
+  const deprecated = await simulate({ replicas: 1, cast: 'cluster', play: listRoles('stage') }, { plan })
+  t.same([current.ok, deprecated.ok, deprecated.hash], [true, true, current.hash])
+  t.ok(roles[0].includes('kubelet'))
+  t.same(roles[1], roles[0])
+})
+
 t.test('the run ends at the event', { timeout }, async (t) => {
   const long = { plan: { ...plan, duration: '20s' } }
-  for (const scenario of [scenarioOf(() => assert.fail()), scenarioOf(nothing, { play: async () => assert.fail() })]) {
+  for (const scenario of [scenarioOf(() => assert.fail()), scenarioOf(nothing, { run: async () => assert.fail() })]) {
     const { ok, virtualMs } = await simulate(scenario, long)
     t.same([ok, virtualMs < 10_000], [false, true])
   }
 })
 
 t.test("a broken invariant in one of Troupe's actors fails the run", { timeout }, async (t) => {
-  const recast = ({ name }, casting) => {
+  const wrapBinding = ({ name }, binding) => {
     const init = (context, ...rest) => {
       if (context.self.incarnation === 1) context.clock.after(100, () => invariant(false, 'the log has no gap'))
-      return casting.behaviour.init(context, ...rest)
+      return binding.behaviour.init(context, ...rest)
     }
-    return name === 'store-2' ? { ...casting, behaviour: { ...casting.behaviour, init } } : casting
+    return name === 'store-2' ? { ...binding, behaviour: { ...binding.behaviour, init } } : binding
   }
-  const result = await simulateWorld({ seed: '1', turn: nextTurn, cast: 'store', recast }, ({ context }) => sleep(context.clock, 1_000))
+  const result = await simulateWorld({ seed: '1', turn: nextTurn, topology: 'store', wrapBinding }, ({ context }) =>
+    sleep(context.clock, 1_000),
+  )
   t.match(result, { ok: false, message: /^store-2 crashed: Assertion failed: the log has no gap/ })
 })
 
@@ -85,8 +98,8 @@ t.test('a search that would test nothing, or ignore a field, is refused', async 
     [() => sweep(scenario, { seeds: 0 }), /seeds is 0, it must be/],
     [() => directed(scenario, { points: 0 }), /points is 0/],
     [() => exhaustive(scenario, { ordersMax: 0 }), /ordersMax is 0/],
-    [() => simulate({ play, controllers: { a: { watches: secrets, own: [], reconcile: nothing } } }), /unknown field "own"/],
-    [() => simulate({ play, mask: { kind: [] } }), /unknown field "kind" of mask/],
+    [() => simulate({ run: workload, controllers: { a: { watches: secrets, own: [], reconcile: nothing } } }), /unknown field "own"/],
+    [() => simulate({ run: workload, mask: { kind: [] } }), /unknown field "kind" of mask/],
     [() => sweep(scenario, { seeds: 2, signal: AbortSignal.abort() }), /aborted/],
     [() => exhaustive(scenario, { signal: AbortSignal.abort() }), /aborted/],
   ])

@@ -1,6 +1,6 @@
 /**
- * Copies of a store: what a replica's files hold, now and at an earlier point; snapshots of clusters that run and that do not; new clusters that begin
- * with one. And `troupe store`, which is how people come by all that.
+ * Backups: replaying a replica's files to a revision or time, snapshots of running and stopped clusters, restores, and the `troupe store`
+ * commands.
  */
 import { spawn } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -23,7 +23,7 @@ import { startTroupe } from '../support/troupe.js'
 t.setTimeout(280_000)
 const failure = (promise: Promise<unknown>): Promise<string | undefined> => promise.then(() => 'ok', codeOf)
 
-/** The hash of the key space after each revision, as everybody saw it. */
+/** Performs writes, and returns the keyspace's hash and the time after each revision. */
 async function history({ client, clock, status, names }: StoreWorld, writes: number): Promise<Map<number, { hash: number; at: number }>> {
   const seen = new Map<number, { hash: number; at: number }>()
   for (let i = 0; i < writes; i++) {
@@ -39,7 +39,7 @@ async function history({ client, clock, status, names }: StoreWorld, writes: num
   return seen
 }
 
-t.test('a stopped replica is read as it was, at any revision and time that its log goes back to', async (t) => {
+t.test('a stopped replica can be replayed to any revision or time that its log covers', async (t) => {
   await storeWorld({ seed: 'backup', settings: { snapshotEntries: 40, segmentBytesMax: 4000 } }, async (world) => {
     const seen = await history(world, 70)
     const { names, disks, clock, kill } = world
@@ -54,14 +54,14 @@ t.test('a stopped replica is read as it was, at any revision and time that its l
     for (const [revision, { hash }] of seen) t.equal((await replay(copy, { revision })).state.keyspace.hash, hash, `revision ${revision}`)
     t.equal(await failure(replay(copy, { revision: newest + 1 })), 'FutureRevision')
     t.equal(await failure(replay(copy, { timeMs: 1000 })), 'TooEarly')
-    // The clock is noted once a second: a time is that of a revision written up to a second before.
+    // The log has one timestamp per second, so a replay to a time may include up to a second of later writes.
     const [revision, { at }] = [...seen][60] as [number, { at: number }]
     const then = (await replay(copy, { timeMs: at })).state.keyspace.revision
-    t.ok(then >= revision - 1 && then <= revision + 8, `revision ${revision} was the newest then, and it is ${then}`)
+    t.ok(then >= revision - 1 && then <= revision + 8, `expected about revision ${revision}, got ${then}`)
   })
 })
 
-t.test('a new cluster begins with a snapshot, and goes on from there', async (t) => {
+t.test('a new cluster can be restored from a snapshot and accepts writes', async (t) => {
   await storeWorld({ seed: 'restore', settings: { snapshotEntries: 30 } }, async (world) => {
     const seen = await history(world, 45)
     const { names, disks, clock, kill, powerCut, client, status } = world
@@ -71,7 +71,7 @@ t.test('a new cluster begins with a snapshot, and goes on from there', async (t)
     const receiver = createSnapshotReceiver()
     for await (const chunk of snapshotBytes(whole)) receiver.chunk(chunk)
     const state = stateAt(receiver.finish(), 20)
-    t.equal(state.keyspace.hash, seen.get(20)?.hash, 'as it was at a revision')
+    t.equal(state.keyspace.hash, seen.get(20)?.hash, 'the state is rewound to revision 20')
     state.keyspace.check()
     for (const [i, name] of names.entries()) {
       const disk = mount(name)
@@ -90,12 +90,12 @@ t.test('a new cluster begins with a snapshot, and goes on from there', async (t)
     t.equal(
       (await client.range({ key: 'key-', end: 'key.', revision: 12 })).items.length,
       stateAt(state, 12).keyspace.keys,
-      'its history is there',
+      'the history is restored too',
     )
   })
 })
 
-t.test('a log that was made short by hand holds the same', async (t) => {
+t.test('defragmenting shrinks a log and preserves its state', async (t) => {
   await storeWorld({ seed: 'defrag', settings: { segmentBytesMax: 600 } }, async (world) => {
     await history(world, 40)
     const before = await world.converged()
@@ -115,13 +115,13 @@ t.test('a log that was made short by hand holds the same', async (t) => {
   })
 })
 
-t.test('an empty directory is no replica', async (t) => {
+t.test('an empty directory cannot be read as a replica', async (t) => {
   t.equal(await failure(readReplica(createSimDisk(createRandom('none')).mount(turnClock), 3)), 'LogMissing')
 })
 
 const main = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
 
-t.test('troupe store, on a cluster and on its files', async (t) => {
+t.test('troupe store works on a running cluster and on its files', async (t) => {
   const home = mkdtempSync(join(tmpdir(), 'troupe-store-cli-'))
   const env = { TROUPE_STATE_DIR: join(home, 'state') }
   const troupe = (...args: string[]) =>
@@ -166,17 +166,17 @@ t.test('troupe store, on a cluster and on its files', async (t) => {
   await until('the oldest backup is removed', () => !backups().includes(oldest))
   await troupe('down', '--name', 'keep')
   await first.exited
-  // A running cluster has one more between writing a backup and removing the oldest.
-  t.equal(backups().length, 2, 'so many are kept')
+  // Count after shutdown, because a running cluster briefly has one more before it removes the oldest.
+  t.equal(backups().length, 2, '--backup-keep limits the number of backups')
 
   const verified = await troupe('store', 'verify', join(home, 'data'), '--json')
   t.equal(verified.code, 0, verified.stderr)
   const dumped = keys((await troupe('store', 'dump', join(home, 'data'))).stdout)
   t.ok(
     dumped.some(({ key }) => key === '/registry/namespaces/default'),
-    'a key that every cluster has',
+    'the dump has the default namespace',
   )
-  t.equal(dumped.length, JSON.parse(verified.stdout)[0].keys, 'and none is lost on the way through a pipe')
+  t.equal(dumped.length, JSON.parse(verified.stdout)[0].keys, 'no key is lost when the dump is piped')
   t.equal((await troupe('store', 'defrag', '--data-dir', join(home, 'data'))).code, 0)
   const again = await troupe('store', 'verify', join(home, 'data'))
   t.equal(again.code, 0, again.stdout)

@@ -1,4 +1,6 @@
-/** Speed of three replicas on real threads and files: `node dist/test/store/bench.js [txns] [replicas]`. Prints one JSON line per case. */
+/**
+ * Benchmarks three replicas on real threads and files: `node dist/test/store/bench.js [txns] [replicas]`. Prints one JSON line per case.
+ */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

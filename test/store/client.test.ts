@@ -1,4 +1,4 @@
-/** The client on replicas that say what the test wants: what is repeated, what is not, and what is shared. */
+/** The store client's retries, failover and request coalescing, mostly against scripted replicas. */
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { CodedError, codeOf } from '../../src/base/errors.js'
@@ -6,16 +6,16 @@ import type { Context } from '../../src/kernel/context.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { createTimeline } from '../../src/sim/timeline.js'
 import { createStoreClient } from '../../src/store/client.js'
-import { createHearing } from '../../src/store/hearing.js'
+import { createFailureDetector } from '../../src/store/failure-detector.js'
 import { Keyspace } from '../../src/store/mvcc/keyspace.js'
 import { applyTxn } from '../../src/store/mvcc/txn.js'
 import type { RangeParams, WatchItem, WatchParams } from '../../src/store/protocol.js'
 import { always, put, storeWorld, turnClock } from '../support/store-world.js'
 
-type Answer = (method: string, params: unknown) => Promise<unknown>
+type Responder = (method: string, params: unknown) => Promise<unknown>
 
-/** A context in which every name is a replica that answers so, and a clock of which 10 ms pass with every look. */
-function fake(answer: (name: string) => Answer, watch?: (name: string, params: WatchParams) => AsyncIterable<WatchItem>): Context {
+/** A context whose actors are scripted replicas, and whose clock advances 10 ms on every read. */
+function fake(answer: (name: string) => Responder, watch?: (name: string, params: WatchParams) => AsyncIterable<WatchItem>): Context {
   let now = 0
   const actor = (name: string) => ({
     name,
@@ -27,7 +27,7 @@ function fake(answer: (name: string) => Answer, watch?: (name: string, params: W
 
 const fails = (code: string): Promise<never> => Promise.reject(new CodedError(code, code))
 
-t.test('a write is repeated when it certainly was not made, and never when it may have been', async (t) => {
+t.test('a write is retried only if it definitely had no effect', async (t) => {
   for (const [code, repeated] of [
     ['NoLeader', true],
     ['ActorNotRunning', true],
@@ -38,48 +38,48 @@ t.test('a write is repeated when it certainly was not made, and never when it ma
     ['Compacted', false],
     ['BadMessage', false],
   ] as const) {
-    const asked: string[] = []
+    const calls: string[] = []
     const context = fake((name) => async () => {
-      asked.push(name)
-      return asked.length === 1 ? fails(code) : { succeeded: true, revision: 2, results: [] }
+      calls.push(name)
+      return calls.length === 1 ? fails(code) : { succeeded: true, revision: 2, results: [] }
     })
     const outcome = await createStoreClient(context, ['a', 'b'])
       .txn(put('k', ''))
       .then(() => 'ok', codeOf)
-    t.same([outcome, asked], repeated ? ['ok', ['a', 'b']] : [code, ['a']], code)
+    t.same([outcome, calls], repeated ? ['ok', ['a', 'b']] : [code, ['a']], code)
   }
 })
 
-t.test('a read is repeated in all those cases, until the time is over', async (t) => {
+t.test('a read is retried after any replica failure, until the timeout', async (t) => {
   for (const code of ['NoLeader', 'ActorNotRunning', 'Overloaded', 'LeaderChanged', 'ActorDown', 'DeadlineExceeded']) {
-    let asked = 0
+    let calls = 0
     const client = createStoreClient(
       fake(() => () => {
-        asked++
+        calls++
         return fails(code)
       }),
       ['a', 'b', 'c'],
     )
     t.equal(await client.range({ key: 'k' }, { timeoutMs: 300 }).catch(codeOf), code)
-    t.ok(asked > 3, code)
+    t.ok(calls > 3, code)
   }
 })
 
-t.test('it stays with whoever answers', async (t) => {
-  const asked: string[] = []
+t.test('the client sticks to the replica that responds', async (t) => {
+  const calls: string[] = []
   const context = fake((name) => async () => {
-    asked.push(name)
+    calls.push(name)
     return name === 'b' ? { revision: 7 } : fails('ActorNotRunning')
   })
   const client = createStoreClient(context, ['a', 'b'])
   for (let i = 0; i < 3; i++) await client.readRevision()
-  t.same(asked, ['a', 'b', 'b', 'b'])
+  t.same(calls, ['a', 'b', 'b', 'b'])
 })
 
-t.test('revisions that are asked for together share a question, and never one already asked', async (t) => {
+t.test('concurrent readRevision calls share a request, but never one that was already sent', async (t) => {
   let revision = 1
   const replies: (() => void)[] = []
-  // The answer is as old as the question.
+  // Each response has the revision from when its request arrived.
   const context = fake(() => () => {
     const then = revision
     return new Promise((resolve) => replies.push(() => resolve({ revision: then })))
@@ -100,7 +100,7 @@ t.test('revisions that are asked for together share a question, and never one al
   t.same(await Promise.all(late), [2, 2])
 })
 
-t.test('all pages of an answer are of one revision', async (t) => {
+t.test('all pages of a range are read at one revision', async (t) => {
   const keyspace = new Keyspace()
   for (let i = 0; i < 12; i++) applyTxn(keyspace, put(`k${String(i).padStart(2, '0')}`, 'x'.repeat(1024 * 1024)))
   let pages = 0
@@ -114,7 +114,7 @@ t.test('all pages of an answer are of one revision', async (t) => {
   t.same([items.length, items.at(-1)?.key, count, more, revision], [12, 'k11', 12, false, 13])
 })
 
-t.test('a watch goes on elsewhere where it was', async (t) => {
+t.test('a watch resumes on another replica from its position', async (t) => {
   const opened: string[] = []
   const event = (revision: number): WatchItem => ({
     revision,
@@ -146,12 +146,12 @@ t.test('a watch goes on elsewhere where it was', async (t) => {
   t.same(
     items.map((item) => `${item.revision}:${item.events.length}`),
     ['4:0', '5:1', '6:1'],
-    'it is opened once, as far as its reader sees',
+    'the reader sees only one initial item',
   )
   t.equal(ended, 'Compacted')
 })
 
-t.test('a replica that stands still is left within seconds, by reads, writes and watches', async (t) => {
+t.test('reads, writes and watches leave a paused replica within seconds', async (t) => {
   await storeWorld({ seed: 'silence' }, async ({ client, clock, faults, leader }) => {
     await leader()
     const seen: number[] = []
@@ -161,7 +161,7 @@ t.test('a replica that stands still is left within seconds, by reads, writes and
         for (const { item } of events) seen.push(item.modRevision)
     })()
     const { revision: first } = await client.txn(put('k', 'before'))
-    // The client is with the first of the list: it lives, and its links do, but it answers nobody.
+    // The client is using the first replica. Pausing it keeps its links open, but it stops responding.
     await faults.fault('store-1', { id: 'still', layer: 'actor', type: 'pause' })
     const began = clock.monotonic()
     const answers = await Promise.all([client.txn(put('other', 'lost')).catch(codeOf), client.range({ key: 'k' })])
@@ -169,7 +169,7 @@ t.test('a replica that stands still is left within seconds, by reads, writes and
     t.match(
       answers,
       ['DeadlineExceeded', { items: [{ modRevision: first }] }],
-      'what became of a write is not known, a read is asked of another',
+      "the write's outcome is unknown, and the read is retried elsewhere",
     )
     const { revision: second } = await client.txn(put('k', 'after'))
     while (seen.length < 2) await sleep(clock, 20)
@@ -181,19 +181,19 @@ t.test('a replica that stands still is left within seconds, by reads, writes and
   })
 })
 
-t.test('who says how it is has its time, however long it takes and whenever it begins', async (t) => {
+t.test('a slow request is not abandoned while its replica answers probes', async (t) => {
   const timeline = createTimeline({ seed: 'hearing', turn: nextTurn })
   const { clock } = timeline
   const askers = 50
-  let asked = 0
+  let calls = 0
   const answers: string[] = []
   for (let i = 0; i < askers; i++) {
-    const hearing = createHearing({ name: 'a', clock }, async () => void asked++)
+    const detector = createFailureDetector({ name: 'a', clock }, async () => void calls++)
     void sleep(clock, i / 7)
-      .then(() => hearing.answer(sleep(clock, 20_000).then(() => 'late')))
+      .then(() => detector.guard(sleep(clock, 20_000).then(() => 'late')))
       .then((text) => answers.push(text))
   }
   t.ok(await timeline.run(() => answers.length === askers, { virtualMs: 21_000, events: 100 * askers }))
   t.same(new Set(answers), new Set(['late']))
-  t.ok(asked > 5 * askers, `asked ${asked} times`)
+  t.ok(calls > 5 * askers, `probed ${calls} times`)
 })

@@ -1,4 +1,4 @@
-/** The store's contract, on three stages: simulated replicas under a seed, replicas on threads over gRPC, and a real etcd. */
+/** Runs the store's contract against simulated replicas, replicas on threads over gRPC, and a real etcd. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -18,7 +18,7 @@ const seed = process.env['TROUPE_SEED'] ?? '1'
 const only = process.env['TROUPE_SCENARIO']
 const chosen = Object.entries(scenarios).filter(([name]) => !only || name.includes(only))
 
-/** Passwords that are their own hashes: the simulator has no cryptography. */
+/** Fake Secrets that keep passwords in plain text, because the simulator has no cryptography. */
 function openSecrets(): Secrets {
   let tokens = 0
   return {
@@ -29,7 +29,7 @@ function openSecrets(): Secrets {
   }
 }
 
-for (const [name, play] of chosen)
+for (const [name, scenario] of chosen)
   t.test(`${name}, simulated`, async (t) => {
     const apis = new Map<string, EtcdApi>()
     const secrets = openSecrets()
@@ -45,18 +45,18 @@ for (const [name, play] of chosen)
         () => apis.get('store-2') as EtcdApi,
         (ms) => sleep(world.clock, ms),
       )
-      await play(t, client)
+      await scenario(t, client)
     })
   })
 
 t.test('on threads', async (t) => {
-  for (const [name, play] of chosen)
+  for (const [name, scenario] of chosen)
     await t.test(name, async (t) => {
       const directory = await mkdtemp(join(tmpdir(), 'troupe-contract-'))
       const store = await etcdThreads(directory)
       const client = grpcClient(store.endpoints[2] as string)
       try {
-        await play(t, client)
+        await scenario(t, client)
       } finally {
         client.close()
         await store.close()
@@ -66,12 +66,12 @@ t.test('on threads', async (t) => {
 })
 
 t.test('a real etcd', { skip: noTool('etcd') }, async (t) => {
-  for (const [name, play] of chosen)
+  for (const [name, scenario] of chosen)
     await t.test(name, async (t) => {
       const etcd = await realEtcd()
       const client: EtcdClient = grpcClient(etcd.endpoint)
       try {
-        await play(t, client)
+        await scenario(t, client)
       } finally {
         client.close()
         await etcd.stop()

@@ -1,4 +1,4 @@
-/** The contract of the Disk port, on the real disk and on the simulated one; and what only the simulated one can be asked. */
+/** The contract of the Disk port, on the real and the simulated disk, and the simulated disk's faults. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,9 +12,9 @@ import { bytes, text, turnClock } from '../support/store-world.js'
 
 const failure = (promise: Promise<unknown>): Promise<string | undefined> => promise.then(() => 'ok', codeOf)
 
-/** Every promise of the port; `again` closes the disk and opens it anew. */
+/** Tests the port's guarantees. `again` reopens the disk. */
 function contract(name: string, open: () => Promise<{ disk: Disk; again: () => Promise<Disk>; end: () => Promise<void> }>): void {
-  t.test(`${name}: what is appended is read`, async (t) => {
+  t.test(`${name}: appended bytes can be read back`, async (t) => {
     const { disk, again, end } = await open()
     t.same(await disk.list(), [])
     const file = await disk.create('b.log')
@@ -47,7 +47,7 @@ function contract(name: string, open: () => Promise<{ disk: Disk; again: () => P
     await end()
   })
 
-  t.test(`${name}: names change at once`, async (t) => {
+  t.test(`${name}: files are replaced, renamed and removed`, async (t) => {
     const { disk, end } = await open()
     await replaceFile(disk, 'x', [bytes('old')])
     await replaceFile(disk, 'x', [bytes('n'), bytes('ew')])
@@ -56,7 +56,7 @@ function contract(name: string, open: () => Promise<{ disk: Disk; again: () => P
     await disk.rename('x', 'y')
     t.same(await disk.list(), ['y'])
     const file = await disk.create('y')
-    t.equal(file.size, 0, 'create() empties what was there')
+    t.equal(file.size, 0, 'create() truncates an existing file')
     await file.close()
     await disk.remove('y')
     await disk.remove('y')
@@ -65,7 +65,7 @@ function contract(name: string, open: () => Promise<{ disk: Disk; again: () => P
     await end()
   })
 
-  t.test(`${name}: many large and small chunks arrive whole`, async (t) => {
+  t.test(`${name}: many large and small chunks are written intact`, async (t) => {
     const { disk, end } = await open()
     const random = createRandom(name)
     const chunks = Array.from({ length: 3000 }, (_, i) => random.bytes(i % 500 === 0 ? 100_000 : random.below(50)))
@@ -78,7 +78,7 @@ function contract(name: string, open: () => Promise<{ disk: Disk; again: () => P
     await end()
   })
 
-  t.test(`${name}: a file that is not there is told as such`, async (t) => {
+  t.test(`${name}: a missing file is FileNotFound`, async (t) => {
     const { disk, end } = await open()
     t.equal(await failure(disk.read('none')), 'FileNotFound')
     t.equal(await failure(disk.open('none')), 'FileNotFound')
@@ -105,7 +105,7 @@ contract('simulated', async () => {
   return { disk: device.mount(clock), again: async () => device.mount(clock), end: async () => {} }
 })
 
-t.test('a power cut takes unsynced bytes only, and not always all of them', async (t) => {
+t.test('a power cut loses only unsynced bytes, and not always all of them', async (t) => {
   const kept = new Set<number>()
   let zeroed = 0
   for (let seed = 0; seed < 60; seed++) {
@@ -116,15 +116,15 @@ t.test('a power cut takes unsynced bytes only, and not always all of them', asyn
     await file.append([new Uint8Array(3000).fill(2)])
     device.crash()
     const left = device.contents().get('f') as Uint8Array
-    t.ok(left.length >= 1000 && left.subarray(0, 1000).every((byte) => byte === 1), 'synced bytes are there')
+    t.ok(left.length >= 1000 && left.subarray(0, 1000).every((byte) => byte === 1), 'synced bytes survive')
     kept.add(left.length)
     if (left.subarray(1000).some((byte) => byte === 0)) zeroed++
   }
-  t.ok(kept.has(1000) && kept.size > 10, 'lost, and torn at many places')
-  t.ok(zeroed > 3, 'and with holes')
+  t.ok(kept.has(1000) && kept.size > 10, 'the tail is lost or torn at many offsets')
+  t.ok(zeroed > 3, 'some tails have zeroed holes')
 })
 
-t.test('a kill keeps what was written, and what the dead had under way never settles', async (t) => {
+t.test("a kill keeps completed writes, and the dead process's pending calls never settle", async (t) => {
   const device = simulated(1)
   const dead = await device.mount(clock).create('f')
   await dead.append([bytes('written')])
@@ -134,11 +134,11 @@ t.test('a kill keeps what was written, and what the dead had under way never set
   const content = text(await disk.read('f'))
   t.match(content, /^written( late)?$/)
   await disk.list()
-  t.equal(text(await disk.read('f')), content, 'it stays as it was when the new one came')
+  t.equal(text(await disk.read('f')), content, 'the file does not change after the remount')
   t.notOk(settled)
 })
 
-t.test('faults do what they say', async (t) => {
+t.test('each disk fault has its documented effect', async (t) => {
   const device = simulated(1)
   const disk = device.mount(clock)
   const file = await disk.create('f')
@@ -159,5 +159,5 @@ t.test('faults do what they say', async (t) => {
   t.same(after.slice(1), before.slice(1))
   device.faults.capacityBytes = after.length + 2
   t.equal(await failure(file.append([bytes('xyz')])), 'DiskFull')
-  t.equal((await disk.read('f')).length, after.length + 2, 'what fitted was written')
+  t.equal((await disk.read('f')).length, after.length + 2, 'the bytes that fit were written')
 })

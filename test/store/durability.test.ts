@@ -1,6 +1,6 @@
 /**
- * The whole process is killed with SIGKILL while clients write, at any point of it: while it starts, elects, writes, takes snapshots, or recovers
- * from the last time. Whatever was acknowledged is there in the end, and was written once. TROUPE_ROUNDS rounds (default 4).
+ * Kills the whole process with SIGKILL at random points while clients write: during startup, elections, writes, snapshots and recovery.
+ * Every acknowledged write must survive, and be applied once. TROUPE_ROUNDS sets the number of rounds (default 4).
  */
 import { spawn } from 'node:child_process'
 import { mkdtemp, readdir, rm, truncate, writeFile } from 'node:fs/promises'
@@ -21,7 +21,7 @@ t.setTimeout(3_600_000)
 
 const writer = fileURLToPath(new URL('../support/store-writer.js', import.meta.url))
 
-/** Runs the writer and kills it after so many writes, or so long. Returns what was acknowledged. */
+/** Runs the writer, and kills it after a number of writes or a timeout. Returns the acknowledged writes. */
 async function writeAndKill(
   directory: string,
   run: number,
@@ -47,17 +47,17 @@ async function lostOf(store: StoreThreads, acknowledged: ReadonlyMap<string, num
   return [...acknowledged].filter(([key, revision]) => found.get(key)?.modRevision !== revision || found.get(key)?.version !== 1)
 }
 
-t.test('what was acknowledged survives kill -9 of the whole process, at whatever point', async (t) => {
+t.test('acknowledged writes survive kill -9 of the whole process at any point', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'troupe-durability-'))
   const random = createRandom(String(seed))
   const acknowledged = new Map<string, number>()
   let early = 0
   for (let round = 0; round < rounds; round++) {
-    // Most die in the middle of their writes, some before anything was acknowledged.
+    // Most runs are killed while writing, and some before the first acknowledgement.
     const when = { writes: 1 + random.below(600), ms: random.chance(0.25) ? 100 + random.below(900) : 20_000 }
-    const told = await writeAndKill(directory, round, when)
-    if (told.length === 0) early++
-    for (const [key, revision] of told) acknowledged.set(key, revision)
+    const written = await writeAndKill(directory, round, when)
+    if (written.length === 0) early++
+    for (const [key, revision] of written) acknowledged.set(key, revision)
     if (round % 20 === 19) {
       const store = await storeThreads(directory)
       const lost = await lostOf(store, acknowledged)
@@ -74,7 +74,7 @@ t.test('what was acknowledged survives kill -9 of the whole process, at whatever
   await rm(directory, { recursive: true })
 })
 
-t.test('on threads and files, too, wiped and damaged replicas come back as new members', async (t) => {
+t.test('on threads and real files, wiped and damaged replicas rejoin as new members', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'troupe-repair-'))
   const store = await storeThreads(directory, { snapshotEntries: 40, segmentBytesMax: 20_000 })
   t.teardown(async () => {
@@ -89,7 +89,7 @@ t.test('on threads and files, too, wiped and damaged replicas come back as new m
     for (;;) {
       const one = await status(name).catch(() => undefined)
       if (one && (one.role === 'follower' || one.role === 'leader') && one.id >= 1024) return one.id
-      // Its supervisor would do this.
+      // Restart it, as a supervisor would.
       if (one === undefined) await store.start(name).catch(() => {})
       await new Promise((resolve) => setTimeout(resolve, 50))
     }

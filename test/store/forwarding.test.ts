@@ -1,4 +1,4 @@
-/** How batches get to the leader: when they are held back. */
+/** When batches are forwarded to the leader, held back and resent. */
 import t from 'tap'
 import type { RaftNode } from '../../src/raft/node.js'
 import { createForwarding } from '../../src/store/forwarding.js'
@@ -6,7 +6,7 @@ import type { PeerMessage } from '../../src/store/peer-message.js'
 import type { Peers } from '../../src/store/peers.js'
 import { Slabs } from '../../src/store/slabs.js'
 
-t.test('a leader that refuses is left alone until the next tick, another one or another term is not', (t) => {
+t.test('after a rejection, nothing is forwarded until the next tick or term', (t) => {
   const sent: (PeerMessage & { to: number })[] = []
   let status = { role: 'follower', leader: 1, term: 3 }
   const forwarding = createForwarding({
@@ -21,18 +21,18 @@ t.test('a leader that refuses is left alone until the next tick, another one or 
   forwarding.flush()
   t.match(sent, [{ to: 1, type: 'forward', term: 3 }])
   forwarding.refused(1)
-  t.equal(offer(), 'notNow', 'it would refuse again')
+  t.equal(offer(), 'notNow', 'the batch is held back')
   forwarding.tick()
   t.equal(offer(), 'offered')
   forwarding.refused(1)
   status = { ...status, term: 4 }
-  t.equal(offer(), 'offered', 'it leads again, in another term')
+  t.equal(offer(), 'offered', 'a new term lifts the hold')
   forwarding.refused(3)
-  t.equal(offer(), 'offered', 'who does not lead is not meant')
+  t.equal(offer(), 'offered', 'a rejection from a non-leader is ignored')
   t.end()
 })
 
-t.test('who asks again about what was refused is refused again, and it is not taken then', (t) => {
+t.test('a resent batch that was rejected is rejected again, and not proposed', (t) => {
   const sent: PeerMessage[] = []
   let proposed = 0
   let answer = 'dropped'
@@ -56,11 +56,11 @@ t.test('who asks again about what was refused is refused again, and it is not ta
     { type: 'refused', life: 5, numbers: [1] },
     { type: 'refused', life: 5, numbers: [1] },
   ])
-  t.equal(proposed, 2, 'the first answer may have come, and it was offered again under another number')
+  t.equal(proposed, 2, 'batch 1 is not retried, because its sender may have resubmitted it under a new number')
   t.end()
 })
 
-t.test('what was offered is repeated to the leader of that term only', (t) => {
+t.test('a batch is resent only to the leader of its original term', (t) => {
   const sent: (PeerMessage & { to: number })[] = []
   let status = { role: 'follower', leader: 1, term: 3 }
   const forwarding = createForwarding({

@@ -1,4 +1,4 @@
-/** Leases, alarms, the quota, hashes and compaction without being asked, on whole replicas under a seed. */
+/** Leases, alarms, the quota, hashes and automatic compaction, on simulated replicas. */
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { codeOf } from '../../src/base/errors.js'
@@ -14,7 +14,7 @@ const failure = (promise: Promise<unknown>): Promise<string | undefined> => prom
 const refOf = ({ context }: StoreWorld, name: string) => context.actor<StoreProtocol>(name)
 const leased = (key: string, lease: number) => always({ type: 'put', key, value: bytes('x'), lease })
 
-/** A scenario that begins once everybody knows everybody. */
+/** Runs a scenario once the replicas have a leader and have settled. */
 const scenario = (options: WorldOptions, play: (world: StoreWorld) => Promise<void>) =>
   storeWorld(options, async (world) => {
     await world.leader()
@@ -32,7 +32,7 @@ async function gone(world: StoreWorld, key: string, limitMs: number): Promise<nu
 }
 
 for (const seed of seeds) {
-  t.test(`a lease lives while it is kept alive, and its keys end with it as one revision, seed ${seed}`, async (t) => {
+  t.test(`a lease lasts while it is renewed, and its keys are deleted in one revision, seed ${seed}`, async (t) => {
     await scenario({ seed }, async (world) => {
       const { names, clock, random, client } = world
       const any = () => refOf(world, random.pick(names))
@@ -45,7 +45,7 @@ for (const seed of seeds) {
         await sleep(clock, 700)
         t.same((await any().call('leaseKeepAlive', { id })).ttl, 2)
       }
-      t.same((await any().call('leaseTimeToLive', { id, keys: true })).keys, ['k1', 'k3'], 'a put without it has taken k2 away')
+      t.same((await any().call('leaseTimeToLive', { id, keys: true })).keys, ['k1', 'k3'], 'a put without the lease detaches k2')
       const events: StoreEvent[][] = []
       const cancel = new AbortController()
       const watching = (async () => {
@@ -66,7 +66,7 @@ for (const seed of seeds) {
     })
   })
 
-  t.test(`no lease ends early, whoever leads, and all end in the end, seed ${seed}`, async (t) => {
+  t.test(`leader changes never expire a lease early, and it expires eventually, seed ${seed}`, async (t) => {
     await scenario({ seed, settings: { snapshotEntries: 20, catchUpEntries: 5 } }, async (world) => {
       const { names, clock, client } = world
       const until = async (what: () => Promise<unknown>): Promise<void> => {
@@ -87,10 +87,10 @@ for (const seed of seeds) {
         await sleep(clock, 1_000)
         await world.start(leader)
         await sleep(clock, 2_500)
-        t.equal((await client.range({ key: 'k' })).count, 1, 'it is not over')
+        t.equal((await client.range({ key: 'k' })).count, 1, 'the lease has not expired')
       }
       await gone(world, 'k', 20_000)
-      t.ok(clock.monotonic() - renewed >= 5_000, 'its whole time has passed')
+      t.ok(clock.monotonic() - renewed >= 5_000, 'it lasted its full ttl')
       const all = await world.converged()
       t.equal(new Set(all.map(({ hash, revision }) => `${hash} ${revision}`)).size, 1)
       t.same(
@@ -101,7 +101,7 @@ for (const seed of seeds) {
   })
 }
 
-t.test('what is refused of leases is refused everywhere alike', async (t) => {
+t.test('invalid lease requests are rejected', async (t) => {
   await scenario({ seed: first }, async (world) => {
     const one = refOf(world, 'store-2')
     await one.call('leaseGrant', { id: 5, ttl: 60 })
@@ -118,7 +118,7 @@ t.test('what is refused of leases is refused everywhere alike', async (t) => {
   })
 })
 
-t.test('a checkpoint keeps a long lease from beginning anew with every leader', async (t) => {
+t.test('a checkpoint keeps a new leader from restarting a long lease', async (t) => {
   await scenario({ seed: first, settings: { leaseCheckpointMs: 2_000 }, virtualMs: 3_600_000 }, async (world) => {
     const { clock } = world
     await refOf(world, 'store-1').call('leaseGrant', { id: 9, ttl: 60 })
@@ -134,11 +134,11 @@ t.test('a checkpoint keeps a long lease from beginning anew with every leader', 
     await sleep(clock, 500)
     world.kill(await world.leader())
     await sleep(clock, 100)
-    t.ok((await refOf(world, world.running()[0] as string).call('leaseTimeToLive', { id: 9 })).ttl > 58, 'a renewal takes it back')
+    t.ok((await refOf(world, world.running()[0] as string).call('leaseTimeToLive', { id: 9 })).ttl > 58, 'a renewal resets the checkpoint')
   })
 })
 
-t.test('over the quota nothing that takes space is taken, until space is made and the alarm disarmed', async (t) => {
+t.test('over the quota, writes that need space fail until space is freed and the alarm is disarmed', async (t) => {
   await scenario({ seed: first, settings: { quotaBytes: 20_000, snapshotEntries: 10 } }, async (world) => {
     const { client, names } = world
     let refused: string | undefined = 'ok'
@@ -147,19 +147,19 @@ t.test('over the quota nothing that takes space is taken, until space is made an
     t.equal(refused, 'NoSpace')
     const one = refOf(world, names[1] as string)
     t.match((await one.call('alarm', { action: 'get' })).alarms, [{ type: 'noSpace' }])
-    t.equal(await failure(client.txn(put('other', ''))), 'NoSpace', 'though it is small')
+    t.equal(await failure(client.txn(put('other', ''))), 'NoSpace', 'even a small put fails')
     t.equal(await failure(one.call('leaseGrant', { id: 1, ttl: 5 })), 'NoSpace')
     const { revision } = await client.txn(always({ type: 'delete', key: 'k0' }))
-    t.equal((await client.range({ key: 'k', end: 'l' })).count, 2, 'deleting and reading go on')
+    t.equal((await client.range({ key: 'k', end: 'l' })).count, 2, 'deletes and reads still work')
     await world.powerCut()
-    t.equal(await failure(client.txn(put('other', ''))), 'NoSpace', 'the alarm outlives everybody')
+    t.equal(await failure(client.txn(put('other', ''))), 'NoSpace', 'the alarm survives a power cut')
     await client.compact(revision)
     t.equal((await one.call('alarm', { action: 'disarm' })).alarms.length, 1)
     t.equal(await failure(client.txn(put('other', ''))), 'ok')
   })
 })
 
-t.test('replicas have the same hash at every revision that is not compacted, however they came by it', async (t) => {
+t.test('replicas have the same hash at every retained revision, with or without a snapshot', async (t) => {
   const settings: Partial<StoreReplicaConfig> = { snapshotEntries: 15, catchUpEntries: 3 }
   await scenario({ seed: first, settings }, async (world) => {
     const { client, names, random } = world
@@ -177,7 +177,7 @@ t.test('replicas have the same hash at every revision that is not compacted, how
       t.equal(new Set(all.map(({ hash }) => hash)).size, 1)
       hashes.add(all[0]?.hash ?? 0)
     }
-    t.equal(hashes.size, revision - 14, 'every revision has its own')
+    t.equal(hashes.size, revision - 14, 'every revision has a different hash')
     t.equal(await failure(refOf(world, 'store-1').call('hash', { revision: 14 })), 'Compacted')
     t.equal(await failure(refOf(world, 'store-1').call('hash', { revision: revision + 1 })), 'FutureRevision')
   })
@@ -187,7 +187,7 @@ for (const [name, autoCompaction] of [
   ['by time', { mode: 'periodic', retentionMs: 10_000 }],
   ['by revisions', { mode: 'revision', retention: 30, everyMs: 2_000 }],
 ] as const)
-  t.test(`history is forgotten ${name} without being asked`, async (t) => {
+  t.test(`history is compacted automatically ${name}`, async (t) => {
     await scenario({ seed: first, settings: { autoCompaction } }, async (world) => {
       for (let i = 0; i < 100; i++) {
         await world.client.txn(put('k', String(i)))
@@ -199,7 +199,7 @@ for (const [name, autoCompaction] of [
     })
   })
 
-t.test('a watch is spared the kinds of change it does not want', async (t) => {
+t.test('a watch can filter out event types', async (t) => {
   await scenario({ seed: first }, async ({ client }) => {
     await client.txn(put('k', '1'))
     await client.txn(always({ type: 'delete', key: 'k' }))

@@ -1,4 +1,4 @@
-/** The key space against a naive model, its bounds, snapshots of it, and watches over it. */
+/** The keyspace against a naive model, with its limits, snapshots and history. */
 import fc from 'fast-check'
 import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
@@ -42,7 +42,7 @@ const codeOf = (run: () => unknown): string => {
 
 const utf8Order = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b))
 
-// Few keys, so that they meet; some of them of the kind that UTF-16 orders otherwise.
+// Few keys, so that operations collide. Some sort differently in UTF-16 and UTF-8.
 const key = fc.constantFrom('a', 'a/1', 'a/2', 'b', 'b\0', 'b/é', 'c', '\ue000', '\ufffd', '\u{10000}', '\u{1f600}', '\ud7ff')
 const value = fc.constantFrom('', 'x', 'y', 'zz').map(bytes)
 const end = fc.option(fc.oneof(key, fc.constant('\0')), { nil: undefined })
@@ -126,13 +126,13 @@ const step = fc.oneof(
   { weight: 2, arbitrary: compaction },
 )
 
-/** A result without the revision of inner transactions, which means nothing. */
+/** Normalizes a result by dropping the revision of nested transactions, which is meaningless. */
 function ownTxn({ revision, succeeded, results }: NestedTxnResult): unknown {
   return { revision, succeeded, results: results.map((one) => (one.type === 'txn' ? { ...one, revision: 0 } : one)) }
 }
 
-/** Does the same to both and compares what they say. */
-function play(keyspace: Keyspace, naive: NaiveStore, steps: readonly Step[]): void {
+/** Applies the steps to both stores and compares the results. */
+function applyToBoth(keyspace: Keyspace, naive: NaiveStore, steps: readonly Step[]): void {
   for (const one of steps) {
     const run = <T>(what: () => T): T | string => {
       try {
@@ -155,7 +155,7 @@ function play(keyspace: Keyspace, naive: NaiveStore, steps: readonly Step[]): vo
     keyspace.check()
   }
 }
-/** Assertions that throw, so that fast-check shrinks; tap would note each of thousands. */
+/** Assertions that throw, so that fast-check can shrink. tap would log each of the thousands of checks. */
 const strict = {
   same(a: unknown, b: unknown): void {
     const [left, right] = [JSON.stringify(a), JSON.stringify(b)]
@@ -182,7 +182,7 @@ t.test('CRC-32C gives the check values of RFC 3720', async (t) => {
   t.pass('no counterexample')
 })
 
-t.test('numbers, texts and bytes are read as they were written', async (t) => {
+t.test('integers, strings and bytes survive encoding and decoding', async (t) => {
   fc.assert(
     fc.property(fc.array(fc.oneof(fc.nat(), fc.maxSafeNat(), fc.string({ unit: 'binary' }), fc.uint8Array())), (values) => {
       const out = new ByteWriter(1)
@@ -200,7 +200,7 @@ t.test('numbers, texts and bytes are read as they were written', async (t) => {
   t.pass('no counterexample')
 })
 
-t.test('a command is decoded as it was encoded', async (t) => {
+t.test('commands survive encoding and decoding', async (t) => {
   fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 5 }), (steps) => {
       const out = new ByteWriter()
@@ -220,7 +220,7 @@ t.test('a command is decoded as it was encoded', async (t) => {
   t.pass('no counterexample')
 })
 
-t.test('keys are ordered as their UTF-8 bytes are', async (t) => {
+t.test('keys sort by their UTF-8 bytes', async (t) => {
   const any = fc.string({ unit: 'binary', maxLength: 4 })
   fc.assert(
     fc.property(any, any, (a, b) => {
@@ -243,7 +243,7 @@ t.test('keys are ordered as their UTF-8 bytes are', async (t) => {
   t.pass('no counterexample')
 })
 
-t.test('the index holds what was inserted and not removed, in order', async (t) => {
+t.test('the key index matches a Map, and scans in order', async (t) => {
   fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.boolean(), fc.nat(3000)), { maxLength: 3000, minLength: 1000 }),
@@ -278,13 +278,13 @@ t.test('the index holds what was inserted and not removed, in order', async (t) 
   t.pass('no counterexample')
 })
 
-t.test('transactions, reads at any revision and compactions do what the naive store does', async (t) => {
+t.test('transactions, reads at any revision and compactions match the naive store', async (t) => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), fc.array(range, { maxLength: 10 }), (steps, ranges) => {
       const keyspace = new Keyspace()
       const naive = new NaiveStore()
-      play(keyspace, naive, steps)
-      play(
+      applyToBoth(keyspace, naive, steps)
+      applyToBoth(
         keyspace,
         naive,
         ranges.map((one) => ({ type: 'txn' as const, txn: always({ type: 'range', ...one }) })),
@@ -296,7 +296,7 @@ t.test('transactions, reads at any revision and compactions do what the naive st
   t.pass('no counterexample')
 })
 
-t.test('a snapshot gives the same key space, also while others write', async (t) => {
+t.test('a snapshot restores the same keyspace, even with concurrent writes', async (t) => {
   fc.assert(
     fc.property(
       fc.array(step, { maxLength: 40 }),
@@ -305,25 +305,25 @@ t.test('a snapshot gives the same key space, also while others write', async (t)
       (steps, meanwhile, ranges) => {
         const keyspace = new Keyspace()
         const naive = new NaiveStore()
-        play(keyspace, naive, steps)
+        applyToBoth(keyspace, naive, steps)
         const before = keyspace.hash
         const making = takeSnapshot(keyspace)
         const loader = createKeyspaceLoader()
-        // Whatever is written or compacted between the blocks does not show.
+        // Writes and compactions between blocks must not affect the snapshot.
         const other = new NaiveStore(naive)
         let written = 0
         for (const block of making.blocks) {
           const next = meanwhile[written++]
-          if (next) play(keyspace, other, [next])
+          if (next) applyToBoth(keyspace, other, [next])
           loader.block(block)
         }
         making.release()
-        play(keyspace, other, meanwhile.slice(written))
+        applyToBoth(keyspace, other, meanwhile.slice(written))
         const copy = loader.finish()
         copy.check()
         strict.equal(copy.hash, before)
         strict.same(events(copy), naive.events(copy.compactRevision))
-        play(copy, naive, [...ranges.map((one) => ({ type: 'txn' as const, txn: always({ type: 'range', ...one }) })), ...meanwhile])
+        applyToBoth(copy, naive, [...ranges.map((one) => ({ type: 'txn' as const, txn: always({ type: 'range', ...one }) })), ...meanwhile])
       },
     ),
     runs,
@@ -343,7 +343,7 @@ t.test('the history since the compact revision is complete, previous values incl
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const keyspace = new Keyspace()
       const naive = new NaiveStore()
-      play(keyspace, naive, steps)
+      applyToBoth(keyspace, naive, steps)
       strict.same(events(keyspace), naive.events(keyspace.compactRevision))
     }),
     runs,
@@ -351,8 +351,8 @@ t.test('the history since the compact revision is complete, previous values incl
   t.pass('no counterexample')
 })
 
-t.test('history is the same when thousands of revisions have passed over it', async (t) => {
-  // One key changed twice in a revision: put by one inner transaction, deleted by the next.
+t.test('old history is unchanged after thousands of later revisions', async (t) => {
+  // Changes one key twice in a revision: one nested transaction puts it, and the next deletes it.
   const inner = (...success: Operation[]): NestedOperation => ({ type: 'txn', compare: [], success, failure: [] })
   const twice: NestedTxn = {
     compare: [],
@@ -363,7 +363,7 @@ t.test('history is the same when thousands of revisions have passed over it', as
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const keyspace = new Keyspace()
       const naive = new NaiveStore()
-      play(keyspace, naive, [...steps, { type: 'txn', txn: twice }])
+      applyToBoth(keyspace, naive, [...steps, { type: 'txn', txn: twice }])
       for (let i = 0; i < 3000; i++) {
         keyspace.put(`later-${i % 10}`, bytes(String(i)), 0)
         keyspace.commit()
@@ -391,7 +391,7 @@ t.test('a key that was deleted and compacted leaves nothing behind', async (t) =
   t.equal(keyspace.history.last - keyspace.history.first, 0)
 })
 
-t.test('a large compaction is done at once, and its memory let go in pieces', async (t) => {
+t.test('a large compaction takes effect at once, and frees memory incrementally', async (t) => {
   const keyspace = new Keyspace()
   for (let i = 0; i < 50_000; i++) applyTxn(keyspace, put(`key-${i % 100}`, ''))
   keyspace.compact(50_000)
@@ -402,7 +402,7 @@ t.test('a large compaction is done at once, and its memory let go in pieces', as
   t.same(
     keyspace.history.at(49_999).map(({ event }) => event.item.key),
     ['key-97'],
-    'not all of it is gone yet',
+    'some history is not trimmed yet',
   )
   let pieces = 0
   while (keyspace.trim()) pieces++
@@ -411,11 +411,11 @@ t.test('a large compaction is done at once, and its memory let go in pieces', as
   keyspace.check()
 })
 
-t.test('what is left after a compaction keeps little memory besides its own', async (t) => {
+t.test('values that survive a compaction retain little extra memory', async (t) => {
   const keyspace = new Keyspace()
   const slabs = new Slabs()
   const value = bytes('x'.repeat(1000))
-  // One key in fifty is written once and for all, among others that change all the time.
+  // One write in fifty is to a key that never changes again.
   for (let i = 0; i < 20_000; i++) {
     keyspace.put(i % 50 === 0 ? `still-${i}` : `busy-${i % 50}`, slabs.keep(value), 0)
     keyspace.commit()
@@ -425,7 +425,7 @@ t.test('what is left after a compaction keeps little memory besides its own', as
     const memory = [...new Set(items.map((item) => item.value.buffer))].reduce((sum, { byteLength }) => sum + byteLength, 0)
     return { memory, used: items.reduce((sum, item) => sum + item.value.length, 0) }
   }
-  t.ok(kept().memory > 10 * kept().used, 'each keeps a slab')
+  t.ok(kept().memory > 10 * kept().used, 'each surviving value retains a slab')
   keyspace.compact(keyspace.revision)
   while (keyspace.trim());
   t.ok(kept().memory < 1.5 * kept().used + 2 * 256 * 1024, `${kept().memory} bytes are kept for ${kept().used}`)
@@ -439,7 +439,7 @@ t.test('a large value does not track the length of its buffer, which would make 
   t.equal(value.length, 0, 'a view of fixed length is now out of bounds')
 })
 
-t.test('what a compaction let go of is collected, though nobody asks for anything afterwards', async (t) => {
+t.test('compacted values are garbage collected even if the store is idle afterwards', async (t) => {
   const keyspace = new Keyspace()
   const slabs = new Slabs()
   let collected = 0
@@ -455,20 +455,20 @@ t.test('what a compaction let go of is collected, though nobody asks for anythin
   t.equal(keyspace.keys, 1)
 })
 
-t.test('malformed requests are refused before they reach the log', async (t) => {
+t.test('malformed requests are rejected before they reach the log', async (t) => {
   const refused = (one: unknown): string => codeOf(() => checkTxn(one as TxnParams))
-  t.equal(refused(always({ type: 'put', key: '', value: bytes('') })), 'InvalidRequest', 'no key')
-  t.equal(refused(always({ type: 'put', key: 'a\udc00', value: bytes('') })), 'InvalidRequest', 'no UTF-8')
-  t.equal(refused(always({ type: 'put', key: 'a', value: 'text' as never })), 'InvalidRequest', 'a text is no value')
+  t.equal(refused(always({ type: 'put', key: '', value: bytes('') })), 'InvalidRequest', 'an empty key')
+  t.equal(refused(always({ type: 'put', key: 'a\udc00', value: bytes('') })), 'InvalidRequest', 'an invalid key')
+  t.equal(refused(always({ type: 'put', key: 'a', value: 'text' as never })), 'InvalidRequest', 'a string as the value')
   t.equal(
     refused(always({ type: 'put', key: 'a', value: bytes('') }, { type: 'put', key: 'a', value: bytes('') })),
     'InvalidRequest',
-    'a key twice',
+    'two puts of one key',
   )
   t.equal(
     refused(always({ type: 'put', key: 'ab', value: bytes('') }, { type: 'delete', key: 'a', end: 'b' })),
     'InvalidRequest',
-    'a put under a deletion',
+    'a put inside a deleted range',
   )
   t.equal(refused(always({ type: 'delete', key: 'a', end: 'c' }, { type: 'delete', key: 'b' })), 'ok', 'deletions may overlap')
   t.equal(
@@ -482,7 +482,7 @@ t.test('malformed requests are refused before they reach the log', async (t) => 
   t.equal(refused(always({ type: 'range', key: 'a', revision: -1 })), 'InvalidRequest')
 })
 
-t.test('an answer is cut before it is too large for a message', async (t) => {
+t.test('a range result is truncated to fit in a message', async (t) => {
   const keyspace = new Keyspace()
   for (let i = 0; i < 10; i++) applyTxn(keyspace, put(`k${i}`, 'x'.repeat(1024 * 1024)))
   const { items, more, count } = keyspace.range({ key: 'k', end: 'l' })
@@ -491,7 +491,7 @@ t.test('an answer is cut before it is too large for a message', async (t) => {
   t.ok(items.length >= 3 && items.length <= 5)
 })
 
-t.test('a hundred thousand keys are searched without a scan', async (t) => {
+t.test('lookups and ranges work on a hundred thousand keys', async (t) => {
   const keyspace = new Keyspace()
   const name = (i: number): string => `/registry/pods/ns-${i % 100}/pod-${i}`
   for (let i = 0; i < 100_000; i++) applyTxn(keyspace, put(name(i), 'x'))

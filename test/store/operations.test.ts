@@ -1,10 +1,10 @@
-/** Replicas whose disk was lost or damaged: they come back as somebody new, are brought up, and nothing acknowledged is lost. */
+/** Replicas with lost or damaged disks rejoin as new members and catch up, without losing acknowledged writes. */
 import t, { type Test } from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { codeOf } from '../../src/base/errors.js'
-import { createClusterStore } from '../../src/cluster/store.js'
+import { createClusterStore } from '../../src/cluster/handle/store.js'
 import type { StoreReplicaConfig } from '../../src/store/config.js'
-import { placeOf } from '../../src/store/repair/member-id.js'
+import { ordinalOf } from '../../src/store/repair/member-id.js'
 import { openWal } from '../../src/store/wal.js'
 import { expectCrash } from '../support/crashes.js'
 import { put, type StoreWorld, storeWorld } from '../support/store-world.js'
@@ -16,7 +16,7 @@ t.setTimeout(300_000)
 
 const busy: Partial<StoreReplicaConfig> = { snapshotEntries: 25, catchUpEntries: 5, segmentBytesMax: 3000 }
 
-/** Starts replicas again that have ended, as their supervisor would. */
+/** Restarts replicas that have exited, as a supervisor would. */
 function supervise({ clock, names, running, start }: StoreWorld): { stop(): void } {
   let over = false
   void (async () => {
@@ -32,29 +32,29 @@ function supervise({ clock, names, running, start }: StoreWorld): { stop(): void
   }
 }
 
-/** Writes unique keys; tells those that were acknowledged. */
-async function write({ client }: StoreWorld, from: number, to: number, told: string[]): Promise<void> {
+/** Writes unique keys, and appends the acknowledged ones to `acknowledged`. */
+async function write({ client }: StoreWorld, from: number, to: number, acknowledged: string[]): Promise<void> {
   for (let i = from; i < to; i++) {
     const key = `key-${String(i).padStart(4, '0')}`
     try {
       await client.txn(put(key, `value ${i}`), { timeoutMs: 4_000 })
-      told.push(key)
+      acknowledged.push(key)
     } catch (error) {
       if (codeOf(error) === undefined) throw error
     }
   }
 }
 
-async function check(t: Test, { client, status, names }: StoreWorld, told: readonly string[], label: string): Promise<void> {
+async function check(t: Test, { client, status, names }: StoreWorld, acknowledged: readonly string[], label: string): Promise<void> {
   const { items } = await client.range({ key: 'key-', end: 'key.', keysOnly: true }, { timeoutMs: 20_000 })
   const there = new Set(items.map(({ key }) => key))
-  const lost = told.filter((key) => !there.has(key))
-  t.same(lost, [], `${label}: nothing acknowledged is lost`)
+  const lost = acknowledged.filter((key) => !there.has(key))
+  t.same(lost, [], `${label}: no acknowledged write is lost`)
   const all = await Promise.all(names.map(status))
-  t.equal(new Set(all.map(({ hash }) => hash)).size, 1, `${label}: all replicas have the same`)
+  t.equal(new Set(all.map(({ hash }) => hash)).size, 1, `${label}: all replicas have the same hash`)
 }
 
-/** Resolves with the member ids by place once everybody at these names is a voter, with one leader. */
+/** Waits until every replica is a caught-up voter with a leader. Returns the member ids, by ordinal. */
 async function allVote(world: StoreWorld): Promise<number[]> {
   for (;;) {
     const all = await Promise.all(world.names.map((name) => world.status(name).catch(() => undefined)))
@@ -66,31 +66,31 @@ async function allVote(world: StoreWorld): Promise<number[]> {
   }
 }
 
-t.test('a wiped replica comes back as a learner with a new id, and becomes a voter', async (t) => {
+t.test('a wiped replica rejoins as a learner with a new id, and becomes a voter', async (t) => {
   for (const seed of seeds)
     await storeWorld({ seed: `wiped/${seed}`, settings: busy }, async (world) => {
-      const told: string[] = []
-      const care = supervise(world)
-      await write(world, 0, 60, told)
+      const acknowledged: string[] = []
+      const supervisor = supervise(world)
+      await write(world, 0, 60, acknowledged)
       const victim = world.random.pick(world.names)
       world.kill(victim, true)
       await wipe(world, victim)
-      await write(world, 60, 120, told)
+      await write(world, 60, 120, acknowledged)
       const ids = await allVote(world)
-      const place = world.names.indexOf(victim) + 1
-      t.ok((ids[place - 1] as number) >= 1024, `seed ${seed}: ${victim} has a new id`)
-      t.equal(placeOf(ids[place - 1] as number), place)
-      await check(t, world, told, `seed ${seed}`)
-      care.stop()
+      const ordinal = world.names.indexOf(victim) + 1
+      t.ok((ids[ordinal - 1] as number) >= 1024, `seed ${seed}: ${victim} has a new id`)
+      t.equal(ordinalOf(ids[ordinal - 1] as number), ordinal)
+      await check(t, world, acknowledged, `seed ${seed}`)
+      supervisor.stop()
     })
 })
 
-t.test('a damaged log, or snapshot, is put aside and the replica brought up by the others', async (t) => {
+t.test('a replica with a damaged log or snapshot quarantines it and is rebuilt from the others', async (t) => {
   for (const seed of seeds)
     await storeWorld({ seed: `damaged/${seed}`, settings: busy }, async (world) => {
-      const told: string[] = []
-      const care = supervise(world)
-      await write(world, 0, 60, told)
+      const acknowledged: string[] = []
+      const supervisor = supervise(world)
+      await write(world, 0, 60, acknowledged)
       const victim = world.random.pick(world.names)
       const disk = world.disks.get(victim)
       const isSnapshot = seed % 2 === 0
@@ -102,24 +102,24 @@ t.test('a damaged log, or snapshot, is put aside and the replica brought up by t
       t.ok((ids[world.names.indexOf(victim)] as number) >= 1024, `seed ${seed}: a new member`)
       t.ok(
         [...(disk?.contents().keys() ?? [])].some((file) => file.endsWith('.aside')),
-        'what was damaged can be looked into',
+        'the damaged files are kept for inspection',
       )
-      await write(world, 60, 90, told)
+      await write(world, 60, 90, acknowledged)
       await allVote(world)
-      await check(t, world, told, `seed ${seed}`)
-      care.stop()
+      await check(t, world, acknowledged, `seed ${seed}`)
+      supervisor.stop()
     })
 })
 
-t.test('one after the other may be wiped, again and again, while clients write', async (t) => {
+t.test('replicas can be wiped one after another while clients write', async (t) => {
   for (const seed of seeds)
     await storeWorld({ seed: `again/${seed}`, settings: busy }, async (world) => {
-      const told: string[] = []
-      const care = supervise(world)
+      const acknowledged: string[] = []
+      const supervisor = supervise(world)
       let from = 0
       for (let round = 0; round < 4; round++) {
         const victim = world.random.pick(world.names)
-        const writing = write(world, from, from + 30, told)
+        const writing = write(world, from, from + 30, acknowledged)
         from += 30
         await sleep(world.clock, world.random.between(0, 300))
         world.kill(victim, true)
@@ -127,78 +127,78 @@ t.test('one after the other may be wiped, again and again, while clients write',
         await writing
         await allVote(world)
       }
-      await check(t, world, told, `seed ${seed}`)
-      care.stop()
+      await check(t, world, acknowledged, `seed ${seed}`)
+      supervisor.stop()
     })
 })
 
-t.test('members that are new are known at the next start, without those that they replaced', async (t) => {
+t.test('a membership change survives a restart of all replicas', async (t) => {
   for (const seed of seeds)
     await storeWorld({ seed: `known/${seed}`, settings: busy }, async (world) => {
-      const told: string[] = []
+      const acknowledged: string[] = []
       const { names, random, disks, kill, start, client } = world
-      const care = supervise(world)
-      await write(world, 0, 10, told)
+      const supervisor = supervise(world)
+      await write(world, 0, 10, acknowledged)
       const [first, second] = random.shuffle(names) as [string, string]
       kill(first, true)
       await wipe(world, first)
       await allVote(world)
-      care.stop()
+      supervisor.stop()
       await sleep(world.clock, 150)
       for (const name of names) kill(name)
       for (const name of names) disks.get(name)?.crash()
-      // Nothing was written since, and one of those that agreed to the change is gone.
+      // Nothing was written after the change, and one of the members that committed it stays down.
       for (const name of names) if (name !== second) await start(name)
       t.equal((await client.txn(put('key-0010', 'x'), { timeoutMs: 10_000 })).succeeded, true, `seed ${seed}`)
     })
 })
 
-t.test('an operator takes each replica out and in again, though it starts anew over it', async (t) => {
+t.test('an operator can remove and re-add each replica, although it restarts in the process', async (t) => {
   for (const seed of seeds)
     await storeWorld({ seed: `members/${seed}` }, async (world) => {
       const { clock, context, names } = world
-      const care = supervise(world)
+      const supervisor = supervise(world)
       const operator = createClusterStore(() => context, names)
       for (const name of names) {
         await allVote(world)
         if ((await world.leader()) === name) await operator.moveLeader(names.find((other) => other !== name))
         await operator.changeMember('remove', name)
-        await t.rejects(operator.changeMember('remove', name), { code: 'MemberRefused' }, `seed ${seed}: ${name} is out`)
-        // It asks from time to time whether it is a member: at any moment of that it may be told of who comes in its place.
+        await t.rejects(operator.changeMember('remove', name), { code: 'MemberRefused' }, `seed ${seed}: ${name} is already removed`)
+        // Vary the timing relative to the replica's periodic membership check, from which it may learn of its replacement.
         await sleep(clock, world.random.below(1_000))
         await operator.changeMember('add', name)
-        // Asked all the time, whoever may start anew just then.
+        // Poll continuously, so that some requests hit a restarting replica.
         const role = async () => (await operator.members()).find((member) => member.name === name)?.role
         while ((await role()) !== 'voter') await sleep(clock, 5)
       }
-      care.stop()
+      supervisor.stop()
     })
 })
 
-t.test('the log of another cluster is left alone, and the others go on', async (t) => {
+t.test("a replica with another cluster's log leaves it untouched, and the others continue", async (t) => {
   await storeWorld({ seed: `foreign/${first}`, settings: { ...busy, cluster: 'a' } }, async (world) => {
-    const told: string[] = []
+    const acknowledged: string[] = []
     const { disks, clock, kill, start, status } = world
-    await write(world, 0, 10, told)
+    await write(world, 0, 10, acknowledged)
     kill('store-3')
     await wipe(world, 'store-3')
     const disk = disks.get('store-3')?.mount(clock)
     if (disk) await (await openWal(disk, { replica: 3, member: 3, cluster: 'b' })).wal.close()
     const before = disks.get('store-3')?.contents()
     await start('store-3')
-    await write(world, 10, 20, told)
-    t.equal(told.length, 20)
+    await write(world, 10, 20, acknowledged)
+    t.equal(acknowledged.length, 20)
     await sleep(clock, 5_000)
     t.match(await status('store-3').catch((error) => error), { code: 'NoLeader', message: /belongs to the cluster "b", not to "a"/ })
     t.same(disks.get('store-3')?.contents(), before)
   })
 })
 
-t.test('a leader whose own snapshot is damaged takes another one for those who need it', async (t) => {
+t.test('a leader whose snapshot is damaged takes a new one for its followers', async (t) => {
   await storeWorld({ seed: `source/${first}`, settings: busy }, async (world) => {
-    const told: string[] = []
-    const care = supervise(world)
-    await write(world, 0, 60, told)
+    const acknowledged: string[] = []
+    const supervisor = supervise(world)
+    await write(world, 0, 60, acknowledged)
     const leader = await world.leader()
     const disk = world.disks.get(leader)
     for (const name of disk?.contents().keys() ?? []) if (name.endsWith('.snap')) disk?.flipBit(name, 200)
@@ -209,61 +209,65 @@ t.test('a leader whose own snapshot is damaged takes another one for those who n
     t.ok((ids[world.names.indexOf(victim)] as number) >= 1024)
     t.ok(
       world.logs.some(({ message }) => message === 'A snapshot could not be fetched'),
-      'it was damaged',
+      'the first download failed',
     )
-    await check(t, world, told, 'damaged at the leader')
-    care.stop()
+    await check(t, world, acknowledged, 'damaged at the leader')
+    supervisor.stop()
   })
 })
 
-t.test('two of three wiped: nobody makes an empty cluster of it, and nobody who has nothing votes', async (t) => {
+t.test('with two of three replicas wiped, they neither vote nor start an empty cluster', async (t) => {
   await storeWorld({ seed: `two/${first}`, settings: busy }, async (world) => {
-    const told: string[] = []
-    const care = supervise(world)
-    await write(world, 0, 20, told)
+    const acknowledged: string[] = []
+    const supervisor = supervise(world)
+    await write(world, 0, 20, acknowledged)
     for (const victim of ['store-1', 'store-2']) {
       world.kill(victim, true)
       await wipe(world, victim)
     }
     await sleep(world.clock, 20_000)
     t.ok(await refused(world.client.range({ key: 'key-0001' }, { timeoutMs: 3_000 })))
-    t.equal((await world.client.range({ key: 'key-', end: 'key.', serializable: true })).items.length, 20, 'what is left can be read')
-    care.stop()
+    t.equal(
+      (await world.client.range({ key: 'key-', end: 'key.', serializable: true })).items.length,
+      20,
+      'the remaining replica serves serializable reads',
+    )
+    supervisor.stop()
   })
 })
 
-t.test('all three damaged: nobody makes an empty cluster of it', async (t) => {
+t.test('with all three replicas damaged, no empty cluster is started', async (t) => {
   await storeWorld({ seed: `three/${first}`, settings: busy }, async (world) => {
-    const told: string[] = []
-    const care = supervise(world)
-    await write(world, 0, 20, told)
+    const acknowledged: string[] = []
+    const supervisor = supervise(world)
+    await write(world, 0, 20, acknowledged)
     for (const name of world.names) world.kill(name)
     for (const name of world.names) world.disks.get(name)?.flipBit('wal-0000000001.log', 40)
     await sleep(world.clock, 20_000)
     t.ok(await refused(world.client.range({ key: 'key-0001', serializable: true }, { timeoutMs: 3_000 })))
-    care.stop()
+    supervisor.stop()
   })
 })
 
-t.test('a cluster whose replicas all have empty disks, and have run before, begins', async (t) => {
+t.test('replicas that all have empty disks bootstrap even without the founding flag', async (t) => {
   await storeWorld({ seed: `empty/${first}`, settings: { ...busy, founding: false } }, async (world) => {
-    const care = supervise(world)
-    const told: string[] = []
-    await write(world, 0, 10, told)
-    t.equal(told.length, 10)
-    t.same(await allVote(world), [1, 2, 3], 'as members of the first day')
-    care.stop()
+    const supervisor = supervise(world)
+    const acknowledged: string[] = []
+    await write(world, 0, 10, acknowledged)
+    t.equal(acknowledged.length, 10)
+    t.same(await allVote(world), [1, 2, 3], 'they are founding members')
+    supervisor.stop()
   })
 })
 
-t.test('disks that are full, or fail to sync, end their replicas; what was acknowledged stays', async (t) => {
+t.test('a full disk or a failed sync crashes its replica, and acknowledged writes survive', async (t) => {
   expectCrash(/crashed: .*(no space is left|input\/output error)/)
   for (const seed of seeds)
     await storeWorld({ seed: `full/${seed}`, settings: busy }, async (world) => {
       const { names, disks, random, client, clock } = world
-      const told: string[] = []
-      const care = supervise(world)
-      await write(world, 0, 30, told)
+      const acknowledged: string[] = []
+      const supervisor = supervise(world)
+      await write(world, 0, 30, acknowledged)
       const full = (): void => {
         for (const disk of disks.values()) {
           const used = [...disk.contents().values()].reduce((sum, { length }) => sum + length, 0)
@@ -272,23 +276,23 @@ t.test('disks that are full, or fail to sync, end their replicas; what was ackno
       }
       const victim = disks.get(random.pick(names))
       if (victim) victim.faults.syncFails = 0.5
-      await write(world, 30, 45, told)
+      await write(world, 30, 45, acknowledged)
       if (victim) victim.faults.syncFails = 0
-      t.ok(told.length >= 40, `seed ${seed}: with one bad disk writes go on`)
+      t.ok(acknowledged.length >= 40, `seed ${seed}: writes continue with one bad disk`)
       full()
-      const before = told.length
-      for (let i = 0; i < 6; i++) await write(world, 100 + i, 101 + i, told)
-      t.ok(told.length - before < 6, `seed ${seed}: with full disks they do not`)
+      const before = acknowledged.length
+      for (let i = 0; i < 6; i++) await write(world, 100 + i, 101 + i, acknowledged)
+      t.ok(acknowledged.length - before < 6, `seed ${seed}: writes fail when all disks are full`)
       for (const disk of disks.values()) disk.faults.capacityBytes = Number.POSITIVE_INFINITY
       await sleep(clock, 2_000)
       while (await refused(client.txn(put('key-again', 'x'), { timeoutMs: 2_000 }))) await sleep(clock, 100)
       await allVote(world)
-      await check(t, world, told, `seed ${seed}`)
+      await check(t, world, acknowledged, `seed ${seed}`)
       t.ok(
         (await Promise.all(names.map(world.status))).every(({ id }) => id < 1024),
-        'nobody had to be taken in anew',
+        'no replica had to rejoin',
       )
-      care.stop()
+      supervisor.stop()
     })
 })
 
@@ -298,7 +302,7 @@ const refused = (asked: Promise<unknown>): Promise<boolean> =>
     (error) => ['NoLeader', 'DeadlineExceeded'].includes(codeOf(error) ?? ''),
   )
 
-/** A new disk in place of the old one. */
+/** Deletes all of a replica's files. */
 async function wipe({ disks, clock }: StoreWorld, name: string): Promise<void> {
   const disk = disks.get(name)?.mount(clock)
   for (const file of (await disk?.list()) ?? []) await disk?.remove(file)

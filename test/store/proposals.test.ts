@@ -1,4 +1,4 @@
-/** Who waits for writes and reads: each is told what became of it, exactly, whatever arrives twice, late or from another life. */
+/** Pending writes and reads get the right outcome when messages are duplicated, late or from before a restart. */
 import t from 'tap'
 import { codeOf } from '../../src/base/errors.js'
 import { createRandom } from '../../src/base/random.js'
@@ -20,13 +20,13 @@ const settled = async (promise: Promise<unknown>): Promise<string> => {
   return String(result)
 }
 
-/** The same promise, whose rejection somebody will look at later. */
+/** Marks a promise's rejection as handled, so that it can be checked later. */
 function awaited<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {})
   return promise
 }
 
-/** Proposals of replica 1 in its second life, with what was offered and a clock to turn. */
+/** Creates the proposals of replica 1 in its second life, with a manual clock and a record of the offered batches. */
 function proposing() {
   const clock = { now: 0 }
   const offered: { number: number; data: Uint8Array }[] = []
@@ -51,14 +51,14 @@ function proposing() {
   }
 }
 
-t.test('commands of one turn share a batch, and each gets its own outcome', async (t) => {
+t.test('commands of one round share a batch, and each gets its own outcome', async (t) => {
   const { offered, proposals, offer, applied, submit } = proposing()
-  const answers = ['a', 'b', 'c'].map(submit)
+  const results = ['a', 'b', 'c'].map(submit)
   proposals.flush(offer(1))
   t.equal(offered.length, 1)
   t.equal(proposals.pending, 3)
   proposals.applied(applied(0))
-  const outcomes = await Promise.all(answers)
+  const outcomes = await Promise.all(results)
   t.same(
     outcomes.map((outcome) => outcome.type === 'txn' && outcome.result.revision),
     [2, 3, 4],
@@ -66,7 +66,7 @@ t.test('commands of one turn share a batch, and each gets its own outcome', asyn
   t.equal(proposals.pending, 0)
 })
 
-t.test("a batch of another life or replica answers nobody, though its number is one's own", async (t) => {
+t.test('a batch with the same number from another life or replica is ignored', async (t) => {
   const { proposals, offer, applied, submit } = proposing()
   const answer = submit('a')
   proposals.flush(offer(1))
@@ -79,13 +79,13 @@ t.test("a batch of another life or replica answers nobody, though its number is 
   t.equal(await settled(answer), 'ok')
 })
 
-t.test('a later term offers again what it cannot hold, under a new number, and the old one means nothing', async (t) => {
+t.test('a later term requeues a batch under a new number, and the old number is ignored', async (t) => {
   const { offered, proposals, offer, applied, submit } = proposing()
   const answer = submit('a')
   proposals.flush(offer(3))
   proposals.termReached(3)
   proposals.flush(offer(3))
-  t.equal(offered.length, 1, 'its own term says nothing')
+  t.equal(offered.length, 1, 'its own term does not requeue it')
   proposals.termReached(4)
   proposals.flush(offer(4))
   t.equal(offered.length, 2)
@@ -96,7 +96,7 @@ t.test('a later term offers again what it cannot hold, under a new number, and t
   t.equal(await settled(answer), 'ok')
 })
 
-t.test('what was refused is offered again; what was passed over by a snapshot is unknown', async (t) => {
+t.test("a rejected batch is offered again, and a snapshot makes an offered batch's outcome unknown", async (t) => {
   const { offered, proposals, offer, submit } = proposing()
   const answer = submit('a')
   proposals.flush(offer(1))
@@ -104,12 +104,12 @@ t.test('what was refused is offered again; what was passed over by a snapshot is
   const waiting = submit('b')
   proposals.flush((batch) => (offered.length === 1 ? offer(1)(batch) : { type: 'notNow' }))
   t.equal(offered.length, 2)
-  proposals.passedOver()
+  proposals.snapshotInstalled()
   t.equal(await settled(answer), 'LeaderChanged')
-  t.equal(await settled(waiting), 'waits', 'what was not offered is not lost')
+  t.equal(await settled(waiting), 'waits', 'a batch that was not offered keeps waiting')
 })
 
-t.test('who waits too long is told: not written if never offered, unknown if offered', async (t) => {
+t.test('a batch times out as failed if it was never offered, and as unknown if it was', async (t) => {
   const { clock, proposals, offer, submit } = proposing()
   const sent = submit('a')
   proposals.flush(offer(1))
@@ -125,13 +125,13 @@ t.test('who waits too long is told: not written if never offered, unknown if off
     clock.now = now
     proposals.expire(repeat)
   }
-  t.same(repeated, ['1 of term 1', '1 of term 1'], 'what may be lost is sent again, as what it was')
+  t.same(repeated, ['1 of term 1', '1 of term 1'], 'a possibly lost batch is resent with the same number and term')
   clock.now = 1000
   proposals.expire(repeat)
   t.equal(await settled(sent), 'LeaderChanged')
 })
 
-/** A single voter that leads, and what it would send. */
+/** Creates a single-voter leader, and records what it sends. */
 function leading(): { node: RaftNode; sent: PeerMessage[]; peers: Peers; proposed: () => number } {
   const storage = createMemoryStorage({ members: confState([1]) })
   const node = createRaftNode({ id: 1 }, storage, createRandom(1))
@@ -160,7 +160,7 @@ function leading(): { node: RaftNode; sent: PeerMessage[]; peers: Peers; propose
   }
 }
 
-t.test('a leader takes what is meant for its term, once, and is silent about the rest', async (t) => {
+t.test('a leader proposes each batch for its term once, and ignores other terms', async (t) => {
   const { node, sent, peers, proposed } = leading()
   const forwarding = createForwarding({ id: 1, life: 1, node, peers, slabs: new Slabs() })
   const { term } = node.status()
@@ -170,58 +170,58 @@ t.test('a leader takes what is meant for its term, once, and is silent about the
   forward({ numbers: [1, 2] })
   t.equal(proposed(), 2)
   forward({ numbers: [2, 1] })
-  t.equal(proposed(), 2, 'a message that comes twice')
-  t.same(sent, [], 'is not refused: it was taken')
+  t.equal(proposed(), 2, 'a duplicate is not proposed again')
+  t.same(sent, [], 'a duplicate is not rejected')
   forward({ numbers: [4] })
   forward({ numbers: [3] })
   t.equal(proposed(), 4, 'order does not matter')
   forward({ numbers: [7], term: term - 1 })
   forward({ numbers: [8], term: term + 1 })
-  t.equal(proposed(), 4, 'of another term')
-  t.same(sent, [], 'it may be the second copy of what was taken then: refused, it would be written twice')
+  t.equal(proposed(), 4, 'batches for other terms are not proposed')
+  t.same(sent, [], 'they are not rejected either, because a duplicate would then be written twice')
   forward({ numbers: [1], life: 6 })
-  t.equal(proposed(), 5, 'the next life counts from the beginning')
+  t.equal(proposed(), 5, "numbers start again in the sender's next life")
   forward({ numbers: [9], life: 5 })
-  t.equal(proposed(), 5, 'and the one before is over')
+  t.equal(proposed(), 5, 'messages from an earlier life are ignored')
 })
 
-t.test('reads share a round, and never one that began before them', async (t) => {
+t.test('reads share a round, but never one that started before them', async (t) => {
   const clock = { now: 0 }
-  const asked: string[] = []
+  const contexts: string[] = []
   const reads = createReads({ prefix: '1.1.', monotonic: () => clock.now, lostMs: 100, noLeaderMs: 1000 })
-  const ask = (context: string): boolean => asked.push(context) > 0
+  const ask = (context: string): boolean => contexts.push(context) > 0
   const early = [reads.wait(), reads.wait()]
   reads.flush(ask)
   const late = reads.wait()
   reads.flush(ask)
-  t.equal(asked.length, 1)
-  reads.confirmed(asked[0] ?? '', 0)
+  t.equal(contexts.length, 1)
+  reads.confirmed(contexts[0] ?? '', 0)
   t.same(await Promise.all(early.map(settled)), ['ok', 'ok'])
   t.equal(await settled(late), 'waits')
   reads.flush(ask)
-  reads.confirmed(asked[1] ?? '', 5)
-  t.equal(await settled(late), 'waits', 'until its index is applied')
+  reads.confirmed(contexts[1] ?? '', 5)
+  t.equal(await settled(late), 'waits', 'a read waits until its index is applied')
   reads.applied(4)
   t.equal(await settled(late), 'waits')
   reads.applied(5)
   t.equal(await settled(late), 'ok')
 })
 
-t.test('a lost round is begun again, and an answer to its old name counts for nothing', async (t) => {
+t.test('a lost round is retried, and a response to its old context is ignored', async (t) => {
   const clock = { now: 0 }
-  const asked: string[] = []
+  const contexts: string[] = []
   const reads = createReads({ prefix: '1.1.', monotonic: () => clock.now, lostMs: 100, noLeaderMs: 1000 })
-  const ask = (context: string): boolean => asked.push(context) > 0
+  const ask = (context: string): boolean => contexts.push(context) > 0
   const read = reads.wait()
   reads.flush(ask)
   clock.now = 100
   reads.expire()
   const late = reads.wait()
   reads.flush(ask)
-  t.equal(asked.length, 2)
-  reads.confirmed(asked[0] ?? '', 0)
+  t.equal(contexts.length, 2)
+  reads.confirmed(contexts[0] ?? '', 0)
   t.same([await settled(read), await settled(late)], ['waits', 'waits'])
-  reads.confirmed(asked[1] ?? '', 0)
+  reads.confirmed(contexts[1] ?? '', 0)
   t.same([await settled(read), await settled(late)], ['ok', 'ok'])
   const never = awaited(reads.wait())
   reads.flush(() => false)

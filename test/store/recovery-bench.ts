@@ -1,7 +1,7 @@
 /**
- * How long a replica takes to come back with many keys: `node dist/test/store/recovery-bench.js [keys] [times]`. Prints one JSON line a case: from a
- * snapshot alone, and from the longest log there can be without one. The state is made on this thread; what is timed is what a replica does
- * before it is ready: reading the log, the snapshot, checking every checksum, and applying.
+ * Benchmarks recovery with many keys: `node dist/test/store/recovery-bench.js [keys] [times]`. Prints one JSON line per case: from a
+ * snapshot alone, and from a log without a snapshot. It times what a replica does before it is ready: reading the log and the snapshot,
+ * verifying checksums, and applying entries.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -20,7 +20,7 @@ const times = Number(process.argv[3] ?? 3)
 const value = new Uint8Array(512).fill(65)
 const batch = 50
 
-/** A log of `keys` puts, as `batch` clients at once would have it. */
+/** Writes a log of `keys` puts, batched as if by `batch` concurrent clients. */
 async function writeLog(directory: string): Promise<void> {
   const disk = await openDisk(directory)
   const { wal } = await openWal(disk, { replica: 1, member: 1 })
@@ -42,7 +42,7 @@ async function writeLog(directory: string): Promise<void> {
   await disk.close()
 }
 
-/** Seconds that each of several openings takes. */
+/** Prints the seconds that each of several recoveries takes. */
 async function measure(name: string, directory: string): Promise<void> {
   const readings: number[] = []
   const threads: number[] = []

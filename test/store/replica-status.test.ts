@@ -1,4 +1,4 @@
-/** What a replica calls itself, by what it knows of the members. */
+/** The role that a replica reports, given its view of the membership. */
 import t from 'tap'
 import type { RaftStatus } from '../../src/raft/node.js'
 import type { ConfState } from '../../src/raft/types.js'
@@ -23,10 +23,14 @@ function roleOf(role: RaftStatus['role'], members: Partial<ConfState>): string {
   return replicaStatus(raft, { state: new StoreState(), applied: 0, peers: [{ id: 2, name: 'store-2' }] }).role
 }
 
-t.test('nobody is a follower who knows of no vote of its own: who waits for a new member would take it for one too soon', async (t) => {
+t.test('a follower that does not know that it can vote reports itself as a learner', async (t) => {
   t.equal(roleOf('follower', {}), 'learner')
   t.equal(roleOf('follower', { voters: [1], learners: [2] }), 'learner')
   t.equal(roleOf('follower', { voters: [1, 2] }), 'follower')
-  t.equal(roleOf('follower', { voters: [1], votersOutgoing: [1, 2], learnersNext: [2] }), 'follower', 'it votes until the change is over')
-  t.equal(roleOf('leader', { voters: [1] }), 'leader', 'until its own removal is committed')
+  t.equal(
+    roleOf('follower', { voters: [1], votersOutgoing: [1, 2], learnersNext: [2] }),
+    'follower',
+    'an outgoing voter votes until the change completes',
+  )
+  t.equal(roleOf('leader', { voters: [1] }), 'leader', 'a leader stays one until its removal is committed')
 })

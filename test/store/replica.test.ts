@@ -1,9 +1,10 @@
-/** Whole replicas on the simulated stage: what is acknowledged stays, whoever dies, and nobody is told what is not so. */
+/** Whole replicas in the simulator: acknowledged writes survive any crash, and every reported outcome is true. */
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { codeOf } from '../../src/base/errors.js'
 import { isOutcomeUnknown } from '../../src/kernel/protocol.js'
 import type { ConfigChange } from '../../src/raft/membership.js'
+import { loadComponents } from '../../src/sim/mutants/load.js'
 import { createStoreClient } from '../../src/store/client.js'
 import type { StoreReplicaConfig } from '../../src/store/config.js'
 import type { StoreEvent, StoreProtocol, WatchItem } from '../../src/store/protocol.js'
@@ -23,21 +24,21 @@ t.setTimeout(600_000)
 const failure = (promise: Promise<unknown>): Promise<string | undefined> => promise.then(() => 'ok', codeOf)
 const isUnknown = (code: string | undefined): boolean => code === 'LeaderChanged' || isOutcomeUnknown(code)
 
-/** Small bounds, so that snapshots, segments and compactions happen all the time. */
+/** Small limits, so that snapshots, new segments and compactions are frequent. */
 const busy: Partial<StoreReplicaConfig> = { snapshotEntries: 25, catchUpEntries: 5, segmentBytesMax: 3000, progressMs: 200 }
 
-interface Told {
+interface Outcomes {
   /** Unique keys whose put was acknowledged, with the revision. */
   readonly acknowledged: Map<string, number>
   readonly unknown: Set<string>
-  /** Told not to be written. */
+  /** Keys whose put was reported as not written. */
   readonly failed: Set<string>
 }
 
-/** Puts unique keys and checks that reads after an acknowledgement see it. The third writer asks any replica, and does not insist. */
+/** Puts unique keys, and checks that a read after an acknowledgement sees it. Writer 3 calls a random replica directly, without retries. */
 async function write(
   { client, context, clock, random, names }: StoreWorld,
-  told: Told,
+  reported: Outcomes,
   writer: number,
   until: () => boolean,
 ): Promise<void> {
@@ -49,7 +50,7 @@ async function write(
         writer === 3
           ? await context.actor<StoreProtocol>(random.pick(names)).call('txn', put(key, value), { timeoutMs: 4_000 })
           : await client.txn(put(key, value), { timeoutMs: 2_000 })
-      told.acknowledged.set(key, revision)
+      reported.acknowledged.set(key, revision)
       if (random.chance(0.2)) {
         const read = random.chance(0.5)
           ? await client.readRevision({ timeoutMs: 3_000 })
@@ -59,14 +60,14 @@ async function write(
     } catch (error) {
       const code = codeOf(error)
       if (code === undefined) throw error
-      if (!told.acknowledged.has(key)) (isUnknown(code) ? told.unknown : told.failed).add(key)
+      if (!reported.acknowledged.has(key)) (isUnknown(code) ? reported.unknown : reported.failed).add(key)
     }
     await sleep(clock, random.float() * 100)
   }
 }
 
-/** Kills, power cuts and restarts for a while; in the end everybody runs. */
-async function torment(world: StoreWorld, rounds: number): Promise<void> {
+/** Injects kills, power cuts and restarts. All replicas are running at the end. */
+async function injectCrashes(world: StoreWorld, rounds: number): Promise<void> {
   const { clock, random, names, running, start, kill, powerCut } = world
   for (let i = 0; i < rounds; i++) {
     await sleep(clock, random.between(50, 1500))
@@ -79,7 +80,7 @@ async function torment(world: StoreWorld, rounds: number): Promise<void> {
   for (const name of names) if (!running().includes(name)) await start(name)
 }
 
-/** A watch of everything from the first revision on. */
+/** Watches a range from the first revision on. */
 function follow(
   { client }: StoreWorld,
   key = 'w',
@@ -104,12 +105,12 @@ function follow(
   }
 }
 
-async function ordeal(world: StoreWorld) {
-  const told: Told = { acknowledged: new Map(), unknown: new Set(), failed: new Set() }
+async function runWithCrashes(world: StoreWorld) {
+  const reported: Outcomes = { acknowledged: new Map(), unknown: new Set(), failed: new Set() }
   const watch = follow(world)
   let over = false
-  const writers = [1, 2, 3].map((writer) => write(world, told, writer, () => over))
-  await torment(world, 15)
+  const writers = [1, 2, 3].map((writer) => write(world, reported, writer, () => over))
+  await injectCrashes(world, 15)
   await sleep(world.clock, 1_000)
   over = true
   await Promise.all(writers)
@@ -117,55 +118,59 @@ async function ordeal(world: StoreWorld) {
   const { items, revision } = await world.client.range({ key: 'w', end: 'x' })
   while (Math.max(0, ...watch.items.map((item) => item.revision)) < revision) await sleep(world.clock, 50)
   await watch.stop()
-  return { told, all, items, watch, exits: world.exits }
+  return { told: reported, all, items, watch, exits: world.exits }
 }
 
-t.test('under kills and power cuts of any and of all, what was told is so', { timeout: 300_000 }, async (t) => {
+t.test('reported outcomes are true under kills and power cuts of any or all replicas', { timeout: 300_000 }, async (t) => {
   let [acknowledged, unknown, failed] = [0, 0, 0]
   for (const seed of seeds) {
-    const { result } = await storeWorld({ seed, settings: busy }, ordeal)
-    const { told, all, items, watch, exits } = result
+    const { result } = await storeWorld({ seed, settings: busy }, runWithCrashes)
+    const { told: reported, all, items, watch, exits } = result
     const found = new Map(items.map((item) => [item.key, item]))
-    const say = (what: string): string => `seed ${seed}: ${what}`
-    for (const [key, revision] of told.acknowledged)
-      if (found.get(key)?.modRevision !== revision) t.fail(say(`${key}, acknowledged at ${revision}, is at ${found.get(key)?.modRevision}`))
-    for (const key of told.failed) if (found.has(key)) t.fail(say(`${key} was told not to be written`))
+    const label = (what: string): string => `seed ${seed}: ${what}`
+    for (const [key, revision] of reported.acknowledged)
+      if (found.get(key)?.modRevision !== revision)
+        t.fail(label(`${key}, acknowledged at ${revision}, is at ${found.get(key)?.modRevision}`))
+    for (const key of reported.failed) if (found.has(key)) t.fail(label(`${key} was told not to be written`))
     for (const item of items) {
-      if (item.version !== 1) t.fail(say(`${item.key} was written ${item.version} times`))
-      if (!told.acknowledged.has(item.key) && !told.unknown.has(item.key)) t.fail(say(`nobody wrote ${item.key}`))
+      if (item.version !== 1) t.fail(label(`${item.key} was written ${item.version} times`))
+      if (!reported.acknowledged.has(item.key) && !reported.unknown.has(item.key)) t.fail(label(`nobody wrote ${item.key}`))
     }
-    t.equal(new Set(all.map((one) => `${one.revision} ${one.keys} ${one.hash}`)).size, 1, say('replicas agree'))
+    t.equal(new Set(all.map((one) => `${one.revision} ${one.keys} ${one.hash}`)).size, 1, label('replicas agree'))
     const expected = [...items].sort((a, b) => a.modRevision - b.modRevision).map((item) => `${item.modRevision} ${item.key}`)
     t.same(
       watch.events.map(({ item }) => `${item.modRevision} ${item.key}`),
       expected,
-      say('the watch missed nothing and saw nothing twice'),
+      label('the watch missed nothing and saw nothing twice'),
     )
     t.ok(
       watch.items.every((item, i) => i === 0 || item.revision >= (watch.items[i - 1] as WatchItem).revision),
-      say('progress only rises'),
+      label('progress only rises'),
     )
     t.same(
       exits.filter(({ reason }) => reason.type !== 'killed'),
       [],
-      say('nobody crashed'),
+      label('nobody crashed'),
     )
-    acknowledged += told.acknowledged.size
-    unknown += told.unknown.size
-    failed += told.failed.size
+    acknowledged += reported.acknowledged.size
+    unknown += reported.unknown.size
+    failed += reported.failed.size
   }
   t.comment(`${acknowledged} acknowledged, ${unknown} unknown, ${failed} failed`)
-  t.ok(unknown > 0 && failed > 0, 'and not everything went well')
-  t.ok(acknowledged > 50 * seeds.length, 'enough was written for this to mean something')
+  t.ok(unknown > 0 && failed > 0, 'some writes failed and some had unknown outcomes')
+  t.ok(acknowledged > 50 * seeds.length, 'enough writes were acknowledged')
 })
 
-t.test('a seed decides everything', { timeout: 300_000 }, async (t) => {
-  const [a, b] = [await storeWorld({ seed: 'same', settings: busy }, ordeal), await storeWorld({ seed: 'same', settings: busy }, ordeal)]
+t.test('a run is determined by its seed', { timeout: 300_000 }, async (t) => {
+  const [a, b] = [
+    await storeWorld({ seed: 'same', settings: busy }, runWithCrashes),
+    await storeWorld({ seed: 'same', settings: busy }, runWithCrashes),
+  ]
   t.equal(a.hash, b.hash)
-  t.not(a.hash, (await storeWorld({ seed: 'other', settings: busy }, ordeal)).hash)
+  t.not(a.hash, (await storeWorld({ seed: 'other', settings: busy }, runWithCrashes)).hash)
 })
 
-t.test('three replicas elect a leader and take writes within a fraction of a second', async (t) => {
+t.test('three replicas elect a leader and accept writes within a fraction of a second', async (t) => {
   const { result } = await storeWorld({ seed: 1 }, async ({ client, converged, clock }) => {
     await client.txn(put('a', '1'))
     const first = clock.monotonic()
@@ -180,13 +185,13 @@ t.test('three replicas elect a leader and take writes within a fraction of a sec
   t.same(result.all.map((one) => one.role).sort(), ['follower', 'follower', 'leader'])
 })
 
-t.test('when the leader dies writes go on, and those under way are not lost on the client', async (t) => {
+t.test('writes in flight at a follower succeed exactly once when the leader dies', async (t) => {
   for (const seed of seeds) {
     const { result } = await storeWorld({ seed }, async ({ context, client, clock, leader, kill, names }) => {
       await client.txn(put('before', ''))
       const leading = await leader()
       const follower = names.find((name) => name !== leading) as string
-      // Asked of a follower, so that whom they ask survives: their outcome is certain, and it is success.
+      // Write through a follower, which survives and so can determine each outcome.
       const ref = context.actor<StoreProtocol>(follower)
       await sleep(clock, 500)
       const writes = Array.from({ length: 20 }, async (_, i) => {
@@ -206,7 +211,7 @@ t.test('when the leader dies writes go on, and those under way are not lost on t
   }
 })
 
-t.test('a write that is lost on its way to the leader, or whose answer is, is sent again and made once', async (t) => {
+t.test('a write whose forward or result is lost is resent and applied once', async (t) => {
   await storeWorld({ seed: first }, async ({ client, clock, context, faults, leader, names }) => {
     const leading = await leader()
     const other = names.find((name) => name !== leading) ?? ''
@@ -224,23 +229,23 @@ t.test('a write that is lost on its way to the leader, or whose answer is, is se
   })
 })
 
-t.test('a leader that has been removed leads no longer, and the others go on', async (t) => {
-  const levers = new Map<number, (change: ConfigChange) => boolean>()
-  const probe: RaftProbe = { opened: (id, change) => void levers.set(id, change), watched: false, observe: () => {} }
+t.test('a removed leader steps down, and the others continue', async (t) => {
+  const changers = new Map<number, (change: ConfigChange) => boolean>()
+  const probe: RaftProbe = { opened: (id, change) => void changers.set(id, change), watched: false, observe: () => {} }
   const { result } = await storeWorld({ seed: 1, probe }, async ({ client, context, leader, names, status }) => {
     await client.txn(put('before', ''))
     const leading = await leader()
     const others = names.filter((name) => name !== leading)
     const id = names.indexOf(leading) + 1
-    t.ok(levers.get(id)?.({ transition: 'auto', changes: [{ type: 'remove', id }] }))
-    // Who has left hears of nothing any more.
+    t.ok(changers.get(id)?.({ transition: 'auto', changes: [{ type: 'remove', id }] }))
+    // Avoid the removed member, which receives no more updates.
     await createStoreClient(context, others).txn(put('after', ''), { timeoutMs: 10_000 })
     return { removed: id, leads: (await status(others[0] as string)).leader }
   })
   t.not(result.leads, result.removed)
 })
 
-t.test('told that the leader has died, the others need not wait for it', async (t) => {
+t.test('with leaderLossHint, followers do not wait for the election timeout', async (t) => {
   const takeover = async (leaderLossHint: boolean): Promise<number> => {
     const { result } = await storeWorld(
       { seed: 8, settings: { leaderLossHint } },
@@ -257,14 +262,15 @@ t.test('told that the leader has died, the others need not wait for it', async (
     )
     return result
   }
-  const [told, untold] = [await takeover(true), await takeover(false)]
-  t.ok(told < 150, `${told} ms`)
-  t.ok(untold > 300, `${untold} ms without`)
+  const [reported, untold] = [await takeover(true), await takeover(false)]
+  t.ok(reported < 150, `${reported} ms`)
+  t.ok(untold > 300, `${untold} ms without the hint`)
 })
 
-t.test("a replica has the core's bugs on purpose that its settings name, and no others", async (t) => {
-  const read = async (settings: Partial<StoreReplicaConfig>): Promise<string | undefined> => {
-    const { result } = await storeWorld({ seed: 9, settings }, async ({ client, leader, context, names }) => {
+t.test('a mutant of the Raft core changes the patched replica, and not the production one', async (t) => {
+  const read = async (mutants: readonly string[]): Promise<string | undefined> => {
+    const { storeActor } = await loadComponents(mutants)
+    const { result } = await storeWorld({ seed: 9, storeActor }, async ({ client, leader, context, names }) => {
       await client.txn(put('before', ''))
       const leading = await leader()
       const follower = context.actor<StoreProtocol>(names.find((name) => name !== leading) as string)
@@ -272,18 +278,18 @@ t.test("a replica has the core's bugs on purpose that its settings name, and no 
     })
     return result
   }
-  t.equal(await read({ mutants: ['forwarded-read-answered-here'] }), 'NoLeader')
-  t.equal(await read({}), 'ok')
+  t.equal(await read(['forwarded-read-answered-here']), 'NoLeader')
+  t.equal(await read([]), 'ok')
 })
 
-t.test('without a majority nothing is written, and that is said', async (t) => {
+t.test('without a majority, writes fail and are not applied', async (t) => {
   const { result } = await storeWorld({ seed: 3 }, async ({ context, client, clock, leader, kill, start, names }) => {
     await client.txn(put('before', ''))
     const leading = await leader()
     const [one, other] = names.filter((name) => name !== leading) as [string, string]
     kill(leading)
     kill(one)
-    // Until it has noticed, a write goes out to the dead leader, and nobody can tell what became of it.
+    // Until the follower notices, it forwards writes to the dead leader, so their outcome is unknown.
     const early = await failure(context.actor<StoreProtocol>(other).call('txn', put('early', '')))
     await sleep(clock, 2_000)
     const ref = context.actor<StoreProtocol>(other)
@@ -301,7 +307,7 @@ t.test('without a majority nothing is written, and that is said', async (t) => {
   t.same(result.keys, ['after', 'before'])
 })
 
-t.test('a single replica is a cluster', async (t) => {
+t.test('a single replica works as a cluster', async (t) => {
   const { result } = await storeWorld({ seed: 4, replicas: 1, settings: busy }, async (world) => {
     for (let i = 0; i < 100; i++) await world.client.txn(put(`w/${i}`, String(i)))
     await world.powerCut()
@@ -311,7 +317,7 @@ t.test('a single replica is a cluster', async (t) => {
   t.same(result, { count: 100, revision: 101 })
 })
 
-t.test('a follower that was away too long gets a snapshot, and its watches see no gap', async (t) => {
+t.test('a follower that is too far behind gets a snapshot, and its watches see no gap', async (t) => {
   for (const seed of seeds) {
     const { result } = await storeWorld({ seed, settings: busy }, async (world) => {
       const { kill, start, converged, leader, names, logs, disks } = world
@@ -341,14 +347,14 @@ t.test('a follower that was away too long gets a snapshot, and its watches see n
       }
     })
     t.equal(result.hashes, 1)
-    t.ok(result.installed, `seed ${seed}: by a snapshot`)
-    t.equal(result.seen.length, 63, 'from the compact revision on')
-    t.same(result.seen.slice(0, 2), ['60 w/7 10', '61 w/8 11'], 'with the values before')
-    t.ok(result.segments.length < 8, `the log was cut: ${result.segments.join(' ')}`)
+    t.ok(result.installed, `seed ${seed}: a snapshot was installed`)
+    t.equal(result.seen.length, 63, 'events start at the compact revision')
+    t.same(result.seen.slice(0, 2), ['60 w/7 10', '61 w/8 11'], 'events include previous values')
+    t.ok(result.segments.length < 8, `the log was truncated: ${result.segments.join(' ')}`)
   }
 })
 
-t.test('what is compacted cannot be read or watched', async (t) => {
+t.test('compacted revisions cannot be read or watched', async (t) => {
   const { result } = await storeWorld({ seed: 5 }, async ({ client }) => {
     for (let i = 0; i < 10; i++) await client.txn(put('a', String(i)))
     await client.txn(always({ type: 'delete', key: 'a' }))
@@ -385,7 +391,7 @@ t.test('what is compacted cannot be read or watched', async (t) => {
   })
 })
 
-t.test('a slow watcher catches up by itself and holds up nobody', async (t) => {
+t.test('a slow watcher catches up without delaying others', async (t) => {
   const { result } = await storeWorld({ seed: 6 }, async ({ client, context, names, clock }) => {
     await client.txn(put('w/0', ''))
     const ref = context.actor<StoreProtocol>(names[0] as string)
@@ -413,7 +419,7 @@ t.test('a slow watcher catches up by itself and holds up nobody', async (t) => {
   }
 })
 
-t.test('a watch is told how far it is when somebody asks how far the store is', async (t) => {
+t.test("readRevision sends a progress notification to the caller's watches", async (t) => {
   const { result } = await storeWorld({ seed: 7 }, async ({ client, clock }) => {
     const cancel = new AbortController()
     const items: WatchItem[] = []
@@ -430,18 +436,18 @@ t.test('a watch is told how far it is when somebody asks how far the store is', 
     await done
     return { items, took, revision }
   })
-  t.equal(result.items[0]?.revision, 1, 'opened')
+  t.equal(result.items[0]?.revision, 1, 'the first item confirms that the watch is open')
   t.equal(result.items.at(-1)?.revision, 11)
   t.ok(result.took < 20, `${result.took} ms`)
 })
 
-t.test('a disk that fails to sync ends its replica, and no acknowledgement is lost', { timeout: 300_000 }, async (t) => {
+t.test('a failed sync crashes its replica, and no acknowledged write is lost', { timeout: 300_000 }, async (t) => {
   for (const seed of seeds) {
     const { result } = await storeWorld({ seed }, async (world) => {
       const { client, disks, start, clock, running, names } = world
-      const told: Told = { acknowledged: new Map(), unknown: new Set(), failed: new Set() }
+      const reported: Outcomes = { acknowledged: new Map(), unknown: new Set(), failed: new Set() }
       let over = false
-      const writers = [1, 2].map((writer) => write(world, told, writer, () => over))
+      const writers = [1, 2].map((writer) => write(world, reported, writer, () => over))
       for (let i = 0; i < 6; i++) {
         await sleep(clock, 300)
         const disk = disks.get(world.random.pick(running()))
@@ -457,7 +463,7 @@ t.test('a disk that fails to sync ends its replica, and no acknowledgement is lo
       const { items } = await client.range({ key: 'w', end: 'x' })
       const found = new Set(items.map((item) => `${item.key}@${item.modRevision}`))
       return {
-        lost: [...told.acknowledged].filter(([key, revision]) => !found.has(`${key}@${revision}`)),
+        lost: [...reported.acknowledged].filter(([key, revision]) => !found.has(`${key}@${revision}`)),
         crashed: world.exits.filter(({ reason }) => reason.type === 'crashed').length,
         written: found.size,
       }
@@ -467,7 +473,7 @@ t.test('a disk that fails to sync ends its replica, and no acknowledgement is lo
   }
 })
 
-t.test('the lead is given to whom it should go, from wherever it is asked', async (t) => {
+t.test('leadership is transferred to the requested voter, through any replica', async (t) => {
   const { result } = await storeWorld({ seed: 9 }, async ({ client, context, leader, names, status }) => {
     await client.txn(put('a', ''))
     const before = await leader()

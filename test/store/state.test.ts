@@ -1,4 +1,4 @@
-/** The state beside the key space: stored and read whole, applied alike everywhere, and guarded where users and roles count. */
+/** The state besides the keyspace: its snapshots, auth guards and rejected commands. */
 import t from 'tap'
 import type { Entry } from '../../src/raft/types.js'
 import { applyEntry, type Outcome } from '../../src/store/apply.js'
@@ -8,7 +8,7 @@ import { createKeyspaceLoader, takeSnapshot } from '../../src/store/mvcc/snapsho
 import { type StateExtras, StoreState } from '../../src/store/state.js'
 import { always, bytes, put } from '../support/store-world.js'
 
-/** Applies commands as one entry of the log. */
+/** Applies commands as one log entry. */
 function apply(state: StoreState, ...commands: Command[]): readonly Outcome[] {
   const out = new ByteWriter()
   encodeBatchId(out, { replica: 1, life: 1, number: 1 })
@@ -17,7 +17,7 @@ function apply(state: StoreState, ...commands: Command[]): readonly Outcome[] {
   return applyEntry(state, entry)?.outcomes ?? []
 }
 
-const said = (outcomes: readonly Outcome[]): string[] => outcomes.map((one) => (one.type === 'refused' ? one.error.message : one.type))
+const summarize = (outcomes: readonly Outcome[]): string[] => outcomes.map((one) => (one.type === 'refused' ? one.error.message : one.type))
 
 function stored(state: StoreState): { readonly blocks: Uint8Array[]; readonly copy: StoreState } {
   const { blocks, release } = takeSnapshot(state.keyspace, state.extras())
@@ -25,17 +25,17 @@ function stored(state: StoreState): { readonly blocks: Uint8Array[]; readonly co
   release()
   const loader = createKeyspaceLoader()
   for (const block of all) loader.block(block)
-  return { blocks: all, copy: new StoreState(loader.finish(), loader.beside as StateExtras | undefined) }
+  return { blocks: all, copy: new StoreState(loader.finish(), loader.extras as StateExtras | undefined) }
 }
 
-/** The format that the first block of a snapshot names. */
+/** Reads the format version from a snapshot's first block. */
 function formatOf([first = new Uint8Array()]: readonly Uint8Array[]): number {
   const reader = new ByteReader(first)
   reader.byte()
   return reader.uint()
 }
 
-t.test('a snapshot holds what is beside the key space, and is of the first format when there is nothing', async (t) => {
+t.test('a snapshot includes leases, alarms, users and members, and uses format 1 if there are none', async (t) => {
   const state = new StoreState()
   apply(state, { type: 'txn', txn: put('k', 'v') })
   t.equal(formatOf(stored(state).blocks), 1)
@@ -56,16 +56,16 @@ t.test('a snapshot holds what is beside the key space, and is of the first forma
   t.equal(formatOf(blocks), 2)
   t.same(copy.extras(), state.extras())
   t.same(copy.leases.all(), [{ id: 7, ttl: 60, remaining: 30 }])
-  t.same(copy.keyspace.leaseKeys(7), [odd], 'which keys a lease has follows from the keys')
+  t.same(copy.keyspace.leaseKeys(7), [odd], "a lease's keys are rebuilt from the keyspace")
   copy.keyspace.check()
-  t.same(said(apply(copy, { type: 'leaseEnd', id: 7 })), ['done'])
+  t.same(summarize(apply(copy, { type: 'leaseEnd', id: 7 })), ['done'])
   t.equal(copy.keyspace.get(odd), undefined)
 })
 
-t.test('a command that was found permitted is refused once users or roles have changed', async (t) => {
+t.test('a guarded command is rejected once users or roles have changed', async (t) => {
   const state = new StoreState()
   const change = (...changes: (Command & { type: 'auth' })['change'][]): string[] =>
-    said(apply(state, ...changes.map((one) => ({ type: 'auth' as const, change: one }))))
+    summarize(apply(state, ...changes.map((one) => ({ type: 'auth' as const, change: one }))))
   change(
     { op: 'userAdd', name: 'root', passwordHash: 'h' },
     { op: 'roleAdd', role: 'root' },
@@ -74,20 +74,20 @@ t.test('a command that was found permitted is refused once users or roles have c
   t.same(change({ op: 'enable' }), ['done'])
   const { revision } = state.auth
   const write: Command = { type: 'guarded', authRevision: revision, command: { type: 'txn', txn: put('k', '1') } }
-  t.same(said(apply(state, write)), ['txn'])
+  t.same(summarize(apply(state, write)), ['txn'])
   t.same(change({ op: 'authenticate', name: 'root', token: 't', revision }), ['done'])
   t.equal(state.auth.tokens.get('t'), 'root')
   change({ op: 'roleAdd', role: 'other' })
-  t.same(said(apply(state, write)), ['etcdserver: revision of auth store is old'])
+  t.same(summarize(apply(state, write)), ['etcdserver: revision of auth store is old'])
   t.same(change({ op: 'authenticate', name: 'root', token: 'u', revision }), ['etcdserver: revision of auth store is old'])
   change({ op: 'userChangePassword', name: 'root', passwordHash: 'i' })
-  t.equal(state.auth.tokens.size, 0, 'a token ends with the password')
+  t.equal(state.auth.tokens.size, 0, 'changing a password revokes its tokens')
   t.same(change({ op: 'userDelete', name: 'root' }), ['etcdserver: invalid auth management'])
   t.same(change({ op: 'disable' }), ['done'])
-  t.same(said(apply(state, write)), ['txn'], 'where users do not count nothing is guarded')
+  t.same(summarize(apply(state, write)), ['txn'], 'guards are ignored while authentication is disabled')
 })
 
-t.test('what an entry refuses changes nothing, and the rest of it is applied', async (t) => {
+t.test('a rejected command changes nothing, and the rest of its entry is applied', async (t) => {
   const state = new StoreState()
   const before = state.keyspace.revision
   const outcomes = apply(
@@ -97,7 +97,7 @@ t.test('what an entry refuses changes nothing, and the rest of it is applied', a
     { type: 'compact', revision: 99 },
     { type: 'txn', txn: put('c', '') },
   )
-  t.same(said(outcomes), [
+  t.same(summarize(outcomes), [
     'etcdserver: requested lease not found',
     'etcdserver: requested lease not found',
     'mvcc: required revision is a future revision',

@@ -1,4 +1,4 @@
-/** Replicas on real threads and real files: the process is killed, again and again, and every acknowledged write is there. */
+/** Replicas on real threads and files, with kills of the whole process and of the leader's thread. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -14,7 +14,7 @@ t.setTimeout(300_000)
 
 const writer = fileURLToPath(new URL('../support/store-writer.js', import.meta.url))
 
-/** Runs the writer until it has acknowledged `count` writes, and then kills it in the middle of the next ones. */
+/** Runs the writer until `count` writes are acknowledged, and kills it during the next ones. */
 async function writeAndKill(directory: string, run: number, count: number): Promise<Map<string, number>> {
   const child: ChildProcess = spawn(process.execPath, [writer, directory, String(run)], { stdio: ['ignore', 'pipe', 'inherit'] })
   const acknowledged = new Map<string, number>()
@@ -28,7 +28,7 @@ async function writeAndKill(directory: string, run: number, count: number): Prom
   return acknowledged
 }
 
-t.test('every write that was acknowledged survives kill -9 of the whole process', { timeout: 300_000 }, async (t) => {
+t.test('every acknowledged write survives kill -9 of the whole process', { timeout: 300_000 }, async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'troupe-store-'))
   const acknowledged = new Map<string, number>()
   for (let run = 0; run < 3; run++) for (const [key, revision] of await writeAndKill(directory, run, 400)) acknowledged.set(key, revision)
@@ -40,13 +40,13 @@ t.test('every write that was acknowledged survives kill -9 of the whole process'
   t.strictSame(lost, [])
   t.ok(
     items.every((item) => text(item.value) === `value of ${item.key}`),
-    'values are whole',
+    'values are intact',
   )
   await store.close()
   await rm(directory, { recursive: true })
 })
 
-t.test('when the thread that leads is killed writes go on, and it comes back', { timeout: 300_000 }, async (t) => {
+t.test("writes continue when the leader's thread is killed, and it catches up after a restart", { timeout: 300_000 }, async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'troupe-store-'))
   const store = await storeThreads(directory)
   const status = (name: string) => store.context.actor<StoreProtocol>(name).call('status', {})
@@ -60,7 +60,7 @@ t.test('when the thread that leads is killed writes go on, and it comes back', {
       for (const { item: one } of item.events) seen.push(one.modRevision)
   })()
   await store.kill(leading)
-  // A write may be under way at the moment of the death: that one is told unknown. This one comes after it.
+  // A write in flight during the kill could have an unknown outcome. These start after it.
   let last = 0
   for (let i = 50; i < 100; i++) last = (await store.client.txn(put(`w/${i}`, 'x'))).revision
   t.equal(last, 101)
@@ -72,14 +72,14 @@ t.test('when the thread that leads is killed writes go on, and it comes back', {
   })
   for (const name of store.names) while ((await status(name)).revision < revision) await new Promise((resolve) => setImmediate(resolve))
   const hashes = new Set((await Promise.all(store.names.map(status))).map((one) => `${one.revision} ${one.hash}`))
-  t.equal(hashes.size, 1, 'all replicas have the same')
+  t.equal(hashes.size, 1, 'all replicas have the same state')
   while (seen.length < 101) await new Promise((resolve) => setImmediate(resolve))
   cancel.abort()
   await watching
   t.strictSame(
     seen,
     Array.from({ length: 101 }, (_, i) => i + 2),
-    'the watch went on where it was',
+    'the watch resumed without gaps or duplicates',
   )
   await store.close()
   await rm(directory, { recursive: true })

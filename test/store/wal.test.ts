@@ -1,4 +1,4 @@
-/** The write-ahead log and snapshot files: whatever a crash leaves is read back or cut, whatever was damaged is refused. */
+/** The write-ahead log and snapshot files: a torn tail is truncated, and any other damage is rejected. */
 import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
 import { createRandom, type Random } from '../../src/base/random.js'
@@ -11,7 +11,7 @@ import { Keyspace } from '../../src/store/mvcc/keyspace.js'
 import { takeSnapshot } from '../../src/store/mvcc/snapshot.js'
 import { applyTxn } from '../../src/store/mvcc/txn.js'
 import { loadSnapshotFile, snapshotName, writeSnapshotFile } from '../../src/store/snapshot-file.js'
-import { openWal, type Wal, type WalState } from '../../src/store/wal.js'
+import { openWal, readWal, type Wal, type WalState } from '../../src/store/wal.js'
 import { segmentHeaderBytes, segmentName, type WalRecord, walFormatVersion } from '../../src/store/wal-record.js'
 import { bytes, put, turnClock } from '../support/store-world.js'
 
@@ -41,7 +41,7 @@ const refusal = (promise: Promise<unknown>): Promise<string> =>
   )
 const plainEntries = (entries: readonly Entry[]): unknown => entries.map((one) => ({ ...one, data: [...one.data] }))
 
-/** What the log should say, computed the plain way. */
+/** A simple model of the log's expected state. */
 class Model {
   hardState: HardState = { term: 0, vote: 0, commit: 0 }
   entries: Entry[] = []
@@ -75,7 +75,7 @@ function matches(state: WalState, model: Model): boolean {
   return JSON.stringify(said) === JSON.stringify(wanted)
 }
 
-/** Records as a replica might write them. */
+/** Generates records like those that a replica writes. */
 function randomRecords(random: Random, model: Model): WalRecord[] {
   const records: WalRecord[] = []
   const term = model.hardState.term + (random.chance(0.2) ? 1 : 0)
@@ -107,7 +107,7 @@ t.test('a new log is empty, and every start is counted', async (t) => {
   t.equal((await open(disk)).state.starts, 3)
 })
 
-t.test('what was appended is there after any number of restarts, segments and snapshots', async (t) => {
+t.test('appended records survive restarts, segment changes and snapshots', async (t) => {
   for (let run = 0; run < 40; run++) {
     const random = createRandom(`${seed}/restarts/${run}`)
     const disk = device(`restarts/${run}`)
@@ -127,7 +127,7 @@ t.test('what was appended is there after any number of restarts, segments and sn
   t.pass('all runs agree')
 })
 
-t.test('a power cut in the middle of a write loses that write alone, whole', async (t) => {
+t.test('a power cut during a write loses either all of that write or nothing', async (t) => {
   let lost = 0
   for (let run = 0; run < 150; run++) {
     const random = createRandom(`${seed}/cut/${run}`)
@@ -159,7 +159,7 @@ t.test('a power cut in the middle of a write loses that write alone, whole', asy
   t.ok(lost > 20, `${lost} writes were lost`)
 })
 
-/** A device with one segment that ends with a batch of three entries, and that segment's bytes. */
+/** Returns the bytes of a segment with three batches, and the offset at which each ends. */
 async function sample(): Promise<{ name: string; content: Uint8Array; ends: number[] }> {
   const disk = device('sample')
   const { wal } = await open(disk)
@@ -182,7 +182,7 @@ async function holding(name: string, content: Uint8Array): Promise<SimDisk> {
   return disk
 }
 
-t.test('a log cut at any byte is read up to the last whole write before it', async (t) => {
+t.test('a log truncated at any byte is read up to its last complete batch', async (t) => {
   const { name, content, ends } = await sample()
   for (let cut = 0; cut <= content.length; cut++) {
     const disk = await holding(name, content.subarray(0, cut))
@@ -190,15 +190,15 @@ t.test('a log cut at any byte is read up to the last whole write before it', asy
     const whole = ends.filter((at) => at <= cut).length
     const expected = [0, 1, 2, 5][whole]
     if (state.entries.length !== expected) return void t.fail(`cut at ${cut}: ${state.entries.length} entries instead of ${expected}`)
-    // And the log goes on from there.
+    // A second start must find the same entries.
     const again = await openWal(disk.mount(clock), { replica: 1, member: 1 })
     if (again.state.entries.length !== expected)
       return void t.fail(`cut at ${cut}: ${again.state.entries.length} entries at the second start`)
   }
-  t.pass('every cut')
+  t.pass('all offsets pass')
 })
 
-t.test('a last write of which a sector was never written is cut, whichever sector', async (t) => {
+t.test('a last batch with any one sector unwritten is dropped', async (t) => {
   const { name, content, ends } = await sample()
   const start = ends[1] as number
   let cuts = 0
@@ -212,7 +212,7 @@ t.test('a last write of which a sector was never written is cut, whichever secto
   t.ok(cuts > 1)
 })
 
-t.test('a flipped bit is refused, wherever it is, and never read as something else', async (t) => {
+t.test('a flipped bit anywhere is detected as corruption', async (t) => {
   const { name, content } = await sample()
   let refused = 0
   for (let at = 0; at < content.length; at++) {
@@ -225,7 +225,7 @@ t.test('a flipped bit is refused, wherever it is, and never read as something el
   t.equal(refused, content.length)
 })
 
-t.test('a sector that was lost in the middle is damage, not a torn tail', async (t) => {
+t.test('a zeroed sector in the middle is corruption, not a torn tail', async (t) => {
   const { name, content } = await sample()
   for (const sector of [1, 2]) {
     const damaged = content.slice()
@@ -237,7 +237,7 @@ t.test('a sector that was lost in the middle is damage, not a torn tail', async 
   t.equal(await refusal(open(await holding(name, headless))), 'DataCorrupt', 'the first batch header')
 })
 
-t.test('segments that are missing, foreign or out of order are refused', async (t) => {
+t.test('missing or truncated segments are rejected', async (t) => {
   const make = async (): Promise<SimDisk> => {
     const disk = device('segments')
     const { wal } = await open(disk, 200)
@@ -250,17 +250,59 @@ t.test('segments that are missing, foreign or out of order are refused', async (
   t.equal((await open(whole)).state.entries.length, 30)
   const without = await make()
   await without.mount(clock).remove(names[1] as string)
-  t.equal(await refusal(open(without)), 'DataCorrupt', 'one is missing')
+  t.equal(await refusal(open(without)), 'DataCorrupt', 'a segment is missing')
   const shortened = await make()
   const file = await shortened.mount(clock).open(names[1] as string)
   await file.truncate(file.size - 5)
-  t.equal(await refusal(open(shortened)), 'DataCorrupt', 'one in the middle is short')
+  t.equal(await refusal(open(shortened)), 'DataCorrupt', 'a middle segment is truncated')
   const beheaded = await make()
   await beheaded.mount(clock).remove(names[0] as string)
-  t.equal(await refusal(open(beheaded)), 'DataCorrupt', 'the first is missing, and no snapshot stands for it')
+  t.equal(await refusal(open(beheaded)), 'DataCorrupt', 'the first segment is missing, and no snapshot covers it')
 })
 
-t.test('the log of somebody else, or of a later release, is refused by name and left alone', async (t) => {
+t.test('damage to an earlier segment is reported by its cause, and never repaired as a torn tail', async (t) => {
+  const damages = {
+    'the previous segment is missing': (disk, name) => disk.remove(name),
+    'its header is missing': async (disk, name) => (await disk.open(name)).truncate(3),
+    'a batch is truncated': (disk, name) => disk.open(name).then((file) => file.truncate(file.size - 5)),
+  }
+  for (const [cause, damage] of Object.entries(damages)) {
+    const disk = device(cause)
+    const { wal } = await open(disk, 200)
+    for (let i = 1; i <= 30; i++) await wal.append([entry(i, 1)])
+    await damage(disk.mount(clock), segmentName(2))
+    const before = disk.contents()
+    await t.rejects(open(disk), { code: 'DataCorrupt', message: new RegExp(cause) }, cause)
+    t.same(disk.contents(), before, 'no file is changed')
+  }
+})
+
+t.test('reading a log with a torn tail changes no file', async (t) => {
+  const { name, content } = await sample()
+  for (const [length, entries] of [
+    [content.length - 1, 2],
+    [3, 0],
+  ]) {
+    const disk = await holding(name, content.subarray(0, length))
+    const before = disk.contents()
+    const records: WalRecord[] = []
+    const state = await readWal(disk.mount(clock), undefined, (record) => records.push(record))
+    t.same([state.entries.length, records.filter(({ type }) => type === 'entry').length], [entries, entries])
+    t.same(disk.contents(), before)
+  }
+})
+
+t.test('the reported size is that of all segments', async (t) => {
+  const disk = device('size')
+  const { wal } = await open(disk, 200)
+  for (let i = 1; i <= 30; i++) await wal.append([entry(i, 1)])
+  t.equal(
+    wal.size,
+    [...disk.contents().values()].reduce((sum, { length }) => sum + length, 0),
+  )
+})
+
+t.test('a log of another replica, cluster or later release is rejected and left unchanged', async (t) => {
   const disk = device('whose')
   const first = await openWal(disk.mount(clock), { replica: 1, member: 2049, cluster: 'a' })
   t.same(first.state.identity, { member: 2049, cluster: 'a' })
@@ -270,7 +312,7 @@ t.test('the log of somebody else, or of a later release, is refused by name and 
   t.equal(await refusal(openWal(disk.mount(clock), { replica: 1, cluster: 'b' })), 'DataForeign')
   t.same(disk.contents(), before)
   t.same((await openWal(disk.mount(clock), { replica: 1, cluster: 'a' })).state.identity, { member: 2049, cluster: 'a' })
-  t.same((await openWal(disk.mount(clock), { replica: 1, member: 5 })).state.identity.member, 2049, 'a log says itself whose it is')
+  t.same((await openWal(disk.mount(clock), { replica: 1, member: 5 })).state.identity.member, 2049, 'an existing log keeps its member id')
 
   const { name, content } = await sample()
   const later = content.slice()
@@ -280,13 +322,13 @@ t.test('the log of somebody else, or of a later release, is refused by name and 
   t.match(error, { code: 'FormatUnsupported', message: new RegExp(`version is ${walFormatVersion + 1}.* ${walFormatVersion}$`) })
 })
 
-t.test('without a log there is none, unless somebody says for whom', async (t) => {
+t.test('a missing log is an error unless a member id is given', async (t) => {
   t.equal(await refusal(openWal(device('none').mount(clock), { replica: 1 })), 'LogMissing')
-  // A first segment whose making was cut short is none.
+  // A first segment with a torn header does not count as a log.
   t.equal(await refusal(openWal((await holding(segmentName(1), new Uint8Array(600))).mount(clock), { replica: 1 })), 'LogMissing')
 })
 
-t.test('nothing to append is nothing written, also in front of room that was made ahead', async (t) => {
+t.test('an empty append writes nothing', async (t) => {
   const disk = device('nothing')
   const { wal } = await open(disk)
   await wal.append([entry(1, 1)])
@@ -297,7 +339,7 @@ t.test('nothing to append is nothing written, also in front of room that was mad
   t.equal((await open(disk)).state.entries.length, 2)
 })
 
-t.test('room that was made ahead, and never used, is no part of the log', async (t) => {
+t.test('unused preallocated space is not part of the log', async (t) => {
   const { name, content, ends } = await sample()
   const roomy = new Uint8Array(content.length + 3000)
   roomy.set(content)
@@ -306,7 +348,7 @@ t.test('room that was made ahead, and never used, is no part of the log', async 
   const { wal, state } = await open(disk)
   t.equal(state.entries.length, 5)
   await wal.append([entry(6, 1)])
-  t.equal((await open(disk)).state.entries.length, 6, 'it is cut before the log goes on')
+  t.equal((await open(disk)).state.entries.length, 6, 'the space is truncated before the log continues')
   let torn = 0
   for (let from = ends[1] as number; from < content.length; from += 512) {
     const half = roomy.slice()
@@ -317,10 +359,10 @@ t.test('room that was made ahead, and never used, is no part of the log', async 
   t.ok(torn > 1)
   const flipped = roomy.slice()
   flipped[(ends[2] as number) - 3] = (flipped[(ends[2] as number) - 3] as number) ^ 1
-  t.equal(await refusal(open(await holding(name, flipped))), 'DataCorrupt', 'a flipped bit of the last batch')
+  t.equal(await refusal(open(await holding(name, flipped))), 'DataCorrupt', 'a flipped bit in the last batch is still detected')
 })
 
-t.test('segments below a snapshot are dropped, and the rest is enough', async (t) => {
+t.test('segments below a snapshot are dropped, and the rest still replays', async (t) => {
   const disk = device('drop')
   const { wal } = await open(disk, 500)
   for (let i = 1; i <= 100; i++) await wal.append([entry(i, 1), hardState(1, 1, i)])
@@ -337,7 +379,7 @@ t.test('segments below a snapshot are dropped, and the rest is enough', async (t
   t.same(state.hardState, { term: 1, vote: 1, commit: 100 })
 })
 
-t.test('the marker of a snapshot outlives the segment it was written to', async (t) => {
+t.test('a snapshot marker outlives the segment it was written to', async (t) => {
   const disk = device('marker')
   const { wal } = await open(disk, 300)
   for (let i = 1; i <= 10; i++) await wal.append([entry(i, 1)])
@@ -359,7 +401,7 @@ t.test('a failed sync fails the write', async (t) => {
   t.equal(await refusal(wal.append([entry(1, 1)])), 'DiskFull')
 })
 
-t.test('writes that wait share one sync, and are done in order', async (t) => {
+t.test('queued writes share one sync, and complete in order', async (t) => {
   const batches: number[] = []
   let release: () => void = () => {}
   const wal: Wal = {
@@ -377,7 +419,7 @@ t.test('writes that wait share one sync, and are done in order', async (t) => {
   const writer = createLogWriter(wal, { failed: (error) => t.fail(String(error)), monotonic: () => 0, synced: () => {} })
   const push = (n: number, records: WalRecord[], mustSync = true): void => writer.push({ records, mustSync, done: () => done.push(n) })
   push(0, [], false)
-  t.same(done, [0], 'nothing to write is done at once')
+  t.same(done, [0], 'an empty write completes immediately')
   push(1, [entry(1, 1)])
   push(2, [entry(2, 1)])
   push(3, [], false)
@@ -400,7 +442,7 @@ t.test('writes that wait share one sync, and are done in order', async (t) => {
   t.same(done, [0, 1, 2, 3, 4, 5])
 })
 
-t.test('a snapshot file is read as it was written, and refused when anything is wrong with it', async (t) => {
+t.test('a snapshot file is read back intact, and any damage is rejected', async (t) => {
   const keyspace = new Keyspace()
   for (let i = 0; i < 300; i++) applyTxn(keyspace, put(`key-${i % 90}`, `value ${i}`.repeat(i % 10)))
   keyspace.compact(100)
@@ -417,8 +459,8 @@ t.test('a snapshot file is read as it was written, and refused when anything is 
   const { keyspace: loaded } = await loadSnapshotFile(disk, marker)
   loaded.check()
   t.same([loaded.hash, loaded.revision, loaded.compactRevision], [keyspace.hash, keyspace.revision, 100])
-  t.equal(await refusal(loadSnapshotFile(disk, { ...marker, term: 4 })), 'DataCorrupt', 'of another term')
-  t.equal(await refusal(loadSnapshotFile(disk, { ...marker, index: 43 })), 'DataCorrupt', 'missing')
+  t.equal(await refusal(loadSnapshotFile(disk, { ...marker, term: 4 })), 'DataCorrupt', 'the term does not match')
+  t.equal(await refusal(loadSnapshotFile(disk, { ...marker, index: 43 })), 'DataCorrupt', 'the file is missing')
   const content = whole.contents().get(snapshotName(42)) as Uint8Array
   for (let at = 0; at < content.length; at += 7) {
     const one = device('snapshot-flip')

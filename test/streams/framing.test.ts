@@ -2,15 +2,27 @@
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
-import { readAnswer } from '../../src/apiserver/streaming/http1.js'
-import { bytesOfBase64 } from '../../src/base/bytes.js'
-import { toBase64 } from '../../src/http/channels.js'
+import { exchange } from '../../src/apiserver/drivers/exchange.js'
+import { bytesOfBase64, toBase64 } from '../../src/base/bytes.js'
 
 const head = 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nName: café\r\n\r\n'
 
-async function read(...parts: string[]) {
-  const { headers, body } = await readAnswer(Readable.from(parts.map((part) => Buffer.from(part, 'latin1'))), 'GET')
-  return [headers[1][1], await text(body)]
+/** A connection that receives these parts. An Error among them breaks it. */
+function connectionOf(parts, write = async () => {}) {
+  async function* received() {
+    for (const part of parts) {
+      if (part instanceof Error) throw part
+      yield Buffer.from(await part, 'latin1')
+    }
+  }
+  return { write, received: received(), end() {}, destroy() {} }
+}
+
+const get = { method: 'GET', target: '/', headers: [] }
+
+async function read(...parts) {
+  const { headers, body } = await exchange(connectionOf(parts), get)
+  return [headers[1]?.[1], await text(body)]
 }
 
 await t.test('a chunked response reads the same wherever it is split', async (t) => {
@@ -25,9 +37,37 @@ await t.test('one read holds thousands of chunks', async (t) => {
 })
 
 await t.test('a response without its line ends is refused', async (t) => {
-  await t.rejects(read(head.slice(0, -1)), { code: 'BadAnswer', message: /ended/ })
-  await t.rejects(read('\r'.repeat(300_000)), { code: 'BadAnswer', message: /too long/ })
-  await t.rejects(read(`${head}1\r\nx\rabc`), { code: 'BadAnswer' })
+  await t.rejects(read(head.slice(0, -1)), { code: 'BadResponse', message: /ended/ })
+  await t.rejects(read(`HTTP/1.1 200 OK\r\nName: ${'x'.repeat(300_000)}`), { code: 'BadResponse', message: /overflow/ })
+  await t.rejects(read(`${head}1\r\nx\rabc`), { code: 'BadResponse' })
+})
+
+await t.test('a body that is cut short fails, with or without a length', async (t) => {
+  await t.rejects(read('HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nab'), { code: 'BadResponse', message: /ended/ })
+  await t.rejects(read('HTTP/1.0 200 OK\r\n\r\nab', new Error('broken')), { message: 'broken' })
+  t.same(await read('HTTP/1.0 200 OK\r\n\r\nab'), [undefined, 'ab'])
+  t.same(await read('HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nab', new Error('broken')), [undefined, 'ab'])
+})
+
+await t.test('a response is read even though the server refused the upload', async (t) => {
+  let refuse: (response: string) => void
+  const response = new Promise((resolve) => (refuse = resolve))
+  const write = async () => {
+    setImmediate(refuse, 'HTTP/1.1 413 Too Large\r\nContent-Length: 2\r\n\r\nno')
+    throw new Error('closed')
+  }
+  const { status, body } = await exchange(connectionOf([response], write), {
+    ...get,
+    method: 'POST',
+    body: Readable.from([Buffer.alloc(1e6)]),
+  })
+  t.same([status, await text(body)], [413, 'no'])
+})
+
+await t.test('bytes that follow a 101 belong to the upgraded connection', async (t) => {
+  const parts = ['HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\nfirst', ' second']
+  const { status, body } = await exchange(connectionOf(parts), get)
+  t.same([status, await text(body)], [101, 'first second'])
 })
 
 await t.test('base64 keeps every byte of a long message', async (t) => {

@@ -17,7 +17,7 @@ export const sources = {
 export type Phase = keyof typeof sources
 export type Expected = 'complete' | 'cut' | 'any'
 
-export interface Request {
+interface Request {
   readonly system: System
   readonly source: (typeof sources)[Phase]
   /** Whether the pod's HTTP response is chunked, or ends with the connection. */

@@ -5,10 +5,10 @@ import { buffer, text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
 import t from 'tap'
-import { forwardPort } from '../../src/cluster/drivers/port-forward.js'
-import { selfSignedKeyPair } from '../../src/cluster/drivers/self-signed.js'
+import { forwardPort } from '../../src/cluster/handle/drivers/port-forward.js'
 import { httpListener } from '../../src/http/drivers/http.js'
 import { splice } from '../../src/node/network/drivers/relay.js'
+import { selfSignedKeyPair } from '../../src/pki/drivers/self-signed.js'
 
 const dial = (port) => connect({ host: '127.0.0.1', port, allowHalfOpen: true }).on('error', () => {})
 

@@ -1,12 +1,12 @@
-/** A cluster in a process of its own, with everything that serves streams, and what that process holds. */
+/** Runs a cluster in a child process, with every component that serves streams, and reports the resources that its processes hold. */
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
 import { globalAgent } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { sendCommand, streamCommand } from '../../src/cli/command-socket.js'
-import { sendControl } from '../../src/cli/control-socket.js'
+import { send } from '../../src/cli/socket/client.js'
+import { sendControl } from '../../src/cli/socket/control.js'
 import { type Api, apiOf, until } from '../support/cluster.js'
 import { backend, ingress, object } from '../support/ingress.js'
 import { programsOf, type Running, startTroupe } from '../support/troupe.js'
@@ -71,7 +71,7 @@ export class System {
     const spec = { selector: { app: 'far-end' }, ports: [{ port: 80, targetPort: 8080 }] }
     await this.#create('/api/v1/namespaces/default/services', object('v1', 'Service', 'far-end', { spec }))
     await this.#create('/apis/networking.k8s.io/v1/namespaces/default/ingresses', ingress('all', { defaultBackend: backend('far-end') }))
-    // Enough for a backup and a watch to fill every buffer on their way.
+    // Enough data for a backup or a watch to fill every buffer between the store and the client.
     const bulk = runtime === 'sim' ? Array.from({ length: 12 }, (_, i) => [`bulk-${i}`, 'x'.repeat(900_000)]) : []
     for (const [name, value = ''] of [['ticker'], ['still'], ...bulk])
       await this.#create(paths.configMaps, object('v1', 'ConfigMap', name, { data: { value } }))
@@ -98,7 +98,7 @@ export class System {
 
   /** Resolves when the command socket has closed. Until then it serves its streams, and a backup could finish. */
   async stop() {
-    await sendCommand(this.#socket, 'POST', '/down')
+    await send(this.#socket, 'POST /down').json()
     await until('the command socket is closed', () => !existsSync(this.#socket))
   }
 
@@ -114,7 +114,7 @@ export class System {
     this.dashboard = { address: { to: { host: '127.0.0.1', port } }, token: url.split('#token=')[1] }
   }
 
-  /** Resolves when every path to the pod works. */
+  /** Resolves when the Pod runs, its log can be read and, unless it is simulated, the ingress reaches it. */
   async ready() {
     await until('the pod runs and has a log', async () => {
       const { status, text } = await this.#rest.request('GET', `${paths.pods}/${this.pod}/log?container=quiet`)
@@ -133,7 +133,7 @@ export class System {
     })
   }
 
-  /** See pod.ts. A simulated pod has no server. */
+  /** Sends a control request to the Pod's server (see pod.ts). A simulated Pod has no server. */
   async control(name: string) {
     if (this.options.runtime === 'sim') return
     await until(`the pod is told to ${name}`, async () => {
@@ -145,10 +145,10 @@ export class System {
   /** Resolves when the actors run again. */
   async kill(...names: string[]) {
     const socket = (names[0] === this.kubelet && this.#node?.socket) || this.#socket
-    const actors = async () => (await sendCommand(socket, 'GET', '/actors')).filter(({ name }) => names.includes(name))
+    const actors = async () => (await send(socket, 'GET /actors').json()).filter(({ name }) => names.includes(name))
     const before = await actors()
     if (before.length !== names.length) throw new Error(`No such actors: ${names}`)
-    await Promise.all(names.map((name) => sendCommand(socket, 'POST', `/actors/${name}/kill`)))
+    await Promise.all(names.map((name) => send(socket, `POST /actors/${name}/kill`).json()))
     await until(`${names} restarted`, async () =>
       (await actors()).every(({ state, restarts }, i) => state === 'running' && restarts > before[i].restarts),
     )
@@ -171,26 +171,28 @@ export class System {
     return [this.#socket, this.#node?.socket].filter(Boolean)
   }
 
-  /** Every exit of an actor that nobody asked for. */
+  /** Returns every actor exit that was neither a kill nor a shutdown. */
   async crashes(): Promise<string[]> {
     const found = []
     for (const socket of this.#sockets())
-      for await (const { type, actor, message, stack = '' } of streamCommand(
-        socket,
-        '/journal',
-        { kind: 'event' },
-        AbortSignal.timeout(60_000),
-      ))
+      for await (const { type, actor, message, stack = '' } of send(socket, 'POST /journal', {
+        body: { kind: 'event' },
+        timeoutMs: 0,
+        signal: AbortSignal.timeout(60_000),
+      }).lines())
         if (type === 'ended' && !/^ended \((killed|shutdown)/.test(message)) found.push(`${actor} ${message} ${stack}`)
     return found
   }
 
   async #activeActors(): Promise<number> {
-    const actors = (await Promise.all(this.#sockets().map((socket) => sendCommand(socket, 'GET', '/actors')))).flat()
+    const actors = (await Promise.all(this.#sockets().map((socket) => send(socket, 'GET /actors').json()))).flat()
     return actors.filter(({ state, dormant }) => state === 'running' && !dormant).length
   }
 
-  /** What Troupe's processes hold. The threads and pipes of actors and of the spare are left out, because they come and go by themselves. */
+  /**
+   * Returns the sockets, log files, watches, threads and pipes that Troupe's processes hold. The threads and pipes of actors and of the
+   * spare thread are left out, because their number varies.
+   */
   async holdings() {
     const { text: metrics } = await this.#rest.request('GET', '/metrics')
     const watches = metrics

@@ -1,4 +1,4 @@
-/** The commands of study: `troupe study`, `troupe step` from a pipe, and `troupe sim --log`. */
+/** `troupe study`, `troupe step` with piped input, and `troupe sim --log`. */
 import { execFile } from 'node:child_process'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -23,7 +23,7 @@ function troupe(words: readonly string[], input = ''): Promise<{ code: number; s
   })
 }
 
-t.test('lessons are listed and played; the exit code is the verdict', { timeout: 120_000 }, async (t) => {
+t.test('lessons can be listed and run, and the exit code is the verdict', { timeout: 120_000 }, async (t) => {
   const listed = await troupe(['study', 'list', '--json'])
   t.ok((JSON.parse(listed.stdout) as unknown[]).length >= 8)
   const [buggy, fixed, unknown] = await Promise.all([
@@ -59,7 +59,7 @@ t.test("a lesson's trace is written, and its diagram printed", { timeout: 120_00
   t.equal(refused.stdout, '')
 })
 
-t.test('a run is stepped from a pipe', { timeout: 120_000 }, async (t) => {
+t.test('troupe step reads commands from a pipe', { timeout: 120_000 }, async (t) => {
   const file = join(folder, 'run.ndjson')
   const script = ['list', 'step 3', 'run-to violation', 'fork other', 'back 5', 'where', `trace ${file}`, 'quit'].join('\n')
   const { code, stdout } = await troupe(['step', '--lesson', 'mutual-call', '--json'], `${script}\n`)
@@ -80,7 +80,7 @@ t.test('a run is stepped from a pipe', { timeout: 120_000 }, async (t) => {
   const refused = await troupe(['step', '--lesson', 'mutual-call'], `leap\nstep\ntrace ${join(folder, 'run.doc')}\n`)
   t.equal(refused.code, 1)
   t.match(refused.stderr, /unknown name "leap"[\s\S]*must end in/)
-  t.match(refused.stdout, /^event 1 /m, 'what can be done is done')
+  t.match(refused.stdout, /^event 1 /m, 'the valid command still runs')
   const wrong = await troupe(['step', '--lesson', 'mutual-call', '--mutant', 'votes-twice'])
   t.equal(wrong.code, 2)
 })

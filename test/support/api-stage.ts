@@ -1,17 +1,17 @@
-/** An API server on real sockets, asked in JSON, with servers of this test behind its Services. */
+/** Test fixture: an API server on real sockets, with helpers to send JSON requests and to put test servers behind Services. */
 import { request } from 'node:https'
 import { createFrontWorld, type FrontWorld } from './front-world.js'
 import type { Loose } from './resource-world.js'
 
 export interface ApiStage {
   readonly world: FrontWorld
-  /** What came of a request; `type` is that of its body. */
+  /** Sends a request and returns the response. `type` is the content type of the request body. */
   ask(method: string, path: string, body?: unknown, type?: string): Promise<{ status: number; body: Loose; text: string }>
-  /** As ask(), and the answer must have this code. */
+  /** Like ask(), but returns only the body, and throws unless the response has this status code. */
   must(status: number, method: string, path: string, body?: unknown, type?: string): Promise<Loose>
-  /** Puts a server of this process behind a Service of the namespace default. */
+  /** Puts a server of this process behind a Service in the default namespace. */
   serve(name: string, port: number, listening: number): Promise<void>
-  /** The first events of a watch, as soon as there are so many. */
+  /** Opens a watch and resolves with its first `count` events. */
   events(path: string, count: number, resourceVersion?: string): Promise<Loose[]>
   close(): Promise<void>
 }
@@ -19,7 +19,7 @@ export interface ApiStage {
 export const mergePatch = 'application/merge-patch+json'
 export const jsonPatch = 'application/json-patch+json'
 export const endpointSlices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices'
-/** An address as pods have them here; a server that listens on all addresses has it too. */
+/** A loopback address like those of Troupe's pods. It reaches any server that listens on all interfaces. */
 const podAddress = '127.200.0.1'
 
 export async function createApiStage(): Promise<ApiStage> {
@@ -72,7 +72,7 @@ export async function createApiStage(): Promise<ApiStage> {
   return stage
 }
 
-/** Asks again until the answer is as wanted. */
+/** Repeats the request until the response satisfies `wanted`. */
 export async function until<T>(ask: () => Promise<T>, wanted: (answer: T) => boolean): Promise<T> {
   for (;;) {
     const answer = await ask()

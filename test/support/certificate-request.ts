@@ -1,4 +1,4 @@
-/** Requests for certificates, made by a library, as spec.request of a CertificateSigningRequest has them. */
+/** Creates certificate requests with a third-party library, in the format of a CertificateSigningRequest's spec.request. */
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 import { type Extension, Pkcs10CertificateRequestGenerator } from '@peculiar/x509'
@@ -6,13 +6,13 @@ import { type Extension, Pkcs10CertificateRequestGenerator } from '@peculiar/x50
 const ecdsa = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 
 export interface RequestWithKey {
-  /** Base64 of PEM. */
+  /** Base64-encoded PEM. */
   readonly request: string
   /** PKCS #8 in PEM. */
   readonly key: string
 }
 
-/** Whom it is for, as `CN=a, O=b`. */
+/** `name` is the subject, such as `CN=a, O=b`. */
 export async function createRequest(name: string, extensions: Extension[] = []): Promise<RequestWithKey> {
   const keys = await webcrypto.subtle.generateKey(ecdsa, true, ['sign', 'verify'])
   const request = await Pkcs10CertificateRequestGenerator.create(

@@ -1,6 +1,6 @@
 /**
- * Certificates, requests and keys for what objects carry, made by a library: of a signer that trusts itself, and of a Pod that asks
- * it. Each by a name that recorded changes have in braces; see refusals.ts.
+ * Creates certificates, requests and keys for API objects with a third-party library: self-signed trust anchors and pod certificates.
+ * Recorded changes refer to each value by its name in braces; see refusals.ts.
  */
 import 'reflect-metadata'
 import { createSign, generateKeyPairSync, type KeyObject, webcrypto } from 'node:crypto'
@@ -47,7 +47,7 @@ async function createCertificate({ keys, from, to, isAuthority = false, dnsNames
   return `${certificate.toString('pem')}\n`
 }
 
-/** Two certificates that may sign others, and what is none. */
+/** Returns two CA certificates and two invalid trust anchors: a leaf certificate and a PEM block with headers. */
 export async function trustAnchors(): Promise<Record<'anchor' | 'other' | 'leaf' | 'headed', string>> {
   const [from, to] = [Date.UTC(2026, 0, 1), Date.UTC(2036, 0, 1)]
   const anchor = await createCertificate({ keys: await createKeys(), from, to, isAuthority: true })
@@ -59,13 +59,16 @@ export async function trustAnchors(): Promise<Record<'anchor' | 'other' | 'leaf'
   }
 }
 
-/** What a Pod of this uid asks with, and certificates for its key that begin at `now` (milliseconds since the epoch). */
+/**
+ * Returns request data for the Pod with this UID, and valid and invalid certificates dated relative to `now` (milliseconds since the
+ * epoch).
+ */
 export async function podCertificates(uid: string, now: number) {
   const keys = await createKeys()
   const request = await Pkcs10CertificateRequestGenerator.create({ keys: keys as never, signingAlgorithm: ecdsa }, webcrypto as never)
   const bytes = Buffer.from(request.rawData)
   const forged = Buffer.from(bytes)
-  // The last byte is the signature's.
+  // Corrupt the signature, which ends at the last byte.
   forged.writeUInt8((forged.at(-1) ?? 0) ^ 1, forged.length - 1)
   const older = generateKeyPairSync('ec', { namedCurve: 'P-384' })
   const weak = generateKeyPairSync('ec', { namedCurve: 'secp224r1' })
@@ -94,7 +97,7 @@ export async function podCertificates(uid: string, now: number) {
   }
 }
 
-/** How a signer answers what a Pod asks with (base64): the status of its PodCertificateRequest, issued at `now`. */
+/** Returns the PodCertificateRequest status that a signer would write for this base64-encoded request, issued at `now`. */
 export async function issuedFor(request: string, now: number): Promise<object> {
   const from = Math.floor(now / second) * second
   const certificate = await X509CertificateGenerator.create(

@@ -1,4 +1,4 @@
-/** A whole cluster for a test, HTTPS to it as its administrator or as anybody, and conditions waited for. */
+/** Helpers to start a full cluster in a test, send it HTTPS requests as the administrator or another user, and wait for conditions. */
 import { Agent, type RequestOptions, request } from 'node:https'
 import { setTimeout as pause } from 'node:timers/promises'
 import { describeCrashes } from '../../src/base/crash-report.js'
@@ -9,7 +9,7 @@ interface Teardown {
   teardown(end: () => Promise<unknown>): void
 }
 
-/** A cluster that lives as long as the test does. A crash that the test did not cause fails it. */
+/** Starts a cluster and stops it at teardown. An actor crash that the test did not cause fails the test. */
 export async function startCluster(t: Teardown, options: ClusterOptions = {}): Promise<Cluster> {
   const cluster = await createCluster(options)
   t.teardown(async () => {
@@ -20,7 +20,7 @@ export async function startCluster(t: Teardown, options: ClusterOptions = {}): P
   return cluster
 }
 
-/** Resolves with the first answer of `check` that is not undefined or false; a throw counts as not yet. Rejects after `timeoutMs`. */
+/** Polls `check` and resolves with its first result other than undefined or false. Retries if `check` throws. Rejects after `timeoutMs`. */
 export async function until<T>(what: string, check: () => Promise<T> | T, timeoutMs = 120_000): Promise<Exclude<T, undefined | false>> {
   const deadline = performance.now() + timeoutMs
   for (;;) {
@@ -40,16 +40,16 @@ export interface Answer {
   readonly status: number
   readonly headers: NodeJS.Dict<string | string[]>
   readonly text: string
-  /** The body as JSON; undefined when it is none. */
-  // biome-ignore lint/suspicious/noExplicitAny: answers of every kind are looked into
+  /** The parsed body, or undefined if it is not JSON. */
+  // biome-ignore lint/suspicious/noExplicitAny: tests inspect responses of every kind
   readonly body: any
 }
 
 export interface Api {
   readonly server: string
-  /** What https.request takes to be the administrator; the agent keeps connections. */
+  /** https.request options with the administrator's credentials and a keep-alive agent. */
   readonly tls: RequestOptions
-  /** One request; an object as body is sent as JSON. Rejects when no whole answer comes. */
+  /** Sends a request. An object body is sent as JSON. Rejects if no complete response arrives. */
   request(method: string, path: string, body?: unknown, headers?: Record<string, string>, tls?: RequestOptions): Promise<Answer>
   close(): void
 }
@@ -59,7 +59,7 @@ interface Kubeconfig {
   users: { user: { 'client-certificate-data': string; 'client-key-data': string } }[]
 }
 
-/** HTTPS to the cluster of this kubeconfig (its text), with its credentials. */
+/** Creates an HTTPS client from the text of a kubeconfig. */
 export function apiOf(kubeconfig: string): Api {
   const { clusters, users } = JSON.parse(kubeconfig) as Kubeconfig
   const [cluster, user] = [clusters[0]?.cluster, users[0]?.user]
@@ -84,7 +84,7 @@ function send(url: URL, method: string, body: unknown, headers: Record<string, s
   return new Promise((resolve, reject) => {
     const raw = typeof body === 'string' || body instanceof Uint8Array || body === undefined
     const payload = raw ? body : JSON.stringify(body)
-    // Node tells the length by itself only with methods that usually have a body.
+    // Node sets Content-Length automatically only for methods that usually have a body.
     const length = payload === undefined || 'transfer-encoding' in headers ? {} : { 'content-length': Buffer.byteLength(payload as string) }
     const type = payload === undefined ? {} : { 'content-type': 'application/json' }
     const outgoing = request(url, { ...tls, method, headers: { ...length, ...type, ...headers } }, (response) => {

@@ -1,7 +1,7 @@
 /** containerd on a test host, at its default socket, with Debian's CNI plugins and locally built images. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { pauseProgram } from '../../src/node/runtime/drivers/oci/pause.js'
+import { programFile } from '../../src/node/runtime/drivers/oci/programs.js'
 import type { Host } from './hosts.js'
 import { type BuiltImage, buildImage, ociArchiveOf } from './image-builder.js'
 import { baseLayer, recipes } from './image-recipes.js'
@@ -50,7 +50,7 @@ function bridgeNetwork(subnet: string) {
 let builtImages: Promise<BuiltImage[]> | undefined
 const buildImages = () =>
   Promise.all([
-    buildImage([[{ name: 'pause', mode: 0o755, content: pauseProgram(process.arch) }]], { config: { Entrypoint: ['/pause'] } }),
+    buildImage([[{ name: 'pause', mode: 0o755, content: programFile('pause') }]], { config: { Entrypoint: ['/pause'] } }),
     buildImage([baseLayer()], { config: recipes.busybox.config }),
   ])
 

@@ -1,12 +1,13 @@
 /**
- * A small world for tests of clients and controllers: virtual time, a seed, an API in memory, and actors' contexts.
- * Time moves only when nothing else can happen, so a run is decided by its seed.
+ * Test fixture for clients and controllers: a virtual clock, seeded randomness, an in-memory API and actor contexts. Time advances only
+ * when no other work is pending, so the seed determines the run.
  */
 import { setMaxListeners } from 'node:events'
 import type { Clock, Timer } from '../../src/base/clock.js'
 import { CodedError } from '../../src/base/errors.js'
 import { createIds } from '../../src/base/ids.js'
 import { createLogger, type LogRecord } from '../../src/base/log.js'
+import { createMetrics } from '../../src/base/metrics.js'
 import { createRandom, type Random } from '../../src/base/random.js'
 import { type Client, createClient } from '../../src/client/client.js'
 import type { ReadYourWrites } from '../../src/client/consistency.js'
@@ -14,13 +15,12 @@ import { formatTime } from '../../src/client/time.js'
 import type { Transport } from '../../src/client/transport.js'
 import { type Controller, type ControllerPorts, runController } from '../../src/controllers/framework/controller.js'
 import type { Context } from '../../src/kernel/context.js'
-import { createMetrics } from '../../src/telemetry/metrics.js'
 import { createMemoryApi, type Loose, type MemoryApi, type MemoryApiOptions } from './memory-api.js'
 
 export interface TestActor {
   readonly context: Context
   readonly client: Client
-  /** Ends it at once, as a crash would. */
+  /** Stops the actor immediately, as a crash would. */
   kill(): void
   crashed(): unknown
 }
@@ -35,9 +35,9 @@ export interface World {
     controller: Controller,
     options?: { writes?: ReadYourWrites; transport?: Transport; settings?: Loose; ports?: ControllerPorts },
   ): TestActor
-  /** Lets `ms` of virtual time pass. */
+  /** Advances virtual time by `ms`. */
   run(ms: number): Promise<void>
-  /** Lets time pass until `condition` holds; fails the test by throwing after `maxMs`. */
+  /** Advances virtual time until `condition` holds. Throws after `maxMs`. */
   until(what: string, condition: () => boolean, maxMs?: number): Promise<void>
   /** Stops all actors. */
   stop(): void
@@ -153,7 +153,7 @@ function createVirtualClock(): { clock: Clock; step(end: number): Promise<boolea
   }
   return {
     clock,
-    /** Runs the next timer at or before `end`; false when there is none, time being `end` then. */
+    /** Runs the next timer due at or before `end`. If there is none, advances the clock to `end` and returns false. */
     async step(end) {
       await new Promise((resolve) => setImmediate(resolve))
       let next: [number, { at: number; run: () => void }] | undefined
@@ -170,7 +170,7 @@ function createVirtualClock(): { clock: Clock; step(end: number): Promise<boolea
   }
 }
 
-/** A kubelet and scheduler in one: binds pods, makes them ready, and lets them go when they are deleted. */
+/** A fake scheduler and kubelet: binds pods, marks them ready, and removes them once they are terminating. */
 export function simulateNodes({ api, clock, random }: World, { startMs = 20, stopMs = 20, nodes = 3 } = {}): void {
   const own = random.fork('nodes')
   api.onChange(({ collection, type, object }) => {
@@ -193,12 +193,12 @@ export function simulateNodes({ api, clock, random }: World, { startMs = 20, sto
   })
 }
 
-/** Stores a pod with its status, past the subresource. */
+/** Stores a pod together with its status, which a normal update would ignore. */
 export function writePod(api: MemoryApi, pod: Loose): void {
   writeWithStatus(api, 'pods', pod)
 }
 
-/** Stores an object and its status, each where it belongs. */
+/** Stores an object, then writes its status as the status subresource would. */
 export function writeWithStatus(api: MemoryApi, collection: string, object: Loose): void {
   api.put(collection, object)
   const current = api.get(

@@ -3,7 +3,7 @@
  * way, in any process, the runner sets TROUPE_CRASH_LOG and checks that file afterwards.
  */
 import { appendFileSync } from 'node:fs'
-import { Crashes } from '../../src/cluster/crashes.js'
+import { Crashes } from '../../src/cluster/handle/crashes.js'
 
 const declared: RegExp[] = []
 

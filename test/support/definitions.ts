@@ -1,4 +1,4 @@
-/** CustomResourceDefinitions for tests: `widgets.example.com` and variations of it, and how to wait until they are served. */
+/** CustomResourceDefinitions for tests (`widgets.example.com` and variants), and helpers that wait until they are served. */
 import type { Loose, ResourceWorld } from './resource-world.js'
 
 export const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
@@ -12,20 +12,20 @@ export interface DefinitionOptions {
   readonly spec?: Readonly<Record<string, unknown>>
   /** The whole schema, in place of `spec`. */
   readonly schema?: Readonly<Record<string, unknown>>
-  /** Members of spec.names, of the version v1, and of the definition's spec. */
+  /** Extra fields for spec.names, for version v1, and for the definition's spec, respectively. */
   readonly names?: Readonly<Record<string, unknown>>
   readonly version?: Readonly<Record<string, unknown>>
   readonly definition?: Readonly<Record<string, unknown>>
 }
 
-/** An object type with these properties. */
+/** Returns an object schema with these properties. */
 export const objectOf = (properties: Readonly<Record<string, unknown>>, more: Readonly<Record<string, unknown>> = {}) => ({
   type: 'object',
   properties,
   ...more,
 })
 
-/** A definition of one version, v1, that is served and stored. */
+/** Returns a definition with a single served and stored version, v1. */
 export function definitionOf(options: DefinitionOptions = {}): Loose {
   const { plural = 'widgets', kind = 'Widget', group = 'example.com', scope = 'Cluster', spec = {}, names, version, definition } = options
   const schema =
@@ -44,11 +44,11 @@ export function definitionOf(options: DefinitionOptions = {}): Loose {
   }
 }
 
-/** The value of a condition: 'True', 'False', 'Unknown', or undefined. */
+/** Returns a condition's status: 'True', 'False', 'Unknown', or undefined if the condition is absent. */
 export const conditionOf = ({ status }: Loose, type: string): string | undefined =>
   status?.conditions?.find((one: { readonly type: string }) => one.type === type)?.status
 
-/** Asks again, in virtual time, until the answer is as wanted. */
+/** Polls `path` in virtual time until the response satisfies `wanted`. */
 export async function eventually(world: ResourceWorld, path: string, wanted: (body: Loose, code: number) => boolean): Promise<Loose> {
   for (let tries = 0; tries < 60; tries++) {
     const { body, code } = await world.ask('GET', path)
@@ -58,14 +58,13 @@ export async function eventually(world: ResourceWorld, path: string, wanted: (bo
   throw new Error(`${path} did not become what was waited for`)
 }
 
-/** Makes a definition and waits until its kind is served. */
+/** Creates a definition and waits until it is established. */
 export async function define(world: ResourceWorld, options: DefinitionOptions = {}): Promise<Loose> {
   const definition = definitionOf(options)
   await world.must(201, 'POST', definitionsPath, definition)
   return eventually(world, `${definitionsPath}/${definition.metadata.name}`, (body) => conditionOf(body, 'Established') === 'True')
 }
 
-/** A widget with this spec. */
 export const widget = (name: string, spec?: unknown, more: Readonly<Record<string, unknown>> = {}): Loose => ({
   apiVersion: 'example.com/v1',
   kind: 'Widget',

@@ -1,4 +1,4 @@
-/** An actor for tests of the kernel: echoes, fails and hangs on demand, and passes on what it is told to. */
+/** An actor for kernel tests. It echoes, fails, hangs and relays calls on demand. */
 
 import { sleep } from '../../src/base/clock.js'
 import { CodedError } from '../../src/base/errors.js'
@@ -8,20 +8,20 @@ import type { Protocol } from '../../src/kernel/protocol.js'
 export interface EchoProtocol extends Protocol {
   calls: {
     echo: { params: unknown; result: unknown }
-    /** Throws: a CodedError with this code, or a plain Error without one. */
+    /** Throws a CodedError with this code, or a plain Error if no code is given. */
     fail: { params: { code?: string }; result: never }
     never: { params: Record<string, never>; result: never }
-    /** Answers once so many calls of `never` have arrived. */
+    /** Responds once `atLeast` calls to `never` have arrived. */
     held: { params: { atLeast: number }; result: Record<string, never> }
     spin: { params: { ms: number }; result: Record<string, never> }
-    /** Asks to be stopped. */
+    /** Requests that the actor be stopped. */
     finish: { params: Record<string, never>; result: Record<string, never> }
     exit: { params: Record<string, never>; result: never }
     leak: { params: { MiB?: number }; result: number }
-    /** Keeps so much memory outside its heap. */
+    /** Allocates and retains this much memory outside the heap. */
     hoard: { params: { MiB: number }; result: Record<string, never> }
     later: { params: { ms: number }; result: number }
-    /** Calls `method` of the actor `to` and tells what came of it. */
+    /** Calls `method` on the actor `to` and returns the result or error code, and the elapsed time. */
     relay: {
       params: { to: string; method: 'echo' | 'fail' | 'never' | 'spin' | 'exit' | 'leak' | 'later'; params: unknown; timeoutMs?: number }
       result: { ok?: unknown; code?: string; ms: number }

@@ -1,4 +1,4 @@
-/** Clients of etcd's API for tests: one over gRPC, for any server; one that calls the methods in place, for the simulator. */
+/** Two etcd API clients for tests: a gRPC client for any server, and an in-process client for the simulator. */
 import { Client, type ClientDuplexStream, credentials, Metadata } from '@grpc/grpc-js'
 import type { EtcdApi, EtcdCall, MethodName } from '../../src/etcd/call.js'
 import { decode, encode, type Sent } from '../../src/etcd/codec.js'
@@ -10,12 +10,12 @@ export type ResponseOf<M extends MethodName> = Messages[(typeof methods)[M]['res
 
 export interface EtcdStream<M extends MethodName> {
   send(request: RequestOf<M>): void
-  /** The next message; rejects with the error that ended the stream, or 'the stream has ended'. */
+  /** Resolves with the next message. Rejects with the error that ended the stream, or with 'the stream has ended'. */
   next(): Promise<ResponseOf<M>>
   close(): void
 }
 
-/** What an answer that is an error looks like, whoever gave it. */
+/** An error response. Both clients use this shape. */
 export interface Refusal {
   readonly code: number
   readonly details: string
@@ -29,7 +29,7 @@ export interface EtcdClient {
   close(): void
 }
 
-/** Messages that come and are waited for. */
+/** An asynchronous message queue. */
 function inbox<T>(): { push(message: T): void; fail(error: unknown): void; next(): Promise<T> } {
   const messages: T[] = []
   const waiting: { resolve: (message: T) => void; reject: (error: unknown) => void }[] = []
@@ -56,14 +56,14 @@ function inbox<T>(): { push(message: T): void; fail(error: unknown): void; next(
 const refusalOf = ({ code, details }: Refusal): Refusal => Object.assign(new Error(`${code} ${details}`), { code, details })
 const ended = (): Error => new Error('the stream has ended')
 
-/** A client of the server at host:port; `tls` is what it needs to be let in, in PEM. */
+/** Creates a client for the server at host:port. `tls` holds the CA and the client credentials, in PEM. */
 export function grpcClient(address: string, tls?: { ca: string; key: string; certificate: string }): EtcdClient {
   const secure = tls
     ? credentials.createSsl(Buffer.from(tls.ca), Buffer.from(tls.key), Buffer.from(tls.certificate))
     : credentials.createInsecure()
   const client = new Client(address, secure, {
     'grpc.max_receive_message_length': -1,
-    // Who was killed is back soon.
+    // Killed servers restart quickly, so keep the reconnect backoff short.
     'grpc.initial_reconnect_backoff_ms': 100,
     'grpc.max_reconnect_backoff_ms': 500,
   })
@@ -115,7 +115,7 @@ export function grpcClient(address: string, tls?: { ca: string; key: string; cer
   }
 }
 
-/** A client that calls the methods themselves. What is said is encoded and decoded all the same. */
+/** Creates a client that calls the handlers directly. Requests and responses are still encoded and decoded. */
 export function localClient(api: () => EtcdApi, sleep: (ms: number) => Promise<void>): EtcdClient {
   type AnyHandler = (...args: unknown[]) => Promise<unknown>
   const callOf = (metadata: Readonly<Record<string, string>> = {}, signal: AbortSignal = new AbortController().signal): EtcdCall => ({

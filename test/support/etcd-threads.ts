@@ -1,4 +1,4 @@
-/** Store replicas on worker threads that serve etcd's API, each on a port of its own. */
+/** Runs store replicas on worker threads. Each serves the etcd API on its own port. */
 
 import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
@@ -17,15 +17,15 @@ export interface EtcdThreads {
   readonly endpoints: readonly string[]
   start(name: string): Promise<void>
   kill(name: string): Promise<void>
-  /** Puts a fault in force on a replica; one that there is already is replaced. */
+  /** Injects a fault into a replica. If the fault is already active, it is replaced. */
   fault(name: string, spec: FaultSpec): Promise<void>
   heal(name: string, id: string): Promise<void>
   close(): Promise<void>
 }
 
 /**
- * Ports that stay free for this process, also while their server restarts. They lie below the NodePort and ephemeral ranges, so the
- * kernel gives them to nobody. A UDP socket on each, held until exit, keeps other test files from choosing it.
+ * Reserves ports that stay free for this process, even while their server restarts. They are below the NodePort and ephemeral ranges, so
+ * the kernel never assigns them. A UDP socket on each, held until exit, keeps other test files from choosing it.
  */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = []
@@ -58,9 +58,9 @@ export async function etcdThreads(
     readonly replicas?: number
     readonly tls?: EtcdListener['tls']
     readonly settings?: Partial<StoreReplicaConfig>
-    /** A replica that has ended by itself is started again after so long; else never. */
+    /** Delay before restarting a replica that exited on its own. If unset, the replica is not restarted. */
     readonly restartMs?: number
-    /** What a replica's thread runs, seen from here. */
+    /** The entry module of a replica's thread, relative to this file. */
     readonly entry?: string
   } = {},
 ): Promise<EtcdThreads> {

@@ -1,17 +1,17 @@
 /**
- * An extension API server as somebody would write one: it serves flunders of wardle.example.com/v1alpha1 from memory, and
- * believes what it is told of users by whoever the cluster's own ConfigMap vouches for.
+ * A sample extension API server. It serves wardle.example.com/v1alpha1 flunders from memory, and trusts the user header from front proxies
+ * that the cluster's extension-apiserver-authentication ConfigMap allows.
  */
 import type { IncomingMessage } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import { createPki } from '../../src/cluster/drivers/pki.js'
+import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import type { Loose } from './resource-world.js'
 
 export interface ExtensionServer {
   readonly port: number
-  /** Base64 of the PEM of its CA. */
+  /** The server's CA certificate, as base64-encoded PEM. */
   readonly caBundle: string
   close(): Promise<void>
 }
@@ -28,7 +28,7 @@ const flunder = {
   'x-kubernetes-group-version-kind': [{ group: 'wardle.example.com', version: 'v1alpha1', kind: 'Flunder' }],
 }
 const list = `/apis/${groupVersion}/namespaces/{namespace}/flunders`
-/** What it says of itself, by path. */
+/** The server's OpenAPI documents, by path. */
 const documents: Readonly<Record<string, object>> = {
   '/openapi/v3': { paths: { [`apis/${groupVersion}`]: { serverRelativeURL: `/openapi/v3/apis/${groupVersion}?hash=1` } } },
   [`/openapi/v3/apis/${groupVersion}`]: {
@@ -118,7 +118,7 @@ export async function createExtensionServer(authentication: Record<string, strin
   }
 }
 
-/** Who asks, as a front proxy that is vouched for says; undefined when nobody may say so. */
+/** Returns the user name sent by the front proxy, or undefined if the client is not a trusted front proxy. */
 function userOf({ socket, headers }: IncomingMessage, authentication: Record<string, string>): string | undefined {
   const { authorized, getPeerCertificate } = socket as TLSSocket
   const allowed = JSON.parse(authentication['requestheader-allowed-names'] ?? '[]') as string[]

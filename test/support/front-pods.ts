@@ -1,11 +1,11 @@
-/** An API server at its door with pods on a node whose kubelet is played: it logs three lines and runs a few commands. */
+/** Test fixture: an API server with pods on a node whose fake kubelet serves three log lines and a few exec commands. */
 import { CodedError } from '../../src/base/errors.js'
 import type { ExecParams, LogsParams } from '../../src/kubelet-api/protocol.js'
 import { createFrontWorld, type FrontWorld } from './front-world.js'
 import { playKubelet } from './played-kubelet.js'
 
 const encoder = new TextEncoder()
-/** What the kubelet was asked last. */
+/** The most recent exec and logs requests to the kubelet, and all terminal resizes. */
 export const asked: { exec?: ExecParams; logs?: LogsParams; sizes: object[] } = { sizes: [] }
 
 const kubelet = playKubelet({

@@ -1,6 +1,6 @@
 /**
- * The whole API server on real sockets and real certificates, over a store in memory: for tests that speak to it as
- * kubectl, the official client or a bare socket does. A kubelet can be played by giving actors.
+ * Test fixture: the full API server with real sockets and certificates, backed by an in-memory store. Tests connect with kubectl, the
+ * official client or a raw socket. Pass `actors` to supply a fake kubelet.
  */
 
 import { setMaxListeners } from 'node:events'
@@ -23,26 +23,26 @@ import { readDescriptions } from '../../src/apiserver/drivers/descriptions.js'
 import { httpForwarding } from '../../src/apiserver/drivers/forwarding.js'
 import { httpOutbound } from '../../src/apiserver/drivers/outbound.js'
 import { flowControlObjects } from '../../src/apiserver/flowcontrol/bootstrap-objects.js'
-import { accessWebhooks, storeInTheClear, tokenAuthenticators } from '../../src/apiserver/optional-features.js'
-import { createFront, createIdentity, type Identity } from '../../src/apiserver/pipeline/front.js'
+import { accessWebhooks, tokenAuthenticators, withEncryption } from '../../src/apiserver/optional-features.js'
+import { createHandlerChain, createIdentity, type Identity } from '../../src/apiserver/pipeline/handler-chain.js'
 import type { Pipeline } from '../../src/apiserver/pipeline/pipeline.js'
 import type { ApiServerSettings } from '../../src/apiserver/protocol.js'
 import { createResources, type Resources } from '../../src/apiserver/resource/resources.js'
 import { createIds } from '../../src/base/ids.js'
 import { createLogger, type LogRecord } from '../../src/base/log.js'
+import { createMetrics } from '../../src/base/metrics.js'
 import { createRandom } from '../../src/base/random.js'
-import { createFrontProxyPki, createPki } from '../../src/cluster/drivers/pki.js'
-import { renderKubeconfig } from '../../src/cluster/kubeconfig.js'
+import { createFrontProxyPki, createPki } from '../../src/cluster/pki/drivers/pki.js'
+import { renderKubeconfig } from '../../src/cluster/pki/kubeconfig.js'
 import { createHeaderCompression } from '../../src/http/drivers/compression.js'
 import { httpListener } from '../../src/http/drivers/http.js'
 import type { ActorRef, Context } from '../../src/kernel/context.js'
 import type { Protocol } from '../../src/kernel/protocol.js'
 import { createSystemClock } from '../../src/kernel/thread/platform.js'
-import { createMetrics } from '../../src/telemetry/metrics.js'
 import { type Ran, run } from './kubectl.js'
 import { createMemoryStore, type MemoryStore } from './memory-store.js'
 
-/** What JSON.parse gives: tests look into it as they like. */
+/** The untyped result of JSON.parse, so that tests can read any field. */
 type Parsed = ReturnType<typeof JSON.parse>
 type Pki = Awaited<ReturnType<typeof createPki>>
 
@@ -58,7 +58,7 @@ export interface FrontWorld {
   readonly logs: LogRecord[]
   /** Path of the administrator's kubeconfig. */
   readonly kubeconfig: string
-  /** As the administrator, or by the headers' credentials when `as` is 'nobody'. */
+  /** Sends a request as the administrator. If `as` is 'nobody', only the credentials in the headers apply. */
   request(
     method: string,
     path: string,
@@ -71,7 +71,7 @@ export interface FrontWorld {
 export interface FrontOptions {
   readonly actors?: Readonly<Record<string, Partial<ActorRef<Protocol>>>>
   readonly staticTokens?: readonly StaticToken[]
-  /** What flags would say; with it the server has the ports of a real one. */
+  /** The settings that API server flags would provide. They use the real outbound HTTP, cipher and audit log drivers. */
   readonly api?: ApiServerSettings
 }
 
@@ -120,7 +120,7 @@ export async function createFrontWorld({ actors = {}, staticTokens = [], api = {
   let identity: Identity | undefined
   const resources = createResources({
     context,
-    store: storeInTheClear(store, api, ports, registry),
+    store: withEncryption(store, api, ports, registry),
     registry,
     settings: {
       proxyClient: { certificate: frontProxy.certificate, key: frontProxy.key },
@@ -147,7 +147,7 @@ export async function createFrontWorld({ actors = {}, staticTokens = [], api = {
   })
   const synced = resources.start()
   let port = 0
-  const pipeline = createFront({
+  const pipeline = createHandlerChain({
     context,
     registry,
     crypto,
@@ -237,7 +237,7 @@ export async function createFrontWorld({ actors = {}, staticTokens = [], api = {
       rmSync(directory, { recursive: true, force: true })
     },
   }
-  // Pods want their service account, which a controller makes in a whole cluster.
+  // Pods need the default ServiceAccount, which a controller creates in a full cluster.
   const account = { body: '{"metadata":{"name":"default"}}', headers: { 'content-type': 'application/json' } }
   await world.request('POST', '/api/v1/namespaces/default/serviceaccounts', account)
   return world

@@ -1,9 +1,9 @@
-/** The store as its own client shows it, asked over gRPC: what was recorded of it can be judged like everything else. */
+/** Implements part of the store client's interface over gRPC, so that the usual checkers can validate the recorded history. */
 import type { CodedError } from '../../src/base/errors.js'
 import type { Random } from '../../src/base/random.js'
 import type { Event } from '../../src/etcd/generated/messages.js'
 import { storeError } from '../../src/etcd/proxy/outcome.js'
-import { createAnswers, createRequests } from '../../src/etcd/proxy/requests.js'
+import { createRequests, createResponses } from '../../src/etcd/proxy/requests.js'
 import type { StoreClient } from '../../src/store/client.js'
 import type { StoreEvent, WatchItem } from '../../src/store/protocol.js'
 import { type EtcdClient, grpcClient, type Refusal } from './etcd-api.js'
@@ -11,9 +11,9 @@ import { type EtcdClient, grpcClient, type Refusal } from './etcd-api.js'
 export type GrpcStore = Pick<StoreClient, 'range' | 'txn' | 'watch'> & { close(): void }
 
 const requests = createRequests('')
-const answers = createAnswers('')
+const answers = createResponses('')
 
-/** Asks the servers at these addresses, each time the one that `random` picks; a watch that breaks goes on at another. */
+/** Sends each request to an endpoint chosen by `random`. A broken watch resumes on a newly chosen endpoint. */
 export function grpcStore(endpoints: readonly string[], random: Random): GrpcStore {
   const clients = endpoints.map((endpoint) => grpcClient(endpoint))
   const anyone = (): EtcdClient => random.pick(clients)
@@ -43,7 +43,7 @@ export function grpcStore(endpoints: readonly string[], random: Random): GrpcSto
   }
 }
 
-/** One stream with one watch; ends when it breaks or is not wanted any more. */
+/** Runs one watch on its own stream, until the stream breaks or `signal` aborts. */
 async function* follow(
   client: EtcdClient,
   params: Parameters<GrpcStore['watch']>[0],
@@ -60,7 +60,7 @@ async function* follow(
       if (canceled)
         throw storeError({ status: 11, sent: true, message: compact_revision ? 'required revision has been compacted' : '' }, 'read')
       const revision = header?.revision ?? 0
-      // Where it begins is told by the request; a store that is behind knows less.
+      // Prefer the request's start revision, because a lagging replica reports an older one.
       if (created) yield { revision: (params.startRevision || revision + 1) - 1, events: [] }
       else yield { revision, events: events.flatMap(eventOf) }
     }

@@ -47,12 +47,12 @@ export function tarOf(entries: readonly Entry[]): Promise<Buffer> {
   return buffer(tar)
 }
 
-/** `config` uses the image specification's field names, such as Cmd and Env. */
+/** A layer is a list of entries or a finished tar. `config` uses the image specification's field names, such as Cmd and Env. */
 export async function buildImage(
-  layers: readonly (readonly Entry[])[],
+  layers: readonly (readonly Entry[] | Buffer)[],
   { config = {}, architecture = hostArchitecture, compress = (tar: Buffer): Buffer => gzipSync(tar, { level: 1 }) } = {},
 ): Promise<BuiltImage> {
-  const tars = await Promise.all(layers.map(tarOf))
+  const tars = await Promise.all(layers.map((layer) => (Buffer.isBuffer(layer) ? layer : tarOf(layer))))
   const blobs = tars.map((tar) => blobOf('application/vnd.oci.image.layer.v1.tar+gzip', compress(tar)))
   const configBlob = documentOf('config', { architecture, os: 'linux', config, rootfs: { type: 'layers', diff_ids: tars.map(digestOf) } })
   const root = documentOf('manifest', { config: descriptorOf(configBlob), layers: blobs.map(descriptorOf) })

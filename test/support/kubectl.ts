@@ -1,6 +1,6 @@
 /**
- * The kubectl that tests run: $KUBECTL, else the 1.32 beside the one on the PATH, else the one on the PATH. Tests that
- * need one skip with `noKubectl` where there is none; with TROUPE_REQUIRE_TOOLS set its absence fails them instead.
+ * Finds and runs kubectl for tests. The lookup order is $KUBECTL, a kubectl.1.32 next to the kubectl on the PATH, then the kubectl on the
+ * PATH. If none exists, tests skip with `noKubectl`, or fail if TROUPE_REQUIRE_TOOLS is set.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { accessSync, constants, realpathSync } from 'node:fs'
@@ -15,7 +15,7 @@ function isExecutable(path: string): boolean {
   }
 }
 
-/** Where kubectl is; undefined where there is none. */
+/** Returns the path of kubectl, or undefined if it is not installed. */
 export function kubectlPath(): string | undefined {
   const asked = process.env['KUBECTL']
   if (asked) return asked
@@ -28,7 +28,7 @@ export function kubectlPath(): string | undefined {
   return isExecutable(known) ? known : found
 }
 
-/** For tap's `skip`: the reason when there is no kubectl and the run does not demand one, else false. */
+/** A value for tap's `skip`: the reason if kubectl is missing and not required, otherwise false. */
 export function noKubectl(): string | false {
   return kubectlPath() || process.env['TROUPE_REQUIRE_TOOLS']
     ? false
@@ -37,7 +37,7 @@ export function noKubectl(): string | false {
 
 let minor: number | undefined
 
-/** The second number of its version: Debian's is 1.20, and lacks what came later or asks for APIs that are no more. */
+/** Returns kubectl's minor version. Debian ships 1.20, which lacks newer features and requests APIs that have been removed. */
 export function kubectlMinor(): number {
   const path = kubectlPath()
   if (!path) return 0
@@ -49,24 +49,24 @@ export function kubectlMinor(): number {
 }
 
 export interface Ran {
-  /** Exit status; 128 and more when a signal ended it, as a shell says. */
+  /** The exit status, or 128 if a signal ended the process. */
   readonly code: number
   readonly stdout: string
   readonly stderr: string
 }
 
 export interface RunOptions {
-  /** What its standard input gets. */
+  /** Text written to standard input. */
   readonly input?: string
   /** Path of the kubeconfig. */
   readonly kubeconfig: string
 }
 
-/** Starts kubectl and leaves it running; the caller ends it. Throws where there is none. */
+/** Starts kubectl without waiting for it. The caller must stop it. Throws if kubectl is not installed. */
 export function startKubectl(args: readonly string[], { input, kubeconfig }: RunOptions): ChildProcess {
   const path = kubectlPath()
   if (!path) throw new Error('Cannot run kubectl: there is none on the PATH')
-  // Its discovery cache lies below the home directory and is keyed by address: one cluster's must not serve another's.
+  // By default the discovery cache is in the home directory and keyed by address. Clusters must not share it.
   const child = spawn(path, [`--cache-dir=${dirname(kubeconfig)}/kubectl-cache`, ...args], {
     env: { ...process.env, KUBECONFIG: kubeconfig },
   })
@@ -75,7 +75,7 @@ export function startKubectl(args: readonly string[], { input, kubeconfig }: Run
   return child
 }
 
-/** Runs kubectl to its end. */
+/** Runs kubectl and waits for it to exit. */
 export function run(args: readonly string[], options: RunOptions): Promise<Ran> {
   return new Promise((resolve, reject) => {
     const child = startKubectl(args, options)
@@ -90,12 +90,12 @@ export function run(args: readonly string[], options: RunOptions): Promise<Ran> 
   })
 }
 
-/** Command lines for one cluster; the words of a line are its arguments. */
+/** Runs kubectl command lines against one cluster. Each line is split into arguments at spaces. */
 export interface Shell {
   run(line: string, input?: string): Promise<Ran>
-  /** What a command that must succeed prints. */
+  /** Returns the command's stdout. Throws if the command fails. */
   ok(line: string, input?: string): Promise<string>
-  /** What a command that must fail says. */
+  /** Returns the stderr of a command that is expected to fail, or 'succeeded' if it does not. */
   refused(line: string): Promise<string>
 }
 

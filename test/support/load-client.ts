@@ -5,20 +5,20 @@ import { encode, type Sent } from '../../src/etcd/codec.js'
 import { type Messages, methods } from '../../src/etcd/generated/messages.js'
 
 export interface LoadClient {
-  /** Resolves when the request was answered; rejects when it was refused or the connection is gone. */
+  /** Resolves when the response arrives. Rejects on an error response or a lost connection. */
   call(request: LoadRequest): Promise<void>
-  /** Opens a stream; `message` sees each message that comes, as bytes that are good until it returns. */
+  /** Opens a stream and calls `message` with each response. The bytes are valid only until the callback returns. */
   stream(request: LoadRequest, message: (bytes: Uint8Array) => void): void
   close(): void
 }
 
-/** A request as it goes over the wire. */
+/** An encoded request. */
 export interface LoadRequest {
   readonly path: string
   readonly body: Buffer
 }
 
-/** Encodes a request once, to be sent as often as one likes. */
+/** Encodes a request once, so that it can be sent repeatedly. */
 export function loadRequest<M extends MethodName>(method: M, request: Sent<Messages[(typeof methods)[M]['request']]>): LoadRequest {
   return { path: `/${method}`, body: encode(methods[method].request, request as never) as Buffer }
 }

@@ -1,7 +1,7 @@
 /**
- * A Kubernetes API in memory, for tests of clients and controllers: resourceVersions, optimistic concurrency, finalizers,
- * graceful deletion, status as a subresource, patches, watches with history that can be compacted. It knows no kinds
- * and validates nothing. Everything it does is decided by the requests, the clock and the seed.
+ * An in-memory Kubernetes API for client and controller tests. It supports resourceVersions, optimistic concurrency, finalizers, graceful
+ * deletion, the status subresource, patches, and watches with a compactable history. It has no schemas and validates nothing. Its behaviour
+ * depends only on the requests, the clock and the seed.
  */
 
 import { ApiError, alreadyExists, conflict, expired, forbidden, notFound, objectWasModified } from '../../src/api/meta/status.js'
@@ -35,39 +35,39 @@ interface Change {
   readonly object: ApiObject
 }
 
-/** What becomes of a request. 'refuse': it never arrives and that is known. */
+/** The outcome of a request. With 'refuse', the request is not delivered and the client knows that. */
 export type Fate = 'answer' | 'lose-request' | 'lose-answer' | 'refuse'
 
 export interface MemoryApiOptions {
   readonly clock: Clock
   readonly random: Random
-  /** Upper bound of the delay of each request and each answer, milliseconds; default 2. */
+  /** Maximum delay of each request and each response, in milliseconds. Defaults to 2. */
   readonly delayMs?: number
-  /** Delay of watch events, milliseconds; default 1. */
+  /** Delay of watch events, in milliseconds. Defaults to 1. */
   readonly watchDelayMs?: () => number
   readonly fate?: (request: ApiRequest) => Fate
 }
 
 export interface MemoryApi {
   readonly transport: Transport
-  /** Objects of a collection, as 'pods' or 'deployments.apps'. */
+  /** Returns the objects of a collection, such as 'pods' or 'deployments.apps'. */
   all(collection: string): Loose[]
   get(collection: string, key: string): Loose | undefined
   put(collection: string, object: Loose): Loose
   putStatus(collection: string, object: Loose): Loose
   remove(collection: string, key: string): void
   revision(): number
-  /** Forgets history: watches that have to go back before now are told 410. */
+  /** Discards the history. A watch that starts from an earlier revision gets 410. */
   compact(): void
   /** Breaks all watches. */
   cutWatches(): void
   /** Called after each change. */
   onChange(listener: (change: Change) => void): void
-  /** Every write that was carried out, as 'POST pods default/x'. */
+  /** A log of write requests, such as 'POST pods default/x'. */
   readonly writes: string[]
-  /** Answers for paths that are not resources: discovery, tokens. */
+  /** Handlers for non-resource paths, such as discovery and tokens, keyed by method and path. */
   readonly extra: Map<string, (request: ApiRequest) => unknown>
-  /** Sends a bookmark to every watch that asked for them. */
+  /** Sends a bookmark to every watch that set allowWatchBookmarks. */
   bookmark(): void
 }
 
@@ -134,7 +134,7 @@ export function createMemoryApi({
     }
     return commit(name, 'ADDED', object)
   }
-  /** Stores `next` over `old`, or deletes it when its last finalizer went. */
+  /** Replaces `old` with `next`, or deletes a terminating object once its last finalizer is removed. */
   function replace(name: string, old: Loose, next: Loose): Loose {
     for (const field of ['uid', 'creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds', 'generation'])
       if (old.metadata[field] === undefined) delete next.metadata[field]
@@ -347,7 +347,7 @@ export function createMemoryApi({
   }
 }
 
-/** What a PUT or PATCH of the main resource or of a subresource may change. */
+/** Applies only the fields that a PUT or PATCH of the main resource or this subresource may change. */
 function merged(old: Loose, next: Loose, subresource: string): Loose {
   const copy = structuredClone(next)
   if (subresource === 'status' || subresource === 'approval') {

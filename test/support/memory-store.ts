@@ -1,7 +1,7 @@
 /**
- * A StoreClient in memory with etcd's semantics: one revision per writing transaction, MVCC reads, compaction, watches
- * that replay and never split a revision. For tests of what sits on the store; `faults` makes transactions fail before
- * or after they were applied, as a real store's can.
+ * An in-memory StoreClient with etcd's semantics: one revision per write transaction, MVCC reads, compaction, and watches that replay
+ * history and never split a revision. Used to test the layers above the store. `faults` makes transactions fail before or after they are
+ * applied, as they can in a real store.
  */
 import { CodedError } from '../../src/base/errors.js'
 import type { StoreClient } from '../../src/store/client.js'
@@ -22,9 +22,9 @@ import type {
 
 export interface MemoryStore extends StoreClient {
   readonly revision: number
-  /** Called before each transaction: what is to go wrong with it. */
+  /** `onTxn` is called before each transaction and returns the fault to inject, if any. */
   faults: { onTxn?: (params: TxnParams) => 'lost-before' | 'lost-after' | undefined }
-  /** Transactions asked for, those that were refused included. */
+  /** The number of transactions requested, including failed ones. */
   txns: number
   /** Stops delivering watch events until the returned function is called. */
   holdWatches(): () => void
@@ -48,7 +48,7 @@ export function createMemoryStore(): MemoryStore {
   let compacted = 0
   let held = 0
 
-  /** Where the key is or would be among the sorted keys. */
+  /** Returns the key's index, or its insertion point, in the sorted keys. */
   const placeOf = (key: string): number => {
     let low = 0
     let high = keys.length
@@ -160,7 +160,7 @@ export function createMemoryStore(): MemoryStore {
       if (fault === 'lost-before') throw lost()
       const succeeded = params.compare.every(holds)
       const results = apply(succeeded ? params.success : params.failure)
-      // Read now: another transaction may be through before this one's answer is.
+      // Capture the revision now, because another transaction may commit before this one returns.
       const result = { succeeded, revision, results }
       await Promise.resolve()
       if (fault === 'lost-after') throw lost()

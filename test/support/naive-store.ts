@@ -1,6 +1,6 @@
 /**
- * What the key space should do, said as plainly as possible: the whole state is copied for every revision, and everything
- * is found by looking at all of it.
+ * A reference model of the key space, kept as simple as possible: it copies the whole state for every revision, and every lookup is a full
+ * scan.
  */
 import { CodedError } from '../../src/base/errors.js'
 import type {
@@ -48,10 +48,10 @@ export class NaiveStore {
   /** The state after each revision. */
   readonly states = new Map<number, Map<string, KeyValue>>([[1, new Map()]])
   readonly log = new Map<number, StoreEvent[]>()
-  /** Those there are; any will do without it. */
+  /** The IDs of existing leases. If undefined, any lease ID is accepted. */
   leases: Set<number> | undefined
 
-  /** Empty, or a copy. */
+  /** Creates an empty store, or a copy of `from`. */
   constructor(from?: NaiveStore) {
     if (!from) return
     this.revision = from.revision
@@ -87,7 +87,7 @@ export class NaiveStore {
     return is === '=' ? order === 0 : is === '!=' ? order !== 0 : is === '<' ? order < 0 : order > 0
   }
 
-  /** Which branch is taken where, and nothing else; `visit` sees every operation on the way. */
+  /** Calls `visit` for every operation in the branches that the transaction takes, without applying any. */
   walk(state: Map<string, KeyValue>, { compare, success, failure }: NestedTxn, visit: (one: NestedOperation) => void): void {
     for (const one of compare.every((each) => this.holds(state, each)) ? success : failure) {
       visit(one)
@@ -163,7 +163,7 @@ export class NaiveStore {
     this.compacted = revision
   }
 
-  /** Events by revision, from `first` on. */
+  /** Returns the events grouped by revision, starting at `first`. */
   events(first: number): StoreEvent[][] {
     return [...this.log].filter(([revision]) => revision >= first).map(([, events]) => events)
   }

@@ -1,4 +1,4 @@
-/** An actor that does nothing by itself and lends a test its context: the test's own place in the cast. */
+/** A passive actor that exposes its context, so that a test can call other actors. */
 import { defined } from '../../src/base/assert.js'
 import type { Behaviour } from '../../src/kernel/behaviour.js'
 import type { Context } from '../../src/kernel/context.js'

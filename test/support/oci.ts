@@ -33,7 +33,7 @@ export function isolated(identity: Identity, program: URL, env: Record<string, s
   const home = join(scratch, 'home')
   chmodSync(scratch, 0o755)
   for (const name of ['home', 'checkout']) mkdirSync(join(scratch, name))
-  const range = identity === 'subuids' ? 'ordinary:900000:65536\n' : ''
+  const range = identity === 'subuids' ? 'ordinary:900000:131072\n' : ''
   const passwd = `${readFileSync('/etc/passwd', 'utf8')}ordinary:x:${uid}:${uid}::${home}:/bin/sh\n`
   for (const [name, text] of Object.entries({ node: '', kubectl: '', passwd, subuid: range, subgid: range }))
     writeFileSync(join(scratch, name), text)

@@ -1,4 +1,4 @@
-/** A kubelet of a test's own: its streams are plain functions over one end of a stream pair. */
+/** A fake kubelet. The test supplies its stream handlers, each of which receives one end of a stream pair. */
 import { ownStreams } from '../../src/kernel/own-streams.js'
 import type { Stream } from '../../src/kernel/stream.js'
 import type { KubeletProtocol } from '../../src/node/kubelet/protocol.js'

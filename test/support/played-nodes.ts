@@ -1,4 +1,6 @@
-/** A scheduler and kubelets for tests of controllers: pods are bound, run as the test says, and go when they are deleted. */
+/**
+ * A fake scheduler and kubelets for controller tests. They bind pods, set the status that the test chooses, and remove terminating pods.
+ */
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import { sleep } from '../../src/base/clock.js'
 import type { Client } from '../../src/client/client.js'
@@ -7,15 +9,15 @@ import { keyOf, nodes as nodesResource, pods as podsResource, resourceType } fro
 import { formatTime } from '../../src/client/time.js'
 import type { Context } from '../../src/kernel/context.js'
 
-/** What becomes of a pod: it is ready, it runs and is not, it ends, or its node does nothing with it. */
+/** The state that a pod is driven to: ready, running but not ready, left pending, succeeded, or failed with an exit code. */
 export type Fate = 'ready' | 'unready' | 'pending' | 'succeeded' | { readonly exitCode: number }
 
 export interface NodesOptions {
-  /** Default node-1 and node-2. */
+  /** Defaults to node-1 and node-2. */
   readonly nodes?: readonly string[]
-  /** Asked again and again of each pod that has a node; default always ready. */
+  /** Called repeatedly for each bound pod. Defaults to 'ready'. */
   readonly fate?: (pod: Pod) => Fate
-  /** Milliseconds of each step; default 50. */
+  /** Delay before each step, in milliseconds. Defaults to 50. */
   readonly stepMs?: number
 }
 
@@ -30,7 +32,7 @@ export async function playNodes({ context, client }: Played, options: NodesOptio
   const { nodes = ['node-1', 'node-2'], fate = () => 'ready' as const, stepMs = 50 } = options
   for (const name of nodes) {
     await client.create(nodesResource, nodeNamed(name))
-    // A new node is tainted until it is known to be ready.
+    // A new node has the not-ready taint. Remove it.
     await client.patch(nodesResource, name, 'merge', { spec: { taints: null } })
   }
   const informer = createInformer(context, client, podsResource)
@@ -39,7 +41,7 @@ export async function playNodes({ context, client }: Played, options: NodesOptio
   const step = async (pod: Pod): Promise<void> => {
     const { name, namespace = '', uid } = pod.metadata
     if (pod.metadata.deletionTimestamp) {
-      // A kubelet tells how a pod ended before it lets go of it.
+      // A kubelet reports a pod's terminal status before it deletes the pod.
       const status = pod.metadata.finalizers?.length ? statusOf(pod, { exitCode: 137 }, context.clock.now()) : undefined
       if (status) await client.updateStatus(podsResource, { ...pod, status })
       else await client.delete(podsResource, name, { namespace, gracePeriodSeconds: 0 })
@@ -55,7 +57,7 @@ export async function playNodes({ context, client }: Played, options: NodesOptio
       if (status) await client.updateStatus(podsResource, { ...pod, status })
     }
   }
-  /** One pod's steps, one after another, until nothing is left to do for it. */
+  /** Runs one pod's steps in sequence until the pod stops changing. */
   const look = async (key: string): Promise<void> => {
     if (busy.has(key)) return
     busy.add(key)
@@ -64,7 +66,7 @@ export async function playNodes({ context, client }: Played, options: NodesOptio
       const pod = informer.cache.get(key)
       if (!pod || pod.metadata.resourceVersion === seen) break
       seen = pod.metadata.resourceVersion ?? ''
-      // Whoever else writes to it is answered by the next look.
+      // If another writer causes a conflict, the next iteration retries.
       await step(structuredClone(pod)).catch(() => {})
     }
     busy.delete(key)
@@ -72,7 +74,7 @@ export async function playNodes({ context, client }: Played, options: NodesOptio
   const changed = (pod: Pod): void => context.spawn('pod', () => look(keyOf(pod)))
   informer.addHandler({ add: changed, update: (_old, pod) => changed(pod) })
   context.spawn('pods', () => informer.run())
-  // A fate may change without the pod's doing.
+  // Resync periodically, because `fate` can return a new result without any change to the pod.
   context.spawn('fates', async () => {
     for (;;) {
       await sleep(context.clock, 10 * stepMs, context.signal)
@@ -93,7 +95,7 @@ function nodeAskedFor({ spec }: Pod): string | undefined {
   return terms.flatMap(({ matchFields = [] }) => matchFields).find(({ key }) => key === 'metadata.name')?.values?.[0]
 }
 
-/** The status that its fate gives a pod; undefined: it has it. */
+/** Returns the status for this fate, or undefined if the pod needs no update. */
 function statusOf({ spec, status }: Pod, fate: Fate, now: number): Pod['status'] | undefined {
   if (fate === 'pending') return undefined
   const phase = fate === 'succeeded' ? 'Succeeded' : typeof fate === 'object' ? 'Failed' : 'Running'

@@ -1,11 +1,11 @@
-/** Services and their names as Pods find them: through the C library and /etc/resolv.conf. */
+/** Helpers to create Services and resolve their names as Pods do, through the C library and /etc/resolv.conf. */
 import { until } from './cluster.js'
 import { type Loose, podsPath, type RealPods } from './real-pods.js'
 
 export const namespace = '/api/v1/namespaces/default'
 export const local = 'svc.cluster.local'
 
-/** What this prints in a shell of the Pod; agnhost leaves out what is empty. */
+/** Runs a shell command in the Pod and returns its output. agnhost omits the field if the output is empty. */
 export async function output({ must }: RealPods, { metadata }: Loose, command: string): Promise<string> {
   const path = `${podsPath}/${metadata.name}:8080/proxy/shell?shellCommand=${encodeURIComponent(command)}`
   const answer = await must(200, 'GET', path)
@@ -13,7 +13,7 @@ export async function output({ must }: RealPods, { metadata }: Loose, command: s
   return said.trim()
 }
 
-/** The IPv4 addresses of a name as the Pod's C library finds them, by UDP and by TCP; '' for none. */
+/** Resolves a name to IPv4 addresses with the Pod's C library, over both UDP and TCP. Returns '' if there are none. */
 export async function found(pods: RealPods, pod: Loose, name: string): Promise<string> {
   const addresses = (options: string) =>
     output(pods, pod, `RES_OPTIONS=${options} getent --no-addrconfig ahostsv4 ${name} | cut -d ' ' -f 1 | sort -u | tr '\\n' ' '`)
@@ -21,11 +21,11 @@ export async function found(pods: RealPods, pod: Loose, name: string): Promise<s
   return udp === tcp ? udp : `${udp} by UDP, ${tcp} by TCP`
 }
 
-/** Resolves when a name has these addresses, apart by spaces. */
+/** Waits until `name` resolves to `wanted`, a space-separated list of addresses. */
 export const settledName = (pods: RealPods, pod: Loose, name: string, wanted: string) =>
   until(`${name} is ${wanted}`, async () => (await found(pods, pod, name)) === wanted)
 
-/** The port of who answers by HTTP, as serve() makes them. */
+/** The Service port for the HTTP server Pods that serve() creates. */
 export const http = { name: 'http', port: 80, targetPort: 8080, protocol: 'TCP' }
 export const makeService = ({ must }: RealPods, name: string, spec: Loose): Promise<Loose> =>
   must(201, 'POST', `${namespace}/services`, { metadata: { name }, spec })

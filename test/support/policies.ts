@@ -1,4 +1,4 @@
-/** Admission policies for tests, bound to a namespace of their own. */
+/** Helpers to create admission policies that are bound to a dedicated namespace. */
 import { createResourceWorld, type Loose, type ResourceWorld } from './resource-world.js'
 
 export const policiesPath = '/apis/admissionregistration.k8s.io/v1'
@@ -9,14 +9,14 @@ export const rulesFor = (apiGroup: string, resource: string, operations: readonl
   resourceRules: [{ operations: [...operations], apiGroups: [apiGroup], apiVersions: ['v1'], resources: [resource] }],
 })
 
-/** A world with the namespace `marked`. */
+/** Creates an API fixture with the namespace `marked`. */
 export async function policyWorld(): Promise<ResourceWorld> {
   const world = await createResourceWorld({ decide: ({ user }) => ({ allowed: user.name !== 'nobody', reason: '' }) })
   await world.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'marked', labels: { marked: 'yes' } } })
   return world
 }
 
-/** Makes a policy, and a binding of its name for the namespace `marked`. */
+/** Creates a policy, and a binding of the same name that selects the namespace `marked`. */
 export async function enact(
   world: ResourceWorld,
   kind: 'validating' | 'mutating',
@@ -33,7 +33,7 @@ export async function enact(
   })
 }
 
-/** A Deployment, or a ReplicaSet, of so many replicas. */
+/** Returns an object that is valid as a Deployment or a ReplicaSet. */
 export const deployment = (name: string, replicas: number): Loose => ({
   metadata: { name },
   spec: {

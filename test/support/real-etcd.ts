@@ -1,4 +1,4 @@
-/** A real etcd, where there is one: what ours is compared with. */
+/** Starts a real etcd, if one is installed, for comparison with Troupe's store. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
@@ -15,7 +15,7 @@ function has(program: string): boolean {
   }
 }
 
-/** Why tests that need this program are skipped; false when they are not. With TROUPE_REQUIRE_TOOLS set they never are. */
+/** Returns the reason to skip tests that need this program, or false if it is installed or TROUPE_REQUIRE_TOOLS is set. */
 export function noTool(program: 'etcd' | 'etcdctl'): string | false {
   return process.env['TROUPE_REQUIRE_TOOLS'] || has(program) ? false : `${program} is missing: apt-get install etcd-server etcd-client`
 }
@@ -26,7 +26,7 @@ export interface RealEtcd {
   stop(): Promise<void>
 }
 
-/** Starts one alone, empty; ready when it resolves. */
+/** Starts an empty single-member etcd and resolves once it is healthy. */
 export async function realEtcd(...flags: string[]): Promise<RealEtcd> {
   const directory = mkdtempSync(join(tmpdir(), 'real-etcd-'))
   const [client, peer] = await freePorts(2)
@@ -35,7 +35,6 @@ export async function realEtcd(...flags: string[]): Promise<RealEtcd> {
   const args = ['--data-dir', directory, '--listen-client-urls', url, '--advertise-client-urls', url]
   args.push('--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl, '--initial-cluster', `default=${peerUrl}`)
   args.push('--auth-token', 'simple', '--log-level', 'error', ...flags)
-  // Unsafe only where the power may go.
   const child: ChildProcess = spawn('etcd', args, { stdio: 'ignore' })
   const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
   for (;;) {
@@ -57,24 +56,24 @@ export async function realEtcd(...flags: string[]): Promise<RealEtcd> {
   }
 }
 
-/** One that can be killed and comes back with what it had. */
+/** An etcd that can be killed and restarted with its data. */
 export interface DurableEtcd {
   readonly url: string
   readonly directory: string
   start(): Promise<void>
-  /** As kill -9. */
+  /** Sends SIGKILL and waits for the exit. */
   kill(): Promise<void>
-  /** Kills it, and removes its directory. */
+  /** Kills etcd and removes its data directory. */
   remove(): Promise<void>
 }
 
-/** One alone on ports of its own, started; `tls` are files in PEM, and has it ask for client certificates. */
+/** Starts a single-member etcd on reserved ports. `tls` holds the paths of PEM files and makes etcd require client certificates. */
 export async function durableEtcd(tls?: { readonly ca: string; readonly certificate: string; readonly key: string }): Promise<DurableEtcd> {
   const directory = mkdtempSync(join(tmpdir(), 'durable-etcd-'))
   const [client, peer, metrics] = await freePorts(3)
   const url = `${tls ? 'https' : 'http'}://127.0.0.1:${client}`
   const [peerUrl, metricsUrl] = [`http://127.0.0.1:${peer}`, `http://127.0.0.1:${metrics}`]
-  // With certificates at a second address too, which they may not be for.
+  // With TLS, also listen on a second address, which the certificate may not cover.
   const listen = tls ? `${url},${url.replace('127.0.0.1', '127.0.0.2')}` : url
   const args = ['--data-dir', directory, '--listen-client-urls', listen, '--advertise-client-urls', url]
   args.push('--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl, '--initial-cluster', `default=${peerUrl}`)
@@ -114,29 +113,29 @@ export async function durableEtcd(tls?: { readonly ca: string; readonly certific
   return etcd
 }
 
-/** Three members, or as many as are asked for. */
+/** A real etcd cluster, of three members by default. */
 export interface RealCluster {
-  /** host:port of each. */
+  /** host:port of each member. */
   readonly endpoints: readonly string[]
-  /** The processes that run. */
+  /** The PIDs of the running members. */
   readonly pids: readonly number[]
-  /** The endpoint of who leads, once all that answer agree. */
+  /** Resolves with the leader's endpoint once all responding members agree on it. */
   leader(): Promise<string>
-  /** Starts the member at this endpoint, with what it had. */
+  /** Starts the member at this endpoint with its existing data. */
   start(endpoint: string): void
-  /** As kill -9. */
+  /** Sends SIGKILL and waits for the exit. */
   kill(endpoint: string): Promise<void>
   stop(): Promise<void>
 }
 
-/** What a member says of the leader, and of itself; as JSON, because its ids are larger than our codec's numbers. */
+/** Returns a member's own ID and its leader's ID. Uses the JSON gateway, because the IDs are too large for the numbers of our codec. */
 async function statusOf(endpoint: string): Promise<{ readonly leader: string; readonly member: string }> {
   const response = await fetch(`http://${endpoint}/v3/maintenance/status`, { method: 'POST', body: '{}' })
   const { leader, header } = (await response.json()) as { leader: string; header: { member_id: string } }
   return { leader, member: header.member_id }
 }
 
-/** A cluster in this directory, on its way up: it elects a leader by itself. */
+/** Starts a cluster in this directory. Does not wait for a leader to be elected. */
 export async function realCluster(directory: string, size = 3): Promise<RealCluster> {
   const ports = await freePorts(2 * size)
   const members = Array.from({ length: size }, (_, i) => ({

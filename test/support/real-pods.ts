@@ -1,10 +1,13 @@
-/** A cluster whose Pods are real processes, and what tests do with them over and over. Needs Linux's namespaces: see docs/reference/images.md. */
+/**
+ * Starts a cluster whose Pods are real processes, and provides common helpers for it. Requires Linux namespaces; see
+ * docs/reference/process-and-sim.md.
+ */
 import type { Test } from 'tap'
 import WebSocket, { type ClientOptions } from 'ws'
 import type { ClusterOptions } from '../../src/index.js'
 import { type Api, apiOf, startCluster, until } from './cluster.js'
 
-/** Objects are written loosely, as YAML would have them. */
+/** Untyped, so that tests can write objects as they would in YAML. */
 export type Loose = ReturnType<typeof JSON.parse>
 
 export const podsPath = '/api/v1/namespaces/default/pods'
@@ -12,15 +15,15 @@ export const isRoot = process.getuid?.() === 0
 
 export interface RealPods {
   readonly api: Api
-  /** Path of the administrator's. */
+  /** Path of the administrator's kubeconfig. */
   readonly kubeconfig: string
-  /** Whether containers have files of their own, as those of the tests need. */
+  /** Whether containers have their own file system view, which the tests' containers need. */
   readonly hasNamespaces: boolean
-  /** The answer's body; throws unless it has this code. */
+  /** Returns the response body. Throws unless the response has this status code. */
   must(status: number, method: string, path: string, body?: unknown, type?: string): Promise<Loose>
-  /** Makes a Pod of these parts. */
+  /** Creates a Pod. */
   create(name: string, spec: Loose, metadata?: Loose): Promise<Loose>
-  /** The Pod as soon as `check` holds for it. */
+  /** Resolves with the Pod once `check` holds for it. */
   settled(name: string, what: string, check: (pod: Loose) => boolean): Promise<Loose>
   logs(name: string, container?: string): Promise<string>
   remove(name: string): Promise<void>
@@ -56,25 +59,28 @@ export async function startRealPods(t: Test, nodes = 1, options: ClusterOptions 
 
 export const isOver = ({ status }: Loose): boolean => status.phase === 'Succeeded' || status.phase === 'Failed'
 
-/** A container that runs this in a shell. */
+/** Returns a container that runs `script` in a shell. */
 export const shell = (script: string, more: Loose = {}): Loose => ({ name: 'c', image: 'busybox', command: ['sh', '-c', script], ...more })
 
 export const isReady = ({ status }: Loose): boolean =>
   (status.conditions ?? []).some((one: Loose) => one.type === 'Ready' && one.status === 'True')
 
-/** A Pod is ready once this answers, not as soon as its process runs. */
+/** A readiness probe, so that a Pod is ready only once it serves HTTP and not as soon as its process starts. */
 export const answersHttp = { periodSeconds: 1, timeoutSeconds: 10, httpGet: { port: 8080 } }
 
-/** A web server that answers with its host name, by UDP on 8081 too. */
+/** A web server container that responds with its host name, also over UDP on port 8081. */
 export const webServer: Loose = { name: 'c', image: 'agnhost', args: ['netexec'], readinessProbe: answersHttp }
 
-/** A Pod of one. */
+/** Creates a Pod that runs `webServer` and waits until it is ready. */
 export async function serve({ create, settled }: RealPods, name: string, ports: Loose[] = []): Promise<Loose> {
   await create(name, { containers: [{ ...webServer, ports }] }, { labels: { app: name.replace(/-\d$/, '') } })
   return settled(name, 'ready', isReady)
 }
 
-/** Asks from within a Pod, by address or name, until there are these answers; none: until nobody answers. */
+/**
+ * Sends requests from inside a Pod to an address or name until every response in `wanted` has been seen. If `wanted` is empty, waits until
+ * nothing responds.
+ */
 export async function answers(
   pods: RealPods,
   from: Loose,
@@ -96,7 +102,7 @@ export async function answers(
   })
 }
 
-/** All that a WebSocket to a Pod's subresource brings until it ends, and the protocol that was chosen. */
+/** Opens a WebSocket to a Pod subresource. Once it closes, returns all messages and the negotiated protocol. */
 export async function overWebSocket({ api }: RealPods, path: string, offered: string): Promise<{ protocol: string; messages: Buffer[] }> {
   const { ca, cert, key } = api.tls as Pick<ClientOptions, 'ca' | 'cert' | 'key'>
   const socket = new WebSocket(`${api.server.replace('https:', 'wss:')}${podsPath}/${path}`, [offered], { ca, cert, key })
@@ -106,7 +112,7 @@ export async function overWebSocket({ api }: RealPods, path: string, offered: st
   return { protocol: socket.protocol, messages }
 }
 
-/** What a command says in a running container, and how it ended as the last channel tells it. */
+/** Runs a command in a running container. Returns its output, and its exit status as sent on the error channel. */
 export async function execute(
   pods: RealPods,
   name: string,

@@ -1,25 +1,26 @@
 /**
- * What a server says of objects that are good but for one change, as kube-apiserver 1.36 says it: sections of a file of JSON
- * lines. A section begins with its good object and where that is sent; each line below is a change and what is said of it, ''
- * when it is taken. Changes are by JSON pointers; null takes a field away, and what is there many times is written once:
- * {times, text} a text, {times, item} a list, {times, key, item} a map, in which '#' is the ordinal.
+ * Replays validation cases recorded from kube-apiserver 1.36. Each case applies one change to a valid object.
+ *
+ * The recording is a JSON Lines file of sections. A section starts with a valid object and its request path. Each following line holds a
+ * change and the error message, or '' if the object is accepted. Changes are keyed by JSON pointer, and null removes a field. Repetition is
+ * abbreviated: {times, text} is a string, {times, item} a list, and {times, key, item} a map. In items and keys, '#' stands for the index.
  */
 
-/** Without an object the one that is at the path is sent back. After its cases the good object is sent for good. */
+/** If `object` is absent, the object at `path` is fetched and used. The cases are dry runs; after them, the valid object is stored. */
 export interface Section {
   readonly title: string
   readonly method: 'POST' | 'PUT'
   readonly path: string
   readonly object?: object
-  /** What makes the object a good one. */
+  /** Changes that make the base object valid. */
   readonly changes?: Changes
 }
 export type Changes = Readonly<Record<string, unknown>>
 export type Case = readonly [changes: Changes, said: string]
-/** Sends a request; the answer's status code and body. */
+/** Sends a request and returns the response's status code and body. */
 export type Ask = (method: string, path: string, body?: unknown) => Promise<{ readonly code: number; readonly body: unknown }>
 
-/** What is said of every case of the section. Throws when the good object is refused. */
+/** Returns the server's message for every case of the section. Throws if the valid object is rejected. */
 export async function saidOf(ask: Ask, { title, method, path, object, changes = {} }: Section, cases: readonly Case[]): Promise<Case[]> {
   const base = object ?? (await ask('GET', path.replace(/\/status$/, ''))).body
   const good = changed(base, changes)
@@ -55,7 +56,7 @@ interface Repeated {
   readonly key?: string
 }
 
-/** The value with everything in it as often as it is there. */
+/** Expands the repetition abbreviations in a value. */
 function written(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(written)
   if (typeof value !== 'object' || value === null) return value
@@ -66,7 +67,7 @@ function written(value: unknown): unknown {
   return key === undefined ? items : Object.fromEntries(items.map((one, i) => [key.replace('#', String(i)), one]))
 }
 
-/** The sections of such a file. */
+/** Parses a recording into sections. */
 export function sectionsOf(text: string): readonly { readonly section: Section; readonly cases: readonly Case[] }[] {
   const sections: { section: Section; cases: Case[] }[] = []
   for (const line of text.trim().split('\n')) {

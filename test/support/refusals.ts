@@ -1,7 +1,7 @@
 /**
- * What a server says of objects that are good but for one change. The changes and the words are data, recorded from
- * kube-apiserver 1.36: test/apiserver/*-kinds.json, by title, as pairs of a merge patch and what is said; '' when it is taken.
- * What is another each time, as keys and times are, stands there as a name in braces: `{{anchor}}`.
+ * Replays validation cases recorded from kube-apiserver 1.36. Each case applies one change to a valid object. test/apiserver/*-kinds.json
+ * holds the cases by title, as pairs of a merge patch and the error message ('' if accepted). Values that differ between runs, such as keys
+ * and times, appear as placeholders: `{{anchor}}`.
  */
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -16,7 +16,7 @@ const recorded: Readonly<Record<string, readonly Refusal[]>> = Object.assign(
   ...['early', 'certificate', 'workload'].map((name) => JSON.parse(readFileSync(`${directory}/${name}-kinds.json`, 'utf8'))),
 )
 
-/** Sends the changed objects with this method to this path, storing nothing: what is said of each, and what should be. */
+/** Sends each changed object as a dry run, and returns the actual and the expected messages. */
 export async function refusals(
   title: string,
   world: Pick<ResourceWorld, 'ask'>,

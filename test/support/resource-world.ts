@@ -1,36 +1,36 @@
 /**
- * The API server's back half over a store in memory, in virtual time: requests in HTTP's terms in, Answers out. What is
- * shared is frozen, so that code that changes what others read fails.
+ * Test fixture: the API server's resource handlers over an in-memory store, in virtual time. It takes HTTP-style requests and returns
+ * handler results. Shared objects are frozen, so code that mutates them throws.
  */
 
 import type { KubeObject } from '../../src/api/meta/object.js'
 import { ApiError, type Status } from '../../src/api/meta/status.js'
 import { builtinRegistry } from '../../src/api/registry.js'
-import type { Answer, ApiCall, ServedEvent, User } from '../../src/apiserver/pipeline/request.js'
+import type { ApiCall, HandlerResult, ServedEvent, User } from '../../src/apiserver/pipeline/request.js'
 import { requestInfo, resolve } from '../../src/apiserver/pipeline/router.js'
 import { createResources, type Resources, type ResourcesOptions } from '../../src/apiserver/resource/resources.js'
 import { createIds } from '../../src/base/ids.js'
 import { silentLogger } from '../../src/base/log.js'
+import { createMetrics } from '../../src/base/metrics.js'
 import type { Address } from '../../src/kernel/address.js'
 import type { Context } from '../../src/kernel/context.js'
 import { createTimeline, type Timeline } from '../../src/sim/timeline.js'
-import { createMetrics } from '../../src/telemetry/metrics.js'
 import { recordExit } from './crashes.js'
 import { createMemoryStore, type MemoryStore } from './memory-store.js'
 
-/** What the wire's JSON says, to be read without ceremony: a test fails soon enough when a field is not there. */
-// biome-ignore lint/suspicious/noExplicitAny: answers of every kind pass through here
+/** Untyped response JSON. A test that reads a missing field fails anyway. */
+// biome-ignore lint/suspicious/noExplicitAny: responses of every kind pass through here
 export type Loose = any
 
 export interface Asked {
   readonly code: number
-  readonly answer?: Answer
-  /** The object, or the list as one, or the Status: what the wire's JSON says. */
+  readonly answer?: HandlerResult
+  /** The JSON body as a client would receive it: an object, a list or a Status. */
   readonly body: Loose
   readonly warnings: readonly string[]
 }
 
-/** What may be said of a request beside method, path and body. */
+/** Request options other than the method, path and body. */
 export interface Given {
   readonly headers?: Readonly<Record<string, string>>
   readonly user?: User
@@ -46,9 +46,9 @@ export interface ResourceWorld {
   /** Errors of background loops. */
   readonly crashes: unknown[]
   ask(method: string, path: string, body?: unknown, options?: Given): Promise<Asked>
-  /** As ask(), and the answer must have this code. */
+  /** Like ask(), but returns only the body, and throws unless the response has this status code. */
   must(code: number, method: string, path: string, body?: unknown, options?: Given): Promise<Loose>
-  /** The request as a handler sees it. */
+  /** Builds the request that a handler receives, without sending it. */
   call(method: string, url: string, body?: unknown, options?: Given): ApiCall
   watch(path: string): Promise<Watcher>
   /** Runs virtual time until the promise settles, at most `virtualMs` (default 120 s). */
@@ -58,9 +58,9 @@ export interface ResourceWorld {
 }
 
 export interface Watcher {
-  /** The next events, `count` of them; fails when the watch ends first. */
+  /** Returns the next `count` events. Throws if the watch ends first. */
   next(count?: number): Promise<{ type: string; object: KubeObject }[]>
-  /** Reads to the end; what it threw as a Status. */
+  /** Reads until the watch ends. `error` is the Status of the error that ended it, if any. */
   rest(): Promise<{ events: { type: string; object: KubeObject }[]; error?: Status }>
   close(): void
 }
@@ -79,9 +79,9 @@ export async function createResourceWorld(
   options: Partial<Omit<ResourcesOptions, 'context'>> & {
     readonly seed?: number
     readonly memory?: MemoryStore
-    /** Of a world before this one, so that its time goes on. */
+    /** The timeline of an earlier fixture, so that virtual time continues from there. */
     readonly timeline?: Timeline
-    /** Who else runs; default nobody. */
+    /** The other running actors. Defaults to none. */
     readonly running?: readonly Address[]
   } = {},
 ): Promise<ResourceWorld> {
@@ -189,7 +189,7 @@ export async function createResourceWorld(
   return world
 }
 
-function bodyOf(answer: Answer): { code: number; body: Loose } {
+function bodyOf(answer: HandlerResult): { code: number; body: Loose } {
   switch (answer.type) {
     case 'object':
       return { code: answer.code, body: JSON.parse(answer.served.json()) as Loose }

@@ -1,13 +1,16 @@
-/** A server that the API server asks about somebody: an OpenID issuer, a webhook of tokens or of access. */
+/**
+ * A fake server for the API server's authentication and authorization requests: an OpenID issuer, a token webhook or an authorization
+ * webhook.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
-import { createPki } from '../../src/cluster/drivers/pki.js'
+import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 
 export const pki = createPki({ clusterName: 'elsewhere', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] })
 
-/** An HTTPS server with a certificate of `pki`; gives its URL. What has no answer is a 404. */
+/** Starts an HTTPS server with a certificate from `pki` and returns its URL. Responds with 404 if `answer` returns undefined. */
 export async function serve(t: Test, answer: (request: IncomingMessage, body: string) => unknown): Promise<string> {
   const server = createServer({ cert: pki.serverCertificate, key: pki.serverKey }, (request: IncomingMessage, response: ServerResponse) => {
     let body = ''

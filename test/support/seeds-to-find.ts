@@ -1,16 +1,16 @@
 /**
- * How many seeds a scenario needs to find each bug on purpose: plays seeds 1, 2, 3, ... with it until one fails. Prints a line
- * of JSON for each mutant; test/sim/mutants.json keeps what was found, and docs/internals/mutants.md shows it.
+ * Measures how many seeds a scenario needs to detect each mutant, by running seeds 1, 2, 3, ... until one fails. Prints one JSON line per
+ * mutant. The results are kept in test/sim/mutants.json and shown in docs/internals/mutants.md.
  *
- *   node dist/test/support/seeds-to-find.js store 40 votes-twice vote-ignores-log    these, in at most 40 seeds
- *   PLAN='{"steps": ...}' ...                                                       with these faults in place of the seed's
- *   node dist/test/support/seeds-to-find.js store 40                                 all that the scenario's actors can have
+ * - Given mutants, at most 40 seeds: `node dist/test/support/seeds-to-find.js store 40 votes-twice vote-ignores-log`
+ * - All mutants of the scenario's actors: `node dist/test/support/seeds-to-find.js store 40`
+ * - Set `PLAN='{"steps": ...}'` to use these faults instead of those generated from the seed.
  */
 import { setMaxListeners } from 'node:events'
-import { parsePlanText } from '../../src/chaos/parse-plan.js'
+import { parsePlanText } from '../../src/chaos/plan/parse-plan.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { mutants } from '../../src/sim/mutants.js'
-import { playRun } from '../../src/sim/run.js'
+import { mutants } from '../../src/sim/mutants/catalog.js'
+import { executeRun } from '../../src/sim/run.js'
 
 const [scenario = 'store', bound = '40', ...wanted] = process.argv.slice(2)
 const layers = scenario === 'store' ? ['raft', 'store'] : ['apiserver', 'controllers', 'scheduler', 'kubelet', 'scenario']
@@ -25,7 +25,7 @@ for (const mutant of names) {
   let seed = Number(process.env['SEED'] ?? 1)
   const last = seed + Number(bound) - 1
   for (; seed <= last && !found; seed++) {
-    const { ok, message } = await playRun(
+    const { ok, message } = await executeRun(
       { seed: String(seed), scenario, plan, mutants: mutant === 'none' ? [] : [mutant] },
       { turn: nextTurn },
     )

@@ -1,14 +1,14 @@
-/** A whole cluster in virtual time for scenarios of controllers: what they do is asked of the API, one after the other in one world. */
+/** Runs controller scenarios against a full cluster in virtual time. The scenarios use the API and run in sequence on one cluster. */
 import { setMaxListeners } from 'node:events'
 import { type ApiObject, type ResourceType, serviceAccounts } from '../../src/client/resources.js'
-import type { ComponentSettings } from '../../src/cluster/options.js'
+import type { ComponentSettings } from '../../src/cluster/config/options.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import type { Stagehand } from '../../src/sim/stagehand.js'
-import { simulate } from '../../src/sim/world.js'
+import type { ScenarioContext } from '../../src/sim/scenario-context.js'
+import { simulate } from '../../src/sim/simulation.js'
 import type { Loose } from './memory-api.js'
 
-/** What a scenario does over and over; objects are written loosely, as YAML would have them, and live in the namespace `default`. */
-export function tools(hand: Stagehand) {
+/** Returns common helpers for scenarios. Objects are untyped, as in YAML, and are in the `default` namespace. */
+export function tools(hand: ScenarioContext) {
   const { client } = hand
   const namespace = 'default'
   const inIts = (resource: ResourceType) => (resource.namespaced ? { namespace } : {})
@@ -21,7 +21,7 @@ export function tools(hand: Stagehand) {
     }) as Promise<Loose>
   const get = (resource: ResourceType, name: string) => client.get(resource, name, inIts(resource)) as Promise<Loose>
   const remove = (resource: ResourceType, name: string) => client.delete(resource, name, inIts(resource))
-  /** The object once `check` holds for it. */
+  /** Resolves with the object once `check` holds for it. */
   const settled = async (resource: ResourceType, name: string, what: string, check: (object: Loose) => boolean): Promise<Loose> => {
     let last: Loose
     await hand.until(`${resource.kind} ${name}: ${what}`, async () => check((last = await get(resource, name))))
@@ -34,7 +34,7 @@ export function tools(hand: Stagehand) {
         (error) => error.code === 'NotFound' || error.status?.code === 404,
       ),
     )
-  /** The message with which it is refused. */
+  /** Resolves with the error message of a rejected request. */
   const refused = (promise: Promise<unknown>): Promise<string> =>
     promise.then(
       () => 'was let through',
@@ -44,14 +44,14 @@ export function tools(hand: Stagehand) {
 }
 export type Tools = ReturnType<typeof tools>
 
-/** Plays the scenarios in one world of one replica and as many nodes. Throws when one does not come to its end. */
+/** Runs the scenarios on one cluster with one store replica and `nodes` nodes. Throws if a scenario fails or does not finish. */
 export async function playScenarios(
   seed: string,
   scenarios: readonly ((given: Tools) => Promise<void>)[],
   nodes = 1,
   components?: ComponentSettings,
 ): Promise<void> {
-  // All actors of a world share one thread here, and each may listen to its signals as often as it likes.
+  // All simulated actors share one thread, and each may add any number of listeners to its signals.
   setMaxListeners(0)
   const { ok, message } = await simulate({ seed, turn: nextTurn, nodes, replicas: 1, components }, async (hand) => {
     await hand.until('the service account', async () =>
@@ -69,7 +69,7 @@ export const podOf = (name: string, container: Loose = {}, spec: Loose = {}): Lo
 
 type Test = typeof import('tap').t
 
-/** Plays tests by their titles, one after the other in one world. */
+/** Runs the tests, keyed by title, in sequence on one cluster. */
 export async function playTests(
   t: Pick<Test, 'test'>,
   seed: string,

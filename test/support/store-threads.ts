@@ -1,4 +1,4 @@
-/** Store replicas on worker threads and files, with the caller joined to them. */
+/** Runs store replicas on worker threads with real files. The caller joins them as an actor. */
 
 import { join } from 'node:path'
 import type { Behaviour } from '../../src/kernel/behaviour.js'
@@ -15,7 +15,7 @@ export interface StoreThreads {
   readonly client: StoreClient
   readonly names: readonly string[]
   start(name: string): Promise<void>
-  /** Ends a replica's thread at once; resolves when it is over. */
+  /** Kills a replica's thread and resolves once it has exited. */
   kill(name: string): Promise<void>
   close(): Promise<void>
 }

@@ -1,4 +1,4 @@
-/** Store replicas on the simulated stage, with disks that outlive them, for scenarios under a seed. */
+/** Test fixture for seeded scenarios: store replicas in the simulator, with simulated disks that survive restarts. */
 
 import { setMaxListeners } from 'node:events'
 import { type Clock, sleep } from '../../src/base/clock.js'
@@ -10,7 +10,7 @@ import type { ExitReason, FaultHost, Incarnation } from '../../src/kernel/host.j
 import type { NoProtocol } from '../../src/kernel/protocol.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { createSimDisk, type SimDisk } from '../../src/sim/disk.js'
-import { type Casting, createSimHost } from '../../src/sim/host.js'
+import { type ActorBinding, createSimHost } from '../../src/sim/host.js'
 import { createWire, type Wire } from '../../src/sim/link.js'
 import { createTimeline, type Timeline } from '../../src/sim/timeline.js'
 import { type StorePorts, storeActor } from '../../src/store/actor.js'
@@ -28,19 +28,19 @@ export interface StoreWorld {
   readonly client: StoreClient
   readonly names: readonly string[]
   readonly disks: ReadonlyMap<string, SimDisk>
-  /** Faults of the replicas. */
+  /** Injects and heals faults on the replicas. */
   readonly faults: Pick<FaultHost, 'fault' | 'heal'>
   readonly logs: LogRecord[]
   /** Starts a replica; resolves when it is ready. */
   start(name: string): Promise<void>
-  /** Ends the actor; `power`: its disk loses what was not synced. */
+  /** Kills the replica. If `power` is set, its disk also loses unsynced writes. */
   kill(name: string, power?: boolean): void
-  /** Ends all that run as one power cut, and starts them again. */
+  /** Cuts the power to all running replicas at once, then restarts them. */
   powerCut(): Promise<void>
   status(name: string): Promise<ReplicaStatus>
-  /** The name of the leader, once one is known to lead. */
+  /** Resolves with the name of a replica once it reports that it is the leader. */
   leader(): Promise<string>
-  /** Resolves when all that run have applied the same, and says what. */
+  /** Resolves with the statuses of the running replicas once all have applied their whole log, up to the same index. */
   converged(): Promise<ReplicaStatus[]>
   exits: { readonly name: string; readonly reason: ExitReason }[]
   running(): string[]
@@ -50,13 +50,15 @@ export interface WorldOptions {
   readonly seed: number | string
   readonly replicas?: number
   readonly settings?: Partial<StoreReplicaConfig>
+  /** Replaces the production actor, for example with a mutant. */
+  readonly storeActor?: typeof storeActor
   readonly virtualMs?: number
   readonly wire?: (timeline: Timeline) => Wire
   readonly serveEtcd?: StorePorts['serveEtcd']
   readonly probe?: RaftProbe
 }
 
-/** Plays a scenario and returns what it returned, with the hash of the run. Throws what it threw, with the seed. */
+/** Runs a scenario and returns its result and the hash of the run. Errors are rethrown with the seed in the message. */
 export async function storeWorld<T>(
   options: WorldOptions,
   scenario: (world: StoreWorld) => Promise<T>,
@@ -74,8 +76,8 @@ export async function storeWorld<T>(
     timeline,
     wire: (options.wire ?? createWire)(timeline),
     onLog: (record) => logs.push(record),
-    cast: (spec) => ({
-      behaviour: storeActor as unknown as Casting['behaviour'],
+    bind: (spec) => ({
+      behaviour: (options.storeActor ?? storeActor) as unknown as ActorBinding['behaviour'],
       ports: {
         openDisk: async () => diskOf(spec.name).mount(timeline.clock),
         ...(options.serveEtcd ? { serveEtcd: options.serveEtcd } : {}),
@@ -112,7 +114,7 @@ export async function storeWorld<T>(
     }
     await host.join('test', self)
     const own = context as unknown as Context
-    // Whatever a scenario plays on the store listens to it, as all that an actor does listens to the actor's.
+    // Every task that a scenario starts listens to this signal, as an actor's tasks listen to the actor's signal.
     setMaxListeners(0, own.signal)
     await Promise.all(names.map(start))
     const clock = timeline.clock
@@ -180,7 +182,7 @@ export async function storeWorld<T>(
   return { result: outcome.result, hash: timeline.hash() }
 }
 
-/** A clock for tests without a timeline: everything is due in the next turn. */
+/** A clock for tests without a timeline. One-shot timers fire in the next event loop iteration; periodic timers never fire. */
 export const turnClock: Clock = {
   now: () => 0,
   monotonic: () => 0,
@@ -194,7 +196,7 @@ export const turnClock: Clock = {
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-/** Bytes of a text, and back. */
+/** Convert between text and UTF-8 bytes. */
 export const bytes = (text: string): Uint8Array => encoder.encode(text)
 export const text = (value: Uint8Array): string => decoder.decode(value)
 

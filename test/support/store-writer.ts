@@ -1,4 +1,7 @@
-/** A process to be killed: three replicas, and writers that print each write once it is acknowledged. Arguments: directory, run. */
+/**
+ * A child process for kill tests. It runs three replicas, and writers that print each write once it is acknowledged. Arguments: directory,
+ * run.
+ */
 import { writeSync } from 'node:fs'
 import { storeThreads } from './store-threads.js'
 import { put } from './store-world.js'

@@ -1,11 +1,11 @@
-/** The `troupe` command as a process, and what processes of this machine are left. */
+/** Runs the `troupe` command as a child process, and finds leftover processes. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
 const main = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
 
-/** How long the output of a process that has ended is waited for when somebody else holds it open. */
+/** How long to wait for an exited process's output if another process holds its pipes open. */
 const outputOpenMsMax = 2_000
 
 export interface Exited {
@@ -18,13 +18,13 @@ export interface Exited {
 export interface Running {
   readonly child: ChildProcess
   readonly pid: number
-  /** What it has printed so far. */
+  /** Returns the output so far. */
   stdout(): string
   stderr(): string
   readonly exited: Promise<Exited>
 }
 
-/** Starts `troupe ARGS` with this environment on top of the test's own. */
+/** Starts `troupe ARGS` with `env` added to the test's environment. */
 export function startTroupe(args: readonly string[], env: Readonly<Record<string, string>>): Running {
   const child = spawn(process.execPath, [main, ...args], { env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'pipe'] })
   let stdout = ''
@@ -39,7 +39,7 @@ export function startTroupe(args: readonly string[], env: Readonly<Record<string
     child.once('error', reject)
     child.once('exit', (code) => {
       const end = () => resolve({ code: code ?? undefined, stdout, stderr })
-      // What it has written is read to the end; but who keeps its output open may outlive it, which is for the test to find.
+      // Read the remaining output, but with a timeout: a leaked process may keep the pipes open, and the test must be able to detect it.
       const late = setTimeout(end, outputOpenMsMax)
       child.once('close', () => {
         clearTimeout(late)
@@ -50,7 +50,7 @@ export function startTroupe(args: readonly string[], env: Readonly<Record<string
   return { child, pid: child.pid ?? 0, stdout: () => stdout, stderr: () => stderr, exited }
 }
 
-/** Runs `troupe ARGS` to its end. */
+/** Runs `troupe ARGS` and waits for it to exit. */
 export function troupe(args: readonly string[], env: Readonly<Record<string, string>>): Promise<Exited> {
   return startTroupe(args, env).exited
 }
@@ -58,12 +58,12 @@ export function troupe(args: readonly string[], env: Readonly<Record<string, str
 export interface Process {
   readonly pid: number
   readonly parent: number
-  /** Clock ticks after boot: with the pid it names one process for good. */
+  /** Start time in clock ticks since boot. Together with the PID, it identifies a process uniquely. */
   readonly start: string
   readonly command: string
 }
 
-/** Every process of this machine that is no zombie (Linux, proc(5)). */
+/** Lists all processes on this machine except zombies (Linux, proc(5)). */
 export function processes(): Process[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
@@ -75,13 +75,13 @@ export function processes(): Process[] {
         const command = readFileSync(`/proc/${name}/cmdline`, 'utf8').replaceAll('\0', ' ').trim()
         return [{ pid: Number(name), parent: Number(fields[1]), start: fields[19] ?? '', command }]
       } catch {
-        // It ended while it was looked at.
+        // The process exited while it was being read.
         return []
       }
     })
 }
 
-/** A process and all that descend from it. */
+/** Returns a process and all its descendants. */
 export function familyOf(pid: number): Process[] {
   const all = processes()
   const family = all.filter((one) => one.pid === pid)
@@ -89,14 +89,14 @@ export function familyOf(pid: number): Process[] {
   return family
 }
 
-/** The family without forks. Between fork and exec, every child has its parent's command line. */
+/** Like familyOf(), but omits forks that have not called exec. Between fork and exec, a child has its parent's command line. */
 export function programsOf(pid: number): Process[] {
   const family = familyOf(pid)
   const commands = new Map(family.map((one) => [one.pid, one.command]))
   return family.filter(({ parent, command }) => commands.get(parent) !== command)
 }
 
-/** Those of them that still live. */
+/** Returns the given processes that are still running. */
 export function survivors(of: readonly Process[]): Process[] {
   const now = new Map(processes().map((one) => [one.pid, one]))
   return of.filter(({ pid, start }) => now.get(pid)?.start === start)

@@ -1,10 +1,10 @@
-/** A webhook as somebody would deploy one: HTTPS with a certificate of its own, reviews in, answers out; it remembers what it was asked. */
+/** An admission and conversion webhook server for tests. It serves HTTPS with its own certificate and records every request. */
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
-import { createPki } from '../../src/cluster/drivers/pki.js'
+import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import type { Loose } from './resource-world.js'
 
-/** An AdmissionResponse without its uid; a patch is given as operations. */
+/** An AdmissionResponse without its uid. `patch` is a list of JSON Patch operations. */
 export interface WebhookAnswer {
   readonly allowed: boolean
   readonly status?: { readonly message?: string; readonly reason?: string; readonly code?: number }
@@ -17,22 +17,22 @@ export type AnswerReview = (request: Loose) => WebhookAnswer | Promise<WebhookAn
 
 export interface WebhookServer {
   readonly port: number
-  /** Base64 of the PEM of its CA, as caBundle wants it. */
+  /** The server's CA certificate as base64-encoded PEM, the format of caBundle. */
   readonly caBundle: string
-  /** Every AdmissionReview request or ConversionReview request it got, with the path it came to. */
+  /** Every AdmissionReview or ConversionReview request received, with its path. */
   readonly asked: { readonly path: string; readonly request: Loose; readonly headers: Readonly<Record<string, Loose>> }[]
-  /** clientConfig by URL. */
+  /** Returns a URL-based clientConfig for this path. */
   at(path: string): { url: string; caBundle: string }
   close(): Promise<void>
 }
 
 export interface WebhookHandlers {
   readonly admission?: Readonly<Record<string, AnswerReview>>
-  /** Whole ConversionReview responses but their uid. */
+  /** Handlers by path. Each returns a ConversionReview response without its uid. */
   readonly conversion?: Readonly<Record<string, (request: Loose) => Loose>>
 }
 
-/** `names`: what its certificate is for, besides 127.0.0.1. */
+/** `names` are DNS names for the certificate, in addition to localhost and 127.0.0.1. */
 export async function createWebhookServer(
   { admission = {}, conversion = {} }: WebhookHandlers,
   names: string[] = [],

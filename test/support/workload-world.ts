@@ -1,52 +1,53 @@
 /**
- * Controllers at work on the real API in virtual time: the API server's back half over a store in memory, the controllers under
- * test, and nodes that are played. For tests that ask for something as a user does and look at what comes of it.
+ * Test fixture that runs controllers against the real API in virtual time: the API server's resource handlers over an in-memory store, the
+ * controllers under test, and fake nodes. Tests make requests as a user would and check the outcome.
  */
 import { setMaxListeners } from 'node:events'
 import { ApiError } from '../../src/api/meta/status.js'
 import { openApiV3 } from '../../src/api/openapi/v3.js'
-import type { Answer, ServedEvent } from '../../src/apiserver/pipeline/request.js'
+import type { HandlerResult, ServedEvent } from '../../src/apiserver/pipeline/request.js'
 import { sleep } from '../../src/base/clock.js'
 import { createIds } from '../../src/base/ids.js'
 import { silentLogger } from '../../src/base/log.js'
+import { createMetrics } from '../../src/base/metrics.js'
 import { type Client, createClient } from '../../src/client/client.js'
 import { namespaces, serviceAccounts } from '../../src/client/resources.js'
 import type { ApiRequest, ApiResponse, Transport } from '../../src/client/transport.js'
-import { type ControllerName, loadController } from '../../src/controllers/catalog.js'
+import type { ControllerName } from '../../src/controllers/catalog.js'
 import { runController } from '../../src/controllers/framework/controller.js'
 import type { ControllerSettings } from '../../src/controllers/framework/settings.js'
+import { loadController } from '../../src/controllers/loader.js'
 import type { Context } from '../../src/kernel/context.js'
-import { createMetrics } from '../../src/telemetry/metrics.js'
 import { type NodesOptions, playNodes } from './played-nodes.js'
 import { createResourceWorld, type ResourceWorld } from './resource-world.js'
 
 export interface Hand {
   readonly client: Client
   readonly context: Context
-  /** Waits in virtual time until `check` holds; a check that throws does not hold yet. */
+  /** Waits in virtual time until `check` holds. Retries if `check` rejects. */
   until(what: string, check: () => Promise<boolean>, maxMs?: number): Promise<void>
   pause(ms: number): Promise<void>
 }
 
 export interface WorkloadOptions extends NodesOptions {
   readonly controllers: readonly ControllerName[]
-  /** What flags would tell them. */
+  /** The settings that controller flags would provide. */
   readonly settings?: ControllerSettings
-  /** Feature gates that the API server has on. */
+  /** Feature gates enabled on the API server. */
   readonly gatesOn?: readonly string[]
-  /** Answers GETs of other servers' APIs by path and query; undefined: there is none. */
+  /** Serves GET requests to other servers' APIs, by path and query. Returns undefined for any other path. */
   readonly elsewhere?: (path: string) => object | undefined
 }
 
 const namespace = 'default'
 const pollMs = 100
-/** What takes longer than this is not looked at so often. */
+/** After waiting this long, until() polls less often. */
 const patientMs = 10_000
 const slowPollMs = 1_000
-/** Longer than any script takes, in virtual time. */
+/** The time limit for a script, in virtual time. */
 const scriptMsMax = 4 * 3_600_000
 
-/** Plays `script` in a world of its own; rejects with what it, or a controller, throws. */
+/** Runs `script` in a new fixture. Rejects if the script or a controller throws. */
 export async function playWorkload(options: WorkloadOptions, script: (hand: Hand) => Promise<void>): Promise<void> {
   const world = await createResourceWorld({ settings: options.gatesOn ? { gatesOn: options.gatesOn } : {} })
   const stopping = new AbortController()
@@ -108,10 +109,10 @@ export async function playWorkload(options: WorkloadOptions, script: (hand: Hand
   }
 }
 
-/** A client's way to the API: requests as the pipeline hands them on, answers in JSON. */
+/** A client transport that calls the resource handlers directly, as the handler chain would, and encodes responses as JSON. */
 function transportTo(world: ResourceWorld, elsewhere: WorkloadOptions['elsewhere'] = () => undefined): Transport {
   const encoder = new TextEncoder()
-  const answerTo = ({ method, path, body, headers = {} }: ApiRequest, signal: AbortSignal | undefined): Promise<Answer> =>
+  const answerTo = ({ method, path, body, headers = {} }: ApiRequest, signal: AbortSignal | undefined): Promise<HandlerResult> =>
     world.resources.handler(world.call(method, path, body, { headers, ...(signal ? { signal } : {}) }))
   const whole = (status: number, text: string): ApiResponse => ({ status, headers: {}, body: encoder.encode(text) })
   return {
@@ -141,7 +142,7 @@ function transportTo(world: ResourceWorld, elsewhere: WorkloadOptions['elsewhere
   }
 }
 
-/** What the server says of its kinds: the resources of a group's version, and their schemas. */
+/** Returns the discovery document or the OpenAPI v3 schemas of a group version, if `path` requests one. */
 function publishedAt({ registry }: ResourceWorld, path: string): unknown {
   if (path.startsWith('/openapi/v3/')) return openApiV3(registry, path.slice('/openapi/v3/'.length), { descriptions: new Map() })
   const [, group = '', version] = /^\/(?:api|apis\/([^/]+))\/([^/?]+)$/.exec(path) ?? []

@@ -1,6 +1,6 @@
 /**
- * Chromium, headless, for tests of pages: $CHROMIUM, else the one on the PATH. Spoken to over the DevTools protocol. Tests
- * that need it skip with `noChromium` where there is none; with TROUPE_REQUIRE_TOOLS set its absence fails them instead.
+ * Drives headless Chromium over the DevTools protocol. The browser is $CHROMIUM, or else found on the PATH. Without one, tests skip through
+ * `noChromium`, or fail if TROUPE_REQUIRE_TOOLS is set.
  */
 import { spawn } from 'node:child_process'
 import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs'
@@ -23,27 +23,27 @@ function chromiumPath(): string | undefined {
     })
 }
 
-/** For tap's `skip`: the reason when there is no Chromium and the run does not demand one, else false. */
+/** Returns a reason for tap's `skip` if Chromium is missing and not required, and otherwise false. */
 export function noChromium(): string | false {
   return chromiumPath() || process.env['TROUPE_REQUIRE_TOOLS'] ? false : 'Chromium is missing: apt-get install chromium'
 }
 
 export interface Page {
-  /** The value of an expression in the page; a promise is awaited. Throws what it throws. */
+  /** Evaluates an expression in the page, awaits a promise result, and rethrows its error. */
   evaluate<T>(expression: string): Promise<T>
-  /** Presses and releases a key: 'v', 'ArrowDown'. */
+  /** Presses and releases a key, such as 'v' or 'ArrowDown'. */
   press(key: string): Promise<void>
   click(x: number, y: number): Promise<void>
   /** Gives a file to the input element that the expression evaluates to. */
   choose(expression: string, path: string): Promise<void>
-  /** The window as a PNG. */
+  /** Captures the window as a PNG. */
   screenshot(): Promise<Buffer>
-  /** What the page has complained of: uncaught errors, console errors, requests that failed. */
+  /** The page's uncaught errors, console errors and failed requests. */
   readonly complaints: readonly string[]
   close(): Promise<void>
 }
 
-/** Opens a page in a browser of its own. Throws where there is no Chromium. */
+/** Opens a page in a new browser. Throws if Chromium is missing. */
 export async function openPage(url: string, { width = 1500, height = 900 } = {}): Promise<Page> {
   const path = chromiumPath()
   if (!path) throw new Error('Cannot open a page: Chromium is missing: apt-get install chromium')
@@ -74,7 +74,7 @@ export async function openPage(url: string, { width = 1500, height = 900 } = {})
     return (result as { value: T }).value
   }
   for (let there = false; !there; ) {
-    // The load that is heard of may be that of the empty page before.
+    // The load event may belong to the initial blank page.
     const loaded = devTools.next('Page.loadEventFired')
     await send('Page.navigate', { url })
     await loaded

@@ -1,4 +1,4 @@
-/** `troupe trace` as a command: what it takes, what it refuses and how, a simulated run and a running cluster. */
+/** The `troupe trace` command: its options and errors, with a simulated run and a running cluster. */
 import { spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -56,7 +56,7 @@ t.test('a simulated run is exported, read again, and compared', async (t) => {
   t.match(parted.stdout, /first differ at record 100 in incarnation/)
 })
 
-t.test('what cannot be done is said before anything starts', async (t) => {
+t.test('invalid input is reported before anything starts', async (t) => {
   writeFileSync(file('new.ndjson'), '{"troupeTrace":2,"source":"cluster","epochMs":0}\n')
   writeFileSync(file('half.ndjson'), '{"troupeTrace":1,"source":"cluster","epochMs":0}\n{"at":1,')
   const refusals: readonly (readonly [args: readonly string[], code: number, message: RegExp])[] = [
@@ -95,7 +95,7 @@ t.test('a running cluster is recorded', async (t) => {
     began = resolve
   })
   const recording = troupe(['trace', 'export', '--name', 'traced', '--duration', '4s'], (text) => /Recording/.test(text) && began())
-  // The command that kills takes longer to start than the recording to begin.
+  // The recording is active by the time the kill command has started.
   await beginning
   t.equal((await troupe(['kill', 'scheduler', '--name', 'traced'])).code, 0)
   const { code, stdout } = await recording
@@ -106,7 +106,7 @@ t.test('a running cluster is recorded', async (t) => {
   t.ok(partner.filter((i) => i >= 0).length > 20, `${records.length} records`)
   t.ok(
     records.some(({ kind, actor }) => kind === 'ready' && actor === 'scheduler'),
-    'a restart is seen',
+    'the restart is recorded',
   )
   t.equal((await troupe(['down', '--name', 'traced'])).code, 0)
   t.equal((await up).code, 0)

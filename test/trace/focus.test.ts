@@ -1,10 +1,10 @@
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { playRun } from '../../src/sim/run.js'
-import { scenarioOf } from '../../src/sim/scenarios/catalogue.js'
-import { lessonOf } from '../../src/study/catalogue.js'
-import { recordLesson } from '../../src/study/play.js'
+import { executeRun } from '../../src/sim/run.js'
+import { scenarioOf } from '../../src/sim/scenarios/catalog.js'
+import { lessonOf } from '../../src/study/catalog.js'
+import { recordLesson } from '../../src/study/run-lesson.js'
 import { formatTrace, parseTrace } from '../../src/trace/file.js'
 import { involvedActors } from '../../src/trace/focus.js'
 import { raftRoles } from '../../src/trace/raft-roles.js'
@@ -18,13 +18,13 @@ t.test('every inferred role is one that the replica really had in that term', as
   for (const seed of ['1', '2']) {
     const real = new Set()
     const trace = keepTrace()
-    const play = (hand, options) => {
-      hand.raft.onView(({ id, role, term }) =>
+    const run = (sim, options) => {
+      sim.raft.onView(({ id, role, term }) =>
         real.add(`store-${id} ${{ preCandidate: 'pre-candidate', learner: 'follower' }[role] ?? role} ${term}`),
       )
-      return store.play(hand, options)
+      return store.run(sim, options)
     }
-    await playRun({ seed }, { turn: nextTurn, trace, scenario: { ...store, play } })
+    await executeRun({ seed }, { turn: nextTurn, trace, scenario: { ...store, run } })
     // Term 1 begins before the scenario can observe it.
     const inferred = [...raftRoles(trace.records)].flatMap(([name, changes]) =>
       changes.filter(({ role, term }) => role !== 'unknown' && term > 1).map(({ role, term }) => `${name} ${role} ${term}`),

@@ -1,9 +1,9 @@
-/** A promise that is broken is in the trace at the moment when it is seen, not only at the run's end; and recording changes no run. */
+/** A violation appears in the trace at the time it happens, not only at the end, and recording does not change the run. */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { playRun, type RunSpec } from '../../src/sim/run.js'
-import { simulatedEpochMs } from '../../src/sim/world.js'
+import { executeRun, type RunSpec } from '../../src/sim/run.js'
+import { simulatedEpochMs } from '../../src/sim/simulation.js'
 import { keepTrace } from '../../src/trace/recorder.js'
 import { readRun } from '../../src/trace/run.js'
 
@@ -11,7 +11,7 @@ setMaxListeners(0)
 
 async function recorded(spec: RunSpec) {
   const trace = keepTrace()
-  const result = await playRun(spec, { turn: nextTurn, trace })
+  const result = await executeRun(spec, { turn: nextTurn, trace })
   const run = readRun({ troupeTrace: 1, source: 'simulation', epochMs: simulatedEpochMs, seed: spec.seed }, trace.records)
   return { result, records: run.records, violations: run.records.filter(({ kind }) => kind === 'violation') }
 }
@@ -22,26 +22,29 @@ t.test("Raft's monitor marks the replica", { timeout: 120_000 }, async (t) => {
   t.equal(result.ok, false)
   const [first] = violations
   t.match(first, { actor: /^store-\d$/, detail: /^(VoteOnce|ElectionSafety)/ })
-  t.equal((await playRun(spec, { turn: nextTurn })).hash, result.hash, 'a run that is recorded is the same run')
+  t.equal((await executeRun(spec, { turn: nextTurn })).hash, result.hash, 'recording does not change the run')
 })
 
-t.test('a watch that breaks its promise is told while it goes', { timeout: 120_000 }, async (t) => {
+t.test('a watch violation is recorded while the watch runs', { timeout: 120_000 }, async (t) => {
   const { result, records, violations } = await recorded({ seed: '1', scenario: 'store', mutants: ['watch-splits-revisions'] })
   t.equal(result.ok, false)
   const last = records.at(-1)?.at ?? 0
   const [first] = violations
   t.match(first?.detail, /^Watch/)
-  t.ok((first?.at ?? last) < last - 500, `told at ${first?.at} of ${last} ms`)
+  t.ok((first?.at ?? last) < last - 500, `recorded at ${first?.at} of ${last} ms`)
   const hindsight = violations.filter(({ actor }) => actor === 'judge')
-  t.ok(hindsight.length > 0, 'what the judge finds at the end stands where it came about')
-  for (const { at } of hindsight) if (at > last) t.fail(`${at} is behind the end`)
+  t.ok(hindsight.length > 0, 'violations found at the end are recorded at the time they happened')
+  for (const { at } of hindsight) if (at > last) t.fail(`${at} is after the end`)
   for (const [i, { at }] of records.entries()) if (i > 0 && at < (records[i - 1]?.at ?? 0)) t.fail(`record ${i} goes back in time`)
 })
 
-t.test('an invariant of Kubernetes is told when the change that breaks it is seen', { timeout: 240_000 }, async (t) => {
+t.test('a Kubernetes invariant violation is recorded at the change that causes it', { timeout: 240_000 }, async (t) => {
   const { result, records, violations } = await recorded({ seed: '1', scenario: 'storm', mutants: ['rollout-unbounded'] })
   t.equal(result.ok, false)
   const last = records.at(-1)?.at ?? 0
   t.match(violations.at(-1), { actor: 'cluster' })
-  t.ok(violations.length > 1 && (violations[0]?.at ?? last) < last, `told at ${violations[0]?.at} of ${last} ms: ${violations[0]?.detail}`)
+  t.ok(
+    violations.length > 1 && (violations[0]?.at ?? last) < last,
+    `recorded at ${violations[0]?.at} of ${last} ms: ${violations[0]?.detail}`,
+  )
 })

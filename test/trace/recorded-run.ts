@@ -1,19 +1,19 @@
-/** A recorded run of the simulated cluster, for tests of what reads traces. */
+/** Records a simulated run, as input for tests of trace readers. */
 import { setMaxListeners } from 'node:events'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
+import type { ScenarioContext } from '../../src/sim/scenario-context.js'
 import { crashes } from '../../src/sim/scenarios/crashes.js'
-import type { Stagehand } from '../../src/sim/stagehand.js'
-import { simulate } from '../../src/sim/world.js'
+import { simulate } from '../../src/sim/simulation.js'
 import type { TraceFile } from '../../src/trace/event.js'
 import { keepTrace } from '../../src/trace/recorder.js'
 
-/** When a simulated world begins. */
+/** The start time of every simulation. */
 const epochMs = 1_767_225_600_000
 
-/** Records the run of this seed; the scenario of `troupe sim` unless another is given. */
+/** Records a run with this seed. The default scenario is that of `troupe sim`. */
 export async function recordRun(
   seed: string,
-  scenario: (stage: Stagehand) => Promise<void> = (hand) => crashes.play(hand, { seed }),
+  scenario: (sim: ScenarioContext) => Promise<void> = (sim) => crashes.run(sim, { seed }),
 ): Promise<TraceFile & { hash: string }> {
   setMaxListeners(0)
   const trace = keepTrace()

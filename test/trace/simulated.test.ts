@@ -1,8 +1,8 @@
-/** Traces of simulated runs: their file format, their order, and everything they are exported to. */
+/** Traces of simulated runs: the file format, the causal order and every export format. */
 import t from 'tap'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { crashes } from '../../src/sim/scenarios/crashes.js'
-import { simulate } from '../../src/sim/world.js'
+import { simulate } from '../../src/sim/simulation.js'
 import { formatColumns } from '../../src/trace/columns.js'
 import { firstDivergence, formatDivergence } from '../../src/trace/difference.js'
 import type { TraceRecord } from '../../src/trace/event.js'
@@ -19,37 +19,37 @@ const seed = process.env['SEED'] ?? '1'
 const file = await recordRun(seed)
 const run = readRun(file.header, file.records)
 
-t.test('a recording is complete, and disturbs nothing', async (t) => {
-  const { hash } = await simulate({ seed, turn: nextTurn }, (hand) => crashes.play(hand, { seed }))
+t.test('a recording is complete and does not change the run', async (t) => {
+  const { hash } = await simulate({ seed, turn: nextTurn }, (sim) => crashes.run(sim, { seed }))
   t.equal(file.hash, hash, 'the run is the same with and without it')
   const { records, partner } = run
   const orphans = records.filter(({ kind }, i) => kind === 'received' && (partner[i] ?? -1) < 0)
-  t.same(orphans, [], 'every receiving has its sending')
+  t.same(orphans, [], 'every receive has its send')
   const lost = records.filter(
     ({ kind, peer }, i) => kind === 'sent' && (partner[i] ?? -1) < 0 && !/^(store|apiserver|kubelet)/.test(peer ?? ''),
   )
-  t.ok(lost.length < 100, `${lost.length} messages to actors that were not killed were still on their way at the end`)
+  t.ok(lost.length < 100, `${lost.length} messages to actors that were not killed were in flight at the end`)
   const kinds = (kind: string) => records.filter((record) => record.kind === kind).map(({ actor }) => actor)
-  t.equal(kinds('fault').length, 3, 'three were killed')
-  t.same(kinds('crashed'), kinds('fault'), 'and died')
+  t.equal(kinds('fault').length, 3, 'three actors were killed')
+  t.same(kinds('crashed'), kinds('fault'), 'each of them crashed')
   t.ok(records.some(({ actor, incarnation, kind }) => actor === 'apiserver' && incarnation === 2 && kind === 'ready'))
 })
 
-t.test('messages are told apart by object and by request', async (t) => {
+t.test('messages can be selected by object and by request', async (t) => {
   const key = file.records.find(({ objects }) => objects?.[0]?.startsWith('pods/default/web-'))?.objects?.[0] ?? ''
   const story = file.records.filter(({ objects }) => objects?.includes(key))
   const actors = new Set(story.map(({ actor }) => actor.replace(/-\d$/, '')))
   for (const name of ['apiserver', 'store', 'kubelet-node', 'scheduler', 'replicaset-controller'])
-    t.ok(actors.has(name), `${name} dealt with ${key}`)
-  const answers = file.records.filter(({ kind, type }) => kind === 'received' && type === 'result')
-  for (const { request, actor, method } of answers) {
-    const asked = file.records.find((record) => record.request === request && record.kind === 'sent' && record.type === 'call')
-    if (asked?.actor !== actor || asked.method !== method) t.fail(`the answer to ${request} has no question`)
+    t.ok(actors.has(name), `${name} handled ${key}`)
+  const responses = file.records.filter(({ kind, type }) => kind === 'received' && type === 'result')
+  for (const { request, actor, method } of responses) {
+    const call = file.records.find((record) => record.request === request && record.kind === 'sent' && record.type === 'call')
+    if (call?.actor !== actor || call.method !== method) t.fail(`the response to ${request} has no call`)
   }
-  t.ok(answers.length > 300, `${answers.length} answers`)
+  t.ok(responses.length > 300, `${responses.length} responses`)
 })
 
-t.test('a request is followed from who asked to the store and back', async (t) => {
+t.test('spans follow a request from its caller to the store and back', async (t) => {
   const spans = [...spansOf(run).values()]
   const { records } = run
   const transactions = spans.filter(({ sent }) => records[sent]?.method === 'txn')
@@ -57,24 +57,24 @@ t.test('a request is followed from who asked to the store and back', async (t) =
     if (parent && !records[parent.sent]?.objects?.some((object) => records[sent]?.objects?.includes(object)))
       t.fail(`${name} was not made for ${parent.name}`)
   const writes = spans.filter(
-    ({ callee, name, answered }) =>
-      callee === 'apiserver' && /^(PUT|POST|PATCH) (?!.*\/token )/.test(name) && /^20/.test(records[answered]?.detail ?? ''),
+    ({ callee, name, responded }) =>
+      callee === 'apiserver' && /^(PUT|POST|PATCH) (?!.*\/token )/.test(name) && /^20/.test(records[responded]?.detail ?? ''),
   )
   const withoutWay = writes.filter((write) => !transactions.some(({ parent }) => parent === write))
   t.ok(writes.length > 50, `${writes.length} writes`)
-  t.ok(withoutWay.length <= writes.length / 10, `each that changed something has its transaction; ${withoutWay.length} changed nothing`)
+  t.ok(withoutWay.length <= writes.length / 10, `every effective write has a transaction; ${withoutWay.length} were no-ops`)
   const strays = transactions.filter(
     ({ caller, parent, sent }) => caller === 'apiserver' && !parent && records[sent]?.objects?.length === 1,
   )
-  t.same(strays, [], 'what the API server writes of one object it was asked to write')
-  for (const { parent, root, sent, taken, answered, settled } of spans) {
-    const order = [parent?.taken, sent, taken, answered, settled].filter((i) => i !== undefined && i >= 0) as number[]
+  t.same(strays, [], 'every single-object transaction of the API server has a parent request')
+  for (const { parent, root, sent, received, responded, settled } of spans) {
+    const order = [parent?.received, sent, received, responded, settled].filter((i) => i !== undefined && i >= 0) as number[]
     if (order.some((i, at) => at > 0 && i <= (order[at - 1] ?? 0))) t.fail(`${root.name}: ${order} is not in order`)
-    if (parent && root !== parent.root) t.fail('a way has one root')
+    if (parent && root !== parent.root) t.fail("a span shares its parent's root")
   }
 })
 
-t.test('a part of a trace is a trace', async (t) => {
+t.test('a selection of a trace is a valid trace', async (t) => {
   const whole = { header: file.header, records: file.records }
   const part = selectTrace(whole, { actors: ['apiserver', 'scheduler'], types: ['call', 'result', 'failure'], without: /leases/ })
   t.ok(part.records.length > 20 && part.records.length < file.records.length)
@@ -87,17 +87,18 @@ t.test('a part of a trace is a trace', async (t) => {
   for (let i = 0; i < cut.records.length; i += 7)
     for (let j = 0; j < cut.records.length; j += 11) {
       const [one, other] = [place.get(cut.records[i] as TraceRecord) ?? -1, place.get(cut.records[j] as TraceRecord) ?? -1]
-      if (happenedBefore(cut, i, j) !== happenedBefore(run, one, other)) t.fail(`${i} and ${j} are in another order than in the whole`)
+      if (happenedBefore(cut, i, j) !== happenedBefore(run, one, other))
+        t.fail(`${i} and ${j} are ordered differently than in the full trace`)
     }
-  const answers = cut.records.filter(({ type }) => type === 'result')
+  const responses = cut.records.filter(({ type }) => type === 'result')
   t.ok(
-    answers.every(({ request }) => cut.records.some((record) => record.request === request && record.type === 'call')),
-    'no answer without its question',
+    responses.every(({ request }) => cut.records.some((record) => record.request === request && record.type === 'call')),
+    'every response has its call',
   )
   t.same(selectTrace(whole, { actors: [], lives: true }).records, [])
 })
 
-t.test('what is written is read again; what is not whole is refused', async (t) => {
+t.test('a trace file round-trips, and a damaged one is rejected', async (t) => {
   const text = formatTrace(file)
   const back = parseTrace(text)
   t.same(back.header, file.header)
@@ -119,7 +120,7 @@ t.test('what is written is read again; what is not whole is refused', async (t) 
   refuse([''], 'TraceDamaged', /line/)
 })
 
-t.test('the same seed gives the same file, byte for byte; another one parts', async (t) => {
+t.test('the same seed gives an identical file, and a changed record is found', async (t) => {
   const again = await recordRun(seed)
   t.ok(formatTrace(again) === formatTrace(file))
   t.equal(firstDivergence(file.records, again.records), undefined)
@@ -130,7 +131,7 @@ t.test('the same seed gives the same file, byte for byte; another one parts', as
   t.equal(firstDivergence(file.records, file.records.slice(0, 50))?.b, undefined)
 })
 
-/** Checks clocks against what they stand for: reachability along each actor's order and along messages. */
+/** Checks the vector clocks against their definition: reachability along each actor's events and along messages. */
 function checkClocks(
   t: { equal(found: number, wanted: number, message: string): unknown },
   { records, actors, actorOf, indexOf, partner, known }: Run,
@@ -150,10 +151,10 @@ function checkClocks(
     }
     last[self] = i
   }
-  t.equal(wrong, 0, 'each clock is the join of the one before and the sender’s')
+  t.equal(wrong, 0, "each clock is the join of the previous clock and the sender's")
 }
 
-t.test('vector clocks are happened-before', async (t) => {
+t.test('vector clocks encode happened-before', async (t) => {
   checkClocks(t, run)
   for (let i = 0; i < run.records.length; i++) {
     const j = run.partner[i] ?? -1
@@ -176,16 +177,16 @@ t.test('ShiViz reads its log with the documented expression', async (t) => {
   const log = text.slice(text.indexOf('\n\n') + 2)
   const next = new Map<string, number>()
   let events = 0
-  const told = new Map<string, Record<string, number>>()
+  const lastClock = new Map<string, Record<string, number>>()
   for (const { groups } of log.matchAll(new RegExp(shivizRegex, 'gm'))) {
     const { host = '', clock: json = '' } = groups ?? {}
     const clock = JSON.parse(json) as Record<string, number>
     if (clock[host] !== (next.get(host) ?? 0) + 1) t.fail(`${host} counts ${clock[host]} after ${next.get(host)}`)
     next.set(host, clock[host] ?? 0)
-    // ShiViz refuses a clock that knows of an event which is not there.
+    // ShiViz rejects a clock that refers to a missing event.
     for (const [name, entry] of Object.entries(clock)) if (entry > (next.get(name) ?? 0)) t.fail(`${host} knows ${entry} of ${name}`)
-    for (const [name, entry] of Object.entries(told.get(host) ?? {})) if ((clock[name] ?? 0) < entry) t.fail(`${host} forgets ${name}`)
-    told.set(host, clock)
+    for (const [name, entry] of Object.entries(lastClock.get(host) ?? {})) if ((clock[name] ?? 0) < entry) t.fail(`${host} forgets ${name}`)
+    lastClock.set(host, clock)
     events++
   }
   t.equal(events, run.records.length)
@@ -226,7 +227,7 @@ t.test('Perfetto gets valid JSON with matched flows, spans and counters', async 
     [],
     'every span ends',
   )
-  t.ok(deepest >= 4, 'a request, its handling, the call to the store and its handling lie in each other')
+  t.ok(deepest >= 4, 'a request, its handling, the store call and its handling are nested')
   t.equal(of('M').filter(({ name }) => name === 'thread_name').length, run.actors.length)
   t.ok(of('C').every(({ args }) => (args?.count ?? -1) >= 0))
   t.equal(of('X').length, run.records.length)
@@ -245,7 +246,7 @@ t.test('columns have a line for each event, in its actor’s column', async (t) 
   t.match(formatColumns(run, { colour: true }), '\u001b[34m')
 })
 
-t.test('Mermaid is bounded and says so', async (t) => {
+t.test('a long Mermaid diagram is truncated with a note', async (t) => {
   const lines = formatMermaid(run, { linesMax: 40 }).trimEnd().split('\n')
   t.equal(lines[0], 'sequenceDiagram')
   t.match(lines.at(-1), /note over a_\w+,a_\w+: truncated: \d+ of/)

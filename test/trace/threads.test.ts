@@ -1,7 +1,7 @@
-/** Recordings of actors on threads: matched messages, deaths, readers that are slow. */
+/** Recording actors on threads: matching messages, crashes and slow readers. */
 import t from 'tap'
 import type { RunningActor } from '../../src/kernel/actor.js'
-import type { StageEvent } from '../../src/kernel/recording.js'
+import type { HostTraceEvent } from '../../src/kernel/recording.js'
 import { createThreadHost } from '../../src/kernel/thread/host.js'
 import { createTraceStream, type TraceBatch } from '../../src/kernel/thread/trace-stream.js'
 import type { TraceObserver } from '../../src/kernel/tracer.js'
@@ -12,7 +12,7 @@ import { createObserver } from '../support/observer.js'
 
 const describer = new URL('../../src/trace/describe.js', import.meta.url)
 
-t.test('what threads send and receive is matched, in order, over a death', async (t) => {
+t.test('sends and receives on threads are matched and ordered across a crash', async (t) => {
   const epochMs = Date.now()
   const host = createThreadHost({
     entryOf: (entry) => new URL(`../support/actors/${entry}.js`, import.meta.url),
@@ -22,11 +22,11 @@ t.test('what threads send and receive is matched, in order, over a death', async
   })
   const trace = keepTrace()
   let wake = () => {}
-  const sink = (event: StageEvent) => {
+  const sink = (event: HostTraceEvent) => {
     trace.stage(event)
     wake()
   }
-  /** Waits until so many records of a kind are there. */
+  /** Waits until `enough` holds, checking after each event. */
   const until = async (what: string, enough: () => boolean) => {
     while (!enough())
       await new Promise<void>((resolve) => {
@@ -61,7 +61,7 @@ t.test('what threads send and receive is matched, in order, over a death', async
   const run = readRun({ troupeTrace: 1, source: 'cluster', epochMs }, trace.records)
   const { records, partner } = run
   const lonely = records.filter(({ kind, type }, i) => kind === 'received' && (partner[i] ?? -1) < 0 && type !== 'open')
-  t.same(lonely, [], 'every receiving has its sending')
+  t.same(lonely, [], 'every receive has its send')
   for (let i = 0; i < records.length; i++) {
     const j = partner[i] ?? -1
     if (records[i]?.kind === 'sent' && j >= 0 && !(j > i && happenedBefore(run, i, j))) t.fail(`message ${i} to ${j} is not in order`)
@@ -84,12 +84,12 @@ t.test('what threads send and receive is matched, in order, over a death', async
   recording.end()
   const total = trace.records.length
   await a.call('echo', 1)
-  t.equal(trace.records.length, total, 'nothing is told after the end')
+  t.equal(trace.records.length, total, 'nothing is recorded after the end')
   await guest.leave()
   await host.close()
 })
 
-t.test('a thread that is not listened to keeps a bounded number of events and counts the others', async (t) => {
+t.test('without a reader, a thread buffers a bounded number of events and counts the dropped ones', async (t) => {
   const batches: TraceBatch[] = []
   const stream = createTraceStream('a', (batch) => batches.push(batch))
   let observer: TraceObserver | undefined
@@ -109,7 +109,7 @@ t.test('a thread that is not listened to keeps a bounded number of events and co
   t.ok(posted() < 20_000, `${posted()} were sent`)
   stream.taken(posted())
   const told = batches.reduce((sum, { dropped }) => sum + dropped, 0)
-  t.equal(posted() + told, events, 'every event was sent or told to be missing')
+  t.equal(posted() + told, events, 'every event was sent or counted as dropped')
   t.ok(told > 50_000)
   const counts = batches.flatMap((batch) => batch.events.map(({ count }) => count))
   t.same(

@@ -1,4 +1,4 @@
-/** The viewer in a real browser: a simulated run that fails, and one of more events than fit any screen. */
+/** The viewer in a real browser, with a failed simulated run and with a very large trace. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -34,7 +34,7 @@ async function open(t: { teardown(run: () => Promise<void>): void }, file: Trace
 
 const root = "document.getElementById('viewer').shadowRoot"
 
-/** Waits until what was asked for is on the canvas. */
+/** Waits until the canvas has been redrawn. */
 const drawn = (page: Page) => page.evaluate('new Promise((r) => requestAnimationFrame(() => requestAnimationFrame(r)))')
 const text = (page: Page, id: string) => page.evaluate<string>(`${root}.getElementById(${JSON.stringify(id)}).textContent`)
 const press = async (page: Page, key: string) => {
@@ -46,7 +46,7 @@ const type = (page: Page, id: string, words: string, event: string) =>
     `{ const field = ${root}.getElementById('${id}'); field.value = ${JSON.stringify(words)}; field.dispatchEvent(new Event('${event}')) }`,
   )
 
-/** Pixels of a canvas that differ from the one in its lower left corner, and how many colours there are. */
+/** Counts a canvas's colours, and the pixels that differ from the background in its lower left corner. */
 const ink = (page: Page, id: string) =>
   page.evaluate<{ pixels: number; colours: number }>(`{
     const canvas = ${root}.getElementById('${id}')
@@ -55,11 +55,11 @@ const ink = (page: Page, id: string) =>
     ;({ pixels: data.filter((pixel) => pixel !== ground).length, colours: new Set(data).size })
   }`)
 
-t.test('a packed trace is the same trace', async (t) => {
+t.test('packing a trace is lossless', async (t) => {
   t.equal(formatTrace(unpackTrace(JSON.parse(JSON.stringify(packTrace(failing))))), formatTrace(failing))
 })
 
-t.test('the page stands alone', async (t) => {
+t.test('the page is self-contained', async (t) => {
   const html = formatHtml(failing, { script })
   t.notMatch(html, /(src|href)="(?!data:)/)
   t.notMatch(html, /https?:\/\//)
@@ -72,7 +72,7 @@ t.test('Chromium shows a run that failed', { skip: noChromium() }, async (t) => 
   t.match(await text(page, 'status'), new RegExp(` of ${failing.records.length.toLocaleString('en')} events`))
   const { pixels, colours } = await ink(page, 'diagram')
   t.ok(pixels > 20_000 && colours > 20, `the diagram is drawn: ${pixels} pixels, ${colours} colours`)
-  t.ok((await ink(page, 'map')).pixels > 1_000, 'so is the map')
+  t.ok((await ink(page, 'map')).pixels > 1_000, 'the minimap is drawn')
 
   await press(page, 'v')
   t.match(await text(page, 'details'), /violationPod "web-1" is bound twice <\/script>/, 'the first violation is found')
@@ -85,7 +85,7 @@ t.test('Chromium shows a run that failed', { skip: noChromium() }, async (t) => 
   await type(page, 'search', 'POST /apis/coordination', 'input')
   const total = Number(/of (\d+)$/.exec(await text(page, 'found'))?.[1])
   const expected = failing.records.filter(({ detail, type }) => detail?.startsWith('POST /apis/coordination') && type === 'call').length
-  t.equal(total, expected, 'search finds all')
+  t.equal(total, expected, 'search finds every match')
   t.match(await text(page, 'details'), /call request/)
   t.match(await text(page, 'details'), /Vector clock/)
   await type(page, 'search', '', 'input')
@@ -109,7 +109,7 @@ t.test('Chromium shows a run that failed', { skip: noChromium() }, async (t) => 
   await press(page, '0')
   t.ok((await ink(page, 'diagram')).pixels > 5_000)
   if (process.env['SCREENSHOT']) writeFileSync(process.env['SCREENSHOT'], await page.screenshot())
-  t.same(page.complaints, [], 'and nothing was complained of')
+  t.same(page.complaints, [], 'the page logged no errors')
 })
 
 t.test('seed 7 opens on its first fault, with a header that has only the required fields', { skip: noChromium() }, async (t) => {
@@ -166,7 +166,7 @@ t.test('sixty thousand events are scrolled, zoomed and searched', { skip: noChro
   await drawn(page)
   await page.click(300, 500)
   await drawn(page)
-  t.match(await text(page, 'details'), /Vector clock/, 'a click selects what is there')
+  t.match(await text(page, 'details'), /Vector clock/, 'a click selects an event')
   t.same(page.complaints, [])
 })
 

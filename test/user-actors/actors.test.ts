@@ -2,9 +2,9 @@ import { EventEmitter } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { defineSystem, runOnThreads, simulate, supervisor, sweep, worker } from '../../src/entry/actors.js'
 import { parseTrace } from '../../src/trace/file.js'
 import { readRun } from '../../src/trace/run.js'
-import { defineSystem, runOnThreads, simulate, supervisor, sweep, worker } from '../../src/user-actors/drivers/actors.js'
 
 const timeout = 180_000
 t.setTimeout(timeout)

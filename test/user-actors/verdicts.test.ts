@@ -1,6 +1,6 @@
 /** Ways in which a broken system could pass or a healthy one fail, on threads and in the simulator. */
 import t from 'tap'
-import { defineSystem, runOnThreads, simulate, supervisor, sweep, worker } from '../../src/user-actors/drivers/actors.js'
+import { defineSystem, runOnThreads, simulate, supervisor, sweep, worker } from '../../src/entry/actors.js'
 
 const timeout = 300_000
 t.setTimeout(timeout)

@@ -1,10 +1,12 @@
 /** The cloud-controller-manager: the node, route, service and volume controllers over one CloudProvider. */
+
 import { createClient } from '../../client/client.js'
-import { type Election, whileLeading } from '../../client/leadership.js'
+import { whileLeading } from '../../client/leadership.js'
 import { IdleTracker } from '../../controllers/framework/activation/idle.js'
 import { runController } from '../../controllers/framework/controller.js'
 import type { Behaviour } from '../../kernel/behaviour.js'
 import type { Context } from '../../kernel/context.js'
+import type { CloudConfig } from './config.js'
 import { nodeController } from './node-controller.js'
 import type { CloudProtocol } from './protocol.js'
 import type { CloudProvider } from './provider.js'
@@ -12,15 +14,6 @@ import { routeController } from './route-controller.js'
 import { serviceController } from './service-controller.js'
 import { volumeAttacher } from './volume-attacher.js'
 import { volumeProvisioner } from './volume-provisioner.js'
-
-export interface CloudConfig {
-  readonly directory: string
-  /** False on the sim runtime, where nothing listens. */
-  readonly hasTraffic: boolean
-  /** Whether all nodes are on other hosts. */
-  readonly spansHosts: boolean
-  readonly election?: Election
-}
 
 export interface CloudPorts {
   provider(config: CloudConfig, context: Context): CloudProvider

@@ -1,8 +1,8 @@
 import { cloudDiskDriver } from '../../api/volumes/attachment.js'
 import type { Client } from '../../client/client.js'
 import * as api from '../../client/resources.js'
-import { electionOf } from '../../cluster/leader-election.js'
 import type { AddonDefinition } from '../framework/definition.js'
+import type { CloudConfig } from './config.js'
 import { diskFinalizer, hasLocalAddress, setLoadBalancer, setShutdownTaint } from './markers.js'
 import { localProviderPrefix } from './protocol.js'
 
@@ -41,11 +41,11 @@ export const cloudAddon: AddonDefinition = {
       },
     },
   ],
-  config: ({ settings, directory }) => ({
+  config: ({ directory, hasTraffic, spansHosts, electionOf }): CloudConfig => ({
     directory,
-    hasTraffic: settings.runtime !== 'sim',
-    spansHosts: settings.advertiseAddress !== undefined,
-    ...electionOf(settings, 'troupe-cloud'),
+    hasTraffic,
+    spansHosts,
+    ...electionOf('troupe-cloud'),
   }),
   uninstall,
 }

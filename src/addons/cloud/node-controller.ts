@@ -35,7 +35,7 @@ export const nodeController = (instances: Instances, onInstancesChanged: (listen
         await deleteNode(kit, node)
         kit.writes.deleted(name, informer, node)
       }
-      return isReady ? undefined : { againAfterMs: monitorPeriodMs }
+      return isReady ? undefined : { requeueAfterMs: monitorPeriodMs }
     }
   },
 })

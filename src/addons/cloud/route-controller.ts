@@ -48,7 +48,7 @@ export const routeController = ({ instances, routes }: CloudProvider): Controlle
         if (!conditionIs(node.status?.conditions, 'NetworkUnavailable', condition.status))
           kit.writes.wrote(key, informer, await report(kit, node, condition))
       }
-      return isComplete ? undefined : { againAfterMs: retryMs }
+      return isComplete ? undefined : { requeueAfterMs: retryMs }
     }
   },
 })

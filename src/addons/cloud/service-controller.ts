@@ -47,7 +47,7 @@ export const serviceController = (balancers: LoadBalancers): Controller => ({
         return void (await balancers.delete(key))
       }
       const balancer = await ensure(kit, balancers, service)
-      if (!balancer) return { againAfterMs: retryMs }
+      if (!balancer) return { requeueAfterMs: retryMs }
       const addresses = new Set(service.spec.ports?.map(({ port }) => `${balancer.ip}:${balancer.hostPorts.get(port) ?? port}`))
       return publish(service, balancer, 'EnsuredLoadBalancer', `Ensured load balancer at ${[...addresses].join(', ')}`)
     }

@@ -3,7 +3,7 @@ import { formatTime } from '../../api/meta/time.js'
 import type { VolumeAttachment } from '../../api/types/storage-v1.js'
 import { messageOf } from '../../base/errors.js'
 import { persistentVolumes, volumeAttachments } from '../../client/resources.js'
-import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../../controllers/framework/controller.js'
+import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../../controllers/framework/controller.js'
 import { removeFinalizer } from '../../controllers/framework/finalizers.js'
 import { diskFinalizer } from './markers.js'
 import type { Disks } from './provider.js'
@@ -41,7 +41,7 @@ async function protect({ client }: ControllerKit, attachment: VolumeAttachment):
 }
 
 /** Also runs for disks that are reported as attached, since the cluster may have been restored from a checkpoint or backup. */
-async function attach({ client, now }: ControllerKit, disks: Disks, attachment: VolumeAttachment, disk: string): Promise<Settled> {
+async function attach({ client, now }: ControllerKit, disks: Disks, attachment: VolumeAttachment, disk: string): Promise<ReconcileResult> {
   const status: NonNullable<VolumeAttachment['status']> = await disks.attach(disk, attachment.spec.nodeName).then(
     (devicePath) => ({ attached: true, attachmentMetadata: { devicePath } }),
     (error: unknown) => ({ attached: false, attachError: { message: messageOf(error).slice(0, 256), time: formatTime(now()) } }),
@@ -49,5 +49,5 @@ async function attach({ client, now }: ControllerKit, disks: Disks, attachment: 
   const summary = (of: VolumeAttachment['status']) =>
     [of?.attached, of?.attachmentMetadata?.['devicePath'], of?.attachError?.message].join()
   if (summary(status) !== summary(attachment.status)) await client.updateStatus(volumeAttachments, { ...attachment, status })
-  return status.attached ? {} : { againAfterMs: retryMs }
+  return status.attached ? {} : { requeueAfterMs: retryMs }
 }

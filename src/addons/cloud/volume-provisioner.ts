@@ -40,7 +40,7 @@ export const volumeProvisioner = (disks: Disks): Controller => ({
       } catch (error) {
         const message = `failed to provision volume with StorageClass "${classOfClaim(claim)}": ${messageOf(error)}`
         kit.events.event(claim, 'Warning', 'ProvisioningFailed', message)
-        return { againAfterMs: retryMs }
+        return { requeueAfterMs: retryMs }
       }
     }
   },

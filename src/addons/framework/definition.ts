@@ -1,10 +1,10 @@
 /** What the cluster knows of an add-on. A definition is loaded on the main thread, so it must not import the add-on's behaviour. */
 import type { PolicyRule } from '../../api/types/rbac-v1.js'
 import type { AddonApi } from '../../apiserver/aggregation/protocol.js'
+import type { PodRoute } from '../../base/pod-route.js'
 import type { Client } from '../../client/client.js'
+import type { Election } from '../../client/leadership.js'
 import type { ApiObject, ResourceType } from '../../client/resources.js'
-import type { ClusterSettings } from '../../cluster/options.js'
-import type { Surroundings } from '../../cluster/topology.js'
 import type { Trigger } from '../../controllers/framework/activation/trigger.js'
 
 export interface AddonDefinition {
@@ -37,13 +37,19 @@ export interface AddonOption {
   parse(text: string): unknown
 }
 
-export interface AddonEnvironment {
-  readonly settings: ClusterSettings
-  readonly surroundings: Surroundings
+interface AddonEnvironment {
+  /** False on the sim runtime, where pods do not listen. */
+  readonly hasTraffic: boolean
+  /** Whether the nodes are on other hosts. */
+  readonly spansHosts: boolean
+  /** How to reach pods. Undefined where their addresses can be dialled directly. */
+  readonly podRoute: PodRoute | undefined
+  /** The `election` field of the actor's configuration, for a Lease of this name. Empty when leader election is off. */
+  electionOf(lease: string): { readonly election?: Election }
   /** The add-on's own folder in the data directory. It may not exist yet. */
   readonly directory: string
   /** The parsed values of the options that were given. */
   readonly options: Readonly<Record<string, unknown>>
 }
 
-export const actorOf = (addon: string): string => `${addon}-addon`
+export const actorOf = (addon: string): `${string}-addon` => `${addon}-addon`

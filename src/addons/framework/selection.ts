@@ -1,9 +1,13 @@
 /** Validates the `addons` and `addonOptions` options. */
 import { CodedError } from '../../base/errors.js'
-import { getOwn } from '../../base/records.js'
-import type { ClusterOptions } from '../../cluster/options.js'
-import type { AddonDefinition } from './definition.js'
+import { anything, convert, formatPath, object, parse } from '../../base/schema.js'
+import type { AddonDefinition, AddonOption } from './definition.js'
 import { isAddonEnabled, namesOf } from './names.js'
+
+interface AddonChoice {
+  readonly addons?: string | readonly string[] | undefined
+  readonly addonOptions?: Readonly<Record<string, unknown>> | undefined
+}
 
 export interface SelectedAddon {
   readonly definition: AddonDefinition
@@ -15,10 +19,7 @@ function refuse(option: string, problem: string): never {
 }
 
 /** Throws 'InvalidOption'. */
-export function selectAddons(
-  catalog: readonly AddonDefinition[],
-  { addons, addonOptions }: Pick<ClusterOptions, 'addons' | 'addonOptions'>,
-): SelectedAddon[] {
+export function selectAddons(catalog: readonly AddonDefinition[], { addons, addonOptions }: AddonChoice): SelectedAddon[] {
   const known = catalog.map(({ name }) => name)
   for (const name of namesOf(addons))
     if (name !== 'all' && !known.includes(name))
@@ -31,16 +32,17 @@ export function selectAddons(
 }
 
 function parseOptions({ name: addon, options = {} }: AddonDefinition, given: unknown): Record<string, unknown> {
-  if (typeof given !== 'object' || Array.isArray(given)) refuse('addonOptions', `addonOptions.${addon} must be an object`)
-  const parsed: Record<string, unknown> = {}
-  for (const [name, value] of Object.entries(given ?? {})) {
-    const option = getOwn(options, name)
-    if (!option)
-      refuse('addonOptions', `unknown add-on option ${addon}.${name}. Valid options: ${Object.keys(options).join(', ') || 'none'}`)
-    if (value === undefined) continue
-    parsed[name] = typeof value === 'object' ? undefined : option.parse(String(value))
-    // The value is not shown, because it may contain a password.
-    if (parsed[name] === undefined) refuse('addonOptions', `the add-on option ${addon}.${name} must be ${option.expected}`)
-  }
-  return parsed
+  // The message leaves out the value, which may contain a password.
+  const schemaOf = (option: AddonOption) =>
+    convert(
+      anything,
+      (value, fail) => (typeof value === 'object' ? undefined : option.parse(String(value))) ?? fail(`must be ${option.expected}`),
+    )
+  const schema = object(Object.fromEntries(Object.entries(options).map(([name, option]) => [name, schemaOf(option)])))
+  return parse(schema, given, (problem) => {
+    const name = formatPath([addon, ...problem.path])
+    if (problem.type === 'unknown-field')
+      refuse('addonOptions', `unknown add-on option ${name}. Valid options: ${problem.known.join(', ') || 'none'}`)
+    return refuse('addonOptions', `${problem.type === 'rule' ? 'the add-on option ' : 'addonOptions.'}${name} ${problem.message}`)
+  })
 }

@@ -6,6 +6,7 @@ import { type Election, whileLeading } from '../../client/leadership.js'
 import { type ControllerProtocol, IdleTracker } from '../../controllers/framework/activation/idle.js'
 import { type Controller, runController } from '../../controllers/framework/controller.js'
 import type { Behaviour } from '../../kernel/behaviour.js'
+import type { NetworkClient } from '../../node/network/protocol.js'
 import { IngressReconciler, type ListenConfig } from './reconciler.js'
 import type { IngressServer, Router } from './server.js'
 
@@ -16,17 +17,20 @@ export interface IngressConfig extends ListenConfig {
 }
 
 export interface IngressPorts {
-  server(config: IngressConfig, router: Router): IngressServer
+  server(config: IngressConfig, router: Router, network: NetworkClient | undefined): IngressServer
+  /** Connects to the pod network of the oci runtime. */
+  network?(socket: string): NetworkClient
 }
 
 export const ingressActor: Behaviour<ControllerProtocol, IngressConfig, IngressPorts> = {
   role: 'addon',
   init(context, config, ports) {
     const idle = new IdleTracker(context)
+    const network = config.podRoute && 'socket' in config.podRoute ? ports.network?.(config.podRoute.socket) : undefined
     const controller: Controller = {
       name: 'ingress-controller',
       start(kit) {
-        const reconciler = new IngressReconciler(kit, config, (router) => ports.server(config, router))
+        const reconciler = new IngressReconciler(kit, config, (router) => ports.server(config, router, network), network)
         return (key) => reconciler.reconcile(key)
       },
     }

@@ -1,5 +1,6 @@
 /** Which Ingresses are the add-on's, and the status that it gives them. */
 import type { Ingress, IngressClass } from '../../api/types/networking-v1.js'
+import { routerAddresses } from '../../base/cluster-names.js'
 import type { Client } from '../../client/client.js'
 import { ingresses } from '../../client/resources.js'
 
@@ -30,13 +31,23 @@ export function reportedPorts({ status }: Ingress): readonly PortStatus[] {
   return first?.ip === listenAddress ? (first.ports ?? []) : []
 }
 
-/** Without ports, it removes the address. Returns undefined if the Ingress is up to date. */
-export async function reportPorts(client: Client, ingress: Ingress, ports: readonly PortStatus[]): Promise<Ingress | undefined> {
+/**
+ * Without ports, it removes the addresses. In a pod network 127.0.0.1 is each pod's own, so pods get a second address. Returns undefined
+ * if the Ingress is up to date.
+ */
+export async function reportPorts(
+  client: Client,
+  ingress: Ingress,
+  ports: readonly PortStatus[],
+  hasPodNetwork = false,
+): Promise<Ingress | undefined> {
+  const ips = [listenAddress, ...(hasPodNetwork ? [routerAddresses.ingress] : [])]
   const summary = (list: readonly PortStatus[]) => list.map(({ port, error }) => [port, error]).join()
-  if (summary(reportedPorts(ingress)) === summary(ports)) return undefined
-  const address = {
-    ip: listenAddress,
+  const hasAddresses = ports.length === 0 || ingress.status?.loadBalancer?.ingress?.length === ips.length
+  if (hasAddresses && summary(reportedPorts(ingress)) === summary(ports)) return undefined
+  const addresses = ips.map((ip) => ({
+    ip,
     ports: ports.map(({ port, error }) => ({ port, protocol: 'TCP' as const, ...(error ? { error } : {}) })),
-  }
-  return client.updateStatus(ingresses, { ...ingress, status: { loadBalancer: ports.length > 0 ? { ingress: [address] } : {} } })
+  }))
+  return client.updateStatus(ingresses, { ...ingress, status: { loadBalancer: ports.length > 0 ? { ingress: addresses } : {} } })
 }

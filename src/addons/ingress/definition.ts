@@ -1,6 +1,4 @@
 import { ingressClasses, ingresses } from '../../client/resources.js'
-import { electionOf } from '../../cluster/leader-election.js'
-import { podRouteOf } from '../../cluster/pod-network.js'
 import type { AddonDefinition, AddonOption } from '../framework/definition.js'
 import { className, controllerName, defaultAnnotation, isServed, reportPorts } from './class.js'
 
@@ -29,11 +27,11 @@ export const ingressAddon: AddonDefinition = {
     },
   ],
   options: { httpPort: port, httpsPort: port },
-  config: ({ settings, surroundings, options }) => ({
+  config: ({ options, hasTraffic, podRoute, electionOf }) => ({
     ports: { http: options['httpPort'], https: options['httpsPort'] },
-    hasTraffic: settings.runtime !== 'sim',
-    podRoute: podRouteOf(settings, surroundings),
-    ...electionOf(settings, 'troupe-ingress'),
+    hasTraffic,
+    podRoute,
+    ...electionOf('troupe-ingress'),
   }),
   async uninstall(client) {
     const { items: classes } = await client.list(ingressClasses)

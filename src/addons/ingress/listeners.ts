@@ -1,4 +1,5 @@
 /** Chooses the HTTP and HTTPS ports. */
+import type { IngressPort } from '../../node/network/protocol.js'
 import { listenAddress, type PortStatus } from './class.js'
 import type { Notice } from './routing-table.js'
 import type { IngressServer, Scheme } from './server.js'
@@ -11,6 +12,18 @@ export const standardPorts = { http: 80, https: 443 } as const
 /** Port 80 becomes 18080. Pods of the process runtime and port-forwards often need 8080. */
 const fallbackOffset = 18_000
 const fallbackPorts = 100
+
+/** Pods use the host's ports, so that one URL works on both sides, and also the standard ones. `listeners` are HTTP and HTTPS. */
+export function portsForPods(listeners: readonly Listener[]): IngressPort[] {
+  const open = listeners.flatMap(({ port, error }, i) =>
+    error ? [] : [{ port, standard: i === 0 ? standardPorts.http : standardPorts.https }],
+  )
+  const standard = open.filter((one) => !open.some(({ port }) => port === one.standard))
+  return [
+    ...open.map(({ port }) => ({ port, hostPort: port })),
+    ...standard.map(({ port, standard }) => ({ port: standard, hostPort: port })),
+  ]
+}
 
 /** A configured port has no fallback. `previous` is tried first where there is a choice, so that URLs survive a restart. */
 export async function openListener(

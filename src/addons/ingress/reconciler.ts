@@ -5,8 +5,9 @@ import { textOfBase64 } from '../../base/bytes.js'
 import { messageOf } from '../../base/errors.js'
 import type { Informer } from '../../client/informer.js'
 import { ingressClasses, ingresses, keyOf, secrets } from '../../client/resources.js'
-import type { ControllerKit, Settled } from '../../controllers/framework/controller.js'
+import type { ControllerKit, ReconcileResult } from '../../controllers/framework/controller.js'
 import { enqueueKeys } from '../../controllers/framework/enqueue.js'
+import type { NetworkClient } from '../../node/network/protocol.js'
 import { Backends } from './backends.js'
 import {
   className,
@@ -19,7 +20,7 @@ import {
   reportedPorts,
   reportPorts,
 } from './class.js'
-import { type Listener, openListener, standardPorts } from './listeners.js'
+import { type Listener, openListener, portsForPods, standardPorts } from './listeners.js'
 import { routeRequest } from './router.js'
 import { type Notice, RoutingTable } from './routing-table.js'
 import type { IngressServer, KeyPair, Router, Scheme } from './server.js'
@@ -49,6 +50,7 @@ export class IngressReconciler {
   readonly #kit: ControllerKit
   readonly #config: ListenConfig
   readonly #server: IngressServer
+  readonly #network: NetworkClient | undefined
   readonly #ingresses: Informer<Ingress>
   readonly #classes: Informer<IngressClass>
   readonly #secrets: Informer<Secret>
@@ -61,10 +63,12 @@ export class IngressReconciler {
   /** The Ingress versions that the table was built from. */
   #compiled = new WeakSet<Ingress>()
   #table: RoutingTable
+  #isNetworkUp = false
   /** HTTP and HTTPS, while there is an Ingress to serve. */
   #listeners: readonly Listener[] = []
 
-  constructor(kit: ControllerKit, config: ListenConfig, createServer: (router: Router) => IngressServer) {
+  constructor(kit: ControllerKit, config: ListenConfig, createServer: (router: Router) => IngressServer, network?: NetworkClient) {
+    this.#network = network
     this.#kit = kit
     this.#config = config
     this.#ingresses = kit.watch(ingresses, { indexes: { secret: secretKeysOf } })
@@ -77,6 +81,11 @@ export class IngressReconciler {
       certificate: (name) => this.#table.certificate(name),
     })
     kit.context.signal.addEventListener('abort', () => this.#server.close(), { once: true })
+    const watch = network?.watch(() => {
+      this.#isNetworkUp = true
+      kit.queue.add(keys.routes)
+    })
+    kit.context.signal.addEventListener('abort', () => watch?.cancel(), { once: true })
     enqueueKeys(kit, this.#ingresses, () => [keys.routes])
     enqueueKeys(kit, this.#backends.services, () => [keys.routes])
     enqueueKeys(kit, this.#classes, () => Object.values(keys))
@@ -89,23 +98,35 @@ export class IngressReconciler {
     })
   }
 
-  async reconcile(key: string): Promise<Settled | undefined> {
+  async reconcile(key: string): Promise<ReconcileResult | undefined> {
     if (key === keys.routes) return this.#syncRoutes()
     await (key === keys.defaultClass ? this.#syncDefaultClass() : this.#syncIngress(key))
     return undefined
   }
 
-  async #syncRoutes(): Promise<Settled> {
+  async #syncRoutes(): Promise<ReconcileResult> {
     const all = this.#ingresses.cache.list()
     const served = all.filter((ingress) => isServed(ingress, this.#classes.cache.list()))
     this.#table = this.#compile(served)
     if (served.length === 0) this.#server.close()
     this.#listeners = served.length === 0 ? [] : await this.#listen(served)
+    const isPublished = await this.#publishToPods()
     this.#compiled = new WeakSet(all)
     for (const ingress of all) this.#kit.queue.add(keyOf(ingress))
     const failed = this.#listeners.find(({ error }) => error)
     this.#kit.context.problem?.('listen', failed?.notice?.message)
-    return failed ? { againAfterMs: listenRetryMs } : {}
+    return failed || !isPublished ? { requeueAfterMs: listenRetryMs } : {}
+  }
+
+  /** A failure does not hold up the host's traffic or the status. */
+  async #publishToPods(): Promise<boolean> {
+    const request = this.#isNetworkUp ? this.#network?.request('ingressPorts', { ports: portsForPods(this.#listeners) }) : undefined
+    const problem = await request?.then(
+      () => undefined,
+      (error) => `Cannot open the ports for pods; retrying: ${messageOf(error)}`,
+    )
+    this.#kit.context.problem?.('pod-network', problem)
+    return problem === undefined
   }
 
   #compile(served: readonly Ingress[]): RoutingTable {
@@ -151,7 +172,7 @@ export class IngressReconciler {
     this.#announce(ingress, [...this.#classNotices(ingress), ...(this.#table.problems.get(key) ?? []), ...this.#listenerNotices(listeners)])
     if (served) this.#addressed.add(key)
     if (!this.#addressed.has(key)) return
-    const written = await reportPorts(this.#kit.client, ingress, listeners)
+    const written = await reportPorts(this.#kit.client, ingress, listeners, this.#network !== undefined)
     if (written) this.#kit.writes.wrote(key, this.#ingresses, written)
     if (!served) this.#addressed.delete(key)
   }

@@ -1,11 +1,11 @@
 /** The logs add-on: joins the collector, the store, search and export. */
 import { sleep } from '../../base/clock.js'
+import { createLimiter } from '../../base/limiter.js'
 import { createClient } from '../../client/client.js'
 import { createEventRecorder } from '../../client/events.js'
 import { createActorTransport } from '../../client/transport-actor.js'
 import type { Behaviour } from '../../kernel/behaviour.js'
 import type { Disk } from '../../store/disk.js'
-import { createLimiter } from '../framework/limiter.js'
 import { Collector } from './collector.js'
 import type { LogsConfig } from './definition.js'
 import { Exporter } from './exporter.js'

@@ -1,9 +1,9 @@
 /** Copies a container's previous and current run to the store, from where its stream's cursor is. */
 import { formatTime } from '../../api/meta/time.js'
+import type { Limiter } from '../../base/limiter.js'
 import { nodes, pathOf, pods } from '../../client/resources.js'
 import type { Transport } from '../../client/transport.js'
 import type { Context } from '../../kernel/context.js'
-import type { Limiter } from '../framework/limiter.js'
 import { LineReader } from './line-reader.js'
 import type { Line, LogStore } from './log-store.js'
 

@@ -4,10 +4,10 @@
  */
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
+import { createLimiter } from '../../base/limiter.js'
 import { createBackoff } from '../../client/backoff.js'
 import type { EventRecorder } from '../../client/events.js'
 import type { Context } from '../../kernel/context.js'
-import { createLimiter } from '../framework/limiter.js'
 import type { Batch, LogStore, Segment } from './log-store.js'
 import type { LogDocument, LogSink, SinkConfig } from './sink.js'
 

@@ -6,8 +6,8 @@
  * cursors.json has the cursors as they were when the newest segment began.
  */
 import { codeOf } from '../../base/errors.js'
+import { createLimiter } from '../../base/limiter.js'
 import { type Disk, type DiskFile, replaceFile } from '../../store/disk.js'
-import { createLimiter } from '../framework/limiter.js'
 import type { LogOrigin } from './protocol.js'
 
 /** `ordinal` distinguishes lines with the same RFC 3339 timestamp. */

@@ -1,10 +1,10 @@
 /** Scrapes kubelets through the API's node proxy. A node is scraped only when a request needs it. */
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
+import { createLimiter } from '../../base/limiter.js'
 import type { Client } from '../../client/client.js'
 import { nodes, pathOf } from '../../client/resources.js'
 import type { Context } from '../../kernel/context.js'
-import { createLimiter } from '../framework/limiter.js'
 import { parseSamples, type Sample, type Usage, usageBetween } from './samples.js'
 
 interface Scrape {

@@ -1,12 +1,12 @@
 /**
- * Expressions about a request that is to be admitted: match conditions of webhooks, and all of admission policies'
- * (apiserver's pkg/admission/plugin/cel).
+ * Compiles and evaluates admission expressions: webhook match conditions and all expressions of admission policies (apiserver's
+ * pkg/admission/plugin/cel).
  */
 import { quoted } from '../validation/go-text.js'
 import type { NamedTypes } from './declarations.js'
 import { type Environment, functions, type Struct } from './environment.js'
 import { authorizer, authorizerType, type Decide, resourceCheck, resourceCheckType } from './functions/authorizer.js'
-import { joined } from './functions/declare.js'
+import { mergeLibraries } from './functions/declare.js'
 import { patchFunctions } from './functions/named-formats.js'
 import { CompileError, callCostMax, compile, type Program } from './program.js'
 import {
@@ -22,26 +22,26 @@ import {
   type Type,
   timestampType,
 } from './types.js'
-import { Fault, fromJson, Mapping, type Value } from './values.js'
+import { CelError, fromJson, Mapping, type Value } from './values.js'
 
-/** Which variables an expression may use besides the request's own. */
+/** The variables and types that an expression may use in addition to those of the request. */
 export interface Scope {
   readonly hasParams?: boolean
   readonly hasAuthorizer?: boolean
-  /** A policy's own variables that come before, with the types of what they give. */
+  /** The policy's variables that are declared before this expression, with their types. */
   readonly variables?: ReadonlyMap<string, Type>
-  /** Types of an object that an expression may make, for changes to it. */
-  readonly makes?: (name: string) => Struct | undefined
-  /** What objects and parameters are, where that is known; else they may be anything. */
+  /** Resolves the object types that a mutation expression may construct. */
+  readonly constructible?: (name: string) => Struct | undefined
+  /** The types of `object` and `params`, if known. Otherwise both are `dyn`. */
   readonly typed?: { readonly object: NamedTypes; readonly params: NamedTypes | undefined }
 }
 
-/** An expression ready to be asked, or why it is none. */
+/** The result of compiling an expression: a program or an error message. */
 export interface Compiled {
   readonly text: string
   readonly program: Program | undefined
   readonly error: string
-  /** Whether it reads well and still cannot be run. */
+  /** True if the expression type-checks but its program cannot be instantiated. */
   readonly isInternal?: boolean
 }
 
@@ -51,15 +51,15 @@ const struct = (name: string, fields: Readonly<Record<string, Type>>): Type => {
   structs.set(type.name, { type, field: (field) => (Object.hasOwn(fields, field) ? fields[field] : undefined) })
   return type
 }
-const texts = (...names: readonly string[]): Record<string, Type> => Object.fromEntries(names.map((name) => [name, stringType]))
+const stringFields = (...names: readonly string[]): Record<string, Type> => Object.fromEntries(names.map((name) => [name, stringType]))
 const strings = listOf(stringType)
 const labels = mapOf(stringType, stringType)
 
-const kindType = struct('GroupVersionKind', texts('group', 'version', 'kind'))
-const resourceType = struct('GroupVersionResource', texts('group', 'version', 'resource'))
-const userType = struct('UserInfo', { ...texts('username', 'uid'), groups: strings, extra: mapOf(stringType, strings) })
+const kindType = struct('GroupVersionKind', stringFields('group', 'version', 'kind'))
+const resourceType = struct('GroupVersionResource', stringFields('group', 'version', 'resource'))
+const userType = struct('UserInfo', { ...stringFields('username', 'uid'), groups: strings, extra: mapOf(stringType, strings) })
 const requestType = struct('AdmissionRequest', {
-  ...texts('subResource', 'requestSubResource', 'name', 'namespace', 'operation'),
+  ...stringFields('subResource', 'requestSubResource', 'name', 'namespace', 'operation'),
   kind: kindType,
   resource: resourceType,
   requestKind: kindType,
@@ -68,9 +68,12 @@ const requestType = struct('AdmissionRequest', {
   dryRun: boolType,
   options: dynType,
 })
-const conditionType = struct('NamespaceCondition', { ...texts('status', 'type', 'message', 'reason'), lastTransitionTime: timestampType })
+const conditionType = struct('NamespaceCondition', {
+  ...stringFields('status', 'type', 'message', 'reason'),
+  lastTransitionTime: timestampType,
+})
 const metadataType = struct('NamespaceMetadata', {
-  ...texts('name', 'generateName', 'namespace', 'UID', 'resourceVersion'),
+  ...stringFields('name', 'generateName', 'namespace', 'UID', 'resourceVersion'),
   labels,
   annotations: labels,
   creationTimestamp: timestampType,
@@ -85,10 +88,10 @@ const namespaceType = struct('Namespace', {
   status: struct('NamespaceStatus', { conditions: listOf(conditionType), phase: stringType }),
 })
 const variablesType = structType('kubernetes.variables')
-const withPatches = joined(Object.fromEntries(functions), patchFunctions)
+const withPatches = mergeLibraries(Object.fromEntries(functions), patchFunctions)
 
-function environmentOf({ hasParams, hasAuthorizer, variables, makes, typed }: Scope): Environment {
-  const own: Struct | undefined = variables && { type: variablesType, field: (name) => variables.get(name) }
+function environmentOf({ hasParams, hasAuthorizer, variables, constructible, typed }: Scope): Environment {
+  const composited: Struct | undefined = variables && { type: variablesType, field: (name) => variables.get(name) }
   return {
     variables: new Map([
       ['object', typed?.object.type ?? dynType],
@@ -97,17 +100,17 @@ function environmentOf({ hasParams, hasAuthorizer, variables, makes, typed }: Sc
       ['namespaceObject', namespaceType],
       ...(hasParams ? [['params', typed?.params?.type ?? dynType] as const] : []),
       ...(hasAuthorizer ? [['authorizer', authorizerType] as const, ['authorizer.requestResource', resourceCheckType] as const] : []),
-      ...(own ? [['variables', variablesType] as const] : []),
+      ...(composited ? [['variables', variablesType] as const] : []),
     ]),
-    functions: makes ? withPatches : functions,
+    functions: constructible ? withPatches : functions,
     struct: (name) => {
-      if (own && name === variablesType.name) return own
-      return structs.get(name) ?? makes?.(name) ?? typed?.object.structs.get(name) ?? typed?.params?.structs.get(name)
+      if (composited && name === variablesType.name) return composited
+      return structs.get(name) ?? constructible?.(name) ?? typed?.object.structs.get(name) ?? typed?.params?.structs.get(name)
     },
   }
 }
 
-/** Compiles an expression that must give one of the types; none for any. */
+/** Compiles an expression whose result must have one of `types`. An empty list allows any type. */
 export function compileFor(text: string, scope: Scope, types: readonly Type[]): Compiled {
   const failed = (error: string, isInternal = false): Compiled => ({ text, program: undefined, error, isInternal })
   const program = compile(text, environmentOf(scope))
@@ -121,60 +124,60 @@ export function compileFor(text: string, scope: Scope, types: readonly Type[]): 
   return failed(`must evaluate to ${wanted} but got ${printType(program.type)}`)
 }
 
-const known = new Map<string, Compiled>()
-const knownMax = 5000
+const conditionCache = new Map<string, Compiled>()
+const conditionCacheMax = 5000
 
-/** As compileFor(), for expressions that have nothing but their text: each is compiled once. */
+/** Compiles a match condition. The result is cached, because it depends only on the arguments. */
 export function condition(text: string, hasParams = false): Compiled {
   const key = `${hasParams} ${text}`
-  const before = known.get(key)
-  if (before) return before
+  const cached = conditionCache.get(key)
+  if (cached) return cached
   const compiled = compileFor(text, { hasParams, hasAuthorizer: true }, [boolType])
-  if (known.size >= knownMax) known.clear()
-  known.set(key, compiled)
+  if (conditionCache.size >= conditionCacheMax) conditionCache.clear()
+  conditionCache.set(key, compiled)
   return compiled
 }
 
-/** What a request shows to expressions: parsed JSON, undefined for what there is none of. */
-export interface Subject {
+/** The values of an admission request's variables, as parsed JSON. Absent values are undefined. */
+export interface AdmissionInput {
   readonly object: unknown
   readonly oldObject: unknown
-  /** An AdmissionRequest without its objects; empty fields are not there. */
+  /** The AdmissionRequest without its objects. Empty fields are omitted. */
   readonly request: unknown
   readonly namespace: unknown
   readonly params?: unknown
   readonly decide?: Decide
-  /** The resource that the request is for, as an access check of the authorizer. */
+  /** The requested resource, exposed as `authorizer.requestResource`. */
   readonly resource: Parameters<typeof resourceCheck>[1]
 }
 
-/** No more may be spent on a request's expressions. */
+/** Thrown when a request's expressions have used up their cost budget. */
 export class OutOfBudget extends Error {
   constructor() {
     super('validation failed due to running out of cost budget, no further validation rules will be run')
   }
 }
 
-/** The expressions of one policy or webhook asked about one request, with what they may spend together. */
-export class Asking {
-  readonly #subject: Subject
+/** Evaluates the expressions of one policy or webhook against one request, under a shared cost budget. */
+export class Evaluator {
+  readonly #input: AdmissionInput
   readonly #values = new Map<string, Value>()
-  readonly #own: ReadonlyMap<string, Compiled>
+  readonly #definitions: ReadonlyMap<string, Compiled>
   #budget: number
 
-  /** `own`: a policy's variables, which are worked out when they are first looked at. */
-  constructor(subject: Subject, budget: number, own: ReadonlyMap<string, Compiled> = new Map()) {
-    this.#subject = subject
+  /** `definitions` holds the policy's variables. Each is evaluated on first use. */
+  constructor(input: AdmissionInput, budget: number, definitions: ReadonlyMap<string, Compiled> = new Map()) {
+    this.#input = input
     this.#budget = budget
-    this.#own = own
+    this.#definitions = definitions
   }
 
-  /** What the expression gives; a Fault with upstream's words where it gives nothing. Throws OutOfBudget. */
-  ask({ program, error, text }: Compiled): Value {
-    if (!program) return new Fault(`compilation error: ${error}`)
+  /** Evaluates an expression. A failure is returned as a CelError with upstream's message. Throws OutOfBudget. */
+  evaluate({ program, error, text }: Compiled): Value {
+    if (!program) return new CelError(`compilation error: ${error}`)
     const { value, cost } = program.run((name) => this.#variable(name), callCostMax)
     this.#spend(cost)
-    return value instanceof Fault ? new Fault(`expression '${text}' resulted in error: ${value.message}`) : value
+    return value instanceof CelError ? new CelError(`expression '${text}' resulted in error: ${value.message}`) : value
   }
 
   #spend(cost: number): void {
@@ -183,15 +186,15 @@ export class Asking {
   }
 
   #variable(name: string): Value | undefined {
-    const before = this.#values.get(name)
-    if (before !== undefined) return before
-    const value = this.#look(name)
+    const cached = this.#values.get(name)
+    if (cached !== undefined) return cached
+    const value = this.#resolve(name)
     if (value !== undefined) this.#values.set(name, value)
     return value
   }
 
-  #look(name: string): Value | undefined {
-    const { object, oldObject, request, namespace, params, decide, resource } = this.#subject
+  #resolve(name: string): Value | undefined {
+    const { object, oldObject, request, namespace, params, decide, resource } = this.#input
     switch (name) {
       case 'object':
         return fromJson(object)
@@ -208,41 +211,41 @@ export class Asking {
       case 'authorizer.requestResource':
         return decide && resourceCheck(decide, resource)
       case 'variables':
-        return new OwnVariables(this.#own, (own, compiled) => this.#work(own, compiled))
+        return new CompositedVariables(this.#definitions, (variable, compiled) => this.#evaluateVariable(variable, compiled))
       default:
         return undefined
     }
   }
 
-  #work(own: string, { program, error }: Compiled): Value {
-    const failed = (why: string): Fault => new Fault(`composited variable ${quoted(own)} fails to ${why}`)
+  #evaluateVariable(variable: string, { program, error }: Compiled): Value {
+    const failed = (why: string): CelError => new CelError(`composited variable ${quoted(variable)} fails to ${why}`)
     if (!program) return failed(`compile: ${error}`)
     const { value, cost } = program.run((name) => this.#variable(name), callCostMax)
     this.#spend(cost)
-    return value instanceof Fault ? failed(`evaluate: ${value.message}`) : value
+    return value instanceof CelError ? failed(`evaluate: ${value.message}`) : value
   }
 }
 
-/** `variables.x`. */
-class OwnVariables extends Mapping {
-  readonly #own: ReadonlyMap<string, Compiled>
-  readonly #work: (name: string, compiled: Compiled) => Value
+/** The value of `variables`: a map whose entries are evaluated lazily and cached. */
+class CompositedVariables extends Mapping {
+  readonly #definitions: ReadonlyMap<string, Compiled>
+  readonly #evaluateVariable: (name: string, compiled: Compiled) => Value
   readonly #values = new Map<string, Value>()
-  constructor(own: ReadonlyMap<string, Compiled>, work: (name: string, compiled: Compiled) => Value) {
+  constructor(definitions: ReadonlyMap<string, Compiled>, evaluateVariable: (name: string, compiled: Compiled) => Value) {
     super()
-    this.#own = own
-    this.#work = work
+    this.#definitions = definitions
+    this.#evaluateVariable = evaluateVariable
   }
   get size(): number {
-    return this.#own.size
+    return this.#definitions.size
   }
   keys(): Iterable<Value> {
-    return this.#own.keys()
+    return this.#definitions.keys()
   }
   find(key: Value): Value | undefined {
-    const compiled = typeof key === 'string' ? this.#own.get(key) : undefined
+    const compiled = typeof key === 'string' ? this.#definitions.get(key) : undefined
     if (!compiled || typeof key !== 'string') return undefined
-    const value = this.#values.get(key) ?? this.#work(key, compiled)
+    const value = this.#values.get(key) ?? this.#evaluateVariable(key, compiled)
     this.#values.set(key, value)
     return value
   }

@@ -1,28 +1,28 @@
-/** Expressions as trees. Macros are gone: what they stand for is in their place, most of it folds. */
+/** The syntax tree of CEL expressions. Macros are already expanded, most of them into folds (comprehensions). */
 import type { Value } from './values.js'
 
 interface Node {
-  /** Types, overloads and places in the source are kept by it. A macro may use one node, and its id, twice. */
+  /** The key for the node's type, overloads and source offset. A macro may use one node, and so one id, twice. */
   readonly id: number
 }
-export interface Literal extends Node {
+interface Literal extends Node {
   readonly kind: 'literal'
   readonly value: Value
 }
-export interface Identifier extends Node {
+interface Identifier extends Node {
   readonly kind: 'identifier'
   readonly name: string
 }
-export interface Select extends Node {
+interface Select extends Node {
   readonly kind: 'select'
   readonly operand: Expression
   readonly field: string
-  /** has(): only whether the field is there. */
+  /** True for has(), which only tests whether the field is present. */
   readonly isTest: boolean
 }
 export interface Call extends Node {
   readonly kind: 'call'
-  /** `_+_` and the like for operators. */
+  /** The function name. Operators have names such as `_+_`. */
   readonly name: string
   readonly target: Expression | undefined
   readonly args: readonly Expression[]
@@ -30,7 +30,7 @@ export interface Call extends Node {
 export interface ListLiteral extends Node {
   readonly kind: 'list'
   readonly elements: readonly Expression[]
-  /** Places of elements that are left out when they have no value, `?x`. */
+  /** Indexes of the optional elements (`?x`), which are omitted when they have no value. */
   readonly optional: ReadonlySet<number>
 }
 export interface MapEntry extends Node {
@@ -52,12 +52,12 @@ export interface StructLiteral extends Node {
   readonly type: string
   readonly fields: readonly StructField[]
 }
-/** A loop over a list's elements or a map's keys: while the condition holds the accumulator becomes the step's value. */
+/** A comprehension over a list's elements or a map's keys. While `condition` holds, each iteration assigns `step` to the accumulator. */
 export interface Fold extends Node {
   readonly kind: 'fold'
   readonly range: Expression
   readonly variable: string
-  /** Where there are two the first is the index or key and this one the value. */
+  /** In a two-variable comprehension, `variable` is the index or key and this is the value. */
   readonly variable2: string | undefined
   readonly accumulator: string
   readonly init: Expression
@@ -67,7 +67,7 @@ export interface Fold extends Node {
 }
 export type Expression = Literal | Identifier | Select | Call | ListLiteral | MapLiteral | StructLiteral | Fold
 
-/** Operators' names as functions. */
+/** The function names of operators. */
 export const operators = {
   conditional: '_?_:_',
   and: '_&&_',
@@ -84,7 +84,7 @@ export const operators = {
   in: '@in',
 } as const
 
-/** The name that a chain of selections spells, `a.b.c`; undefined for anything else. */
+/** Returns the dotted name of a select chain such as `a.b.c`, or undefined for any other expression. */
 export function qualifiedName(expression: Expression): string | undefined {
   if (expression.kind === 'identifier') return expression.name
   if (expression.kind !== 'select' || expression.isTest) return undefined
@@ -92,14 +92,14 @@ export function qualifiedName(expression: Expression): string | undefined {
   return prefix === undefined ? undefined : `${prefix}.${expression.field}`
 }
 
-/** The expression and all in it, outermost first. */
-export function* allIn(expression: Expression): Generator<Expression> {
+/** Yields the expression and all its descendants in pre-order. */
+export function* descendants(expression: Expression): Generator<Expression> {
   yield expression
-  for (const part of partsOf(expression)) yield* allIn(part)
+  for (const child of childrenOf(expression)) yield* descendants(child)
 }
 
-/** What an expression is made of, in the order of evaluation. */
-export function partsOf(expression: Expression): readonly Expression[] {
+/** Returns the direct subexpressions in evaluation order. */
+function childrenOf(expression: Expression): readonly Expression[] {
   switch (expression.kind) {
     case 'select':
       return [expression.operand]

@@ -1,13 +1,13 @@
 /**
- * Expressions of an AuthenticationConfiguration: over a token's claims, as `claims`, and over the user that they make, as
- * `user` (apiserver/pkg/authentication/cel). Nothing bounds their cost, as upstream.
+ * The expressions of an AuthenticationConfiguration (apiserver/pkg/authentication/cel). They see either the token's `claims` or the mapped
+ * `user`. As upstream, they have no cost limit.
  */
-import { allIn, type Expression, operators } from './ast.js'
+import { descendants, type Expression, operators } from './ast.js'
 import { functions, type Struct } from './environment.js'
-import { unescapeName } from './names.js'
+import { unescapeName } from './escaping.js'
 import { CompileError, compile, type Program } from './program.js'
 import { dynType, formatType, listOf, mapOf, stringType, structType, type Type } from './types.js'
-import { Fault, List, Mapping, type Value } from './values.js'
+import { CelError, List, Mapping, type Value } from './values.js'
 
 const userType = structType('kubernetes.UserInfo')
 const userFields: Readonly<Record<string, Type>> = {
@@ -19,14 +19,14 @@ const userFields: Readonly<Record<string, Type>> = {
 const userStruct: Struct = { type: userType, field: (name) => (Object.hasOwn(userFields, name) ? userFields[name] : undefined) }
 const variableTypes = { claims: mapOf(stringType, dynType), user: userType } as const
 
-/** An expression over one of the two, ready to run. */
+/** A compiled expression. `over` names its one variable. */
 export interface AuthenticationExpression {
   readonly text: string
   readonly program: Program
   readonly over: keyof typeof variableTypes
 }
 
-/** `isCondition`: it must give a truth value. A string is why it is none. */
+/** Compiles an expression, or returns an error message. With `isCondition`, the result type must be bool. */
 export function authenticationExpression(
   text: string,
   over: AuthenticationExpression['over'],
@@ -38,23 +38,23 @@ export function authenticationExpression(
   return isCondition && formatType(program.type) !== 'bool' ? 'must evaluate to bool' : { text, program, over }
 }
 
-/** What it gives for these claims or this user, as parsed JSON; a Fault in upstream's words where it gives nothing. */
-export function evaluate({ text, program, over }: AuthenticationExpression, about: Readonly<Record<string, unknown>>): Value {
-  const { value } = program.run((name) => (name === over ? new Named(about) : undefined), Number.POSITIVE_INFINITY)
-  return value instanceof Fault ? new Fault(`expression '${text}' resulted in error: ${value.message}`) : value
+/** Evaluates the expression on claims or a user, given as parsed JSON. A failure is a CelError with upstream's message. */
+export function evaluate({ text, program, over }: AuthenticationExpression, input: Readonly<Record<string, unknown>>): Value {
+  const { value } = program.run((name) => (name === over ? new UntypedObject(input) : undefined), Number.POSITIVE_INFINITY)
+  return value instanceof CelError ? new CelError(`expression '${text}' resulted in error: ${value.message}`) : value
 }
 
-/** Texts of a text or a list of them; what is empty is left out. Undefined for anything else. */
-export function textsOf(value: Value): readonly string[] | undefined {
+/** Converts a string, a list of strings or null to an array without empty strings. Returns undefined for any other value. */
+export function stringsOf(value: Value): readonly string[] | undefined {
   if (value === null) return []
   const all = value instanceof List ? [...value] : [value]
   return all.every((one) => typeof one === 'string') ? all.filter((one) => one !== '') : undefined
 }
 
-/** Whether the expression looks at this claim: `claims.NAME`, `has(claims.NAME)` or `claims.?NAME`. */
+/** Reports whether the expression refers to the claim, as `claims.NAME`, `has(claims.NAME)` or `claims.?NAME`. */
 export function usesClaim({ program }: AuthenticationExpression, name: string): boolean {
   const isClaims = (one: Expression | undefined): boolean => one?.kind === 'identifier' && one.name === 'claims'
-  for (const part of allIn(program.checked.expression)) {
+  for (const part of descendants(program.checked.expression)) {
     if (part.kind === 'select' && part.field === name && isClaims(part.operand)) return true
     if (part.kind !== 'call' || part.name !== operators.optionalSelect) continue
     const [operand, field] = part.args
@@ -63,14 +63,14 @@ export function usesClaim({ program }: AuthenticationExpression, name: string): 
   return false
 }
 
-/** JSON of which nothing is known: every number is a double, as Go reads them. */
-function knownAs(data: unknown): Value {
+/** Converts JSON without a schema. Every number becomes a double, as in Go's encoding/json. */
+function fromUntypedJson(data: unknown): Value {
   if (typeof data === 'string' || typeof data === 'boolean' || typeof data === 'number') return data
   if (typeof data !== 'object' || data === null) return null
-  return Array.isArray(data) ? new Listed(data) : new Named(data as Readonly<Record<string, unknown>>)
+  return Array.isArray(data) ? new UntypedList(data) : new UntypedObject(data as Readonly<Record<string, unknown>>)
 }
 
-class Listed extends List {
+class UntypedList extends List {
   readonly #data: readonly unknown[]
   constructor(data: readonly unknown[]) {
     super()
@@ -80,12 +80,12 @@ class Listed extends List {
     return this.#data.length
   }
   at(index: number): Value {
-    return knownAs(this.#data[index])
+    return fromUntypedJson(this.#data[index])
   }
 }
 
-/** An object whose names may be written as expressions must: `claims.example__dot__org`. */
-class Named extends Mapping {
+/** A JSON object whose keys may be given in escaped form, such as `claims.example__dot__org`. */
+class UntypedObject extends Mapping {
   readonly #data: Readonly<Record<string, unknown>>
   constructor(data: Readonly<Record<string, unknown>>) {
     super()
@@ -97,7 +97,7 @@ class Named extends Mapping {
   find(key: Value): Value | undefined {
     if (typeof key !== 'string') return undefined
     const name = unescapeName(key) ?? key
-    return Object.hasOwn(this.#data, name) ? knownAs(this.#data[name]) : undefined
+    return Object.hasOwn(this.#data, name) ? fromUntypedJson(this.#data[name]) : undefined
   }
   keys(): Iterable<Value> {
     return Object.keys(this.#data)

@@ -1,63 +1,63 @@
-/** Makes the nodes of a tree, each with an id and a place in the text, and puts what macros stand for in their place. */
+/** Builds syntax tree nodes for the parser. Assigns each node an id and a source offset, and expands macros. */
 import type { Expression, MapEntry, StructField } from './ast.js'
-import { accumulatorName, type Builder, functionMacros, type Macro, MacroFault, type Macros, methodMacros } from './macros.js'
+import { accumulatorName, type Builder, functionMacros, type Macro, MacroError, type Macros, methodMacros } from './macros.js'
 import type { Issue } from './source.js'
 import type { Value } from './values.js'
 
-interface Place {
+interface Position {
   readonly offset: number
 }
 
 export class TreeBuilder {
   readonly offsets = new Map<number, number>()
-  /** How deep operators and selections are in each other, by id; logical operators do not count. */
+  /** The nesting depth of operators and selections, by node id. Logical operators do not count. */
   readonly #depths = new Map<number, number>()
   readonly #issues: Issue[]
   readonly #methodMacros: Macros
   depthMax = 0
 
-  /** `more`: macros that are called on something, besides those that are always there. */
-  constructor(issues: Issue[], more: Macros) {
+  /** `extraMacros` are receiver-style macros in addition to the standard ones. */
+  constructor(issues: Issue[], extraMacros: Macros) {
     this.#issues = issues
-    this.#methodMacros = { ...methodMacros, ...more }
+    this.#methodMacros = { ...methodMacros, ...extraMacros }
   }
 
-  id({ offset }: Place): number {
+  id({ offset }: Position): number {
     const id = this.offsets.size + 1
     this.offsets.set(id, offset)
     return id
   }
 
-  #deeper<T extends Expression>(node: T, ...inside: readonly (Expression | undefined)[]): T {
+  #trackDepth<T extends Expression>(node: T, ...inside: readonly (Expression | undefined)[]): T {
     const depth = 1 + Math.max(0, ...inside.map((one) => (one ? (this.#depths.get(one.id) ?? 0) : 0)))
     this.#depths.set(node.id, depth)
     this.depthMax = Math.max(this.depthMax, depth)
     return node
   }
 
-  literal(at: Place, value: Value): Expression {
+  literal(at: Position, value: Value): Expression {
     return { kind: 'literal', id: this.id(at), value }
   }
-  identifier(at: Place, name: string): Expression {
+  identifier(at: Position, name: string): Expression {
     return { kind: 'identifier', id: this.id(at), name }
   }
-  select(operand: Expression, at: Place, field: string): Expression {
-    return this.#deeper({ kind: 'select', id: this.id(at), operand, field, isTest: false }, operand)
+  select(operand: Expression, at: Position, field: string): Expression {
+    return this.#trackDepth({ kind: 'select', id: this.id(at), operand, field, isTest: false }, operand)
   }
-  operation(name: string, at: Place, ...args: readonly Expression[]): Expression {
-    return this.#deeper({ kind: 'call', id: this.id(at), name, target: undefined, args }, ...args)
+  operation(name: string, at: Position, ...args: readonly Expression[]): Expression {
+    return this.#trackDepth({ kind: 'call', id: this.id(at), name, target: undefined, args }, ...args)
   }
-  list(at: Place, elements: readonly Expression[], optional: ReadonlySet<number>): Expression {
+  list(at: Position, elements: readonly Expression[], optional: ReadonlySet<number>): Expression {
     return { kind: 'list', id: this.id(at), elements, optional }
   }
-  map(at: Place, entries: readonly MapEntry[]): Expression {
+  map(at: Position, entries: readonly MapEntry[]): Expression {
     return { kind: 'map', id: this.id(at), entries }
   }
-  struct(at: Place, type: string, fields: readonly StructField[]): Expression {
+  struct(at: Position, type: string, fields: readonly StructField[]): Expression {
     return { kind: 'struct', id: this.id(at), type, fields }
   }
 
-  function(name: string, at: Place, args: readonly Expression[]): Expression {
+  function(name: string, at: Position, args: readonly Expression[]): Expression {
     return (
       this.#expand(functionMacros[`${name}:${args.length}`], at, args, undefined) ?? {
         kind: 'call',
@@ -69,7 +69,7 @@ export class TreeBuilder {
     )
   }
 
-  method(name: string, at: Place, target: Expression, args: readonly Expression[]): Expression {
+  method(name: string, at: Position, target: Expression, args: readonly Expression[]): Expression {
     const call: Expression = this.#expand(this.#methodMacros[`${name}:${args.length}`], at, args, target) ?? {
       kind: 'call',
       id: this.id(at),
@@ -77,21 +77,21 @@ export class TreeBuilder {
       target,
       args,
     }
-    return this.#deeper(call, target, ...args)
+    return this.#trackDepth(call, target, ...args)
   }
 
-  #expand(macro: Macro | undefined, at: Place, args: readonly Expression[], target: Expression | undefined): Expression | undefined {
+  #expand(macro: Macro | undefined, at: Position, args: readonly Expression[], target: Expression | undefined): Expression | undefined {
     if (!macro) return undefined
-    const made = macro(this.#maker(at), args, target)
-    if (!(made instanceof MacroFault)) return made
-    this.#issues.push({ offset: this.offsets.get(made.at.id) ?? at.offset, message: made.message })
+    const expanded = macro(this.#macroBuilder(at), args, target)
+    if (!(expanded instanceof MacroError)) return expanded
+    this.#issues.push({ offset: this.offsets.get(expanded.at.id) ?? at.offset, message: expanded.message })
     return this.literal(at, false)
   }
 
-  /** `a && b && c && d` as `(a && b) && (c && d)`: long conditions make no deep trees. */
-  balanced(name: string, signs: readonly Place[], terms: readonly Expression[]): Expression {
+  /** Builds `a && b && c && d` as `(a && b) && (c && d)`, so that long conditions give shallow trees. */
+  balanced(name: string, operatorPositions: readonly Position[], terms: readonly Expression[]): Expression {
     if (terms.length === 1) return terms[0] as Expression
-    const ids = signs.map((sign) => this.id(sign))
+    const ids = operatorPositions.map((position) => this.id(position))
     const between = (low: number, high: number): Expression => {
       const middle = Math.floor((low + high + 1) / 2)
       const left = middle === low ? (terms[middle] as Expression) : between(low, middle - 1)
@@ -101,7 +101,7 @@ export class TreeBuilder {
     return between(0, ids.length - 1)
   }
 
-  #maker(at: Place): Builder {
+  #macroBuilder(at: Position): Builder {
     const call = (name: string, target: Expression | undefined, args: readonly Expression[]): Expression => ({
       kind: 'call',
       id: this.id(at),

@@ -1,4 +1,4 @@
-/** Finds the types of an expression and the functions it calls (cel-go's checker/checker.go, whose words the errors have). */
+/** The type checker. Infers the type of each node and resolves overloads. Error messages match cel-go's checker/checker.go. */
 import {
   type Call,
   type Expression,
@@ -36,12 +36,12 @@ import {
 import { assignable, moreGeneral, type Substitutions, substitute } from './unify.js'
 import { TypeValue, typeNameOf } from './values.js'
 
-/** An expression with what is known of it. Names of functions and types in it are resolved. */
+/** A type-checked expression, with function and type names resolved. */
 export interface Checked {
   readonly expression: Expression
   readonly issues: readonly Issue[]
   readonly types: ReadonlyMap<number, Type>
-  /** Which of a function's overloads a call may mean, by the call's id; more than one where types are dynamic. */
+  /** The candidate overloads of each call, by node id. A call with dynamic arguments can have several. */
   readonly overloads: ReadonlyMap<number, readonly Overload[]>
 }
 
@@ -71,14 +71,14 @@ class Checker {
     this.#offsets = offsets
   }
 
-  #say({ id }: { readonly id: number }, message: string): void {
+  #report({ id }: { readonly id: number }, message: string): void {
     this.issues.push({ offset: this.#offsets.get(id) ?? -1, message })
   }
   #mismatch(at: { readonly id: number }, expected: Type, found: Type): void {
-    this.#say(at, `expected type '${formatType(expected)}' but found '${formatType(found)}'`)
+    this.#report(at, `expected type '${formatType(expected)}' but found '${formatType(found)}'`)
   }
   #undeclared(at: { readonly id: number }, name: string): void {
-    this.#say(at, `undeclared reference to '${name}' (in container '')`)
+    this.#report(at, `undeclared reference to '${name}' (in container '')`)
   }
   #typeOf({ id }: Expression): Type {
     return this.types.get(id) ?? errorType
@@ -87,12 +87,12 @@ class Checker {
     this.types.set(expression.id, type)
     return expression
   }
-  #fits(a: Type, b: Type): boolean {
+  #unify(a: Type, b: Type): boolean {
     const known = assignable(this.known, [a], [b])
     if (known) this.known = known
     return known !== undefined
   }
-  #unknownType(): Type {
+  #newTypeVariable(): Type {
     return parameter(`_var${this.#parameters++}`)
   }
 
@@ -101,7 +101,7 @@ class Checker {
       case 'literal':
         return this.#typed(expression, literalTypes.get(typeNameOf(expression.value)) ?? errorType)
       case 'identifier': {
-        const named = this.#named(expression.id, expression.name)
+        const named = this.#resolveName(expression.id, expression.name)
         if (named) return named
         this.#undeclared(expression, expression.name)
         return this.#typed(expression, errorType)
@@ -121,8 +121,8 @@ class Checker {
     }
   }
 
-  /** What a name stands for: a variable or a type. */
-  #named(id: number, name: string): Expression | undefined {
+  /** Resolves a name to a variable or a type. */
+  #resolveName(id: number, name: string): Expression | undefined {
     const variable = this.#scopes.findLast((scope) => scope.has(name))?.get(name) ?? this.#environment.variables.get(name)
     if (variable) return this.#typed({ kind: 'identifier', id, name }, variable)
     const type = namedTypes.get(name) ?? this.#environment.struct(name)?.type
@@ -131,7 +131,7 @@ class Checker {
 
   #select(expression: Expression & { readonly kind: 'select' }): Expression {
     const name = qualifiedName(expression)
-    const named = name === undefined ? undefined : this.#named(expression.id, name)
+    const named = name === undefined ? undefined : this.#resolveName(expression.id, name)
     if (named) return named
     const operand = this.check(expression.operand)
     const type = this.#fieldType(expression, operand, expression.field, false)
@@ -158,14 +158,14 @@ class Checker {
     if (target.kind === 'map') return target.parameters[1] ?? dynType
     if (target.kind === 'struct') {
       const struct = this.#environment.struct(target.name)
-      if (!struct) this.#say(at, `unexpected failed resolution of '${target.name}'`)
+      if (!struct) this.#report(at, `unexpected failed resolution of '${target.name}'`)
       const type = struct?.field(field)
-      if (struct && !type) this.#say(at, `undefined field '${field}'`)
+      if (struct && !type) this.#report(at, `undefined field '${field}'`)
       return type ?? errorType
     }
-    if (target.kind === 'parameter') this.#fits(dynType, target)
+    if (target.kind === 'parameter') this.#unify(dynType, target)
     else if (target.kind !== 'dyn' && target.kind !== 'error')
-      this.#say(at, `type '${formatType(target)}' does not support field selection`)
+      this.#report(at, `type '${formatType(target)}' does not support field selection`)
     return dynType
   }
 
@@ -173,46 +173,46 @@ class Checker {
     const { id, name, target } = expression
     const args = expression.args.map((arg) => this.check(arg))
     const prefix = target && qualifiedName(target)
-    const spelled = prefix === undefined ? name : `${prefix}.${name}`
-    const isPlain = !target || (prefix !== undefined && this.#environment.functions.has(spelled))
-    const receiver = isPlain ? undefined : this.check(target)
-    const called: Call = { kind: 'call', id, name: isPlain ? spelled : name, target: receiver, args }
+    const qualified = prefix === undefined ? name : `${prefix}.${name}`
+    const isGlobal = !target || (prefix !== undefined && this.#environment.functions.has(qualified))
+    const receiver = isGlobal ? undefined : this.check(target)
+    const called: Call = { kind: 'call', id, name: isGlobal ? qualified : name, target: receiver, args }
     const overloads = this.#environment.functions.get(called.name)
     if (overloads) return this.#typed(called, this.#resolve(called, overloads) ?? errorType)
     this.#undeclared(expression, called.name)
     return this.#typed(called, errorType)
   }
 
-  /** The type of what the call gives; which overloads it may mean is kept. */
+  /** Records the overloads that match the call and returns its result type. */
   #resolve(call: Call, overloads: readonly Overload[]): Type | undefined {
     const { target, args, name } = call
     const all = target ? [target, ...args] : args
     const types = all.map((arg) => this.#typeOf(arg))
     if (name === operators.and || name === operators.or) return this.#logical(call, types, overloads)
-    const meant: Overload[] = []
+    const matching: Overload[] = []
     let result: Type | undefined
     for (const overload of overloads) {
       if (overload.isMember !== (target !== undefined)) continue
-      const [returned, ...wanted] = this.#fresh([overload.result, ...overload.args])
+      const [returned, ...wanted] = this.#instantiate([overload.result, ...overload.args])
       const known = assignable(this.known, types, wanted)
       if (!known) continue
       this.known = known
-      meant.push(overload)
+      matching.push(overload)
       const type = substitute(known, returned as Type)
       if (!result) result = type
       else if (result.kind !== 'dyn' && !isSameType(type, result)) result = dynType
     }
-    this.overloads.set(call.id, meant)
+    this.overloads.set(call.id, matching)
     if (result) return result
     const texts = types.map((type) => formatType(substitute(this.known, type, true)))
     const signature = target ? `${texts[0]}.(${texts.slice(1).join(', ')})` : `(${texts.join(', ')})`
-    this.#say(call, `found no matching overload for '${name}' applied to '${signature}'`)
+    this.#report(call, `found no matching overload for '${name}' applied to '${signature}'`)
     return undefined
   }
 
   #logical(call: Call, types: readonly Type[], overloads: readonly Overload[]): Type | undefined {
     const wrong = types.filter((type, i) => {
-      const fits = this.#fits(type, boolType)
+      const fits = this.#unify(type, boolType)
       if (!fits) this.#mismatch(call.args[i] as Expression, boolType, type)
       return !fits
     })
@@ -220,12 +220,12 @@ class Checker {
     return wrong.length > 0 ? undefined : boolType
   }
 
-  /** An overload's types with parameters that no other call has. */
-  #fresh(types: readonly Type[]): readonly Type[] {
+  /** Replaces an overload's type parameters with fresh type variables. */
+  #instantiate(types: readonly Type[]): readonly Type[] {
     const names = new Map<string, Type>()
     const renamed = (type: Type): Type => {
       if (type.kind === 'parameter') {
-        const own = names.get(type.name) ?? this.#unknownType()
+        const own = names.get(type.name) ?? this.#newTypeVariable()
         names.set(type.name, own)
         return own
       }
@@ -234,38 +234,38 @@ class Checker {
     return types.map(renamed)
   }
 
-  /** The type of a value that is left out when it is missing, `?x`. */
+  /** Returns the element type of an optional list element, map entry or field (`?x`). */
   #ofOptional(value: Expression): Type {
     const type = this.#typeOf(value)
     if (!isOptional(type) && type.kind !== 'dyn') this.#mismatch(value, optionalOf(type), type)
     return unwrapped(type)
   }
 
-  #joined(before: Type | undefined, type: Type): Type {
+  #joinTypes(before: Type | undefined, type: Type): Type {
     if (!before) return type
-    return this.#fits(before, type) ? moreGeneral(before, type) : dynType
+    return this.#unify(before, type) ? moreGeneral(before, type) : dynType
   }
 
   #list(expression: ListLiteral): Expression {
     let type: Type | undefined
     const elements = expression.elements.map((element, i) => {
       const checked = this.check(element)
-      type = this.#joined(type, expression.optional.has(i) ? this.#ofOptional(checked) : this.#typeOf(checked))
+      type = this.#joinTypes(type, expression.optional.has(i) ? this.#ofOptional(checked) : this.#typeOf(checked))
       return checked
     })
-    return this.#typed({ ...expression, elements }, listOf(type ?? this.#unknownType()))
+    return this.#typed({ ...expression, elements }, listOf(type ?? this.#newTypeVariable()))
   }
 
   #map(expression: MapLiteral): Expression {
     let [keyType, valueType]: (Type | undefined)[] = []
     const entries = expression.entries.map((entry) => {
       const key = this.check(entry.key)
-      keyType = this.#joined(keyType, this.#typeOf(key))
+      keyType = this.#joinTypes(keyType, this.#typeOf(key))
       const value = this.check(entry.value)
-      valueType = this.#joined(valueType, entry.isOptional ? this.#ofOptional(value) : this.#typeOf(value))
+      valueType = this.#joinTypes(valueType, entry.isOptional ? this.#ofOptional(value) : this.#typeOf(value))
       return { ...entry, key, value }
     })
-    return this.#typed({ ...expression, entries }, mapOf(keyType ?? this.#unknownType(), valueType ?? this.#unknownType()))
+    return this.#typed({ ...expression, entries }, mapOf(keyType ?? this.#newTypeVariable(), valueType ?? this.#newTypeVariable()))
   }
 
   #struct(expression: StructLiteral): Expression {
@@ -277,10 +277,10 @@ class Checker {
     const fields = expression.fields.map((field) => {
       const value = this.check(field.value)
       const wanted = struct.field(field.name)
-      if (!wanted) this.#say(field, `undefined field '${field.name}'`)
+      if (!wanted) this.#report(field, `undefined field '${field.name}'`)
       const type = field.isOptional ? this.#ofOptional(value) : this.#typeOf(value)
-      if (wanted && !this.#fits(wanted, type))
-        this.#say(field, `expected type of field '${field.name}' is '${formatType(wanted)}' but provided type is '${formatType(type)}'`)
+      if (wanted && !this.#unify(wanted, type))
+        this.#report(field, `expected type of field '${field.name}' is '${formatType(wanted)}' but provided type is '${formatType(type)}'`)
       return { ...field, value }
     })
     return this.#typed({ ...expression, fields }, struct.type)
@@ -293,9 +293,9 @@ class Checker {
     this.#scopes.push(new Map([[expression.accumulator, type]]))
     this.#scopes.push(this.#variablesOf(expression, range))
     const condition = this.check(expression.condition)
-    if (!this.#fits(boolType, this.#typeOf(condition))) this.#mismatch(condition, boolType, this.#typeOf(condition))
+    if (!this.#unify(boolType, this.#typeOf(condition))) this.#mismatch(condition, boolType, this.#typeOf(condition))
     const step = this.check(expression.step)
-    if (!this.#fits(type, this.#typeOf(step))) this.#mismatch(step, type, this.#typeOf(step))
+    if (!this.#unify(type, this.#typeOf(step))) this.#mismatch(step, type, this.#typeOf(step))
     this.#scopes.pop()
     const result = this.check(expression.result)
     this.#scopes.pop()
@@ -312,10 +312,10 @@ class Checker {
     if (type.kind === 'list') return isPair ? [intType, ...type.parameters] : type.parameters
     if (type.kind === 'map') return type.parameters
     if (isSameType(type, dynType) || type.kind === 'error' || type.kind === 'parameter') {
-      this.#fits(dynType, type)
+      this.#unify(dynType, type)
       return []
     }
-    this.#say(range, `expression of type '${formatType(type)}' cannot be range of a comprehension (must be list, map, or dynamic)`)
+    this.#report(range, `expression of type '${formatType(type)}' cannot be range of a comprehension (must be list, map, or dynamic)`)
     return [errorType, errorType]
   }
 }

@@ -1,10 +1,10 @@
 /**
- * Schemas of custom resources as types of expressions, with how large their values can be in a request (apiserver's
- * pkg/cel/common/schemas.go). What has no type here cannot be named by a rule.
+ * Converts custom resource schemas to CEL types, with the maximum size that each value can have in a request (apiserver's
+ * pkg/cel/common/schemas.go). Rules cannot refer to fields that get no type here.
  */
 import { additionalOf, itemsOf, propertiesOf, type Schema } from '../validation/apiextensions/schema-parts.js'
 import type { Struct } from './environment.js'
-import { escapeName, isReserved } from './names.js'
+import { escapeName, isReserved } from './escaping.js'
 import {
   boolType,
   bytesType,
@@ -24,36 +24,36 @@ const requestSizeMax = 3 * 1024 * 1024
 
 export interface Declaration {
   readonly kind: 'simple' | 'list' | 'map' | 'object'
-  /** Of what is neither list, map nor object. */
+  /** The CEL type, if `kind` is 'simple'. */
   readonly type: Type
-  /** Letters, elements or entries that a value can have; 0 where they are not counted. */
+  /** The maximum string length or number of elements or entries. 0 for types without a size. */
   readonly sizeMax: number
-  /** Bytes that the shortest value takes in JSON. */
+  /** The size in bytes of the shortest JSON encoding of a value. */
   readonly bytesMin: number
-  /** Elements of a list, values of a map. */
+  /** The type of a list's elements or a map's values. */
   readonly element?: Declaration
-  /** By the names that expressions use. */
+  /** An object's fields, by escaped name. */
   readonly fields?: ReadonlyMap<string, Declaration>
 }
 
-/** Fields that every object has, whether its schema says so or not. */
+/** Adds `kind`, `apiVersion`, `metadata.name` and `metadata.generateName`, which every resource has even if its schema omits them. */
 export function withTypeAndMeta(schema: Schema): Schema {
   const text: Schema = { type: 'string' }
   const metadata: Schema = { type: 'object', properties: { name: text, generateName: text } }
   const { kind, apiVersion, metadata: given } = schema.properties ?? {}
-  const isWhole = [kind, apiVersion, given?.properties?.['name'], given?.properties?.['generateName']].every(
+  const isComplete = [kind, apiVersion, given?.properties?.['name'], given?.properties?.['generateName']].every(
     (one) => one?.type === 'string',
   )
-  return isWhole ? schema : { ...schema, properties: { ...schema.properties, kind: text, apiVersion: text, metadata } }
+  return isComplete ? schema : { ...schema, properties: { ...schema.properties, kind: text, apiVersion: text, metadata } }
 }
 
 const simple = (type: Type, bytesMin: number, sizeMax = 0): Declaration => ({ kind: 'simple', type, sizeMax, bytesMin })
-const longestText = requestSizeMax - 2
+const stringSizeMax = requestSizeMax - 2
 
-/** The type of values of the schema; undefined when rules cannot see them. */
+/** Returns the declaration for a schema, or undefined if its values are not accessible from CEL. */
 export function declare(given: Schema, isResource: boolean): Declaration | undefined {
   if (given['x-kubernetes-int-or-string'])
-    return simple(dynType, 1, given.maxLength === undefined ? longestText : 4 * Math.max(0, Number(given.maxLength)))
+    return simple(dynType, 1, given.maxLength === undefined ? stringSizeMax : 4 * Math.max(0, Number(given.maxLength)))
   const schema = isResource ? withTypeAndMeta(given) : given
   switch (schema.type) {
     case 'array':
@@ -61,7 +61,7 @@ export function declare(given: Schema, isResource: boolean): Declaration | undef
     case 'object':
       return declareObject(schema)
     case 'string':
-      return declareText(schema)
+      return declareString(schema)
     case 'boolean':
       return simple(boolType, 4)
     case 'number':
@@ -98,17 +98,17 @@ function declareObject(schema: Schema): Declaration | undefined {
     if (!field) continue
     const escaped = escapeName(name)
     if (escaped !== undefined) fields.set(escaped, field)
-    const isGiven = schema.required?.includes(name) && (property.default === undefined || property.default === null)
-    if (isGiven) bytesMin += new TextEncoder().encode(name).length + field.bytesMin + 4
+    const isRequired = schema.required?.includes(name) && (property.default === undefined || property.default === null)
+    if (isRequired) bytesMin += new TextEncoder().encode(name).length + field.bytesMin + 4
   }
   return { kind: 'object', type: dynType, sizeMax: 0, bytesMin, fields }
 }
 
-function declareText({ format, maxLength, enum: values }: Schema): Declaration {
+function declareString({ format, maxLength, enum: values }: Schema): Declaration {
   const given = maxLength === undefined ? undefined : Math.max(0, Number(maxLength))
   switch (format) {
     case 'byte':
-      return simple(bytesType, 2, given ?? longestText)
+      return simple(bytesType, 2, given ?? stringSizeMax)
     case 'duration':
       return simple(durationType, 3, 32)
     case 'date':
@@ -117,7 +117,7 @@ function declareText({ format, maxLength, enum: values }: Schema): Declaration {
       return simple(timestampType, 21, 32)
   }
   if (given !== undefined) return simple(stringType, 2, 4 * given)
-  if (!values?.length) return simple(stringType, 2, longestText)
+  if (!values?.length) return simple(stringType, 2, stringSizeMax)
   return simple(
     stringType,
     2,
@@ -125,13 +125,13 @@ function declareText({ format, maxLength, enum: values }: Schema): Declaration {
   )
 }
 
-/** Types with names: objects are called by where they are, `selfType.spec`. */
+/** A type and the object types nested in it. Object types are named by their path, such as `selfType.spec`. */
 export interface NamedTypes {
   readonly type: Type
   readonly structs: ReadonlyMap<string, Struct>
 }
 
-export function named(declaration: Declaration, name: string): NamedTypes {
+export function namedTypesOf(declaration: Declaration, name: string): NamedTypes {
   const structs = new Map<string, Struct>()
   return { type: typeOf(declaration, name, structs), structs }
 }
@@ -154,7 +154,7 @@ function typeOf(declaration: Declaration, name: string, structs: Map<string, Str
   }
 }
 
-/** How large the value at the end of a path can be: names of fields, `@items`, `@values`, `@keys`. */
+/** Returns the maximum size of the value at `path`. Path elements are field names, `@items`, `@values` or `@keys`. */
 export function sizeAt(declaration: Declaration, path: readonly string[]): number | undefined {
   let at: Declaration | undefined = declaration
   for (const step of path) {

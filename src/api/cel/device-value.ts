@@ -1,26 +1,29 @@
-/** A device as expressions see it (k8s.io/dynamic-resource-allocation's cel/compile.go, DeviceMatches). Read next: device.ts. */
+/** Builds the value of the `device` variable in device selectors (DeviceMatches in k8s.io/dynamic-resource-allocation's cel/compile.go). */
 import type { Device, DeviceAttribute } from '../types/resource-v1.js'
 import { quantity, semver } from './functions/quantity.js'
-import { EntryMap, Fault, type Mapping, type Value } from './values.js'
+import { CelError, EntryMap, type Mapping, type Value } from './values.js'
 
-const nothing = new EntryMap()
+const emptyDomain = new EntryMap()
 
-/** Attributes or capacities by domain. A domain that the device knows nothing of is there and empty, except for `in`. */
+/** Attributes or capacities by domain. Looking up an unknown domain yields an empty map, but `in` reports it as absent. */
 class Domains extends EntryMap {
   override find(key: Value): Value {
-    return super.find(key) ?? nothing
+    return super.find(key) ?? emptyDomain
   }
   override has(key: Value): boolean {
     return super.find(key) !== undefined
   }
 }
 
-/** The value of `device`; a fault where one of its attributes is of a kind that expressions do not know. */
-export function deviceValue(driver: string, { allowMultipleAllocations = false, attributes = {}, capacity = {} }: Device): Mapping | Fault {
+/** Returns the value of `device`, or an error if an attribute has an unsupported type or an invalid version. */
+export function deviceValue(
+  driver: string,
+  { allowMultipleAllocations = false, attributes = {}, capacity = {} }: Device,
+): Mapping | CelError {
   const known: [string, Value][] = []
   for (const [name, attribute] of Object.entries(attributes)) {
     const value = attributeValue(attribute)
-    if (value instanceof Fault) return new Fault(`attribute ${name}: ${value.message}`)
+    if (value instanceof CelError) return new CelError(`attribute ${name}: ${value.message}`)
     known.push([name, value])
   }
   return new EntryMap([
@@ -41,12 +44,12 @@ function attributeValue({ int, bool, string, version }: DeviceAttribute): Value 
   if (int !== undefined) return BigInt(int)
   const value = bool ?? string
   if (value !== undefined) return value
-  if (version === undefined) return new Fault('unsupported attribute value')
+  if (version === undefined) return new CelError('unsupported attribute value')
   const parsed = semver(version)
-  return parsed instanceof Fault ? new Fault(`parse semantic version: ${parsed.message}`) : parsed
+  return parsed instanceof CelError ? new CelError(`parse semantic version: ${parsed.message}`) : parsed
 }
 
-/** Names without a domain are the driver's own. */
+/** Groups entries by domain. A name without a domain belongs to the driver's domain. */
 function byDomain(driver: string, entries: readonly (readonly [string, Value])[]): Domains {
   const domains = new Map<string, [Value, Value][]>()
   for (const [name, value] of entries) {

@@ -1,6 +1,6 @@
 /**
- * Expressions that choose devices: over `device`, with its driver, attributes and capacities
- * (k8s.io/dynamic-resource-allocation's cel/compile.go, as it is by default).
+ * Compiles device selectors. Their `device` variable has the driver, attributes and capacities (k8s.io/dynamic-resource-allocation's
+ * cel/compile.go, with default feature gates).
  */
 import { getOwn } from '../../base/records.js'
 import type { Device } from '../types/resource-v1.js'
@@ -8,10 +8,10 @@ import { deviceValue } from './device-value.js'
 import { type Environment, functions } from './environment.js'
 import { estimate } from './estimate.js'
 import { quantityType } from './functions/quantity.js'
-import { bindings } from './macros.js'
+import { bindMacros } from './macros.js'
 import { CompileError, compile } from './program.js'
 import { anyType, boolType, isSameType, mapOf, printType, stringType, structType, type Type } from './types.js'
-import { Fault, typeNameOf, type Value } from './values.js'
+import { CelError, typeNameOf, type Value } from './values.js'
 
 const fields: Readonly<Record<string, Type>> = {
   driver: stringType,
@@ -25,25 +25,25 @@ const environment: Environment = {
   variables: new Map([['device', deviceType]]),
   functions,
   struct: (name) => (name === deviceType.name ? device : undefined),
-  macros: bindings,
+  macros: bindMacros,
 }
 
-/** How large a part of a device can be: letters of a text, entries of a map. */
-interface Part {
+/** Size limits of a device's fields, for cost estimation. `max` is a string length or a number of map entries. */
+interface SizeLimit {
   readonly max: number
-  readonly keys?: Part
-  readonly values?: Part
-  /** What the map's values are when they are named as fields are; absent: expressions get no size for them. */
-  readonly named?: Part
-  readonly fields?: Readonly<Record<string, Part>>
+  readonly keys?: SizeLimit
+  readonly values?: SizeLimit
+  /** The limit for map values that are accessed with field syntax. If absent, their size is unknown. */
+  readonly named?: SizeLimit
+  readonly fields?: Readonly<Record<string, SizeLimit>>
 }
-const attribute: Part = { max: 64 }
-const byDomain = (values: Part, named?: Part): Part => ({
+const attribute: SizeLimit = { max: 64 }
+const byDomain = (values: SizeLimit, named?: SizeLimit): SizeLimit => ({
   max: 32,
   keys: { max: 63 },
   values: { max: 32, keys: { max: 32 }, values, ...(named ? { named } : {}) },
 })
-const parts: Part = {
+const deviceLimits: SizeLimit = {
   max: 0,
   fields: {
     driver: { max: 63 },
@@ -54,7 +54,7 @@ const parts: Part = {
 }
 
 function sizeAt([variable, ...steps]: readonly string[]): number | undefined {
-  let at = variable === 'device' ? parts : undefined
+  let at = variable === 'device' ? deviceLimits : undefined
   for (const step of steps) {
     if (step === '@items' || step === '@values') at = at?.values
     else if (step === '@keys') at = at?.keys
@@ -63,18 +63,18 @@ function sizeAt([variable, ...steps]: readonly string[]): number | undefined {
   return at?.max
 }
 
-/** An expression that was looked at. */
+/** The result of compiling a device selector. */
 export type DeviceExpression =
   | {
-      /** What it can cost at worst. */
+      /** The estimated worst-case cost. */
       readonly costMax: number
-      /** Whether it chooses a device of this driver, or why there is no telling. */
-      readonly matches: (driver: string, device: Device) => boolean | Fault
+      /** Reports whether the selector matches a device of the given driver, or returns the evaluation error. */
+      readonly matches: (driver: string, device: Device) => boolean | CelError
     }
-  /** Why it is none. `isInternal` when it reads well and still cannot be run. */
+  /** Compilation failed. `isInternal` means that the expression type-checks but cannot be instantiated. */
   | { readonly error: string; readonly isInternal: boolean }
 
-/** Compiles an expression about a device, which must give a bool or what may be one. */
+/** Compiles a device selector. Its result type must be bool or any. */
 export function deviceExpression(text: string): DeviceExpression {
   const program = compile(text, environment)
   if (program instanceof CompileError) {
@@ -88,15 +88,15 @@ export function deviceExpression(text: string): DeviceExpression {
     costMax: estimate(checked, sizeAt).max,
     matches(driver, given) {
       const value = deviceValue(driver, given)
-      if (value instanceof Fault) return value
+      if (value instanceof CelError) return value
       const { value: result } = program.run((name) => (name === 'device' ? value : undefined))
-      if (typeof result === 'boolean' || result instanceof Fault) return result
-      return new Fault(`CEL result of type ${typeNameOf(result)} could not be converted to bool: ${unconvertible(result)}`)
+      if (typeof result === 'boolean' || result instanceof CelError) return result
+      return new CelError(`CEL result of type ${typeNameOf(result)} could not be converted to bool: ${unconvertible(result)}`)
     },
   }
 }
 
-/** Each type of attribute has its own words for what it is not. */
+/** Returns cel-go's conversion error, whose wording depends on the value's type. */
 function unconvertible(value: Value): string {
   if (typeof value === 'string') return "unsupported native conversion from string to 'bool'"
   return typeof value === 'bigint' ? "unsupported type conversion from 'int' to bool" : "type conversion error from 'Semver' to 'bool'"

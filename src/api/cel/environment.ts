@@ -1,10 +1,10 @@
-/** What an expression may name: variables, functions, and types with fields. */
+/** The CEL environment: the variables, functions and struct types that an expression may refer to. */
 
 import { noOverload } from './compare.js'
 import { arithmetic } from './functions/arithmetic.js'
 import { authorizerFunctions } from './functions/authorizer.js'
 import { conversions } from './functions/conversions.js'
-import { type Functions, global, joined, type Library } from './functions/declare.js'
+import { type Functions, global, type Library, mergeLibraries } from './functions/declare.js'
 import { listFunctions } from './functions/lists.js'
 import { formatFunctions } from './functions/named-formats.js'
 import { networkFunctions } from './functions/network.js'
@@ -34,12 +34,11 @@ import {
 } from './types.js'
 import type { Value } from './values.js'
 
-/** A type with fields. */
 export interface Struct {
   readonly type: Type
-  /** The type of a field; undefined when there is none of the name. */
+  /** Returns the type of a field, or undefined if there is no such field. */
   field(name: string): Type | undefined
-  /** Makes one, for types that expressions may make. */
+  /** Constructs a value. Set only for types that expressions may construct. */
   readonly make?: (fields: ReadonlyMap<string, Value>) => Value
 }
 
@@ -47,12 +46,12 @@ export interface Environment {
   readonly variables: ReadonlyMap<string, Type>
   readonly functions: Functions
   readonly struct: (name: string) => Struct | undefined
-  /** Macros that not every environment has. */
+  /** Macros in addition to the standard ones. */
   readonly macros?: Macros
 }
 
 const [a, b] = [parameter('A'), parameter('B')]
-/** What the planner carries out itself. */
+/** The placeholder implementation of operators that the planner implements itself. */
 const planned = noOverload
 const operators: Library = {
   '_?_:_': [global('conditional', [boolType, a, a], a, planned)],
@@ -65,8 +64,8 @@ const operators: Library = {
   '@in': [global('in_list', [a, listOf(a)], boolType, planned), global('in_map', [a, mapOf(a, b)], boolType, planned)],
 }
 
-/** All of Kubernetes 1.36 (apiserver's pkg/cel/environment/base.go). */
-export const functions: Functions = joined(
+/** The functions of Kubernetes 1.36's base environment (apiserver's pkg/cel/environment/base.go). */
+export const functions: Functions = mergeLibraries(
   operators,
   arithmetic,
   conversions,
@@ -81,7 +80,7 @@ export const functions: Functions = joined(
   authorizerFunctions,
 )
 
-/** Types that expressions may name, by their names. */
+/** The types that expressions may refer to by name. */
 export const namedTypes: ReadonlyMap<string, Type> = new Map(
   [
     boolType,

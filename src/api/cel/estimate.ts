@@ -1,23 +1,22 @@
 /**
- * What an expression can cost at worst, told from its text and from how large its variables can be (cel-go's
- * checker/cost.go). Which rules a CustomResourceDefinition may have depends on it, so it counts as upstream does, oddities
- * included.
+ * Static cost estimation: the worst-case cost of an expression, given the maximum sizes of its variables (cel-go's checker/cost.go). The
+ * estimate decides which rules a CustomResourceDefinition may have, so it matches upstream exactly, including its quirks.
  */
 import type { Call, Expression, Fold } from './ast.js'
 import type { Checked } from './checker.js'
 import { type Estimate, libraryEstimate, type Node, standardEstimate } from './estimate-calls.js'
 import { accumulatorName } from './macros.js'
-import { anything, either, exactly, most, nothing, plus, type Range, times } from './range.js'
+import { exactly, plus, type Range, times, uint64Max, union, unknownRange, zeroRange } from './range.js'
 import { listBase, mapBase, structBase } from './run-costs.js'
 import { dynType, isOptional, type Type } from './types.js'
 import { lengthOf, type Value } from './values.js'
 
-/** The size that the value at the end of a path can have at most; the path begins with a variable. */
+/** Returns the maximum size of the value at `path`. The first path element is a variable name. */
 export type SizeAt = (path: readonly string[]) => number | undefined
 
 export const estimate = (checked: Checked, sizeAt: SizeAt): Range => new Estimator(checked, sizeAt).cost(checked.expression)
 
-/** Sizes of a list's elements or a map's keys and values. */
+/** The sizes of a list's elements, or of a map's keys and values. */
 interface Entries {
   readonly isList: boolean
   readonly key: Range
@@ -47,7 +46,7 @@ class Estimator {
   cost(expression: Expression): Range {
     switch (expression.kind) {
       case 'literal':
-        return nothing
+        return zeroRange
       case 'identifier':
         this.#paths.set(expression.id, this.#local(expression.name)?.path ?? [expression.name])
         return one
@@ -76,7 +75,7 @@ class Estimator {
   }
 
   #union(parts: readonly Expression[]): Range {
-    return parts.reduce((range, part) => either(range, this.#sizeOrAny(part)), parts.length === 0 ? nothing : { min: most, max: 0 })
+    return parts.reduce((range, part) => union(range, this.#sizeOrAny(part)), parts.length === 0 ? zeroRange : { min: uint64Max, max: 0 })
   }
 
   #local(name: string): Local | undefined {
@@ -107,15 +106,15 @@ class Estimator {
     const costs = call.args.map((arg) => this.cost(arg))
     const args = call.args.map((arg) => this.#node(arg))
     const overloads = this.#checked.overloads.get(call.id) ?? []
-    if (overloads.length === 0) return nothing
-    const receiver = call.target ? this.cost(call.target) : nothing
+    if (overloads.length === 0) return zeroRange
+    const receiver = call.target ? this.cost(call.target) : zeroRange
     const target = call.target && this.#node(call.target)
-    let range: Range = { min: most, max: 0 }
+    let range: Range = { min: uint64Max, max: 0 }
     let size: Range | undefined
     for (const { id } of overloads) {
       const found = this.#overload(call, id, target, args, costs)
-      range = either(range, found.cost)
-      if (found.size) size = size ? either(size, found.size) : found.size
+      range = union(range, found.cost)
+      if (found.size) size = size ? union(size, found.size) : found.size
       if (first && (id === 'index_list' || id === 'index_map')) {
         size = this.#entriesOf(first)?.value
         this.#paths.set(call.id, [...this.#pathOf(first), id === 'index_list' ? '@items' : '@values'])
@@ -136,19 +135,19 @@ class Estimator {
     const [first, second, third] = call.args as [Expression, Expression, Expression]
     if (id === 'conditional') {
       this.#joinEntries(call, second, third)
-      return { cost: plus(a, either(b, c)), size: either(this.#sizeOrAny(second), this.#sizeOrAny(third)) }
+      return { cost: plus(a, union(b, c)), size: union(this.#sizeOrAny(second), this.#sizeOrAny(third)) }
     }
     if (/^add_(string|bytes|list)$/.test(id)) this.#joinEntries(call, first, second)
-    const standard = standardEstimate(id, target, args, ({ size: known }) => known ?? anything)
+    const standard = standardEstimate(id, target, args, ({ size: known }) => known ?? unknownRange)
     return { cost: plus(standard.cost, all), size: standard.size }
   }
 
   #joinEntries(call: Call, left: Expression, right: Expression): void {
     const [a, b] = [this.#entriesOf(left), this.#entriesOf(right)]
-    if (a && b) this.#entries.set(call.id, { isList: a.isList, key: either(a.key, b.key), value: either(a.value, b.value) })
+    if (a && b) this.#entries.set(call.id, { isList: a.isList, key: union(a.key, b.key), value: union(a.value, b.value) })
   }
 
-  /** What is worked out of a node; how large its value can be is asked where nothing is. */
+  /** Collects what is statically known about an expression, for the call estimators. */
   #node(expression: Expression): Node {
     const path = this.#pathOf(expression)
     return {
@@ -159,9 +158,9 @@ class Estimator {
     }
   }
   #sizeOf(node: Node): Range {
-    return node.size ?? this.#asked(node.path) ?? anything
+    return node.size ?? this.#declaredSize(node.path) ?? unknownRange
   }
-  #asked(path: readonly string[]): Range | undefined {
+  #declaredSize(path: readonly string[]): Range | undefined {
     const max = path.length === 0 ? undefined : this.#sizeAt(path)
     return max === undefined ? undefined : { min: 0, max }
   }
@@ -169,16 +168,16 @@ class Estimator {
   #size(expression: Expression): Range | undefined {
     const known = this.#sizes.get(expression.id) ?? literalSize(expression)
     if (known) return known
-    const asked = this.#asked(this.#pathOf(expression))
-    if (asked) {
-      this.#sizes.set(expression.id, asked)
-      return asked
+    const declared = this.#declaredSize(this.#pathOf(expression))
+    if (declared) {
+      this.#sizes.set(expression.id, declared)
+      return declared
     }
     if (isScalar(this.#typeOf(expression))) return one
     return expression.kind === 'identifier' ? this.#local(expression.name)?.size : undefined
   }
   #sizeOrAny(expression: Expression): Range {
-    return this.#size(expression) ?? anything
+    return this.#size(expression) ?? unknownRange
   }
   #entriesOf(expression: Expression): Entries | undefined {
     const known = this.#entries.get(expression.id)
@@ -208,18 +207,18 @@ class Estimator {
     this.#bind(fold.accumulator, fold.init)
     const variables = this.#variablesOf(fold)
     this.#locals.push(...variables)
-    const turn = plus(this.cost(fold.condition), this.cost(fold.step))
+    const iterationCost = plus(this.cost(fold.condition), this.cost(fold.step))
     this.#locals.splice(this.#locals.length - variables.length)
     const result = this.cost(fold.result)
     this.#locals.pop()
-    const turns = this.#sizeOrAny(fold.range)
+    const iterations = this.#sizeOrAny(fold.range)
     if (fold.init.kind === 'literal') this.#copySize(fold, fold.init)
     else if (fold.init.kind === 'list' || fold.init.kind === 'map') {
-      this.#sizes.set(fold.id, turns)
+      this.#sizes.set(fold.id, iterations)
       const entries = this.#entriesOf(fold.step)
       if (entries) this.#entries.set(fold.id, entries)
     }
-    return plus(...costs, result, times(turns, turn))
+    return plus(...costs, result, times(iterations, iterationCost))
   }
   #copySize(to: Expression, from: Expression): void {
     const size = this.#size(from)
@@ -241,7 +240,7 @@ class Estimator {
   }
 }
 
-/** A fold that only gives a value a name. */
+/** Reports whether a fold only binds a variable, as cel.bind() does. */
 const isBinding = ({ range, condition, accumulator }: Fold): boolean =>
   range.kind === 'list' &&
   range.elements.length === 0 &&

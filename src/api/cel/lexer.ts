@@ -1,7 +1,7 @@
-/** Text to tokens, by CEL's grammar, with the errors of the lexer that upstream generates from it. */
+/** The CEL lexer. Error messages match those of cel-go's generated lexer. */
 import type { Issue } from './source.js'
 
-export type TokenKind =
+type TokenKind =
   | 'identifier'
   | 'quoted-identifier'
   | 'int'
@@ -9,14 +9,14 @@ export type TokenKind =
   | 'double'
   | 'string'
   | 'bytes'
-  /** Operators, brackets, `true`, `false`, `null` and `in`: they are their own names. */
+  /** Operators, brackets, `true`, `false`, `null` and `in`. The token's text identifies them. */
   | 'symbol'
   | 'end'
 
 export interface Token {
   readonly kind: TokenKind
   readonly text: string
-  /** In code points from the beginning. */
+  /** The offset in code points. */
   readonly offset: number
 }
 
@@ -27,7 +27,7 @@ const patterns: readonly (readonly [TokenKind, RegExp])[] = [
   ['int', /0x[\da-fA-F]+|\d+/y],
   ['quoted-identifier', /`[\w./ -]+`/y],
 ]
-const blank = /(?:[\t \r\n\f]+|\/\/[^\n]*)+/y
+const whitespace = /(?:[\t \r\n\f]+|\/\/[^\n]*)+/y
 const word = /[A-Za-z_]\w*/y
 const escapeSequence = String.raw`\\(?:[abfnrtv"'\\?${'`'}]|[0-3][0-7][0-7]|[xX][\da-fA-F]{2}|u[\da-fA-F]{4}|U[\da-fA-F]{8})`
 const literal = new RegExp(
@@ -40,12 +40,12 @@ const literal = new RegExp(
   'y',
 )
 const rawLiteral = /[rR](?:"""[\s\S]*?"""|'''[\s\S]*?'''|"[^"\n\r]*"|'[^'\n\r]*')/y
-/** As much of a string as could have become one. */
-const begun = new RegExp(String.raw`"(?:${escapeSequence}|[^\\"\n\r])*|'(?:${escapeSequence}|[^\\'\n\r])*`, 'y')
+/** Matches the longest valid prefix of a string literal. */
+const stringPrefix = new RegExp(String.raw`"(?:${escapeSequence}|[^\\"\n\r])*|'(?:${escapeSequence}|[^\\'\n\r])*`, 'y')
 const keywords = new Set(['in', 'true', 'false', 'null'])
 
-/** The tokens, the last of them the end, and what could not be read. */
-export function tokensOf(text: string): { readonly tokens: readonly Token[]; readonly issues: readonly Issue[] } {
+/** Returns the tokens, which end with an 'end' token, and the lexical errors. */
+export function tokenize(text: string): { readonly tokens: readonly Token[]; readonly issues: readonly Issue[] } {
   const tokens: Token[] = []
   const issues: Issue[] = []
   let [at, offset] = [0, 0]
@@ -58,14 +58,14 @@ export function tokensOf(text: string): { readonly tokens: readonly Token[]; rea
     offset += /[\ud800-\udbff]/.test(part) ? [...part].length : part.length
   }
   while (at < text.length) {
-    const space = match(blank)
+    const space = match(whitespace)
     if (space) {
       advance(space)
       continue
     }
     const found = tokenAt(match, at, text)
     if (found) tokens.push({ ...found, offset })
-    const unread = found ? '' : unreadable(match, text, at)
+    const unread = found ? '' : unrecognizedText(match, text, at)
     if (!found) issues.push({ offset, message: `Syntax error: token recognition error at: '${printed(unread)}'` })
     advance(found?.text ?? unread)
   }
@@ -93,10 +93,10 @@ function tokenAt(
   return sign === undefined ? undefined : { kind: 'symbol', text: sign }
 }
 
-/** What the lexer had read when it gave up, with the letter that made it. */
-function unreadable(match: (pattern: RegExp, from?: number) => string | undefined, text: string, at: number): string {
+/** Returns the text for a token recognition error: the valid prefix and the offending character. */
+function unrecognizedText(match: (pattern: RegExp, from?: number) => string | undefined, text: string, at: number): string {
   const rest = text.slice(at)
-  const string = match(begun)
+  const string = match(stringPrefix)
   if (string !== undefined) {
     const stopped = /^\\(?:[xX][\da-fA-F]?|u[\da-fA-F]{0,3}|U[\da-fA-F]{0,7}|[0-3][0-7]?)?/.exec(rest.slice(string.length))?.[0] ?? ''
     return string + stopped + first(rest.slice(string.length + stopped.length))

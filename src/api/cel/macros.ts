@@ -1,11 +1,11 @@
 /**
- * Macros: calls that stand for other expressions (cel-go's parser/macro.go, ext/comprehensions.go, ext/lists.go and the
- * optional library). What they make is made of `Builder`'s nodes, whose place in the source is the macro's.
+ * CEL macros, which the parser expands into other expressions (cel-go's parser/macro.go, ext/comprehensions.go, ext/lists.go and the
+ * optional library). Generated nodes have the source offset of the macro call.
  */
 import { type Expression, operators } from './ast.js'
 import type { Value } from './values.js'
 
-/** Makes nodes for a macro. */
+/** Creates the nodes of a macro expansion. */
 export interface Builder {
   literal(value: Value): Expression
   identifier(name: string): Expression
@@ -15,11 +15,11 @@ export interface Builder {
   method(name: string, target: Expression, ...args: readonly Expression[]): Expression
   test(operand: Expression, field: string): Expression
   fold(parts: FoldParts): Expression
-  /** The same expression with ids of its own. */
+  /** Returns a deep copy with new ids. */
   copy(expression: Expression): Expression
 }
 
-export interface FoldParts {
+interface FoldParts {
   readonly range: Expression
   readonly variables: readonly string[]
   readonly accumulator?: string
@@ -29,8 +29,8 @@ export interface FoldParts {
   readonly result: Expression
 }
 
-/** What is wrong with an argument, said at its place. */
-export class MacroFault {
+/** An invalid macro argument, reported at the argument's offset. */
+export class MacroError {
   readonly at: Expression
   readonly message: string
   constructor(at: Expression, message: string) {
@@ -39,152 +39,152 @@ export class MacroFault {
   }
 }
 
-/** Gives undefined where the call is not its own, for all that it has the name. */
-export type Macro = (make: Builder, args: readonly Expression[], target: Expression | undefined) => Expression | MacroFault | undefined
-/** By `name:arguments`. */
+/** Expands a call. Returns undefined if the call only shares the macro's name and is an ordinary function call. */
+export type Macro = (builder: Builder, args: readonly Expression[], target: Expression | undefined) => Expression | MacroError | undefined
+/** Macros by `name:argumentCount`. */
 export type Macros = Readonly<Record<string, Macro>>
 
-/** The variable that a fold gathers in; no expression can name it. */
+/** The name of a fold's accumulator. It is not a valid identifier, so expressions cannot refer to it. */
 export const accumulatorName = '@result'
 const unusedName = '#unused'
 
-const variablesOf = (args: readonly Expression[], count: number, notName: string): readonly string[] | MacroFault => {
+const variablesOf = (args: readonly Expression[], count: number, notIdentifierMessage: string): readonly string[] | MacroError => {
   const names: string[] = []
   for (const arg of args.slice(0, count)) {
-    if (arg.kind !== 'identifier') return new MacroFault(arg, notName)
-    if (names.includes(arg.name)) return new MacroFault(arg, `duplicate variable name: ${arg.name}`)
+    if (arg.kind !== 'identifier') return new MacroError(arg, notIdentifierMessage)
+    if (names.includes(arg.name)) return new MacroError(arg, `duplicate variable name: ${arg.name}`)
     names.push(arg.name)
   }
   const taken = args.find((arg) => arg.kind === 'identifier' && arg.name === '__result__')
-  if (taken && names.includes('__result__')) return new MacroFault(taken, 'iteration variable overwrites accumulator variable')
+  if (taken && names.includes('__result__')) return new MacroError(taken, 'iteration variable overwrites accumulator variable')
   return names
 }
 
-type Gather = (
-  make: Builder,
+type LoopBody = (
+  builder: Builder,
   accumulator: () => Expression,
   rest: readonly Expression[],
   names: readonly string[],
 ) => Omit<FoldParts, 'range' | 'variables'>
 
-/** A macro over a list or map with one or two variables. */
+/** Builds a comprehension macro with one or two iteration variables. */
 const fold =
-  (variables: number, gather: Gather, notName = 'argument must be a simple name'): Macro =>
-  (make, args, target) => {
-    const names = variablesOf(args, variables, notName)
-    if (names instanceof MacroFault || !target) return names as MacroFault
-    return make.fold({
+  (variables: number, loopBody: LoopBody, notIdentifierMessage = 'argument must be a simple name'): Macro =>
+  (builder, args, target) => {
+    const names = variablesOf(args, variables, notIdentifierMessage)
+    if (names instanceof MacroError || !target) return names as MacroError
+    return builder.fold({
       range: target,
       variables: names,
-      ...gather(make, () => make.identifier(accumulatorName), args.slice(variables), names),
+      ...loopBody(builder, () => builder.identifier(accumulatorName), args.slice(variables), names),
     })
   }
 
-const all: Gather = (make, sum, [test]) => ({
-  init: make.literal(true),
-  condition: make.call(operators.notStrictlyFalse, sum()),
-  step: make.call(operators.and, sum(), test as Expression),
-  result: sum(),
+const all: LoopBody = (builder, accu, [test]) => ({
+  init: builder.literal(true),
+  condition: builder.call(operators.notStrictlyFalse, accu()),
+  step: builder.call(operators.and, accu(), test as Expression),
+  result: accu(),
 })
-const exists: Gather = (make, sum, [test]) => ({
-  init: make.literal(false),
-  condition: make.call(operators.notStrictlyFalse, make.call(operators.not, sum())),
-  step: make.call(operators.or, sum(), test as Expression),
-  result: sum(),
+const exists: LoopBody = (builder, accu, [test]) => ({
+  init: builder.literal(false),
+  condition: builder.call(operators.notStrictlyFalse, builder.call(operators.not, accu())),
+  step: builder.call(operators.or, accu(), test as Expression),
+  result: accu(),
 })
-const existsOne: Gather = (make, sum, [test]) => ({
-  init: make.literal(0n),
-  condition: make.literal(true),
-  step: make.call(operators.conditional, test as Expression, make.call(operators.add, sum(), make.literal(1n)), sum()),
-  result: make.call(operators.equals, sum(), make.literal(1n)),
+const existsOne: LoopBody = (builder, accu, [test]) => ({
+  init: builder.literal(0n),
+  condition: builder.literal(true),
+  step: builder.call(operators.conditional, test as Expression, builder.call(operators.add, accu(), builder.literal(1n)), accu()),
+  result: builder.call(operators.equals, accu(), builder.literal(1n)),
 })
 
-/** Gathers what `add` adds for each element, or for those only that pass the test before it. */
-const gathering =
+/** Builds a loop that calls `add` for each element, or only for those that pass the optional filter argument. */
+const collecting =
   (
-    init: (make: Builder) => Expression,
-    add: (make: Builder, sum: Expression, value: Expression, names: readonly string[]) => Expression,
-  ): Gather =>
-  (make, sum, rest, names) => {
+    init: (builder: Builder) => Expression,
+    add: (builder: Builder, accu: Expression, value: Expression, names: readonly string[]) => Expression,
+  ): LoopBody =>
+  (builder, accu, rest, names) => {
     const [test, value] = rest.length > 1 ? rest : [undefined, rest[0]]
-    const empty = init(make)
-    const condition = make.literal(true)
-    const step = add(make, sum(), value as Expression, names)
-    return { init: empty, condition, step: test ? make.call(operators.conditional, test, step, sum()) : step, result: sum() }
+    const empty = init(builder)
+    const condition = builder.literal(true)
+    const step = add(builder, accu(), value as Expression, names)
+    return { init: empty, condition, step: test ? builder.call(operators.conditional, test, step, accu()) : step, result: accu() }
   }
-const toList = gathering(
-  (make) => make.list(),
-  (make, sum, value) => make.call(operators.add, sum, make.list(value)),
+const toList = collecting(
+  (builder) => builder.list(),
+  (builder, accu, value) => builder.call(operators.add, accu, builder.list(value)),
 )
-const toMap = gathering(
-  (make) => make.emptyMap(),
-  (make, sum, value, [key = '']) => make.call('cel.@mapInsert', sum, make.identifier(key), value),
+const toMap = collecting(
+  (builder) => builder.emptyMap(),
+  (builder, accu, value, [key = '']) => builder.call('cel.@mapInsert', accu, builder.identifier(key), value),
 )
-const toMapOfEntries = gathering(
-  (make) => make.emptyMap(),
-  (make, sum, value) => make.call('cel.@mapInsert', sum, value),
+const toMapOfEntries = collecting(
+  (builder) => builder.emptyMap(),
+  (builder, accu, value) => builder.call('cel.@mapInsert', accu, value),
 )
 
-const filter: Macro = (make, args, target) => {
+const filter: Macro = (builder, args, target) => {
   const [variable, test] = args
   const names = variablesOf(args, 1, 'argument is not an identifier')
-  if (names instanceof MacroFault || !target) return names as MacroFault
-  return make.fold({
+  if (names instanceof MacroError || !target) return names as MacroError
+  return builder.fold({
     range: target,
     variables: names,
-    ...toList(make, () => make.identifier(accumulatorName), [test as Expression, variable as Expression], names),
+    ...toList(builder, () => builder.identifier(accumulatorName), [test as Expression, variable as Expression], names),
   })
 }
 
-const has: Macro = (make, [arg]) =>
-  arg?.kind === 'select' ? make.test(arg.operand, arg.field) : new MacroFault(arg as Expression, 'invalid argument to has() macro')
+const has: Macro = (builder, [arg]) =>
+  arg?.kind === 'select' ? builder.test(arg.operand, arg.field) : new MacroError(arg as Expression, 'invalid argument to has() macro')
 
-/** Gives a value a name within an expression: a fold that never turns. */
-const bind = (make: Builder, name: string, value: Expression, within: Expression): Expression =>
-  make.fold({
-    range: make.list(),
+/** Binds a value to a name within an expression, using a fold with no iterations. */
+const bind = (builder: Builder, name: string, value: Expression, body: Expression): Expression =>
+  builder.fold({
+    range: builder.list(),
     variables: [unusedName],
     accumulator: name,
     init: value,
-    condition: make.literal(false),
-    step: make.identifier(name),
-    result: within,
+    condition: builder.literal(false),
+    step: builder.identifier(name),
+    result: body,
   })
 
 const overOptional =
-  (name: string, wrap: (make: Builder, value: Expression) => Expression): Macro =>
-  (make, [variable, value], target) => {
+  (name: string, wrap: (builder: Builder, value: Expression) => Expression): Macro =>
+  (builder, [variable, value], target) => {
     if (variable?.kind !== 'identifier')
-      return new MacroFault(variable as Expression, `${name}() variable name must be a simple identifier`)
+      return new MacroError(variable as Expression, `${name}() variable name must be a simple identifier`)
     const operand = target as Expression
-    const present = make.method('hasValue', operand)
-    const mapped = bind(make, variable.name, make.method('value', make.copy(operand)), value as Expression)
-    return make.call(operators.conditional, present, wrap(make, mapped), make.call('optional.none'))
+    const present = builder.method('hasValue', operand)
+    const mapped = bind(builder, variable.name, builder.method('value', builder.copy(operand)), value as Expression)
+    return builder.call(operators.conditional, present, wrap(builder, mapped), builder.call('optional.none'))
   }
 
-const sortBy: Macro = (make, args, target) => {
+const sortBy: Macro = (builder, args, target) => {
   const name = '@__sortBy_input__'
   if (!target || target.kind === 'literal' || target.kind === 'map' || target.kind === 'struct')
-    return new MacroFault(
+    return new MacroError(
       target as Expression,
       'sortBy can only be applied to a list, identifier, comprehension, call or select expression',
     )
-  const keys = fold(1, toList, 'argument is not an identifier')(make, args, make.identifier(name))
-  if (!keys || keys instanceof MacroFault) return keys
-  return bind(make, name, target, make.method('@sortByAssociatedKeys', make.identifier(name), keys))
+  const keys = fold(1, toList, 'argument is not an identifier')(builder, args, builder.identifier(name))
+  if (!keys || keys instanceof MacroError) return keys
+  return bind(builder, name, target, builder.method('@sortByAssociatedKeys', builder.identifier(name), keys))
 }
 
-/** `cel.bind(name, value, expression)`, which not every environment has. */
-export const bindings: Macros = {
-  'bind:3': (make, [variable, value, within], target) => {
+/** `cel.bind(name, value, expression)`, which only some environments enable. */
+export const bindMacros: Macros = {
+  'bind:3': (builder, [variable, value, body], target) => {
     if (target?.kind !== 'identifier' || target.name !== 'cel') return undefined
     if (variable?.kind !== 'identifier')
-      return new MacroFault(variable as Expression, 'cel.bind() variable names must be simple identifiers')
-    return bind(make, variable.name, value as Expression, within as Expression)
+      return new MacroError(variable as Expression, 'cel.bind() variable names must be simple identifiers')
+    return bind(builder, variable.name, value as Expression, body as Expression)
   },
 }
 
-/** Those of the first table are called on something. */
+/** Receiver-style macros, as in `list.all(x, test)`. */
 export const methodMacros: Macros = {
   'all:2': fold(1, all),
   'exists:2': fold(1, exists),
@@ -203,7 +203,7 @@ export const methodMacros: Macros = {
   'transformMap:4': fold(2, toMap),
   'transformMapEntry:3': fold(2, toMapOfEntries),
   'transformMapEntry:4': fold(2, toMapOfEntries),
-  'optMap:2': overOptional('optMap', (make, value) => make.call('optional.of', value)),
+  'optMap:2': overOptional('optMap', (builder, value) => builder.call('optional.of', value)),
   'optFlatMap:2': overOptional('optFlatMap', (_make, value) => value),
   'sortBy:2': sortBy,
 }

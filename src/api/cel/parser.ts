@@ -1,10 +1,10 @@
 /**
- * Text to a tree, by CEL's grammar. What is wrong is told as the parser that upstream generates from the grammar tells it,
- * its ways of going on after a mistake included as far as people's mistakes need them.
+ * A recursive descent parser for CEL. Error messages match those of cel-go's generated parser. Its error recovery is reproduced for common
+ * mistakes only.
  */
 import { type Expression, type MapEntry, operators, type StructField } from './ast.js'
 import { TreeBuilder } from './builder.js'
-import { type Token, tokensOf } from './lexer.js'
+import { type Token, tokenize } from './lexer.js'
 import type { Macros } from './macros.js'
 import type { Issue } from './source.js'
 import { unescapeBytes, unescapeString } from './unescape.js'
@@ -12,36 +12,36 @@ import { Uint, type Value } from './values.js'
 
 const maxLength = 100_000
 const maxDepth = 250
-/** Names that the grammar reads and that stand for nothing. */
+/** Reserved words, which are not allowed as variable names. */
 const reserved = new Set('as break const continue else for function if import let loop package namespace return var void while'.split(' '))
 const starters = ["'['", "'{'", "'('", "'.'", "'-'", "'!'", "'true'", "'false'", "'null'"]
 const literals = ['NUM_FLOAT', 'NUM_INT', 'NUM_UINT', 'STRING', 'BYTES', 'IDENTIFIER']
 const expectedExpression = [...starters, ...literals]
-const starting = new Set(['[', '{', '(', '.', '-', '!', 'true', 'false', 'null'])
+const firstSet = new Set(['[', '{', '(', '.', '-', '!', 'true', 'false', 'null'])
 const relations = new Set(['<', '<=', '>=', '>', '==', '!=', 'in'])
 const products = new Set(['*', '/', '%'])
 const sums = new Set(['+', '-'])
-/** What may stand after an expression: where reading goes on after a mistake. */
-const following = new Set([...relations, ...products, ...sums, '&&', '||', '?', ':', ',', ')', ']', '}', '[', '<EOF>'])
+/** The tokens that may follow an expression. Error recovery resumes at one of them. */
+const followSet = new Set([...relations, ...products, ...sums, '&&', '||', '?', ':', ',', ')', ']', '}', '[', '<EOF>'])
 
-/** Ends the parse: what follows cannot be made sense of. */
-class Hopeless {}
+/** Thrown to end parsing after an unrecoverable error. */
+class ParseAborted {}
 
 export interface Parsed {
   readonly expression: Expression | undefined
   readonly issues: readonly Issue[]
-  /** Where each node is in the text, by id, in code points. */
+  /** The source offset of each node in code points, by id. */
   readonly offsets: ReadonlyMap<number, number>
 }
 
-/** `macros`: those that are there besides the language's own. */
+/** Parses an expression. `macros` are enabled in addition to the standard ones. */
 export function parse(text: string, macros: Macros = {}): Parsed {
   const size = text.length > maxLength ? [...text].length : 0
   if (size > maxLength) {
     const message = `expression code point size exceeds limit: size: ${size}, limit ${maxLength}`
     return { expression: undefined, issues: [{ offset: -1, message }], offsets: new Map() }
   }
-  const { tokens, issues } = tokensOf(text)
+  const { tokens, issues } = tokenize(text)
   const parser = new Parser(tokens, macros)
   const expression = parser.parse()
   const all = [...issues, ...parser.issues]
@@ -54,7 +54,7 @@ class Parser {
   readonly #tokens: readonly Token[]
   #at = 0
   #depth = 0
-  /** From a mistake until a token is where it should be nothing more is said. */
+  /** True from a syntax error until a token is consumed normally. Further errors are suppressed meanwhile. */
   #isRecovering = false
 
   constructor(tokens: readonly Token[], macros: Macros) {
@@ -66,10 +66,10 @@ class Parser {
     try {
       const expression = this.#expression()
       if (this.#next.kind !== 'end') this.#unexpected('<EOF>')
-      if (this.tree.depthMax > maxDepth) this.#stop('max recursion depth exceeded')
+      if (this.tree.depthMax > maxDepth) this.#abort('max recursion depth exceeded')
       return expression
     } catch (error) {
-      if (!(error instanceof Hopeless)) throw error
+      if (!(error instanceof ParseAborted)) throw error
       return undefined
     }
   }
@@ -77,7 +77,7 @@ class Parser {
   get #next(): Token {
     return this.#tokens[this.#at] as Token
   }
-  #after(): Token {
+  #peek(): Token {
     return this.#tokens[this.#at + 1] ?? (this.#tokens.at(-1) as Token)
   }
   #is(text: string): boolean {
@@ -93,34 +93,34 @@ class Parser {
     return this.#is(text) ? this.#take() : undefined
   }
 
-  #say(message: string, { offset }: Token = this.#next): void {
+  #report(message: string, { offset }: Token = this.#next): void {
     if (!this.#isRecovering) this.issues.push({ offset, message: `Syntax error: ${message}` })
     this.#isRecovering = true
   }
-  #stop(message: string): never {
+  #abort(message: string): never {
     this.issues.splice(0, this.issues.length, { offset: -1, message })
-    throw new Hopeless()
+    throw new ParseAborted()
   }
 
-  /** The next token is none of those wanted: one too many, or what nobody can mend. */
+  /** Reports an unexpected token. Skips it if the token after it is expected, and aborts otherwise. */
   #unexpected(expected: string): void {
     const { text } = this.#next
-    const after = this.#after()
+    const after = this.#peek()
     const isExtra = this.#next.kind !== 'end' && (expected === '<EOF>' ? after.kind === 'end' : expected.includes(`'${after.text}'`))
-    this.#say(`${isExtra ? 'extraneous' : 'mismatched'} input '${text}' expecting ${expected}`)
-    if (!isExtra) throw new Hopeless()
+    this.#report(`${isExtra ? 'extraneous' : 'mismatched'} input '${text}' expecting ${expected}`)
+    if (!isExtra) throw new ParseAborted()
     this.#at++
   }
 
-  /** The bracket or colon that must come; one that was forgotten is thought to be there. */
+  /** Consumes a required bracket or colon. If it was left out, reports that and continues as if it were present. */
   #expect(text: string, expected = `'${text}'`, mayBeMissing = true): Token {
     const found = this.#accept(text)
     if (found) return found
-    const after = this.#after()
-    const canFollow = text === ':' ? isStart(this.#next) : following.has(this.#next.text) || this.#is('.')
+    const after = this.#peek()
+    const canFollow = text === ':' ? isStart(this.#next) : followSet.has(this.#next.text) || this.#is('.')
     const isExtra = this.#next.kind !== 'end' && after.text === text
     if (!isExtra && mayBeMissing && canFollow) {
-      this.#say(`missing '${text}' at '${this.#next.text}'`)
+      this.#report(`missing '${text}' at '${this.#next.text}'`)
       return this.#next
     }
     this.#unexpected(expected)
@@ -128,7 +128,7 @@ class Parser {
   }
 
   #nested<T>(read: () => T): T {
-    if (++this.#depth > maxDepth) this.#stop(`expression recursion limit exceeded: ${maxDepth}`)
+    if (++this.#depth > maxDepth) this.#abort(`expression recursion limit exceeded: ${maxDepth}`)
     const value = read()
     this.#depth--
     return value
@@ -145,39 +145,39 @@ class Parser {
     })
   }
 
-  #logical(sign: '||' | '&&'): Expression {
-    const read = (): Expression => (sign === '||' ? this.#logical('&&') : this.#relation())
+  #logical(operator: '||' | '&&'): Expression {
+    const read = (): Expression => (operator === '||' ? this.#logical('&&') : this.#relation())
     const terms = [read()]
-    const signs: Token[] = []
-    for (let found = this.#accept(sign); found; found = this.#accept(sign)) {
-      signs.push(found)
+    const operatorTokens: Token[] = []
+    for (let found = this.#accept(operator); found; found = this.#accept(operator)) {
+      operatorTokens.push(found)
       terms.push(read())
     }
-    return this.tree.balanced(sign === '||' ? operators.or : operators.and, signs, terms)
+    return this.tree.balanced(operator === '||' ? operators.or : operators.and, operatorTokens, terms)
   }
 
   #relation(): Expression {
     return this.#leftToRight(relations, () => this.#leftToRight(sums, () => this.#leftToRight(products, () => this.#unary())))
   }
 
-  #leftToRight(signs: ReadonlySet<string>, read: () => Expression): Expression {
+  #leftToRight(operatorTokens: ReadonlySet<string>, read: () => Expression): Expression {
     let left = read()
-    while (this.#next.kind === 'symbol' && signs.has(this.#next.text)) {
-      const sign = this.#take()
-      left = this.tree.operation(sign.text === 'in' ? operators.in : `_${sign.text}_`, sign, left, read())
+    while (this.#next.kind === 'symbol' && operatorTokens.has(this.#next.text)) {
+      const operator = this.#take()
+      left = this.tree.operation(operator.text === 'in' ? operators.in : `_${operator.text}_`, operator, left, read())
     }
     return left
   }
 
   #unary(): Expression {
     const first = this.#next
-    const isNumber = ['int', 'double'].includes(this.#after().kind)
+    const isNumber = ['int', 'double'].includes(this.#peek().kind)
     if (!(this.#is('!') || (this.#is('-') && !isNumber))) return this.#member()
     let count = 0
     for (; this.#accept(first.text); count++);
     if (!isStart(this.#next) || this.#is(first.text === '!' ? '-' : '!')) {
-      this.#say(`extraneous input '${this.#next.text}' expecting ${listed(expectedExpression)}`)
-      throw new Hopeless()
+      this.#report(`extraneous input '${this.#next.text}' expecting ${listed(expectedExpression)}`)
+      throw new ParseAborted()
     }
     const operand = this.#member()
     if (count % 2 === 0) return operand
@@ -187,15 +187,15 @@ class Parser {
   #member(): Expression {
     let operand = this.#primary()
     for (;;) {
-      const sign = this.#accept('.') ?? this.#accept('[')
-      if (!sign) return operand
-      operand = sign.text === '.' ? this.#selection(operand, sign) : this.#index(operand, sign)
+      const operator = this.#accept('.') ?? this.#accept('[')
+      if (!operator) return operand
+      operand = operator.text === '.' ? this.#selection(operand, operator) : this.#index(operand, operator)
     }
   }
 
   #index(operand: Expression, bracket: Token): Expression {
     const isOptional = this.#accept('?')
-    if (!isOptional && !isStart(this.#next)) this.#noExpression(["'?'"])
+    if (!isOptional && !isStart(this.#next)) this.#missingExpression(["'?'"])
     const index = this.#expression()
     this.#expect(']')
     return this.tree.operation(isOptional ? operators.optionalIndex : operators.index, bracket, operand, index)
@@ -209,7 +209,7 @@ class Parser {
       this.#take()
       return this.tree.select(operand, dot, name.text)
     }
-    if (name.kind !== 'identifier') return this.#noName(operand, dot)
+    if (name.kind !== 'identifier') return this.#missingFieldName(operand, dot)
     this.#take()
     if (isOptional) {
       const field = this.tree.literal(name, name.text)
@@ -219,18 +219,18 @@ class Parser {
     return open ? this.tree.method(name.text, open, operand, this.#arguments()) : this.tree.select(operand, dot, name.text)
   }
 
-  /** No name stands after the dot. What follows is read on from the next token that may follow an expression. */
-  #noName(operand: Expression, dot: Token): Expression {
+  /** Reports a dot without a field name, and skips to the next token that may follow an expression. */
+  #missingFieldName(operand: Expression, dot: Token): Expression {
     const { kind, text } = this.#next
-    this.#say(`no viable alternative at input '${dot.text}${kind === 'end' ? '' : text}'`)
-    while (!following.has(this.#next.text)) this.#at++
+    this.#report(`no viable alternative at input '${dot.text}${kind === 'end' ? '' : text}'`)
+    while (!followSet.has(this.#next.text)) this.#at++
     return operand
   }
 
   #arguments(): Expression[] {
     const args: Expression[] = []
     if (this.#accept(')')) return args
-    if (!isStart(this.#next)) this.#noExpression(["')'"])
+    if (!isStart(this.#next)) this.#missingExpression(["')'"])
     do args.push(this.#expression())
     while (this.#accept(','))
     this.#expect(')')
@@ -243,12 +243,12 @@ class Parser {
       if (this.#accept('(')) return this.#nestedIn(')')
       if (this.#accept('[')) return this.#list(token)
       if (this.#accept('{')) return this.#map(token)
-      if (this.#is('.') && this.#after().kind === 'identifier') this.#take()
+      if (this.#is('.') && this.#peek().kind === 'identifier') this.#take()
     }
-    if (this.#next.kind === 'identifier') return this.#named(token)
+    if (this.#next.kind === 'identifier') return this.#identifierOrCall(token)
     const value = this.#literal()
     if (value !== undefined) return this.tree.literal(token, value)
-    this.#noExpression()
+    this.#missingExpression()
     return this.#unary()
   }
 
@@ -258,19 +258,19 @@ class Parser {
     return inner
   }
 
-  /** Something else stands where an expression should: one token too many, or the end of sense. */
-  #noExpression(also: readonly string[] = []): void {
+  /** Reports a token that cannot start an expression. Skips it if the next token can, and aborts otherwise. */
+  #missingExpression(also: readonly string[] = []): void {
     const { text, kind } = this.#next
-    const isExtra = kind !== 'end' && isStart(this.#after())
+    const isExtra = kind !== 'end' && isStart(this.#peek())
     const expected = [...expectedExpression, ...also].sort((a, b) => rank(a) - rank(b))
-    this.#say(`${isExtra ? 'extraneous' : 'mismatched'} input '${text}' expecting ${listed(expected)}`)
-    if (!isExtra) throw new Hopeless()
+    this.#report(`${isExtra ? 'extraneous' : 'mismatched'} input '${text}' expecting ${listed(expected)}`)
+    if (!isExtra) throw new ParseAborted()
     this.#at++
     this.#isRecovering = true
   }
 
-  /** A variable, a function's call or a message, of which the name may have dots. */
-  #named(start: Token): Expression {
+  /** Parses an identifier, a global function call, or a message literal, whose type name may contain dots. */
+  #identifierOrCall(start: Token): Expression {
     const name = this.#take()
     const open = this.#accept('(')
     if (open) return this.tree.function(name.text, open, this.#arguments())
@@ -283,7 +283,7 @@ class Parser {
     return this.tree.identifier(start, name.text)
   }
 
-  /** The rest of the name, where a brace follows it. */
+  /** Looks ahead for the rest of a dotted type name that is followed by `{`. */
   #messageName(): { readonly names: readonly string[]; readonly tokens: number } | undefined {
     const names: string[] = []
     let at = this.#at
@@ -299,7 +299,7 @@ class Parser {
     const elements: Expression[] = []
     const optional = new Set<number>()
     while (!this.#is(']') && !(elements.length === 0 && this.#is(','))) {
-      if (elements.length === 0 && !this.#is('?') && !isStart(this.#next)) this.#noExpression(["']'", "','", "'?'"])
+      if (elements.length === 0 && !this.#is('?') && !isStart(this.#next)) this.#missingExpression(["']'", "','", "'?'"])
       if (this.#accept('?')) optional.add(elements.length)
       elements.push(this.#expression())
       if (!this.#is(',')) break
@@ -314,7 +314,7 @@ class Parser {
   #map(open: Token): Expression {
     const entries: MapEntry[] = []
     while (!this.#is('}') && !(entries.length === 0 && this.#is(','))) {
-      if (entries.length === 0 && !this.#is('?') && !isStart(this.#next)) this.#noExpression(["'}'", "','", "'?'"])
+      if (entries.length === 0 && !this.#is('?') && !isStart(this.#next)) this.#missingExpression(["'}'", "','", "'?'"])
       const isOptional = this.#accept('?') !== undefined
       const key = this.#expression()
       const colon = this.#expect(':', "':'", false)
@@ -346,7 +346,7 @@ class Parser {
 
   #literal(): Value | undefined {
     const start = this.#next
-    const wrong = (message: string): Value => {
+    const invalid = (message: string): Value => {
       this.issues.push({ offset: start.offset, message })
       return 0n
     }
@@ -354,28 +354,28 @@ class Parser {
       this.#take()
       return start.text === 'null' ? null : start.text === 'true'
     }
-    const sign = this.#is('-') && ['int', 'double'].includes(this.#after().kind) ? this.#take().text : ''
+    const operator = this.#is('-') && ['int', 'double'].includes(this.#peek().kind) ? this.#take().text : ''
     const { kind, text } = this.#next
     if (!['int', 'uint', 'double', 'string', 'bytes'].includes(kind)) return undefined
     this.#take()
     if (kind === 'int') {
-      const value = BigInt(text) * (sign ? -1n : 1n)
-      return BigInt.asIntN(64, value) === value ? value : wrong('invalid int literal')
+      const value = BigInt(text) * (operator ? -1n : 1n)
+      return BigInt.asIntN(64, value) === value ? value : invalid('invalid int literal')
     }
     if (kind === 'uint') {
       const value = BigInt(text.slice(0, -1))
-      return BigInt.asUintN(64, value) === value ? new Uint(value) : wrong('invalid uint literal')
+      return BigInt.asUintN(64, value) === value ? new Uint(value) : invalid('invalid uint literal')
     }
-    if (kind === 'double') return Number.isFinite(Number(text)) ? Number(sign + text) : wrong('invalid double literal')
+    if (kind === 'double') return Number.isFinite(Number(text)) ? Number(operator + text) : invalid('invalid double literal')
     const value = kind === 'bytes' ? unescapeBytes(text) : unescapeString(text)
-    return typeof value === 'object' && 'error' in value ? wrong(value.error) : value
+    return typeof value === 'object' && 'error' in value ? invalid(value.error) : value
   }
 }
 
 const isStart = ({ kind, text }: Token): boolean =>
-  kind === 'symbol' ? starting.has(text) : kind !== 'end' && kind !== 'quoted-identifier'
+  kind === 'symbol' ? firstSet.has(text) : kind !== 'end' && kind !== 'quoted-identifier'
 
 const listed = (names: readonly string[]): string => `{${names.join(', ')}}`
-/** The order in which the grammar names its tokens. */
+/** The grammar's token order, in which error messages list the expected tokens. */
 const order = ["'['", "']'", "'{'", "'}'", "'('", "')'", "'.'", "','", "'-'", "'!'", "'?'", "'true'", "'false'", "'null'", ...literals]
 const rank = (name: string): number => order.indexOf(name)

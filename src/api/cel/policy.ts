@@ -1,4 +1,4 @@
-/** Admission policies compiled: every expression in the scope that it has (apiserver's pkg/admission/plugin/policy). */
+/** Compiles all expressions of an admission policy, each with the variables that it may use (apiserver's pkg/admission/plugin/policy). */
 import type {
   AuditAnnotation,
   MatchCondition,
@@ -9,12 +9,12 @@ import type {
   Variable,
 } from '../types/admissionregistration-v1.js'
 import { type Compiled, compileFor, condition, type Scope } from './admission.js'
-import { makeableStruct, objectType, patchType } from './makeable.js'
+import { constructibleStruct, objectType, patchType } from './mutation-types.js'
 import { boolType, dynType, listOf, nullType, stringType, type Type } from './types.js'
 
 export interface CompiledVariables {
   readonly scope: Scope
-  /** In the policy's order; the last of a name counts. */
+  /** In declaration order. If a name is declared twice, `byName` has the last. */
   readonly list: readonly Compiled[]
   readonly byName: ReadonlyMap<string, Compiled>
 }
@@ -24,7 +24,7 @@ export interface CompiledValidation {
   readonly rule: Compiled
   readonly message: Compiled | undefined
 }
-export interface CompiledAnnotation {
+interface CompiledAnnotation {
   readonly annotation: AuditAnnotation
   readonly value: Compiled
 }
@@ -45,7 +45,7 @@ export interface MutatingPolicy extends Common {
   readonly mutations: readonly CompiledMutation[]
 }
 
-/** Compiles variables one after the other: each may use those before it. What does not compile may be anything. */
+/** Compiles variables in order, so that each may use the earlier ones. A variable that fails to compile has type `dyn`. */
 export function compileVariables(variables: readonly Variable[] = [], base: Scope = {}): CompiledVariables {
   const types = new Map<string, Type>()
   const scope = { ...base, variables: types }
@@ -59,34 +59,35 @@ export function compileVariables(variables: readonly Variable[] = [], base: Scop
   return { scope, list, byName }
 }
 
-const conditionsOf = (conditions: readonly MatchCondition[] | undefined, hasParams: boolean): readonly Compiled[] =>
+const compileConditions = (conditions: readonly MatchCondition[] | undefined, hasParams: boolean): readonly Compiled[] =>
   (conditions ?? []).map(({ expression }) => condition(expression, hasParams))
 
-export const ruleOf = ({ expression }: Validation, { scope }: CompiledVariables): Compiled => compileFor(expression, scope, [boolType])
-/** A message may not ask the authorizer. */
-export const messageOf = (expression: string, { scope }: CompiledVariables): Compiled =>
+export const compileValidation = ({ expression }: Validation, { scope }: CompiledVariables): Compiled =>
+  compileFor(expression, scope, [boolType])
+/** Compiles a messageExpression, which may not use `authorizer`. */
+export const compileMessage = (expression: string, { scope }: CompiledVariables): Compiled =>
   compileFor(expression, { ...scope, hasAuthorizer: false }, [stringType])
-export const annotationOf = ({ valueExpression }: AuditAnnotation, { scope }: CompiledVariables): Compiled =>
+export const compileAnnotation = ({ valueExpression }: AuditAnnotation, { scope }: CompiledVariables): Compiled =>
   compileFor(valueExpression, scope, [stringType, nullType])
 
-export function changeOf({ patchType: form, applyConfiguration, jsonPatch }: Mutation, { scope }: CompiledVariables): Compiled {
+export function compileMutation({ patchType: form, applyConfiguration, jsonPatch }: Mutation, { scope }: CompiledVariables): Compiled {
   const isPatch = form === 'JSONPatch'
   const expression = (isPatch ? jsonPatch?.expression : applyConfiguration?.expression) ?? ''
-  return compileFor(expression, { ...scope, makes: makeableStruct }, [isPatch ? listOf(patchType) : objectType])
+  return compileFor(expression, { ...scope, constructible: constructibleStruct }, [isPatch ? listOf(patchType) : objectType])
 }
 
 export function compileValidatingPolicy(spec: ValidatingAdmissionPolicySpec): ValidatingPolicy {
   const hasParams = spec.paramKind !== undefined
   const variables = compileVariables(spec.variables, { hasParams, hasAuthorizer: true })
   return {
-    conditions: conditionsOf(spec.matchConditions, hasParams),
+    conditions: compileConditions(spec.matchConditions, hasParams),
     variables,
     validations: (spec.validations ?? []).map((validation) => ({
       validation,
-      rule: ruleOf(validation, variables),
-      message: validation.messageExpression ? messageOf(validation.messageExpression, variables) : undefined,
+      rule: compileValidation(validation, variables),
+      message: validation.messageExpression ? compileMessage(validation.messageExpression, variables) : undefined,
     })),
-    annotations: (spec.auditAnnotations ?? []).map((annotation) => ({ annotation, value: annotationOf(annotation, variables) })),
+    annotations: (spec.auditAnnotations ?? []).map((annotation) => ({ annotation, value: compileAnnotation(annotation, variables) })),
   }
 }
 
@@ -94,8 +95,8 @@ export function compileMutatingPolicy(spec: MutatingAdmissionPolicySpec): Mutati
   const hasParams = spec.paramKind !== undefined
   const variables = compileVariables(spec.variables, { hasParams, hasAuthorizer: true })
   return {
-    conditions: conditionsOf(spec.matchConditions, hasParams),
+    conditions: compileConditions(spec.matchConditions, hasParams),
     variables,
-    mutations: (spec.mutations ?? []).map((mutation) => ({ mutation, change: changeOf(mutation, variables) })),
+    mutations: (spec.mutations ?? []).map((mutation) => ({ mutation, change: compileMutation(mutation, variables) })),
   }
 }

@@ -1,4 +1,4 @@
-/** A key or place as errors name it. */
+/** Formats a map key or list index for error messages. */
 import { typeNameOf, Uint, type Value } from './values.js'
 
 export const printedKey = (key: Value): string => {

@@ -1,21 +1,21 @@
-/** An expression's whole way: text, tree, types, plan. What is compiled once is kept. */
+/** The entry point of the CEL implementation: compile() parses, type-checks, validates and plans an expression. */
 import type { Expression } from './ast.js'
-import type { Frame } from './attribute.js'
+import type { Activation } from './attribute.js'
 import { type Checked, check } from './checker.js'
 import type { Environment } from './environment.js'
-import { tooCostly } from './functions/arithmetic.js'
+import { costLimitError } from './functions/arithmetic.js'
 import { parse } from './parser.js'
-import { type Plan, planOf, Unplannable } from './plan.js'
+import { type Plan, PlanError, planOf } from './plan.js'
 import { formatIssues } from './source.js'
 import { dynType, type Type } from './types.js'
 import { validate } from './validators.js'
-import { Fault, type Value } from './values.js'
+import type { Value } from './values.js'
 
-/** What one evaluation may cost; about a tenth of a second of upstream's. */
+/** The cost limit of one evaluation. Upstream equates it with about 0.1 seconds. */
 export const callCostMax = 1_000_000
 
-export interface Result {
-  /** A Fault when there is none. */
+interface Result {
+  /** A CelError if evaluation failed. */
   readonly value: Value
   readonly cost: number
 }
@@ -23,12 +23,12 @@ export interface Result {
 export interface Program {
   readonly type: Type
   readonly checked: Checked
-  /** Names of variables that the expression uses. */
+  /** The names of the free variables in the expression. */
   readonly uses: ReadonlySet<string>
   run(variable: (name: string) => Value | undefined, costMax?: number): Result
 }
 
-/** Why an expression is none. `isInstantiation` when it reads well and still cannot be run. */
+/** A compilation failure. `isInstantiation` means that the expression type-checks but cannot be planned. */
 export class CompileError {
   readonly message: string
   readonly isInstantiation: boolean
@@ -43,71 +43,68 @@ export function compile(text: string, environment: Environment): Program | Compi
   if (!expression) return new CompileError(formatIssues(text, issues))
   const checked = check(expression, environment, offsets)
   if (checked.issues.length > 0) return new CompileError(formatIssues(text, checked.issues))
-  const wrong = validate(checked, offsets)
-  if (wrong.length > 0) return new CompileError(formatIssues(text, wrong))
+  const invalid = validate(checked, offsets)
+  if (invalid.length > 0) return new CompileError(formatIssues(text, invalid))
   const plan = planOf(checked, environment.struct)
-  if (plan instanceof Unplannable) return new CompileError(plan.message, true)
+  if (plan instanceof PlanError) return new CompileError(plan.message, true)
   return {
     type: checked.types.get(expression.id) ?? dynType,
     checked,
-    uses: namesIn(checked.expression, new Set()),
+    uses: freeVariables(checked.expression, new Set()),
     run: (variable, costMax = callCostMax) => run(plan, variable, costMax),
   }
 }
 
-/** Ends an evaluation that has cost too much. */
-class OverLimit {}
+/** Thrown to abort an evaluation that exceeds its cost limit. */
+class CostLimitExceeded {}
 
 function run({ run: start, slots }: Plan, variable: (name: string) => Value | undefined, costMax: number): Result {
   let cost = 0
-  const frame: Frame = {
+  const activation: Activation = {
     variable,
     slots: Array<Value | undefined>(slots),
     spend(more) {
       cost += more
-      if (cost > costMax) throw new OverLimit()
+      if (cost > costMax) throw new CostLimitExceeded()
     },
   }
   try {
-    return { value: start(frame), cost }
+    return { value: start(activation), cost }
   } catch (error) {
-    if (error instanceof OverLimit || error instanceof RangeError) return { value: tooCostly(), cost }
+    if (error instanceof CostLimitExceeded || error instanceof RangeError) return { value: costLimitError(), cost }
     throw error
   }
 }
 
-function namesIn(expression: Expression, names: Set<string>, bound: readonly string[] = []): Set<string> {
-  const inside = (one: Expression, more: readonly string[] = []): unknown => namesIn(one, names, [...bound, ...more])
+function freeVariables(expression: Expression, names: Set<string>, bound: readonly string[] = []): Set<string> {
+  const visit = (one: Expression, more: readonly string[] = []): unknown => freeVariables(one, names, [...bound, ...more])
   switch (expression.kind) {
     case 'identifier':
       if (!bound.includes(expression.name)) names.add(expression.name)
       break
     case 'select':
-      inside(expression.operand)
+      visit(expression.operand)
       break
     case 'call':
-      if (expression.target) inside(expression.target)
-      for (const arg of expression.args) inside(arg)
+      if (expression.target) visit(expression.target)
+      for (const arg of expression.args) visit(arg)
       break
     case 'list':
-      for (const element of expression.elements) inside(element)
+      for (const element of expression.elements) visit(element)
       break
     case 'map':
-      for (const { key, value } of expression.entries) [inside(key), inside(value)]
+      for (const { key, value } of expression.entries) [visit(key), visit(value)]
       break
     case 'struct':
-      for (const { value } of expression.fields) inside(value)
+      for (const { value } of expression.fields) visit(value)
       break
     case 'fold': {
       const { variable, variable2 = variable, accumulator } = expression
-      inside(expression.range)
-      inside(expression.init)
-      for (const one of [expression.condition, expression.step]) inside(one, [accumulator, variable, variable2])
-      inside(expression.result, [accumulator])
+      visit(expression.range)
+      visit(expression.init)
+      for (const one of [expression.condition, expression.step]) visit(one, [accumulator, variable, variable2])
+      visit(expression.result, [accumulator])
     }
   }
   return names
 }
-
-/** Whether the value says that something is wrong. */
-export const isFault = (value: Value): value is Fault => value instanceof Fault

@@ -1,16 +1,16 @@
-/** Costs and sizes that are known only from a least to a most. None goes beyond what 64 bits hold. */
+/** Interval arithmetic for estimated costs and sizes. Results saturate at 2^64. */
 
 export interface Range {
   readonly min: number
   readonly max: number
 }
 
-export const most = 2 ** 64
-const capped = (value: number): number => Math.min(value, most)
+export const uint64Max = 2 ** 64
+const capped = (value: number): number => Math.min(value, uint64Max)
 
 export const exactly = (value: number): Range => ({ min: value, max: value })
-export const anything: Range = { min: 0, max: most }
-export const nothing = exactly(0)
+export const unknownRange: Range = { min: 0, max: uint64Max }
+export const zeroRange = exactly(0)
 
 export const plus = (...ranges: readonly Range[]): Range => ({
   min: capped(ranges.reduce((sum, { min }) => sum + min, 0)),
@@ -18,9 +18,9 @@ export const plus = (...ranges: readonly Range[]): Range => ({
 })
 export const times = (a: Range, b: Range): Range => ({ min: capped(a.min * b.min), max: capped(a.max * b.max) })
 
-/** Times a factor, rounded up. */
+/** Multiplies by a factor and rounds up. */
 export const scaled = ({ min, max }: Range, factor: number): Range => ({
   min: capped(Math.ceil(min * factor)),
   max: capped(Math.ceil(max * factor)),
 })
-export const either = (a: Range, b: Range): Range => ({ min: Math.min(a.min, b.min), max: Math.max(a.max, b.max) })
+export const union = (a: Range, b: Range): Range => ({ min: Math.min(a.min, b.min), max: Math.max(a.max, b.max) })

@@ -1,6 +1,6 @@
 /**
- * x-kubernetes-validations: the rules of one schema compiled, and custom resources judged by them (apiextensions-apiserver's
- * pkg/apiserver/schema/cel). Whether a definition may have its rules is definition-rules.ts's to say.
+ * Compiles the x-kubernetes-validations rules of a schema and validates custom resources against them (apiextensions-apiserver's
+ * pkg/apiserver/schema/cel). definition-rules.ts validates the rules themselves.
  */
 import type { ValidationRule } from '../types/apiextensions-v1.js'
 import { Correlation } from '../validation/apiextensions/correlation.js'
@@ -9,30 +9,30 @@ import { additionalOf, itemsOf, propertiesOf, type Schema } from '../validation/
 import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../validation/field-path.js'
 import { quoted } from '../validation/go-text.js'
 import { byteLength } from '../validation/names.js'
-import { type Declaration, declare, named, withTypeAndMeta } from './declarations.js'
+import { type Declaration, declare, namedTypesOf, withTypeAndMeta } from './declarations.js'
 import { type Environment, functions } from './environment.js'
 import { CompileError, compile, type Program } from './program.js'
 import { typedValue } from './typed-values.js'
 import { optionalOf } from './types.js'
-import { Fault, none, Optional, type Value } from './values.js'
+import { CelError, none, Optional, type Value } from './values.js'
 
 export interface CompiledRule {
   readonly rule: ValidationRule
   readonly program: Program | undefined
-  /** Why there is none; with the words before it that tell what was compiled. */
+  /** The compilation error, prefixed with the stage that failed. */
   readonly error?: string
   readonly message?: Program
   readonly messageError?: string
   readonly usesOldSelf: boolean
 }
 
-/** What one object may spend on all its rules. */
+/** The cost budget for all rules on one object. */
 const budgetMax = 10_000_000
 const messageBytesMax = 5 * 1024
 
-/** The rules of a schema, not of those in it. */
+/** Compiles the rules of one schema node, without those of its children. */
 export function compileRules(schema: Schema, declaration: Declaration): readonly CompiledRule[] {
-  const { type, structs } = named(declaration, 'selfType')
+  const { type, structs } = namedTypesOf(declaration, 'selfType')
   const environment = (isOptional: boolean): Environment => ({
     variables: new Map([
       ['self', type],
@@ -65,20 +65,20 @@ function compileTo(kind: 'bool' | 'string', text: string, environment: Environme
   return isMessage ? 'messageExpression must evaluate to a string' : 'cel expression must evaluate to a bool'
 }
 
-/** Judges an object, or its change; `warn` hears of rules that are broken by what was there before. */
-export type JudgeRules = (object: unknown, old: unknown, warn?: (text: string) => void) => FieldError[]
+/** Validates an object. `old` is the previous object on update. Violations by unchanged values are ratcheted: they go to `warn`. */
+export type RuleValidator = (object: unknown, old: unknown, warn?: (text: string) => void) => FieldError[]
 
-/** The judge of all rules in a schema; undefined when there are none. They are compiled when they are first needed. */
-export function rulesOf(schema: Schema): JudgeRules | undefined {
+/** Returns a validator for all rules in a schema, or undefined if it has none. The rules are compiled on first use. */
+export function ruleValidator(schema: Schema): RuleValidator | undefined {
   if (!hasRules(schema)) return undefined
   let node: RuleNode | undefined
   return (object, old, warn = () => {}) => {
     node ??= new RuleNode(schema, true, declare(schema, true))
-    const judgement: Judgement = { errors: [], left: budgetMax, warn }
+    const state: ValidationState = { errors: [], budget: budgetMax, warn }
     const correlation = old === undefined ? undefined : new Correlation(object, old, schema)
-    node.judge({ path: field(''), value: object, old, correlation, nearest: undefined }, judgement)
-    // The object itself has no path.
-    return judgement.errors.map((error) => (error.field === '' ? { ...error, field: '<nil>' } : error))
+    node.validate({ path: field(''), value: object, old, correlation, nearest: undefined }, state)
+    // Upstream prints the root object's path as `<nil>`.
+    return state.errors.map((error) => (error.field === '' ? { ...error, field: '<nil>' } : error))
   }
 }
 
@@ -89,26 +89,26 @@ const hasRules = (schema: Schema | undefined): boolean =>
     hasRules(additionalOf(schema)?.schema) ||
     propertiesOf(schema).some(([, property]) => hasRules(property)))
 
-interface Judgement {
+interface ValidationState {
   readonly errors: FieldError[]
-  /** Of the budget; below 0 when nothing more is judged. */
-  left: number
+  /** The remaining cost budget. A negative value stops validation. */
+  budget: number
   readonly warn: (text: string) => void
 }
 
-/** A value and what it was, with what tells whether it has changed. */
-interface Subject {
+/** A value, its old value, and the correlation that reports whether it changed. */
+interface ValueAtPath {
   readonly path: FieldPath
   readonly value: unknown
   readonly old: unknown
   readonly correlation: Correlation | undefined
-  /** The nearest value around it of which that can be told. */
+  /** The correlation of the nearest ancestor that has one. */
   readonly nearest: Correlation | undefined
 }
 
 type Step = string | number
 
-/** One schema with rules in it or below. */
+/** A schema node that has rules, or has a descendant with rules. */
 class RuleNode {
   readonly #schema: Schema
   readonly #rules: readonly CompiledRule[]
@@ -130,75 +130,75 @@ class RuleNode {
     this.#properties = new Map(properties.filter((pair): pair is readonly [string, RuleNode] => pair[1] !== undefined))
   }
 
-  judge(subject: Subject, judgement: Judgement): void {
-    const { value } = subject
-    if (value === undefined || value === null || judgement.left < 0) return
-    if (this.#rules.length > 0) this.#judgeRules(subject, judgement)
+  validate(target: ValueAtPath, state: ValidationState): void {
+    const { value } = target
+    if (value === undefined || value === null || state.budget < 0) return
+    if (this.#rules.length > 0) this.#evaluateRules(target, state)
     if (typeof value !== 'object') return
     if (Array.isArray(value)) {
-      for (const i of value.keys()) this.#items?.judge(this.#inside(subject, i, subject.path.index(i)), judgement)
+      for (const i of value.keys()) this.#items?.validate(this.#child(target, i, target.path.index(i)), state)
       return
     }
     for (const name of Object.keys(value)) {
-      this.#additional?.judge(this.#inside(subject, name, subject.path.key(name)), judgement)
-      this.#properties.get(name)?.judge(this.#inside(subject, name, subject.path.child(name)), judgement)
+      this.#additional?.validate(this.#child(target, name, target.path.key(name)), state)
+      this.#properties.get(name)?.validate(this.#child(target, name, target.path.child(name)), state)
     }
   }
 
-  #inside({ value, old, correlation, nearest }: Subject, step: Step, path: FieldPath): Subject {
+  #child({ value, old, correlation, nearest }: ValueAtPath, step: Step, path: FieldPath): ValueAtPath {
     const inner = typeof step === 'number' ? correlation?.index(step) : correlation?.key(step)
-    // Items are known again by their keys alone.
+    // List items are correlated with old items only by their map keys.
     const oldItem = typeof step === 'number' ? new Correlation(value, old, this.#schema).index(step)?.old : at(old, step)
     return { path, value: at(value, step), old: oldItem, correlation: inner, nearest: correlation ?? nearest }
   }
 
-  #judgeRules(subject: Subject, judgement: Judgement): void {
-    const { path, value, old } = subject
+  #evaluateRules(target: ValueAtPath, state: ValidationState): void {
+    const { path, value, old } = target
     const type = this.#schema.type ?? ''
     const outOfBudget = 'validation failed due to running out of cost budget, no further validation rules will be run'
     const stop = (why: string): void => {
-      judgement.errors.push(invalid(path, type, why))
-      judgement.left = -1
+      state.errors.push(invalid(path, type, why))
+      state.budget = -1
     }
-    if (judgement.left <= 0) return stop(outOfBudget)
+    if (state.budget <= 0) return stop(outOfBudget)
     const self = typedValue(value, this.#schema)
     const oldSelf = old === undefined || old === null ? undefined : typedValue(old, this.#schema)
     for (const compiled of this.#rules) {
       const { rule, program, error, usesOldSelf } = compiled
-      if (error !== undefined) judgement.errors.push(invalid(path, type, `rule compile error: ${error}`))
+      if (error !== undefined) state.errors.push(invalid(path, type, `rule compile error: ${error}`))
       if (!program || (usesOldSelf && !oldSelf && !rule.optionalOldSelf)) continue
       const before = rule.optionalOldSelf ? (oldSelf ? new Optional(oldSelf) : none) : oldSelf
       const variable = (name: string): Value | undefined => (name === 'self' ? self : name === 'oldSelf' ? before : undefined)
       const { value: holds, cost } = program.run(variable)
-      if (cost > judgement.left) return stop(outOfBudget)
-      judgement.left -= cost
-      if (holds instanceof Fault) {
-        const why = wrongRun(holds.message, ruleText(rule))
+      if (cost > state.budget) return stop(outOfBudget)
+      state.budget -= cost
+      if (holds instanceof CelError) {
+        const why = evaluationErrorMessage(holds.message, ruleText(rule))
         if (holds.message.startsWith('operation cancelled')) return stop(why)
-        judgement.errors.push(invalid(path, type, why))
-      } else if (holds !== true) this.#broken(compiled, subject, variable, judgement)
-      if (judgement.left < 0) return
+        state.errors.push(invalid(path, type, why))
+      } else if (holds !== true) this.#reportViolation(compiled, target, variable, state)
+      if (state.budget < 0) return
     }
   }
 
-  #broken(
+  #reportViolation(
     { rule, message, usesOldSelf }: CompiledRule,
-    { path, value, correlation, nearest }: Subject,
+    { path, value, correlation, nearest }: ValueAtPath,
     variable: (name: string) => Value | undefined,
-    judgement: Judgement,
+    state: ValidationState,
   ): void {
     const at = pathOfRule(rule, path, this.#schema)
-    const isOld = !usesOldSelf && (correlation ?? nearest)?.unchanged === true
+    const isRatcheted = !usesOldSelf && (correlation ?? nearest)?.unchanged === true
     const add = (error: FieldError): void => {
-      if (isOld) judgement.warn(`${error.field}: ${error.detail}`)
-      else judgement.errors.push(error)
+      if (isRatcheted) state.warn(`${error.field}: ${error.detail}`)
+      else state.errors.push(error)
     }
-    const said = message && messageOf(message, rule.messageExpression ?? '', variable, judgement)
-    if (said && 'fatal' in said) {
-      judgement.left = -1
-      return add(invalid(at, this.#schema.type ?? '', said.fatal))
+    const evaluated = message && evaluateMessage(message, rule.messageExpression ?? '', variable, state)
+    if (evaluated && 'fatal' in evaluated) {
+      state.budget = -1
+      return add(invalid(at, this.#schema.type ?? '', evaluated.fatal))
     }
-    const detail = said?.text ?? (rule.message ? rule.message.trim() : `failed rule: ${ruleText(rule)}`)
+    const detail = evaluated?.text ?? (rule.message ? rule.message.trim() : `failed rule: ${ruleText(rule)}`)
     const isScalar = this.#schema.type !== 'object' && this.#schema.type !== 'array'
     add(errorOf(rule.reason, at, isScalar ? value : undefined, detail))
   }
@@ -209,7 +209,7 @@ const at = (value: unknown, step: Step): unknown =>
 
 const ruleText = ({ rule, message }: ValidationRule): string => (message ? message.trim() : rule.trim())
 
-function wrongRun(message: string, rule: string): string {
+function evaluationErrorMessage(message: string, rule: string): string {
   if (message.startsWith('no such overload'))
     return `'${message}': call arguments did not match a supported operator, function or macro signature for rule: ${rule}`
   if (message.startsWith('operation cancelled'))
@@ -217,24 +217,24 @@ function wrongRun(message: string, rule: string): string {
   return `${message} evaluating rule: ${rule}`
 }
 
-/** The text that a messageExpression gives; undefined where it gives none of use, `fatal` when nothing more may be run. */
-function messageOf(
+/** Evaluates a messageExpression. Returns undefined if it yields no usable message, and `fatal` if a cost limit is exceeded. */
+function evaluateMessage(
   message: Program,
   source: string,
   variable: (name: string) => Value | undefined,
-  judgement: Judgement,
+  state: ValidationState,
 ): { readonly text: string } | { readonly fatal: string } | undefined {
   const { value, cost } = message.run(variable)
-  if (cost > judgement.left)
+  if (cost > state.budget)
     return { fatal: 'messageExpression evaluation failed due to running out of cost budget, no further validation rules will be run' }
-  if (value instanceof Fault && value.message.startsWith('operation cancelled'))
+  if (value instanceof CelError && value.message.startsWith('operation cancelled'))
     return { fatal: `no further validation rules will be run due to call cost exceeds limit for messageExpression: ${quoted(source)}` }
-  judgement.left -= cost
+  state.budget -= cost
   const text = typeof value === 'string' ? value.trim() : ''
   return text === '' || text.includes('\n') || byteLength(text) > messageBytesMax ? undefined : { text }
 }
 
-/** Where the rule says that the mistake is. */
+/** Returns the path at which to report a violation, using the rule's fieldPath if it is valid. */
 function pathOfRule({ fieldPath }: ValidationRule, path: FieldPath, schema: Schema): FieldPath {
   const found = fieldPath ? findField(fieldPath, schema, true) : undefined
   return typeof found === 'object' ? path.child(fieldPath?.replace(/^\./, '').replaceAll(/\['(.*?)'\]/g, '[$1]') ?? '') : path

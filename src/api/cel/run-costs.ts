@@ -1,13 +1,13 @@
 /**
- * What a call costs when it is made, in CEL's units, of which one is the work of looking at a field (cel-go's
- * interpreter/runtimecost.go and ext/, apiserver's pkg/cel/library/cost.go).
+ * The runtime cost of function calls. One cost unit is the work of one field access (cel-go's interpreter/runtimecost.go and ext/,
+ * apiserver's pkg/cel/library/cost.go).
  */
 import { Format } from './functions/named-formats.js'
 import { List, Mapping, Opaque, sizeOf, type Value } from './values.js'
 
-/** Per letter or byte that is gone through once. */
-export const perLetter = 0.1
-const perPatternLetter = 0.25
+/** The cost per character or byte of one pass over a string. */
+export const traversalCostFactor = 0.1
+const regexCostFactor = 0.25
 export const listBase = 10
 export const mapBase = 30
 export const structBase = 40
@@ -16,44 +16,49 @@ export const authorizationCost = 350_000
 type Cost = (args: readonly Value[], result: Value) => number
 
 const size = (args: readonly Value[], i = 0): number => sizeOf(args[i] as Value)
-const letters = (count: number, factor = perLetter): number => Math.ceil(count * factor)
+const scaledCost = (count: number, factor = traversalCostFactor): number => Math.ceil(count * factor)
 const one: Cost = () => 1
-const oneText: Cost = (args) => letters(size(args))
-const twoTexts: Cost = (args) => letters(size(args), 2 * perLetter)
-const pattern = (text: number, regex: number): number => letters(1 + text) * letters(regex, perPatternLetter)
+const oneTraversal: Cost = (args) => scaledCost(size(args))
+const twoTraversals: Cost = (args) => scaledCost(size(args), 2 * traversalCostFactor)
+const pattern = (text: number, regex: number): number => scaledCost(1 + text) * scaledCost(regex, regexCostFactor)
 
-/** All that is in the value, gone through. */
-function throughout(value: Value): number {
-  if (typeof value === 'string') return Math.trunc(new TextEncoder().encode(value).length * perLetter)
-  if (value instanceof Uint8Array) return Math.trunc(value.length * perLetter)
+/** Returns the cost of traversing a value recursively. */
+function traversalCost(value: Value): number {
+  if (typeof value === 'string') return Math.trunc(new TextEncoder().encode(value).length * traversalCostFactor)
+  if (value instanceof Uint8Array) return Math.trunc(value.length * traversalCostFactor)
   let cost = 0
   if (value instanceof List) {
-    for (const element of value) cost += throughout(element)
+    for (const element of value) cost += traversalCost(element)
     return cost
   }
   if (!(value instanceof Mapping)) return 1
-  for (const key of value.keys()) cost += throughout(key) + throughout(value.find(key) as Value)
+  for (const key of value.keys()) cost += traversalCost(key) + traversalCost(value.find(key) as Value)
   return cost
 }
 
-const selector: Cost = (args) => listBase + letters(size(args, 1)) + letters(letters(size(args, 1), 0.5), listBase + structBase)
+const selector: Cost = (args) => listBase + scaledCost(size(args, 1)) + scaledCost(scaledCost(size(args, 1), 0.5), listBase + structBase)
 const named = (names: string, cost: Cost): readonly (readonly [string, Cost])[] => names.split(' ').map((name) => [name, cost])
 const network =
   (isNetwork: boolean): Cost =>
   (args) =>
-    letters(2 * size(args)) + (isNetwork ? letters(size(args)) + 1 : 0) + (typeof args[1] === 'string' ? letters(size(args, 1)) : 0)
+    scaledCost(2 * size(args)) +
+    (isNetwork ? scaledCost(size(args)) + 1 : 0) +
+    (typeof args[1] === 'string' ? scaledCost(size(args, 1)) : 0)
 
-/** Functions whose cost is theirs alone, whatever their overload. */
+/** Costs that depend on the function name, whatever the overload. */
 const byName: ReadonlyMap<string, Cost> = new Map([
   ['check', () => authorizationCost] as const,
   ...named('serviceAccount path group resource subresource namespace name allowed reason error errored', one),
   ...named('fieldSelector labelSelector', selector),
-  ...named('isSorted sum max min indexOf lastIndexOf', ([first]) => throughout(first as Value)),
-  ...named('url lowerAscii upperAscii substring trim jsonpatch.escapeKey cidr isIP isCIDR quantity isQuantity semver isSemver', oneText),
-  ...named('replace split ip.isCanonical', twoTexts),
-  ['join', (_args, result) => letters(sizeOf(result), 2 * perLetter)],
+  ...named('isSorted sum max min indexOf lastIndexOf', ([first]) => traversalCost(first as Value)),
+  ...named(
+    'url lowerAscii upperAscii substring trim jsonpatch.escapeKey cidr isIP isCIDR quantity isQuantity semver isSemver',
+    oneTraversal,
+  ),
+  ...named('replace split ip.isCanonical', twoTraversals),
+  ['join', (_args, result) => scaledCost(sizeOf(result), 2 * traversalCostFactor)],
   ...named('find findAll', (args) => pattern(size(args), size(args, 1))),
-  ['ip', (args) => (typeof args[0] === 'string' ? oneText(args, null) : 1)],
+  ['ip', (args) => (typeof args[0] === 'string' ? oneTraversal(args, null) : 1)],
   ['containsIP', network(false)],
   ['containsCIDR', network(true)],
   ['validate', (args) => pattern(size(args, 1), args[0] instanceof Format ? args[0].regexLength : 0)],
@@ -63,20 +68,20 @@ const perList =
   (cost: Cost): Cost =>
   (args, result) =>
     Math.trunc(cost(args, result)) + 1 + listBase
-/** Every element against every other. */
-const compared = (list: Value): number => {
+/** The cost of comparing every element with every other. */
+const quadraticCost = (list: Value): number => {
   const count = sizeOf(list)
   const element = list instanceof List && count > 0 ? list.at(0) : null
-  return count * count * (typeof element === 'string' || element instanceof Uint8Array ? 2 + perLetter : 2)
+  return count * count * (typeof element === 'string' || element instanceof Uint8Array ? 2 + traversalCostFactor : 2)
 }
 const pairs =
   (factor: number): Cost =>
   (args) =>
     Math.trunc(size(args) * size(args, 1) * factor) + 1
-const shorter: Cost = (args) => letters(Math.min(size(args), size(args, 1)))
+const shorter: Cost = (args) => scaledCost(Math.min(size(args), size(args, 1)))
 const texts = 'less greater less_equals greater_equals'.split(' ').flatMap((name) => [`${name}_string`, `${name}_bytes`])
 
-/** Those whose cost is their overload's. */
+/** Costs that depend on the overload. */
 const byOverload: ReadonlyMap<string, Cost> = new Map([
   ...named(
     'list_slice list_reverse lists_range',
@@ -84,25 +89,25 @@ const byOverload: ReadonlyMap<string, Cost> = new Map([
   ),
   ['list_flatten', perList((args) => size(args))] as const,
   ['list_flatten_int', perList((args) => size(args) * Number(args[1]))],
-  ['list_distinct', perList((args) => compared(args[0] as Value))],
+  ['list_distinct', perList((args) => quadraticCost(args[0] as Value))],
   ...named('list_sets_contains_list list_sets_intersects_list', pairs(1)),
   ['list_sets_equivalent_list', pairs(2)],
-  ...named('starts_with_string ends_with_string string_to_bytes bytes_to_string strings_quote string_format', oneText),
+  ...named('starts_with_string ends_with_string string_to_bytes bytes_to_string strings_quote string_format', oneTraversal),
   ['in_list', (args) => size(args, 1)],
   ...named(['equals', 'not_equals', ...texts].join(' '), shorter),
-  ...named('add_string add_bytes', (args) => letters(size(args) + size(args, 1))),
+  ...named('add_string add_bytes', (args) => scaledCost(size(args) + size(args, 1))),
   ['matches_string', (args) => pattern(size(args), size(args, 1))],
-  ['contains_string', (args) => letters(size(args)) * letters(size(args, 1))],
+  ['contains_string', (args) => scaledCost(size(args)) * scaledCost(size(args, 1))],
 ])
 
-/** Functions whose cost is told by what they give. */
-export const pricedByResult: ReadonlySet<string> = new Set(['join', 'slice', 'reverse', 'lists.range'])
+/** Functions whose cost depends on their result, so they are charged after the call. */
+export const costedByResult: ReadonlySet<string> = new Set(['join', 'slice', 'reverse', 'lists.range'])
 
-/** The cost of a call; `overload` is undefined where the types left open which is meant. */
+/** Returns the cost of a call. `overload` is undefined if the checker could not narrow it to one. */
 export function costOfCall(name: string, overload: string | undefined, args: readonly Value[], result: Value): number {
   if (overload !== undefined) {
-    if (/^list_\w+_sort$/.test(overload)) return perList(() => compared(args[0] as Value))(args, result)
-    if (/_sortByAssociatedKeys$/.test(overload)) return perList(() => compared(args[1] as Value))(args, result)
+    if (/^list_\w+_sort$/.test(overload)) return perList(() => quadraticCost(args[0] as Value))(args, result)
+    if (/_sortByAssociatedKeys$/.test(overload)) return perList(() => quadraticCost(args[1] as Value))(args, result)
     const isList = overload.startsWith('list')
     const cost = isList && byOverload.get(overload)
     if (cost) return cost(args, result)

@@ -1,12 +1,12 @@
 /**
- * Whether a ValidatingAdmissionPolicy's expressions fit the kinds it is for: what status.typeChecking says. It never keeps a
- * policy from being asked (apiserver's pkg/admission/plugin/policy/validating/typechecking.go).
+ * Type-checks a ValidatingAdmissionPolicy's expressions against the kinds that it matches, for status.typeChecking. The warnings never
+ * prevent evaluation (apiserver's pkg/admission/plugin/policy/validating/typechecking.go).
  */
 import type { GroupVersionKind } from '../meta/object.js'
 import type { ExpressionWarning, ValidatingAdmissionPolicySpec } from '../types/admissionregistration-v1.js'
 import type { Schema } from '../validation/apiextensions/schema-parts.js'
 import { compileFor } from './admission.js'
-import { declare, type NamedTypes, named } from './declarations.js'
+import { declare, type NamedTypes, namedTypesOf } from './declarations.js'
 import { compileVariables } from './policy.js'
 
 /** The schemas of an OpenAPI v3 document, by name. */
@@ -22,26 +22,26 @@ export interface CheckedKind {
   readonly types: NamedTypes
 }
 
-/** A kind as expressions see it; undefined when the document does not have it. */
+/** Returns the CEL types of a kind, or undefined if the document has no schema for it. */
 export function checkedKind(gvk: GroupVersionKind, schemas: PublishedSchemas): CheckedKind | undefined {
   const schema = Object.values(schemas).find((one) =>
     one['x-kubernetes-group-version-kind']?.some(
       ({ group, version, kind }) => group === gvk.group && version === gvk.version && kind === gvk.kind,
     ),
   )
-  const declaration = schema && declare(whole(schema, schemas, new Set()), true)
-  return declaration && { gvk, types: named(declaration, gvk.kind) }
+  const declaration = schema && declare(inlineReferences(schema, schemas, new Set()), true)
+  return declaration && { gvk, types: namedTypesOf(declaration, gvk.kind) }
 }
 
 const prefix = '#/components/schemas/'
 
-/** The schema with those in it that it refers to; one inside itself is an object without fields. */
-function whole(given: PublishedSchema, schemas: PublishedSchemas, around: ReadonlySet<string>): Schema {
+/** Inlines all references of a schema. A recursive reference becomes an object without fields. */
+function inlineReferences(given: PublishedSchema, schemas: PublishedSchemas, ancestors: ReadonlySet<string>): Schema {
   const reference = given.$ref ?? given.allOf?.find(({ $ref }) => $ref)?.$ref
-  if (reference && around.has(reference)) return { type: 'object' }
+  if (reference && ancestors.has(reference)) return { type: 'object' }
   const schema = reference ? (schemas[reference.slice(prefix.length)] ?? {}) : given
-  const within = reference ? new Set([...around, reference]) : around
-  const inner = (one: unknown): Schema => whole(one as PublishedSchema, schemas, within)
+  const within = reference ? new Set([...ancestors, reference]) : ancestors
+  const inner = (one: unknown): Schema => inlineReferences(one as PublishedSchema, schemas, within)
   const { properties, additionalProperties, items } = schema
   return {
     ...schema,
@@ -52,7 +52,7 @@ function whole(given: PublishedSchema, schemas: PublishedSchemas, around: Readon
   }
 }
 
-/** What does not fit, expression by expression; `params` is the kind of the policy's parameters where it is known. */
+/** Returns a warning for each expression with type errors. `params` is the policy's paramKind, if its schema is known. */
 export function typeWarnings(
   { validations = [], variables, paramKind }: ValidatingAdmissionPolicySpec,
   kinds: readonly CheckedKind[],

@@ -1,44 +1,45 @@
-/** Parsed JSON seen through its schema (apiserver's pkg/cel/common/valuesunstructured.go). Nothing is copied. */
+/** Wraps parsed JSON as CEL values according to its schema, without copying (apiserver's pkg/cel/common/valuesunstructured.go). */
+import { bytesOfBase64 } from '../../base/bytes.js'
 import { getOwn } from '../../base/records.js'
 import { additionalOf, itemsOf, propertiesOf, type Schema } from '../validation/apiextensions/schema-parts.js'
 import { equal, equalLists, noOverload } from './compare.js'
 import { withTypeAndMeta } from './declarations.js'
+import { escapeName, unescapeName } from './escaping.js'
 import { parseDuration, parseTimestamp } from './functions/time.js'
-import { escapeName, unescapeName } from './names.js'
-import { ArrayList, Fault, fromJson, JoinedList, List, Mapping, Timestamp, typeNameOf, type Value } from './values.js'
+import { ArrayList, CelError, fromJson, JoinedList, List, Mapping, Timestamp, typeNameOf, type Value } from './values.js'
 
-/** The value; a fault where the data is not as the schema says. */
+/** Returns the CEL value, or an error if the data does not match the schema. */
 export function typedValue(data: unknown, schema: Schema): Value {
   if (data === null || data === undefined)
-    return schema.nullable ? null : new Fault('invalid data, got null for schema with nullable=false')
+    return schema.nullable ? null : new CelError('invalid data, got null for schema with nullable=false')
   if (schema['x-kubernetes-int-or-string']) {
     if (typeof data === 'string') return data
-    if (isWhole(data)) return BigInt(data)
-    return new Fault('invalid data, expected XIntOrString value to be either a string or integer')
+    if (isInteger(data)) return BigInt(data)
+    return new CelError('invalid data, expected XIntOrString value to be either a string or integer')
   }
   switch (schema.type) {
     case 'object':
       if (typeof data !== 'object' || Array.isArray(data))
-        return new Fault('invalid data, expected a map for the provided schema with type=object')
+        return new CelError('invalid data, expected a map for the provided schema with type=object')
       return new TypedMap(data as Readonly<Record<string, unknown>>, schema)
     case 'array':
       return typedList(data, schema)
     case 'string':
-      return typeof data === 'string' ? typedText(data, schema) : new Fault(`invalid data, expected string, got ${goType(data)}`)
+      return typeof data === 'string' ? typedString(data, schema) : new CelError(`invalid data, expected string, got ${goType(data)}`)
     case 'number':
       return typeof data === 'number' || typeof data === 'bigint'
         ? Number(data)
-        : new Fault(`invalid data, expected float, got ${goType(data)}`)
+        : new CelError(`invalid data, expected float, got ${goType(data)}`)
     case 'integer':
-      return isWhole(data) ? BigInt(data) : new Fault(`invalid data, expected int, got ${goType(data)}`)
+      return isInteger(data) ? BigInt(data) : new CelError(`invalid data, expected int, got ${goType(data)}`)
     case 'boolean':
-      return typeof data === 'boolean' ? data : new Fault(`invalid data, expected bool, got ${goType(data)}`)
+      return typeof data === 'boolean' ? data : new CelError(`invalid data, expected bool, got ${goType(data)}`)
     default:
       return fromJson(data)
   }
 }
 
-const isWhole = (data: unknown): data is number | bigint => typeof data === 'bigint' || Number.isInteger(data)
+const isInteger = (data: unknown): data is number | bigint => typeof data === 'bigint' || Number.isInteger(data)
 
 const goType = (data: unknown): string => {
   if (typeof data === 'bigint') return 'int64'
@@ -47,21 +48,21 @@ const goType = (data: unknown): string => {
   return typeof data === 'boolean' ? 'bool' : typeof data
 }
 
-function typedText(text: string, { format }: Schema): Value {
+function typedString(text: string, { format }: Schema): Value {
   switch (format) {
     case 'duration':
-      return parseDuration(text) ?? new Fault(`Invalid duration ${text}: unable to parse ${text} as duration`)
+      return parseDuration(text) ?? new CelError(`Invalid duration ${text}: unable to parse ${text} as duration`)
     case 'date':
-      return parseTimestamp(`${text}T00:00:00Z`) ?? new Fault(`Invalid date formatted string ${text}`)
+      return parseTimestamp(`${text}T00:00:00Z`) ?? new CelError(`Invalid date formatted string ${text}`)
     case 'date-time': {
       const time = parseTimestamp(text.replace(/^(.{10})t/, '$1T').replace(/z$/, 'Z'))
-      return time ?? new Fault(`Invalid date-time formatted string ${text}`)
+      return time ?? new CelError(`Invalid date-time formatted string ${text}`)
     }
     case 'byte':
       try {
-        return Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0))
+        return bytesOfBase64(text)
       } catch {
-        return new Fault(`Invalid byte formatted string ${text}`)
+        return new CelError(`Invalid byte formatted string ${text}`)
       }
     default:
       return text
@@ -70,15 +71,15 @@ function typedText(text: string, { format }: Schema): Value {
 
 function typedList(data: unknown, schema: Schema): Value {
   const items = itemsOf(schema)?.schema
-  if (!Array.isArray(data)) return new Fault('invalid data, expected an array for the provided schema with type=array')
-  if (!items) return new Fault('invalid array type, expected Items with a non-empty Schema')
+  if (!Array.isArray(data)) return new CelError('invalid data, expected an array for the provided schema with type=array')
+  if (!items) return new CelError('invalid array type, expected Items with a non-empty Schema')
   const values: readonly unknown[] = data
   if (schema['x-kubernetes-list-type'] === 'set') return new SetList(values, items)
   if (schema['x-kubernetes-list-type'] !== 'map') return new TypedList(values, items)
   return new KeyedList(values, items, schema['x-kubernetes-list-map-keys'] ?? [])
 }
 
-/** A list that is replaced as a whole. */
+/** A list with x-kubernetes-list-type atomic. */
 class TypedList extends List {
   readonly data: readonly unknown[]
   readonly items: Schema
@@ -93,41 +94,41 @@ class TypedList extends List {
   at(index: number): Value {
     return typedValue(this.data[index], this.items)
   }
-  override equals(other: Value): boolean | Fault {
+  override equals(other: Value): boolean | CelError {
     return other instanceof List ? equalLists(this, other) : noOverload()
   }
 }
 
-/** What makes an element the same as another. */
+/** Returns the key that identifies a list element. */
 type Identity = (value: Value) => string
 
-/** A list whose order says nothing. Elements that are added take the place of those that are the same. */
+/** A list of type set or map. Equality ignores order, and `+` replaces elements that have the same identity. */
 abstract class MergedList extends TypedList {
   protected abstract readonly identity: Identity
   override plus(other: List): List {
-    const places = new Map<string, number>()
+    const indexes = new Map<string, number>()
     const elements: Value[] = []
     for (const element of [...this, ...other]) {
       const key = this.identity(element)
-      const place = places.get(key) ?? elements.length
-      places.set(key, place)
-      elements[place] = element
+      const position = indexes.get(key) ?? elements.length
+      indexes.set(key, position)
+      elements[position] = element
     }
     return new MergedValues(elements, this.identity)
   }
-  override equals(other: Value): boolean | Fault {
+  override equals(other: Value): boolean | CelError {
     return other instanceof List ? equalInAnyOrder(this, other, this.identity) : noOverload()
   }
 }
 
-/** What came of adding to such a list. */
+/** The result of `+` on a MergedList. */
 class MergedValues extends ArrayList {
   readonly #identity: Identity
   constructor(elements: Value[], identity: Identity) {
     super(elements)
     this.#identity = identity
   }
-  override equals(other: Value): boolean | Fault {
+  override equals(other: Value): boolean | CelError {
     return other instanceof List ? equalInAnyOrder(this, other, this.#identity) : noOverload()
   }
   override plus(other: List): List {
@@ -135,7 +136,7 @@ class MergedValues extends ArrayList {
   }
 }
 
-function equalInAnyOrder(a: List, b: List, identity: Identity): boolean | Fault {
+function equalInAnyOrder(a: List, b: List, identity: Identity): boolean | CelError {
   if (a.size !== b.size) return false
   const own = new Map([...a].map((element) => [identity(element), element]))
   for (const element of b) {
@@ -163,12 +164,12 @@ class KeyedList extends MergedList {
   }
 }
 
-/** An object, of which rules see the fields that its schema names; or a map, whose keys are its own. */
+/** An object, whose schema properties are accessed by escaped name, or a map, whose keys are not escaped. */
 class TypedMap extends Mapping {
   readonly #data: Readonly<Record<string, unknown>>
   readonly #schemaOf: (key: string) => Schema | undefined
   readonly #isObject: boolean
-  readonly #known = new Map<string, Value | undefined>()
+  readonly #cache = new Map<string, Value | undefined>()
   constructor(data: Readonly<Record<string, unknown>>, given: Schema) {
     super()
     this.#data = data
@@ -183,10 +184,10 @@ class TypedMap extends Mapping {
   }
   find(key: Value): Value | undefined {
     if (typeof key !== 'string') return noOverload()
-    if (!this.#known.has(key)) this.#known.set(key, this.#look(key))
-    return this.#known.get(key)
+    if (!this.#cache.has(key)) this.#cache.set(key, this.#convert(key))
+    return this.#cache.get(key)
   }
-  #look(key: string): Value | undefined {
+  #convert(key: string): Value | undefined {
     const name = this.#isObject ? unescapeName(key) : key
     if (name === undefined || !Object.hasOwn(this.#data, name)) return undefined
     const value = getOwn(this.#data, name)
@@ -198,7 +199,7 @@ class TypedMap extends Mapping {
     for (const [key, value] of Object.entries(this.#data))
       if (value !== undefined && this.#schemaOf(key)) yield this.#isObject ? (escapeName(key) ?? key) : key
   }
-  override equals(other: Value): boolean | Fault {
+  override equals(other: Value): boolean | CelError {
     if (!(other instanceof Mapping)) return noOverload()
     if (other.size !== this.size) return false
     for (const [name, value] of Object.entries(this.#data)) {

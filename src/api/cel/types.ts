@@ -1,6 +1,6 @@
-/** CEL's types as data: what the checker reasons about, and how its errors spell them (cel-go's common/types and checker/format.go). */
+/** CEL types for the checker, and their formatting in error messages (cel-go's common/types and checker/format.go). */
 
-export type TypeKind =
+type TypeKind =
   | 'bool'
   | 'int'
   | 'uint'
@@ -12,21 +12,21 @@ export type TypeKind =
   | 'timestamp'
   | 'dyn'
   | 'error'
-  /** A type that stands for any other, to be found out. */
+  /** A type parameter, which the checker infers. */
   | 'parameter'
   | 'list'
   | 'map'
   | 'type'
-  /** With fields. */
+  /** A type with fields. */
   | 'struct'
-  /** Known by its functions alone; optional_type is one. */
+  /** A type without fields that only functions can inspect, such as optional_type. */
   | 'opaque'
 
 export interface Type {
   readonly kind: TypeKind
-  /** As `type()` calls it at run time. */
+  /** The name that `type()` returns at run time. */
   readonly name: string
-  /** Elements' type; keys' and values' types; what an optional or a type is of. */
+  /** A list's element type, a map's key and value types, or the argument of an optional or a type. */
   readonly parameters: readonly Type[]
 }
 
@@ -42,7 +42,7 @@ export const nullType = plain('null', 'null_type')
 export const durationType = plain('duration', 'google.protobuf.Duration')
 export const timestampType = plain('timestamp', 'google.protobuf.Timestamp')
 export const dynType = plain('dyn')
-/** What is known by its value alone: as dyn, but nothing can be gone through that has it. */
+/** Like dyn, except that it cannot be the range of a comprehension. */
 export const anyType = plain('dyn', 'google.protobuf.Any')
 export const errorType = plain('error', '*error*')
 export const typeType = plain('type')
@@ -57,7 +57,7 @@ export const optionalOf = (type: Type): Type => opaqueType('optional_type', type
 
 export const isOptional = (type: Type): boolean => type.kind === 'opaque' && type.name === 'optional_type'
 
-/** What an optional is of; any other type itself. */
+/** Returns T for optional(T), and any other type unchanged. */
 export const unwrapped = (type: Type): Type => (isOptional(type) ? (type.parameters[0] ?? dynType) : type)
 
 export const isSameType = (a: Type, b: Type): boolean =>
@@ -67,7 +67,7 @@ export const isSameType = (a: Type, b: Type): boolean =>
     a.parameters.length === b.parameters.length &&
     a.parameters.every((one, i) => isSameType(one, b.parameters[i] ?? dynType)))
 
-/** The type as errors spell it: `list(string)`, `timestamp`. */
+/** Formats a type for checker errors, such as `list(string)` or `timestamp`. */
 export function formatType(type: Type): string {
   switch (type.kind) {
     case 'duration':
@@ -83,6 +83,6 @@ export function formatType(type: Type): string {
   }
 }
 
-/** The type as Go prints it. */
+/** Formats a type like cel-go's Type.String(). */
 export const printType = ({ name, parameters }: Type): string =>
   parameters.length > 0 ? `${name}(${parameters.map(printType).join(', ')})` : name

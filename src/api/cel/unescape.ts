@@ -1,15 +1,15 @@
-/** What string and bytes literals stand for (cel-go's parser/unescape.go). */
+/** Decodes string and bytes literals (cel-go's parser/unescape.go). */
 
-const letters: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
+const controlChars: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
 const sequence = /\\(?:[xX]([\da-fA-F]{2})|u([\da-fA-F]{4})|U([\da-fA-F]{8})|([0-3][0-7]{2})|(.))/gu
 
-/** The text between the quotes, escapes resolved; or what is wrong with it, as `{ error }`. */
+/** Returns the value of a string literal, or `{ error }`. */
 export function unescapeString(token: string): string | { readonly error: string } {
   const { body, isRaw } = bodyOf(token)
   if (isRaw || !body.includes('\\')) return body
   let error: string | undefined
-  const text = body.replace(sequence, (_all, hex, short, long, octal, letter) => {
-    if (letter !== undefined) return letters[letter] ?? letter
+  const text = body.replace(sequence, (_all, hex, short, long, octal, char) => {
+    if (char !== undefined) return controlChars[char] ?? char
     const code = octal === undefined ? Number.parseInt(hex ?? short ?? long, 16) : Number.parseInt(octal, 8)
     if (code <= 0x10ffff && (code < 0xd800 || code > 0xdfff)) return String.fromCodePoint(code)
     error = 'invalid unicode code point'
@@ -18,7 +18,7 @@ export function unescapeString(token: string): string | { readonly error: string
   return error === undefined ? text : { error }
 }
 
-/** As unescapeString for `b"..."`: numeric escapes are bytes, all else is UTF-8. */
+/** Returns the value of a bytes literal. Hex and octal escapes are single bytes, and other text is encoded as UTF-8. */
 export function unescapeBytes(token: string): Uint8Array | { readonly error: string } {
   const { body, isRaw } = bodyOf(token.slice(1))
   if (isRaw) return new TextEncoder().encode(body)
@@ -27,9 +27,9 @@ export function unescapeBytes(token: string): Uint8Array | { readonly error: str
   let at = 0
   const encoder = new TextEncoder()
   for (const found of body.matchAll(sequence)) {
-    const [all, hex, , , octal, letter] = found
+    const [all, hex, , , octal, char] = found
     bytes.push(...encoder.encode(body.slice(at, found.index)))
-    if (letter !== undefined) bytes.push(...encoder.encode(letters[letter] ?? letter))
+    if (char !== undefined) bytes.push(...encoder.encode(controlChars[char] ?? char))
     else bytes.push(octal === undefined ? Number.parseInt(hex ?? '', 16) : Number.parseInt(octal, 8))
     at = found.index + all.length
   }

@@ -1,11 +1,11 @@
 /**
- * Values as expressions see them. Booleans, strings and null are JavaScript's; a bigint is an int, a number a double, bytes
- * are a Uint8Array. An error is a value too (`Fault`): `&&`, `||` and loops look past it where they may.
+ * CEL's runtime values. Booleans, strings and null are JavaScript's. An int is a bigint, a double is a number, and bytes are a Uint8Array.
+ * Errors are values too (CelError), so that `&&`, `||` and comprehensions can absorb them.
  */
 import { getOwn } from '../../base/records.js'
 
-/** Why something has no value. */
-export class Fault {
+/** An evaluation error, like cel-go's types.Err. */
+export class CelError {
   readonly message: string
   constructor(message: string) {
     this.message = message
@@ -26,7 +26,7 @@ export class Duration {
   }
 }
 
-/** A moment, in nanoseconds since the epoch, and how far ahead of UTC the clock went on which it was read. */
+/** A time in nanoseconds since the epoch, with the UTC offset in which it was written. */
 export class Timestamp {
   readonly nanoseconds: bigint
   readonly aheadMinutes: number
@@ -43,7 +43,7 @@ export class TypeValue {
   }
 }
 
-/** A value that may be missing. */
+/** An optional value. `value` is undefined for optional.none(). */
 export class Optional {
   readonly value: Value | undefined
   constructor(value: Value | undefined) {
@@ -52,12 +52,12 @@ export class Optional {
 }
 export const none = new Optional(undefined)
 
-/** What functions of Kubernetes' own make: an address, a quantity, an authorizer. */
+/** A value of a library type, such as an IP address, a quantity or an authorizer. */
 export abstract class Opaque {
-  /** As `type()` and errors call it. */
+  /** The name for `type()` and error messages. */
   abstract readonly typeName: string
-  abstract equals(other: Value): boolean | Fault
-  /** As `size()` counts it, for what has one. */
+  abstract equals(other: Value): boolean | CelError
+  /** The size for cost calculation, if the type has one. */
   get length(): number | undefined {
     return undefined
   }
@@ -66,9 +66,9 @@ export abstract class Opaque {
 export abstract class List {
   abstract readonly size: number
   abstract at(index: number): Value
-  /** Equality of lists that are not compared element by element: sets and maps among Kubernetes' lists. */
-  equals?(other: Value): boolean | Fault
-  /** Addition of those that are merged. */
+  /** Overrides element-wise equality, for Kubernetes lists of type set or map. */
+  equals?(other: Value): boolean | CelError
+  /** Overrides concatenation, for lists that merge. */
   plus?(other: List): List
   *[Symbol.iterator](): Generator<Value> {
     for (let i = 0; i < this.size; i++) yield this.at(i)
@@ -77,15 +77,15 @@ export abstract class List {
 
 export abstract class Mapping {
   abstract readonly size: number
-  /** The value of a key; undefined when there is none. */
+  /** Returns the value for a key, or undefined if it is absent. */
   abstract find(key: Value): Value | undefined
   abstract keys(): Iterable<Value>
-  /** What `in` says of a key. */
-  has(key: Value): boolean | Fault {
+  /** Implements the `in` operator. */
+  has(key: Value): boolean | CelError {
     const found = this.find(key)
-    return found instanceof Fault ? found : found !== undefined
+    return found instanceof CelError ? found : found !== undefined
   }
-  equals?(other: Value): boolean | Fault
+  equals?(other: Value): boolean | CelError
 }
 
 export type Value =
@@ -103,7 +103,7 @@ export type Value =
   | Opaque
   | List
   | Mapping
-  | Fault
+  | CelError
 
 export class ArrayList extends List {
   readonly elements: Value[]
@@ -119,7 +119,7 @@ export class ArrayList extends List {
   }
 }
 
-/** Two lists seen as one: adding copies nothing, as its cost says. */
+/** The concatenation of two lists. Nothing is copied, which matches the constant cost of `+`. */
 export class JoinedList extends List {
   readonly left: List
   readonly right: List
@@ -141,7 +141,10 @@ export class JoinedList extends List {
   }
 }
 
-/** A key as JavaScript's Map needs it; numbers of different types that are equal are one key. Undefined for what is no key. */
+/**
+ * Encodes a map key as a string, so that equal numbers of different types are the same key. Returns undefined for types that cannot be
+ * keys.
+ */
 export function keyOf(value: Value): string | undefined {
   switch (typeof value) {
     case 'string':
@@ -176,7 +179,7 @@ export class EntryMap extends Mapping {
   }
 }
 
-/** Makes a value of parsed JSON of which no schema is known: whole numbers are ints. */
+/** Converts parsed JSON without a schema. Integral numbers become ints. */
 export function fromJson(data: unknown): Value {
   switch (typeof data) {
     case 'string':
@@ -193,8 +196,8 @@ export function fromJson(data: unknown): Value {
   }
 }
 
-/** A list of parsed JSON; its elements become values when they are looked at. */
-export class JsonList extends List {
+/** A JSON array whose elements are converted on access. */
+class JsonList extends List {
   readonly data: readonly unknown[]
   constructor(data: readonly unknown[]) {
     super()
@@ -208,8 +211,8 @@ export class JsonList extends List {
   }
 }
 
-/** An object of parsed JSON. Fields that are undefined are not there. */
-export class JsonMap extends Mapping {
+/** A JSON object. Fields that are undefined count as absent. */
+class JsonMap extends Mapping {
   readonly data: Readonly<Record<string, unknown>>
   #names: readonly string[] | undefined
   constructor(data: Readonly<Record<string, unknown>>) {
@@ -233,7 +236,7 @@ export class JsonMap extends Mapping {
   }
 }
 
-/** The type's name at run time. */
+/** Returns the name of the value's runtime type. */
 export function typeNameOf(value: Value): string {
   switch (typeof value) {
     case 'boolean':
@@ -262,7 +265,7 @@ function typeNameOfObject(value: Exclude<Value, boolean | bigint | number | stri
   return value instanceof Optional ? 'optional_type' : 'error'
 }
 
-/** Characters, bytes, elements or entries; 1 for what has none. */
+/** Returns the number of code points, bytes, elements or entries, or 1 for a value without a size. */
 export function sizeOf(value: Value): number {
   if (typeof value === 'string') return lengthOf(value)
   if (value instanceof List || value instanceof Mapping) return value.size
@@ -271,7 +274,7 @@ export function sizeOf(value: Value): number {
   return value instanceof Opaque ? (value.length ?? 1) : 1
 }
 
-/** Code points in a text. */
+/** Returns the number of code points in a string. */
 export function lengthOf(text: string): number {
   let pairs = 0
   for (let i = 0; i < text.length; i++) {

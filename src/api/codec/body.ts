@@ -1,8 +1,6 @@
 /**
- * A request's body to an object of the kind that is asked for: JSON, YAML or protobuf, with kubernetes' errors for all
- * that can be wrong with it (apiserver's create and update handlers over the versioning codec).
- *
- * Next: decode.ts for fields, yaml.ts, protobuf.ts.
+ * Decodes a JSON, YAML or protobuf request body into an object of the expected kind. Errors match those of apiserver's create and update
+ * handlers and the versioning codec.
  */
 import { unreachable } from '../../base/assert.js'
 import { messageOf } from '../../base/errors.js'
@@ -23,23 +21,23 @@ import { parseYaml, YamlError } from './yaml.js'
 export type BodyFormat = 'json' | 'yaml' | 'protobuf'
 export type FieldValidation = 'Ignore' | 'Warn' | 'Strict'
 
-/** What a body is to become. */
+/** The kind that a body is expected to have. */
 export interface BodyTarget {
   readonly gvk: GroupVersionKind
   readonly schema: ObjectSchema
-  /** Other kinds and group-versions are taken as they are (DeleteOptions comes in every group's name). */
+  /** Accepts the kind in any group and version. Clients send DeleteOptions with the apiVersion of every group. */
   readonly anyGroupVersion?: boolean
-  /** Versions of the group that say the same as that of `gvk`. */
+  /** Other versions of the group that have the same schema as `gvk`. */
   readonly equalVersions?: readonly string[]
 }
 
 export interface Body {
   readonly object: KubeObject
-  /** Texts for Warning headers; empty unless validation is Warn. */
+  /** Messages for Warning headers. Empty unless field validation is Warn. */
   readonly warnings: readonly string[]
 }
 
-/** Decodes a body; throws ApiError 400. */
+/** Decodes a request body. Throws a 400 ApiError. */
 export function decodeBody(
   bytes: Uint8Array,
   format: BodyFormat,
@@ -54,8 +52,8 @@ export function decodeBody(
   return { object, warnings: validation === 'Warn' ? strict : [] }
 }
 
-/** A body that is not of the kind: its message says what it was to be, `why` only what is wrong with it. */
-export class UnfitBody extends ApiError {
+/** A body that cannot be decoded as the expected kind. `message` includes the kind, and `why` is only the cause. */
+export class UndecodableBody extends ApiError {
   readonly why: string
   constructor(message: string, why: string) {
     super(400, 'BadRequest', message)
@@ -63,16 +61,14 @@ export class UnfitBody extends ApiError {
   }
 }
 
-/**
- * Decodes what is already a value (a patched object, an applied configuration) as decodeBody() does; throws ApiError 400.
- */
+/** Like decodeBody(), for a parsed value such as a patched object or an applied configuration. Throws a 400 ApiError. */
 export function decodeObject(value: unknown, target: BodyTarget, registry: Registry, validation: FieldValidation): Body {
   const { object, strict, gvk } = decodeLoosely(value, target, registry)
   if (validation === 'Strict' && strict.length > 0) throw cannotBeHandled(gvk, target, `strict decoding error: ${strict.join(', ')}`)
   return { object, warnings: validation === 'Warn' ? strict : [] }
 }
 
-/** As decodeObject(), and what strictness would have said. Throws UnfitBody and other ApiErrors 400. */
+/** Like decodeObject(), but returns the strict decoding errors to the caller. Throws UndecodableBody or another 400 ApiError. */
 export function decodeLoosely(
   value: unknown,
   target: BodyTarget,
@@ -84,15 +80,15 @@ export function decodeLoosely(
   return { ...decodeDocument(document, gvk, target, registry), gvk }
 }
 
-/** A byte order mark is part of the text, as it is to Go. */
+/** Keeps a byte order mark, as Go does. */
 const textOf = (bytes: Uint8Array): string => new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes)
 
 interface Document {
-  /** As the body says; '' where it does not. */
+  /** The group, version and kind in the body. Missing parts are ''. */
   readonly gvk: GroupVersionKind
   readonly text?: JsonText
   readonly protobuf?: Uint8Array
-  /** What the format itself finds amiss: keys that a YAML mapping has twice. */
+  /** Strict decoding errors from the parser: duplicate keys in a YAML mapping. */
   readonly strict: readonly string[]
   readonly bytes: () => Uint8Array
 }
@@ -122,9 +118,9 @@ function readDocument(bytes: Uint8Array, format: BodyFormat, target: BodyTarget)
   }
 }
 
-/** The kind a value says it is (apimachinery's SimpleMetaFactory). */
+/** Reads apiVersion and kind from a parsed body (apimachinery's SimpleMetaFactory). */
 function interpret(value: unknown, target: BodyTarget, bytes: () => Uint8Array): GroupVersionKind {
-  const refuse = (what: unknown, where: string): never => {
+  const reject = (what: unknown, where: string): never => {
     const found = Array.isArray(what)
       ? 'array'
       : what instanceof NumberLiteral || typeof what === 'bigint'
@@ -136,11 +132,11 @@ function interpret(value: unknown, target: BodyTarget, bytes: () => Uint8Array):
   }
   if (value === null) return { group: '', version: '', kind: '' }
   const shape = 'value of type struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }'
-  if (typeof value !== 'object' || Array.isArray(value) || value instanceof NumberLiteral) return refuse(value, shape)
+  if (typeof value !== 'object' || Array.isArray(value) || value instanceof NumberLiteral) return reject(value, shape)
   const { apiVersion, kind } = value as { apiVersion?: unknown; kind?: unknown }
   if (apiVersion !== undefined && apiVersion !== null && typeof apiVersion !== 'string')
-    return refuse(apiVersion, 'struct field .apiVersion of type string')
-  if (kind !== undefined && kind !== null && typeof kind !== 'string') return refuse(kind, 'struct field .kind of type string')
+    return reject(apiVersion, 'struct field .apiVersion of type string')
+  if (kind !== undefined && kind !== null && typeof kind !== 'string') return reject(kind, 'struct field .kind of type string')
   return { ...groupVersionOf(apiVersion ?? '', target, bytes), kind: kind ?? '' }
 }
 
@@ -217,9 +213,9 @@ function decodeFields(document: Document, schema: ObjectSchema, gvk: GroupVersio
 }
 
 const cannotBeHandled = (gvk: GroupVersionKind, target: BodyTarget, why: string): ApiError =>
-  new UnfitBody(`${gvk.kind} in version "${gvk.version}" cannot be handled as a ${target.gvk.kind}: ${why}`, why)
+  new UndecodableBody(`${gvk.kind} in version "${gvk.version}" cannot be handled as a ${target.gvk.kind}: ${why}`, why)
 
-/** A custom resource must say itself what it is. Throws 400, and the 422 for another kind. */
+/** Checks that a custom resource has the expected apiVersion and kind, which are not defaulted. Throws 400, or 422 for a wrong kind. */
 function checkCustom({ gvk, text, bytes }: Document, target: BodyTarget): void {
   if (gvk.kind === '') {
     const body = bytes()
@@ -237,7 +233,7 @@ const unrecognized = (target: BodyTarget, why: string, bytes: Uint8Array): ApiEr
 
 const summaryBytes = 30
 
-/** The start of a body, as apiserver's summarizeData puts it into errors: text of JSON, hexadecimal of anything else. */
+/** Returns the start of a body for error messages, like apiserver's summarizeData: text for JSON, hexadecimal otherwise. */
 function summary(bytes: Uint8Array): string {
   if (bytes.length === 0) return '<empty>'
   const head = bytes.slice(0, summaryBytes)

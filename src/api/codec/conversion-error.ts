@@ -1,7 +1,10 @@
-/** What the schema lets pass and upstream's conversion to its internal types refuses, so that clients see it as a decoding error. */
+/** Errors that upstream raises while converting a decoded object to its internal type. Clients see them as decoding errors. */
 import type { GroupVersionKind } from '../meta/object.js'
 
-/** Go's text, or undefined. The deprecated template generation of a DaemonSet is a number in an annotation (apps/v1 conversion.go). */
+/**
+ * Returns Go's error message, if any. The only case is a DaemonSet's deprecated template generation annotation, which must be an integer
+ * (apps/v1 conversion.go).
+ */
 export function conversionError({ group, kind }: GroupVersionKind, object: Readonly<Record<string, unknown>>): string | undefined {
   if (group !== 'apps' || kind !== 'DaemonSet') return undefined
   const annotations = (object['metadata'] as { annotations?: Readonly<Record<string, string>> } | undefined)?.annotations

@@ -1,10 +1,10 @@
 /**
- * Values to an object of a schema, as Go's encoding/json (in sigs.k8s.io/json's form) fills a struct: what does not fit
- * is an error in Go's words, what no field names is reported and dropped, and the result is what Go would write back, except
- * for nulls, which are left out (encode.ts puts them where the wire has them), and lists and maps of nothing, which are kept.
+ * Decodes parsed JSON against a schema, as Go's encoding/json (the sigs.k8s.io/json fork) fills a struct. Type mismatches produce Go's
+ * error messages. Unknown fields are reported and dropped. The result is what Go would encode again, except that nulls are omitted
+ * (encode.ts adds them back) and empty lists and maps are kept.
  *
- * The first misfit of a type is remembered and decoding goes on; an error of a type that decodes itself (time, quantity,
- * int-or-string) ends it at once and wins. Both are thrown as DecodeError.
+ * Decoding records the first type mismatch and continues. An error from a type with its own unmarshaler (time, quantity, int-or-string)
+ * stops decoding at once and takes precedence. Both are thrown as DecodeError.
  */
 import { put } from '../../base/records.js'
 import type { ObjectSchema, TypeSchema } from '../schema/types.js'
@@ -14,27 +14,30 @@ import { NumberLiteral, wholeNumber } from './json-text.js'
 import { assemble, layoutOf, zeroElement } from './layout.js'
 import { canonicalBase64, canonicalQuantity, canonicalTime, ScalarError } from './scalars.js'
 
-/** A value that does not fit its schema; the message is Go's. */
+/** A value does not match its schema. The message is Go's. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError'
-  /** What did not fit what, for a decoder further out to say where. */
-  readonly misfit: Misfit | undefined
-  constructor(message: string, misfit?: Misfit) {
+  /** The details of a type mismatch, so that an enclosing decoder can report it with its own field path. */
+  readonly mismatch: TypeMismatch | undefined
+  constructor(message: string, mismatch?: TypeMismatch) {
     super(message)
-    this.misfit = misfit
+    this.mismatch = mismatch
   }
 }
 
-interface Misfit {
+interface TypeMismatch {
   readonly message: string
-  /** Absent for errors that name no Go type. */
+  /** The JSON type that was found. This and `goType` are absent for errors that name no Go type. */
   readonly what?: string
   readonly goType?: string
 }
 
 export interface DecodeResult {
   readonly object: Record<string, unknown>
-  /** `unknown field "spec.foo"`, `duplicate field "spec.foo"`; in the order of the input, each once, at most 100. */
+  /**
+   * Strict decoding errors such as `unknown field "spec.foo"` and `duplicate field "spec.foo"`. They are in input order, without repeats,
+   * and at most 100.
+   */
   readonly strict: readonly string[]
 }
 
@@ -53,19 +56,19 @@ const strictErrorsMax = 100
 
 class Decoder {
   readonly strict: string[] = []
-  #saved: Misfit | undefined
+  #saved: TypeMismatch | undefined
   readonly #repeated: Repeated
-  /** Go's error context: the struct whose field is being read, and the fields on the way to it. */
+  /** Go's error context: the struct that is being decoded, and the field path to it. */
   #struct = ''
   readonly #fields: string[] = []
-  /** Where in the input: names of fields, keys of maps, positions in lists. */
+  /** The current position in the input: field names, map keys and list indexes. */
   readonly #path: (string | number)[] = []
 
   constructor(repeated: Repeated) {
     this.#repeated = repeated
   }
 
-  /** Throws the misfit that was remembered, if any. */
+  /** Throws the recorded type mismatch, if any. */
   finish(): void {
     if (this.#saved) throw new DecodeError(this.#saved.message, this.#saved)
   }
@@ -73,14 +76,16 @@ class Decoder {
   #value(value: unknown, type: TypeSchema): unknown {
     switch (type.type) {
       case 'string':
-        return type.format === undefined || type.format === 'duration' ? this.#text(value, type) : this.#formatted(value, type, type.format)
+        return type.format === undefined || type.format === 'duration'
+          ? this.#string(value, type)
+          : this.#formatted(value, type, type.format)
       case 'integer':
         return this.#integer(value, type)
       case 'number':
         if (value instanceof NumberLiteral || typeof value === 'bigint') return Number(value)
-        return typeof value === 'number' ? value : this.#misfit(value, type)
+        return typeof value === 'number' ? value : this.#mismatch(value, type)
       case 'boolean':
-        return typeof value === 'boolean' ? value : this.#misfit(value, type)
+        return typeof value === 'boolean' ? value : this.#mismatch(value, type)
       case 'any':
         return this.#any(value, type)
       case 'object':
@@ -94,7 +99,7 @@ class Decoder {
 
   object(value: unknown, type: Extract<TypeSchema, { type: 'object' }>): unknown {
     if (value === null) return undefined
-    if (typeof value !== 'object' || Array.isArray(value) || value instanceof NumberLiteral) return this.#misfit(value, type)
+    if (typeof value !== 'object' || Array.isArray(value) || value instanceof NumberLiteral) return this.#mismatch(value, type)
     const layout = layoutOf(type.object)
     const values: unknown[] = []
     const outer = this.#struct
@@ -125,7 +130,7 @@ class Decoder {
     return decoded
   }
 
-  /** As the loop in object(), for objects in which a key comes twice: the last one counts. */
+  /** Like the loop in object(), for an object with duplicate keys. The last value wins. */
   #repeatedMembers(entries: readonly (readonly [string, unknown])[], schema: ObjectSchema, values: unknown[]): void {
     const layout = layoutOf(schema)
     const seen = new Set<string>()
@@ -151,7 +156,7 @@ class Decoder {
 
   #list(value: unknown, type: Extract<TypeSchema, { type: 'list' }>): unknown {
     if (value === null) return undefined
-    if (!Array.isArray(value)) return this.#misfit(value, type)
+    if (!Array.isArray(value)) return this.#mismatch(value, type)
     const list: unknown[] = []
     for (let i = 0; i < value.length; i++) {
       this.#path.push(i)
@@ -163,7 +168,7 @@ class Decoder {
 
   #map(value: unknown, type: Extract<TypeSchema, { type: 'map' }>): unknown {
     if (value === null) return undefined
-    if (typeof value !== 'object' || Array.isArray(value) || value instanceof NumberLiteral) return this.#misfit(value, type)
+    if (typeof value !== 'object' || Array.isArray(value) || value instanceof NumberLiteral) return this.#mismatch(value, type)
     const map: Record<string, unknown> = {}
     const seen = this.#repeated.has(value) ? new Set<string>() : undefined
     for (const [key, member] of this.#repeated.get(value) ?? Object.entries(value)) {
@@ -176,14 +181,14 @@ class Decoder {
     return map
   }
 
-  #text(value: unknown, type: TypeSchema): unknown {
+  #string(value: unknown, type: TypeSchema): unknown {
     if (value === null) return undefined
-    return typeof value === 'string' ? value : this.#misfit(value, type)
+    return typeof value === 'string' ? value : this.#mismatch(value, type)
   }
 
   #integer(value: unknown, type: Extract<TypeSchema, { type: 'integer' }>): unknown {
     if (value === null) return undefined
-    if (typeof value !== 'number' && typeof value !== 'bigint' && !(value instanceof NumberLiteral)) return this.#misfit(value, type)
+    if (typeof value !== 'number' && typeof value !== 'bigint' && !(value instanceof NumberLiteral)) return this.#mismatch(value, type)
     const text = value instanceof NumberLiteral ? value.text : String(value)
     const bits = type.format === 'int32' ? 32 : 64
     const whole = /^-?\d+$/.test(text) && BigInt.asIntN(bits, BigInt(text)) === BigInt(text)
@@ -195,7 +200,7 @@ class Decoder {
     switch (format) {
       case 'byte':
         if (Array.isArray(value) && value.every(isByte)) return btoa(value.map((one) => String.fromCharCode(Number(exact(one)))).join(''))
-        if (typeof value !== 'string') return this.#misfit(value, type)
+        if (typeof value !== 'string') return this.#mismatch(value, type)
         return this.#try(() => canonicalBase64(value), false)
       case 'quantity': {
         const text = value instanceof NumberLiteral ? value.text : typeof value === 'string' ? value : exactJson(exact(value))
@@ -219,7 +224,7 @@ class Decoder {
     return number
   }
 
-  /** Runs a scalar's own parser: its error ends decoding (`fatal`) or is the misfit to remember. */
+  /** Runs a scalar's parser. Its error is thrown at once if `fatal`, and recorded otherwise. */
   #try(parse: () => unknown, fatal: boolean): unknown {
     try {
       return parse()
@@ -237,28 +242,28 @@ class Decoder {
     try {
       return opaqueSchema(value, type.form, type.object, this.#repeated)
     } catch (error) {
-      if (error instanceof DecodeError && error.misfit?.what && error.misfit.goType)
-        throw this.#fatal(error.misfit.what, error.misfit.goType)
+      if (error instanceof DecodeError && error.mismatch?.what && error.mismatch.goType)
+        throw this.#fatal(error.mismatch.what, error.mismatch.goType)
       throw error
     }
   }
 
-  #misfit(value: unknown, type: TypeSchema): undefined {
+  #mismatch(value: unknown, type: TypeSchema): undefined {
     if (value === null) return undefined
     return this.#save(describe(value), goTypeOf(type))
   }
 
   #save(what: string, goType: string): undefined {
-    this.#saved ??= { message: this.#described(what, goType), what, goType }
+    this.#saved ??= { message: this.#mismatchMessage(what, goType), what, goType }
     return undefined
   }
 
   #fatal(what: string, goType: string): DecodeError {
-    const message = this.#described(what, goType)
+    const message = this.#mismatchMessage(what, goType)
     return new DecodeError(message, { message, what, goType })
   }
 
-  #described(what: string, goType: string): string {
+  #mismatchMessage(what: string, goType: string): string {
     const where = this.#fields.length ? `struct field ${this.#struct}.${this.#fields.join('.')}` : 'value'
     return `json: cannot unmarshal ${what} into Go ${where} of type ${goType}`
   }
@@ -271,13 +276,13 @@ class Decoder {
   }
 }
 
-/** One of the numbers that Go takes for bytes as well as their base64. */
+/** Reports whether a value is an integer from 0 to 255. Go decodes a []byte from an array of these as well as from base64. */
 function isByte(value: unknown): boolean {
   const number = exact(value)
   return typeof number === 'number' && Number.isInteger(number) && number >= 0 && number < 256
 }
 
-/** What Go calls a JSON value that does not fit. */
+/** Returns Go's name for the JSON type of a value. */
 function describe(value: unknown): string {
   if (Array.isArray(value)) return 'array'
   if (value instanceof NumberLiteral || typeof value === 'number' || typeof value === 'bigint') return 'number'
@@ -285,8 +290,8 @@ function describe(value: unknown): string {
 }
 
 /**
- * JSONSchemaPropsOrBool and the like, which decode themselves: what they hold is decoded without strictness, and its
- * first misfit is fatal (apiextensions/v1 marshal.go).
+ * Decodes JSONSchemaPropsOrBool and similar unions, which have custom unmarshalers. Their content is decoded without strict checks, and the
+ * first type mismatch is fatal (apiextensions/v1 marshal.go).
  */
 function opaqueSchema(value: unknown, form: string | undefined, object: ObjectSchema, repeated: Repeated): unknown {
   const schema = (member: unknown): unknown => {
@@ -301,7 +306,7 @@ function opaqueSchema(value: unknown, form: string | undefined, object: ObjectSc
   } else if (typeof value === 'object' && !(value instanceof NumberLiteral)) return schema(value)
   else if (typeof value === 'boolean' && form === 'JSONSchemaPropsOrBool') return value
   if (form === 'JSONSchemaPropsOrBool') throw new DecodeError('boolean or JSON schema expected')
-  // A pointer to neither: there, but without a schema.
+  // Go leaves both members of the union unset.
   return form === 'JSONSchemaPropsOrArray' ? [] : undefined
 }
 

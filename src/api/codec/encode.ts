@@ -1,6 +1,6 @@
 /**
- * Objects to the form that Kubernetes writes: fields in Go's order, without what omitempty leaves out, with what Go
- * writes even when there is nothing (`"lastProbeTime": null`, `"status": {}`). Objects inside the server hold no nulls.
+ * Converts objects to Kubernetes' wire form. Fields are in Go's order, empty omitempty fields are dropped, and other empty fields are
+ * written (`"lastProbeTime": null`, `"status": {}`). Objects inside the server contain no nulls.
  */
 import { put } from '../../base/records.js'
 import type { CustomForm, FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
@@ -8,7 +8,7 @@ import { exactJson } from './exact-json.js'
 import { ordered } from './json-text.js'
 import { layoutOf, zeroOf } from './layout.js'
 
-/** The object as Kubernetes writes it. Members that the schema does not know are left out. Shares nothing that it changes. */
+/** Returns the wire form of an object, without fields that the schema lacks. The input is not modified. */
 export function toWire(object: Readonly<Record<string, unknown>>, schema: ObjectSchema): Record<string, unknown> {
   if (schema.custom) return customWire(object, schema.custom)
   const wire: Record<string, unknown> = {}
@@ -29,7 +29,7 @@ export function toWire(object: Readonly<Record<string, unknown>>, schema: Object
   return wire
 }
 
-/** A custom resource's own fields are written as they are; equal objects alike, whoever made them and in which order. */
+/** Writes a custom resource's own fields unchanged but with sorted keys, so that equal objects encode identically. */
 function customWire({ metadata, ...rest }: Readonly<Record<string, unknown>>, form: CustomForm): Record<string, unknown> {
   return { ...(ordered(rest) as Record<string, unknown>), metadata: toWire((metadata ?? {}) as Record<string, unknown>, form.metadata) }
 }
@@ -40,21 +40,21 @@ export function encodeJson(object: Readonly<Record<string, unknown>>, schema: Ob
 }
 
 function wireField(value: unknown, field: FieldSchema): unknown {
-  if (value === undefined || value === null) return field.always ? nothing(field) : undefined
+  if (value === undefined || value === null) return field.always ? zeroWireValue(field) : undefined
   const wire = wireValue(value, field.type)
   if (field.pointer) return wire
-  if (field.type.type === 'list' || field.type.type === 'map') return isBare(wire) ? (field.always ? null : undefined) : wire
+  if (field.type.type === 'list' || field.type.type === 'map') return isEmpty(wire) ? (field.always ? null : undefined) : wire
   return !field.always && (wire === '' || wire === 0 || wire === false) ? undefined : wire
 }
 
-/** What Go writes for a field that holds nothing and has no omitempty. */
-function nothing(field: FieldSchema): unknown {
+/** Returns what Go writes for an unset field without omitempty. */
+function zeroWireValue(field: FieldSchema): unknown {
   if (field.pointer) return null
   if (field.type.type === 'object') return toWire({}, field.type.object)
   return zeroOf(field.type) ?? null
 }
 
-function isBare(value: unknown): boolean {
+function isEmpty(value: unknown): boolean {
   if (Array.isArray(value)) return value.length === 0
   for (const _ in value as object) return false
   return true

@@ -1,12 +1,11 @@
 /**
- * JSON with whole numbers that a double does not hold. Objects may carry any 64 bits, which clients count on to come back as they
- * were: a number beyond 2^53 is a bigint here, and only text that has a long row of digits is read the slow way.
- * What is beyond 64 bits is the nearest double, as upstream has it.
+ * JSON parsing and encoding that preserve 64-bit integers, which clients expect to round-trip. Integers beyond 2^53 are bigints. Those
+ * beyond 64 bits become the nearest double, as upstream. Only text with a long run of digits takes the slow path.
  */
 import { put } from '../../base/records.js'
 import { JsonSyntaxError, NumberLiteral, parseJson } from './json-text.js'
 
-/** The value without NumberLiterals, its whole numbers exact. */
+/** Returns a copy with each NumberLiteral replaced by a number or bigint. */
 export function exact(value: unknown): unknown {
   if (value instanceof NumberLiteral) return value.exact()
   if (Array.isArray(value)) return value.map(exact)
@@ -16,7 +15,7 @@ export function exact(value: unknown): unknown {
   return copy
 }
 
-/** JSON.parse() with whole numbers exact. Throws SyntaxError. */
+/** Like JSON.parse(), but preserves large integers. Throws SyntaxError. */
 export function parseExact(text: string): unknown {
   if (!hasLongNumber(text)) return JSON.parse(text)
   try {
@@ -28,7 +27,7 @@ export function parseExact(text: string): unknown {
 
 const digitsMin = 16
 
-/** Whether there are sixteen digits in a row: such a row covers every sixteenth place, so no other is looked at first. */
+/** Reports whether the text has 16 consecutive digits. Such a run must include every 16th position, so only those are probed. */
 function hasLongNumber(text: string): boolean {
   for (let at = digitsMin - 1; at < text.length; at += digitsMin) {
     if (!isDigit(text, at)) continue
@@ -45,15 +44,15 @@ function isDigit(text: string, at: number): boolean {
   return code >= 0x30 && code <= 0x39
 }
 
-/** Half of a character: in a text that begins with one it is no character, and is written as what stands for none. */
+/** A lone surrogate that marks bigints during encoding. A real string that starts with it is invalid Unicode, and gets U+FFFD instead. */
 const mark = '\ud800'
 
-/** JSON.stringify() of what may hold bigints, which are written as the numbers they are. */
+/** Like JSON.stringify(), but writes bigints as numbers. */
 export function exactJson(value: unknown, indent?: number): string {
   try {
     return JSON.stringify(value, null, indent)
   } catch (error) {
-    // A bigint; or a circle, which it is again below.
+    // A TypeError means a bigint or a cycle. A cycle throws again below.
     if (!(error instanceof TypeError)) throw error
   }
   const marked = (_name: string, member: unknown): unknown => {

@@ -1,7 +1,7 @@
-/** What Go calls a type in its error texts: `[]v1.Container`, `map[string]string`, `v1.ResourceList`. */
+/** Go type names for error messages, such as `[]v1.Container`, `map[string]string` and `v1.ResourceList`. */
 import type { TypeSchema } from '../schema/types.js'
 
-/** The type's name as fmt's %v prints its reflect.Type. */
+/** Returns the name that %v prints for the type's reflect.Type. */
 export function goTypeOf(type: TypeSchema): string {
   switch (type.type) {
     case 'string':
@@ -23,7 +23,7 @@ export function goTypeOf(type: TypeSchema): string {
   }
 }
 
-/** As goTypeOf(), for strings with a form that have a Go type only inside others. */
+/** Like goTypeOf(), for list and map elements, where formatted strings are named by their Go type. */
 function elementOf(type: TypeSchema): string {
   if (type.type !== 'string' || type.goName) return goTypeOf(type)
   switch (type.format) {
@@ -40,7 +40,7 @@ function elementOf(type: TypeSchema): string {
   }
 }
 
-/** The Go package of a group's internal types: `core`, `apps`, `rbac`. */
+/** Returns the Go package of a group's internal types, such as `core`, `apps` or `rbac`. */
 export function internalPackage(group: string): string {
   return group === '' ? 'core' : (group.split('.')[0] ?? group)
 }

@@ -1,14 +1,12 @@
 /**
- * JSON text to values, with what JSON.parse does not tell and Kubernetes does: keys that come twice, how a number was
- * written, and syntax errors in the words of Go's encoding/json.
- *
- * Next: decode.ts.
+ * A JSON parser that keeps what JSON.parse loses and Kubernetes needs: duplicate keys and the text of numbers. Its syntax errors match Go's
+ * encoding/json.
  */
 
 import { limits } from '../../base/limits.js'
 import { put } from '../../base/records.js'
 
-/** A number whose text says more than its value: a fraction, an exponent, or more digits than a double holds. */
+/** A number whose source text matters: it has a fraction, an exponent, or more digits than a double can hold. */
 export class NumberLiteral {
   readonly text: string
   constructor(text: string) {
@@ -18,29 +16,29 @@ export class NumberLiteral {
   valueOf(): number {
     return Number(this.text)
   }
-  /** As valueOf(), but a whole number is exact. */
+  /** Like valueOf(), but preserves a large integer as a bigint. */
   exact(): number | bigint {
     return /^-?\d+$/.test(this.text) ? wholeNumber(BigInt(this.text)) : Number(this.text)
   }
 }
 
-/** A whole number as objects hold it: a bigint where a double does not hold it and 64 bits do, else the nearest double. */
+/** Returns an integer in the form that objects use: a bigint if it is beyond 2^53 and fits in 64 bits, otherwise the nearest double. */
 export function wholeNumber(value: bigint): number | bigint {
   const near = Number(value)
   return Number.isSafeInteger(near) || BigInt.asIntN(64, value) !== value ? near : value
 }
 
-/** Parsed text. Numbers that need it are NumberLiterals; see plain(). */
+/** A parsed document. Its numbers may be NumberLiterals, which exact() and ordered() remove. */
 export interface JsonText {
   readonly value: unknown
-  /** For each object in which a key comes twice: all its entries in the order of the text. */
+  /** For each object with a duplicate key, all its entries in source order. */
   readonly repeated: ReadonlyMap<object, readonly (readonly [string, unknown])[]>
 }
 
-/** What parseJson throws: Go's text. */
+/** A syntax error with Go's message. */
 export class JsonSyntaxError extends Error {
   override readonly name = 'JsonSyntaxError'
-  /** Where parseJsonStream() stopped. */
+  /** The offset of the error. Only parseJsonStream() sets it. */
   offset = 0
 }
 
@@ -49,12 +47,12 @@ export function parseJson(text: string): JsonText {
   return new Parser(text).document()
 }
 
-/** Parses JSON values in a row, as `jq` prints them; throws JsonSyntaxError. */
+/** Parses concatenated JSON values, as `jq` prints them. Throws JsonSyntaxError. */
 export function parseJsonStream(text: string): JsonText[] {
   return new Parser(text).stream()
 }
 
-/** The value without NumberLiterals, its whole numbers exact and its keys in order, as Go writes maps. */
+/** Returns a copy with NumberLiterals converted and keys sorted, as Go encodes maps. */
 export function ordered(value: unknown): unknown {
   if (value instanceof NumberLiteral) return value.exact()
   if (Array.isArray(value)) return value.map(ordered)
@@ -64,7 +62,7 @@ export function ordered(value: unknown): unknown {
   return copy
 }
 
-/** Deeper documents are refused: every thread's stack must hold the recursion here and in whatever walks the value. */
+/** The nesting limit. The parser and all code that walks the value are recursive, and must fit in any thread's stack. */
 const depthMax = Math.min(limits.documentDepthMax, 1_000)
 
 const space = (c: number): boolean => c === 32 || c === 10 || c === 13 || c === 9
@@ -184,7 +182,7 @@ class Parser {
     }
   }
 
-  /** A string with escapes: checked here, as Go words its errors, and read by JSON.parse. */
+  /** Parses a string with escapes. It is validated here to get Go's error messages, then decoded by JSON.parse. */
   #escaped(start: number): string {
     const text = this.#text
     for (;;) {
@@ -247,7 +245,7 @@ class Parser {
   }
 }
 
-/** Go looks at bytes: of a character beyond ASCII it names the first byte of its UTF-8 form. */
+/** Returns the first UTF-8 byte of a character. Go's scanner works on bytes, so its errors name that byte. */
 function firstByte(point: number): number {
   return point < 0x80 ? point : (new TextEncoder().encode(String.fromCodePoint(point))[0] ?? point)
 }

@@ -1,6 +1,6 @@
 /**
- * A schema prepared for the codecs' inner loops: fields by position, so that an object is collected into an array and
- * written out in order without a lookup by name for each field it might have.
+ * A schema prepared for the codecs' inner loops. Fields have positions, so an object can be collected into an array and written in order
+ * without looking up every possible field by name.
  */
 
 import { put } from '../../base/records.js'
@@ -9,13 +9,13 @@ import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
 export interface Layout {
   readonly fields: readonly FieldSchema[]
   readonly positions: ReadonlyMap<string, number>
-  /** The fields' names in the paths of Go's error texts. */
+  /** Each field's path in Go's error messages. */
   readonly paths: readonly string[]
-  /** The struct's name in Go's error texts. */
+  /** The struct's name in Go's error messages. */
   readonly structName: string
 }
 
-/** Structs that lie in others and have no name in JSON; Go tells of them all the same. */
+/** The struct that each Go struct embeds. Embedded structs have no name in JSON, but Go's error paths include them. */
 const embedded: Readonly<Record<string, string>> = {
   ConfigMapEnvSource: 'LocalObjectReference',
   ConfigMapKeySelector: 'LocalObjectReference',
@@ -36,7 +36,7 @@ const embedded: Readonly<Record<string, string>> = {
   Volume: 'VolumeSource',
 }
 
-/** A field's name after those of the structs in which it lies. */
+/** Returns a field's name, prefixed with the embedded structs that contain it. */
 function pathOf(struct: string, { name, protobuf = [] }: FieldSchema): string {
   let [path, within] = ['', embedded[struct]]
   for (let depth = 1; depth < protobuf.length && within !== undefined; depth++) {
@@ -48,7 +48,7 @@ function pathOf(struct: string, { name, protobuf = [] }: FieldSchema): string {
 
 const layouts = new WeakMap<ObjectSchema, Layout>()
 
-/** The layout of a schema; made once. */
+/** Returns the cached layout of a schema. */
 export function layoutOf(schema: ObjectSchema): Layout {
   const known = layouts.get(schema)
   if (known) return known
@@ -66,9 +66,8 @@ export function layoutOf(schema: ObjectSchema): Layout {
 }
 
 /**
- * The object of these values (by position): in the schema's order, without scalars that Go's omitempty leaves out, with what
- * Go always writes and decoding keeps. Lists and maps that hold nothing stay, see omit-empty.ts. `unknown` are members that no
- * field names.
+ * Builds an object from field values given by position. Fields are in schema order. Zero scalars with omitempty are dropped, and fields
+ * without omitempty get their zero value. Empty lists and maps are kept (see omit-empty.ts). `unknown` holds extra members to preserve.
  */
 export function assemble(values: readonly unknown[], layout: Layout, unknown?: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const object: Record<string, unknown> = {}
@@ -86,7 +85,7 @@ export function assemble(values: readonly unknown[], layout: Layout, unknown?: R
   return object
 }
 
-/** Go's zero value of a type as decoding leaves it; undefined for what holds nothing then. */
+/** Returns a type's Go zero value in decoded form, or undefined if that is nil or the zero time. */
 export function zeroOf(type: TypeSchema): unknown {
   switch (type.type) {
     case 'string':
@@ -105,7 +104,7 @@ export function zeroOf(type: TypeSchema): unknown {
   }
 }
 
-/** Go's zero value in a map's entry or a list's item, where there is always one. */
+/** Returns the zero value for a map entry or list item, which cannot be omitted. */
 export function zeroElement(type: TypeSchema): unknown {
   return zeroOf(type) ?? (type.type === 'string' && type.format === 'byte' ? '' : null)
 }

@@ -1,7 +1,7 @@
 /**
- * What Kubernetes puts around messages in protobuf: the envelope of a body, a list of items, and the frames of a watch.
- * They are put together from messages that are encoded already, so an object is encoded once for everybody who reads it
- * (apimachinery/pkg/runtime/serializer/protobuf, and the length-delimited framer of util/framer).
+ * Kubernetes' protobuf framing: the body envelope, lists, and watch frames. Frames are assembled from messages that are already encoded, so
+ * each object is encoded once for all readers (apimachinery/pkg/runtime/serializer/protobuf, and the length-delimited framer of
+ * util/framer).
  */
 import protobuf from 'protobufjs/minimal.js'
 import { joinBytes } from '../../base/bytes.js'
@@ -21,13 +21,13 @@ export interface ListMeta {
   readonly remainingItemCount?: number | undefined
 }
 
-/** The tag of a field that has a length: text, bytes, a message. */
+/** Returns the tag of a length-delimited field (string, bytes or message). */
 const lengthDelimited = (number: number): number => (number << 3) | 2
 
-/** runtime.Unknown's last fields, contentEncoding and contentType: there, and empty. */
+/** The last fields of runtime.Unknown, contentEncoding and contentType, which are written as empty strings. */
 const envelopeEnd = new Uint8Array([lengthDelimited(3), 0, lengthDelimited(4), 0])
 
-/** A whole body: the magic, then runtime.Unknown around one message, which is given in parts. */
+/** Builds a body: the magic bytes, then a runtime.Unknown that wraps one message, given in parts. */
 export function envelopeOf(type: TypeMeta, ...message: readonly Uint8Array[]): Uint8Array {
   const size = message.reduce((sum, { length }) => sum + length, 0)
   return joinBytes([envelopeHead(type, size), ...message, envelopeEnd])
@@ -41,19 +41,19 @@ function envelopeHead({ apiVersion, kind }: TypeMeta, messageBytes: number): Uin
   return head.finish()
 }
 
-/** A message as one field of another. */
+/** Wraps an encoded message as a field of another message. */
 export function fieldOf(number: number, message: Uint8Array): Uint8Array {
   return protobuf.Writer.create().uint32(lengthDelimited(number)).bytes(message).finish()
 }
 
-/** The body of a list: every kind of list has its metadata as field 1 and its items as field 2. */
+/** Builds the body of a list. Every list kind has its metadata in field 1 and its items in field 2. */
 export function listOf(type: TypeMeta, metadata: ListMeta, items: readonly Uint8Array[]): Uint8Array {
   const list = listWriter(metadata)
   for (const item of items) list.uint32(lengthDelimited(2)).bytes(item)
   return envelopeOf(type, list.finish())
 }
 
-/** What goes before and after the items of a streamed list. `itemBytes` is the total size of their fields. */
+/** Returns the bytes before and after the items of a streamed list. `itemBytes` is the total size of their fields. */
 export function listFrame(type: TypeMeta, metadata: ListMeta, itemBytes: number): { head: Uint8Array; tail: Uint8Array } {
   const start = listWriter(metadata).finish()
   return { head: joinBytes([envelopeHead(type, start.length + itemBytes), start]), tail: envelopeEnd }
@@ -70,7 +70,7 @@ function listWriter(metadata: ListMeta): protobuf.Writer {
   return list
 }
 
-/** One event of a watch: its length in four bytes, then metav1.WatchEvent with a whole body in it. */
+/** Builds a watch frame: a four-byte length, then a metav1.WatchEvent that contains a complete body. */
 export function watchFrame(type: string, body: Uint8Array): Uint8Array {
   const event = protobuf.Writer.create().uint32(lengthDelimited(1)).string(type)
   event.uint32(lengthDelimited(2)).fork().uint32(lengthDelimited(1)).bytes(body).ldelim()
@@ -81,7 +81,7 @@ export function watchFrame(type: string, body: Uint8Array): Uint8Array {
   return frame
 }
 
-/** The events of a chunk of frames, each without its length. */
+/** Splits a chunk of watch frames into events, without their length prefixes. */
 export function* unframed(frames: Uint8Array): Generator<Uint8Array> {
   const lengths = new DataView(frames.buffer, frames.byteOffset, frames.byteLength)
   for (let at = 0; at < frames.length; ) {

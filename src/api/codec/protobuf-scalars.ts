@@ -1,15 +1,17 @@
-/** How protobuf carries the types that are not messages of named fields: numbers, text, times, quantities, JSON. */
+/** The protobuf encoding of leaf types: numbers, strings, times, quantities and raw JSON. */
+
 import type protobuf from 'protobufjs/minimal.js'
+import { toBase64 } from '../../base/bytes.js'
 import { formatMicroTime, formatTime, parseTime } from '../meta/time.js'
 import type { TypeSchema } from '../schema/types.js'
 import { exactJson, parseExact } from './exact-json.js'
 
-/** Bytes that are no message of the expected kind. */
+/** The bytes are not a valid message of the expected type. */
 export class ProtobufError extends Error {
   override readonly name = 'ProtobufError'
 }
 
-/** Reads one value; undefined for what the API has as absent or null (the zero time, empty JSON). */
+/** Reads one value. Returns undefined for the zero time and for empty or null JSON. */
 export function readScalar(reader: protobuf.Reader, type: TypeSchema): unknown {
   switch (type.type) {
     case 'integer':
@@ -21,14 +23,14 @@ export function readScalar(reader: protobuf.Reader, type: TypeSchema): unknown {
     case 'any':
       return readJson(reader)
     case 'string':
-      return readText(reader, type.format)
+      return readString(reader, type.format)
     default:
       throw new ProtobufError(`Cannot read a ${type.type} as a single value`)
   }
 }
 
-/** The parts of a small message, by field number. */
-function parts(reader: protobuf.Reader, read: (number: number) => unknown): Map<number, unknown> {
+/** Reads a small message into a map by field number. Skips fields for which `read` returns undefined. */
+function readFields(reader: protobuf.Reader, read: (number: number) => unknown): Map<number, unknown> {
   const end = reader.uint32() + reader.pos
   if (end > reader.len) throw new ProtobufError('unexpected EOF')
   const found = new Map<number, unknown>()
@@ -42,26 +44,26 @@ function parts(reader: protobuf.Reader, read: (number: number) => unknown): Map<
 }
 
 function readJson(reader: protobuf.Reader): unknown {
-  const raw = parts(reader, (number) => (number === 1 ? reader.bytes() : undefined)).get(1) as Uint8Array | undefined
+  const raw = readFields(reader, (number) => (number === 1 ? reader.bytes() : undefined)).get(1) as Uint8Array | undefined
   if (!raw || raw.length === 0) return undefined
   return parseExact(new TextDecoder().decode(raw)) ?? undefined
 }
 
-function readText(reader: protobuf.Reader, format: string | undefined): unknown {
+function readString(reader: protobuf.Reader, format: string | undefined): unknown {
   switch (format) {
     case 'byte':
       return toBase64(reader.bytes())
     case 'quantity':
-      return parts(reader, (number) => (number === 1 ? reader.string() : undefined)).get(1) || '0'
+      return readFields(reader, (number) => (number === 1 ? reader.string() : undefined)).get(1) || '0'
     case 'int-or-string': {
-      const found = parts(reader, (number) =>
+      const found = readFields(reader, (number) =>
         number === 1 ? Number(reader.int64()) : number === 2 ? reader.int32() : number === 3 ? reader.string() : undefined,
       )
       return found.get(1) === 1 ? (found.get(3) ?? '') : (found.get(2) ?? 0)
     }
     case 'date-time':
     case 'micro-time': {
-      const found = parts(reader, (number) => (number === 1 ? Number(reader.int64()) : number === 2 ? reader.int32() : undefined))
+      const found = readFields(reader, (number) => (number === 1 ? Number(reader.int64()) : number === 2 ? reader.int32() : undefined))
       if (found.size === 0 || found.get(1) === zeroTimeSeconds) return undefined
       const seconds = (found.get(1) as number | undefined) ?? 0
       if (format === 'date-time') return formatTime(seconds * 1000)
@@ -76,7 +78,7 @@ function readText(reader: protobuf.Reader, format: string | undefined): unknown 
 /** Go's zero time, 0001-01-01T00:00:00Z. */
 const zeroTimeSeconds = -62135596800
 
-/** protobufjs gives the nearest double, unless a package is there that it takes larger numbers from. */
+/** Reads an int64 exactly. Without the optional `long` package, protobufjs returns only the nearest double. */
 function readInt64(reader: protobuf.Reader): number | bigint {
   const { buf, pos } = reader
   const near = Number(reader.int64())
@@ -88,8 +90,8 @@ function readInt64(reader: protobuf.Reader): number | bigint {
   )
 }
 
-/** As protobufjs takes what no double holds. */
-const halves = (value: bigint): { low: number; high: number; unsigned: boolean } => ({
+/** Splits a bigint into the two 32-bit halves that protobufjs accepts. */
+const toLong = (value: bigint): { low: number; high: number; unsigned: boolean } => ({
   low: Number(BigInt.asIntN(32, value)),
   high: Number(BigInt.asIntN(32, value >> 32n)),
   unsigned: false,
@@ -101,7 +103,7 @@ export function writeScalar(writer: protobuf.Writer, number: number, type: TypeS
     case 'integer':
       writer.uint32(number << 3)
       if (type.format === 'int32') writer.int32(value as number)
-      else writer.int64(typeof value === 'bigint' ? halves(value) : (value as number))
+      else writer.int64(typeof value === 'bigint' ? toLong(value) : (value as number))
       return
     case 'number':
       writer.uint32((number << 3) | 1).double(value as number)
@@ -115,14 +117,14 @@ export function writeScalar(writer: protobuf.Writer, number: number, type: TypeS
       writer.ldelim()
       return
     case 'string':
-      writeText(writer.uint32((number << 3) | 2), type.format, value)
+      writeString(writer.uint32((number << 3) | 2), type.format, value)
       return
     default:
       throw new ProtobufError(`Cannot write a ${type.type} as a single value`)
   }
 }
 
-function writeText(writer: protobuf.Writer, format: string | undefined, value: unknown): void {
+function writeString(writer: protobuf.Writer, format: string | undefined, value: unknown): void {
   switch (format) {
     case 'byte':
       writer.bytes(fromBase64(value as string))
@@ -167,18 +169,6 @@ function writeText(writer: protobuf.Writer, format: string | undefined, value: u
 }
 
 const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
-
-function toBase64(bytes: Uint8Array): string {
-  let text = ''
-  for (let i = 0; i < bytes.length; i += 3) {
-    const [a = 0, b = 0, c = 0] = bytes.subarray(i, i + 3)
-    const bits = (a << 16) | (b << 8) | c
-    const left = bytes.length - i
-    text += alphabet.charAt(bits >> 18) + alphabet.charAt((bits >> 12) & 63)
-    text += (left > 1 ? alphabet.charAt((bits >> 6) & 63) : '=') + (left > 2 ? alphabet.charAt(bits & 63) : '=')
-  }
-  return text
-}
 
 function fromBase64(text: string): Uint8Array {
   const digits = text.replace(/=+$/, '')

@@ -1,14 +1,13 @@
 /**
- * Kubernetes' protobuf: `k8s\0`, then runtime.Unknown {typeMeta {apiVersion = 1, kind = 2} = 1, raw = 2}, then the object
- * by the field numbers of its schema, to and from the same plain objects as JSON. Go's gogo-protobuf peculiarities: a
- * struct that inlines another has it as a message of its own, zero values are on the wire and mean nothing, times are
- * {seconds, nanos}, maps are entries, and any JSON is its text as bytes.
+ * Kubernetes' protobuf codec. A body is `k8s\0`, then runtime.Unknown {typeMeta {apiVersion = 1, kind = 2} = 1, raw = 2}. `raw` holds the
+ * object, encoded by its schema's field numbers. Objects have the same plain form as with JSON.
  *
- * Next: wire forms of single types in protobuf-scalars.ts, what is around messages in protobuf-frames.ts.
+ * As in Go's gogo-protobuf: an inlined struct is a nested message, zero values are written but mean "unset", times are {seconds, nanos},
+ * maps are repeated entries, and arbitrary JSON is stored as text in a bytes field.
  */
 
 import protobuf from 'protobufjs/minimal.js'
-import { put } from '../../base/records.js'
+import { isRecord, put } from '../../base/records.js'
 import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
 import { assemble, layoutOf, zeroElement, zeroOf } from './layout.js'
 import { envelopeOf, protobufMagic, type TypeMeta } from './protobuf-frames.js'
@@ -22,7 +21,7 @@ export interface Envelope {
   readonly raw: Uint8Array
 }
 
-/** What a field number means: a field, or a message of inlined fields. */
+/** The meaning of a field number: a field, or a nested message of inlined fields. */
 type Slot =
   | { readonly type: 'field'; readonly field: FieldSchema; readonly position: number }
   | { readonly type: 'inlined'; readonly slots: Slots }
@@ -50,7 +49,7 @@ function slotsOf(schema: ObjectSchema): Slots {
   return sorted
 }
 
-/** Messages are written in the order of field numbers. */
+/** Sorts slots by field number, the order in which they are written. */
 function inOrder(slots: Slots): Slots {
   return new Map(
     [...slots]
@@ -59,9 +58,9 @@ function inOrder(slots: Slots): Slots {
   )
 }
 
-/** Reading; both throw ProtobufError. */
+/** Both decoders throw ProtobufError. */
 export const decodeProtobuf = {
-  /** What a whole body holds. */
+  /** Decodes the envelope of a body. */
   envelope(bytes: Uint8Array): Envelope {
     if (!protobufMagic.every((byte, i) => bytes[i] === byte))
       throw new ProtobufError(`provided data does not appear to be a protobuf message, expected prefix [${protobufMagic.join(' ')}]`)
@@ -84,7 +83,7 @@ export const decodeProtobuf = {
     })
   },
 
-  /** The object in an envelope's `raw`, in the form decodeValue() gives. */
+  /** Decodes an envelope's `raw` into the same form as decodeValue() returns. */
   message(bytes: Uint8Array, schema: ObjectSchema): Record<string, unknown> {
     return guarded(() => {
       const reader = protobuf.Reader.create(bytes)
@@ -99,20 +98,20 @@ function guarded<T>(read: () => T): T {
   } catch (error) {
     if (error instanceof RangeError) throw new ProtobufError('unexpected EOF')
     if (error instanceof SyntaxError) throw new ProtobufError(error.message)
-    // The reader throws plain Errors, and nobody else does, for bytes that are no message at all.
-    if (error instanceof Error && Object.getPrototypeOf(error) === Error.prototype) throw new ProtobufError(wording(error.message))
+    // Only protobufjs's reader throws plain Errors here, for malformed bytes.
+    if (error instanceof Error && Object.getPrototypeOf(error) === Error.prototype) throw new ProtobufError(gogoMessage(error.message))
     throw error
   }
 }
 
-/** What gogo/protobuf's generated code says instead. */
-function wording(message: string): string {
+/** Translates a protobufjs error message to that of gogo/protobuf's generated code. */
+function gogoMessage(message: string): string {
   if (message === 'invalid varint encoding' || message === 'invalid tag encoding') return 'proto: integer overflow'
   const wireType = /^invalid wire type (\d)/.exec(message)?.[1]
   return wireType === undefined ? `proto: ${message}` : `proto: illegal wireType ${wireType}`
 }
 
-/** Calls `take` for each field up to `end`; what it does not take is skipped. */
+/** Calls `take` for each field up to `end`, and skips the field if it returns false. */
 function eachField(reader: protobuf.Reader, end: number, take: (number: number) => boolean): void {
   if (end > reader.len) throw new ProtobufError('unexpected EOF')
   while (reader.pos < end) {
@@ -121,7 +120,7 @@ function eachField(reader: protobuf.Reader, end: number, take: (number: number) 
   }
 }
 
-/** Messages within messages; beyond this a body is refused rather than followed. */
+/** The maximum nesting depth of messages. */
 const depthMax = 1_000
 
 function readObject(reader: protobuf.Reader, end: number, schema: ObjectSchema, depth: number): Record<string, unknown> {
@@ -144,7 +143,7 @@ function readSlots(reader: protobuf.Reader, end: number, slots: Slots, values: u
   })
 }
 
-/** One occurrence of a field; lists and maps grow with each. */
+/** Reads one occurrence of a field. Each occurrence of a list or map field adds to `before`. */
 function readField(reader: protobuf.Reader, type: TypeSchema, before: unknown, depth: number): unknown {
   switch (type.type) {
     case 'list':
@@ -203,12 +202,12 @@ function readSchemaOr(reader: protobuf.Reader, form: string | undefined, object:
   return schema ?? (form === 'JSONSchemaPropsOrBool' ? allows : list)
 }
 
-/** A whole body: the envelope with the object in it. */
+/** Encodes an object as a complete body, with the envelope. */
 export function encodeProtobuf(object: Readonly<Record<string, unknown>>, schema: ObjectSchema, type: TypeMeta): Uint8Array {
   return envelopeOf(type, encodeMessage(object, schema))
 }
 
-/** The object alone, as envelopes, lists and other messages hold it. */
+/** Encodes an object as a bare message, for use in an envelope, a list or another message. */
 export function encodeMessage(object: Readonly<Record<string, unknown>>, schema: ObjectSchema): Uint8Array {
   const writer = protobuf.Writer.create()
   writeSlots(writer, slotsOf(schema), object)
@@ -229,7 +228,7 @@ function writeSlots(writer: protobuf.Writer, slots: Slots, object: Readonly<Reco
   }
 }
 
-/** Go writes what is not a pointer even when it is zero. */
+/** Writes a zero value, as Go does for every non-pointer field. */
 function writeZero(writer: protobuf.Writer, number: number, type: TypeSchema): void {
   if (type.type === 'list' || type.type === 'map' || (type.type === 'string' && type.format === 'byte')) return
   writeField(writer, number, type, type.type === 'object' ? {} : zeroOf(type))
@@ -270,7 +269,7 @@ function writeField(writer: protobuf.Writer, number: number, type: TypeSchema, v
 
 function writeSchemaOr(writer: protobuf.Writer, number: number, form: string | undefined, object: ObjectSchema, value: unknown): void {
   const schema: TypeSchema = { type: 'object', object }
-  const isSchema = typeof value === 'object' && value !== null && !Array.isArray(value)
+  const isSchema = isRecord(value)
   writer.uint32((number << 3) | 2).fork()
   if (form === 'JSONSchemaPropsOrBool') writeScalar(writer, 1, { type: 'boolean' }, isSchema || value === true)
   if (isSchema) writeField(writer, form === 'JSONSchemaPropsOrBool' ? 2 : 1, schema, value)

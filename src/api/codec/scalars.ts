@@ -1,16 +1,16 @@
 /**
- * Strings with a form: times, quantities, bytes. Each function gives the form in which the API writes the value back, or
- * throws ScalarError with the text of Go's own parser, which clients see.
+ * Canonicalizes formatted strings: times, quantities and base64. Each function returns the form that the API writes back, or throws a
+ * ScalarError with the message of Go's parser, which clients see.
  */
 import { Quantity, QuantityError } from '../meta/quantity.js'
 import { normalizeTime, timeError } from '../meta/time.js'
 
-/** A string that is not what its field holds; the message is Go's. */
+/** A string has the wrong format for its field. The message is Go's. */
 export class ScalarError extends Error {
   override readonly name = 'ScalarError'
 }
 
-/** The canonical form of a quantity: '1000m' is '1'. */
+/** Returns the canonical form of a quantity: '1000m' becomes '1'. */
 export function canonicalQuantity(text: string): string {
   try {
     return Quantity.parse(text.trim()).toString()
@@ -21,8 +21,8 @@ export function canonicalQuantity(text: string): string {
 }
 
 /**
- * The time in UTC to the second (`date-time`) or the microsecond (`micro-time`, six digits and no other); undefined for
- * Go's zero time, which the API writes as null.
+ * Returns the time in UTC, with second precision for `date-time` or microsecond precision for `micro-time`, whose input must have exactly
+ * six fractional digits. Returns undefined for Go's zero time, which the API writes as null.
  */
 export function canonicalTime(text: string, format: 'date-time' | 'micro-time'): string | undefined {
   const precision = format === 'date-time' ? 'second' : 'micro'
@@ -33,7 +33,7 @@ export function canonicalTime(text: string, format: 'date-time' | 'micro-time'):
 
 const isBase64 = (c: string): boolean => /[A-Za-z0-9+/]/.test(c)
 
-/** Base64 without the line breaks that Go's decoder passes over; throws at the byte at which that decoder stops. */
+/** Removes the line breaks that Go's base64 decoder ignores. Throws with the offset of the first invalid byte. */
 export function canonicalBase64(text: string): string {
   if (/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(text)) return text
   const corrupt = corruptByte(text)
@@ -41,7 +41,7 @@ export function canonicalBase64(text: string): string {
   return text.replace(/[\r\n]/g, '')
 }
 
-/** encoding/base64's decodeQuantum: where the input goes wrong, or undefined. */
+/** Returns the offset at which encoding/base64's decodeQuantum would fail, or undefined. */
 function corruptByte(text: string): number | undefined {
   let at = 0
   const skip = (): void => {

@@ -1,41 +1,41 @@
 /**
- * One text or number as Go's YAML library writes it. Text is left plain where it would be read back as the same text, is
- * quoted where it would not, and is written line by line when it has several.
+ * Writes YAML scalars as go-yaml does. A string is plain if it would be read back unchanged, a literal block if it has several lines, and
+ * quoted otherwise.
  */
 import { isTimestamp, resolvePlain } from './yaml-plain.js'
 
-/** Where a text begins, and how far its further lines are indented. */
-export interface Place {
+/** The column at which a scalar starts, and the indentation of its continuation lines. */
+export interface Position {
   readonly indent: number
   readonly column: number
 }
 
-/** Lines are broken at the first space behind this column. */
+/** Lines are folded at the first space after this column. */
 const width = 80
 const keyBytesMax = 128
 
-/** Whether a key cannot stand before a colon on one line. */
+/** Reports whether a key needs the explicit `? key` form. */
 export function isLongKey(key: string): boolean {
   return key.includes('\n') || new TextEncoder().encode(key).length > keyBytesMax
 }
 
-/** Without a place it is a key, which is never folded. Text that ends with a line break is given without the last one. */
-export function writeText(text: string, place?: Place): string {
-  const can = stylesOf(text)
-  if (text.includes('\n') && can.lines && place) return inLines(text, place)
-  if (!text.includes('\n') && readsAsText(text)) {
-    if (can.plain) return folded([...text], place, 0)
-    if (can.single)
+/** Writes a string. Without a position it is a key, which is never folded. The output has no final line break. */
+export function writeText(text: string, position?: Position): string {
+  const styles = stylesOf(text)
+  if (text.includes('\n') && styles.lines && position) return literalBlock(text, position)
+  if (!text.includes('\n') && resolvesToString(text)) {
+    if (styles.plain) return folded([...text], position, 0)
+    if (styles.single)
       return `'${folded(
         [...text].map((char) => (char === "'" ? "''" : char)),
-        place,
+        position,
         1,
       )}'`
   }
-  return `"${folded([...text].map(escaped), place, 1, true)}"`
+  return `"${folded([...text].map(escaped), position, 1, true)}"`
 }
 
-/** As Go prints a float: in exponents from a million on. Whole numbers of 64 bits are none. */
+/** Formats a number as Go does: floats below 1e-4 or from 1e6 up get an exponent, and 64-bit integers do not. */
 export function writeNumber(value: number): string {
   const size = Math.abs(value)
   if ((Number.isInteger(value) && size < 2 ** 64) || (size >= 1e-4 && size < 1e6)) return String(value)
@@ -44,28 +44,28 @@ export function writeNumber(value: number): string {
 
 const sexagesimal = /^[-+]?\d[\d_]*(?::[0-5]?\d)+(?:\.[\d_]*)?$/
 
-/** Whether the plain text would be read as a string again, also by YAML 1.1 parsers. `<<` would be a merge key. */
-function readsAsText(text: string): boolean {
+/** Reports whether the plain scalar would be read back as a string, also by YAML 1.1 parsers. `<<` would be a merge key. */
+function resolvesToString(text: string): boolean {
   return typeof resolvePlain(text) === 'string' && text !== '<<' && !sexagesimal.test(text) && !isTimestamp(text)
 }
 
-/** What only double quotes can carry. go-yaml reads U+2028 and U+2029 as line breaks, and other parsers do not. */
+/** Text that needs double quotes. go-yaml reads U+2028 and U+2029 as line breaks, and other parsers do not. */
 const special = /[^\n\x20-\x7e\xa0-\ud7ff\ue000-\ufefe\uff00-\ufffd]|[\u2028\u2029]| \n/
-const spaceBehindBreak = /\n /
-const atTheEnds = /^[ \n]|[ \n]$/
+const spaceAfterBreak = /\n /
+const outerWhitespace = /^[ \n]|[ \n]$/
 const indicator = /^(?:[#,[\]{}&*!|>'"%@`]|---|\.\.\.|[?:-](?:\s|$))|:(?:\s|$)|\s#/
 
 function stylesOf(text: string): { readonly plain: boolean; readonly single: boolean; readonly lines: boolean } {
   const writable = !special.test(text)
-  const single = writable && !spaceBehindBreak.test(text)
+  const single = writable && !spaceAfterBreak.test(text)
   return {
-    plain: text !== '' && single && !atTheEnds.test(text) && !indicator.test(text) && !text.includes('\u00a0'),
+    plain: text !== '' && single && !outerWhitespace.test(text) && !indicator.test(text) && !text.includes('\u00a0'),
     single,
     lines: writable && !text.endsWith(' '),
   }
 }
 
-function inLines(text: string, { indent }: Place): string {
+function literalBlock(text: string, { indent }: Position): string {
   const hint = /^[ \n]/.test(text) ? '2' : ''
   const end = !text.endsWith('\n') ? '-' : text === '\n' || text.endsWith('\n\n') ? '+' : ''
   const lines = (text.endsWith('\n') ? text.slice(0, -1) : text).split('\n')
@@ -73,20 +73,20 @@ function inLines(text: string, { indent }: Place): string {
 }
 
 /**
- * The characters with line breaks in place of spaces behind the last column. `quotes`: how many columns the opening one
- * takes. A space behind a break would be lost within double quotes, and is escaped.
+ * Joins the characters, replacing spaces beyond the line width with line breaks. `quotes` is the width of the opening quote. In double
+ * quotes, a space after a break is escaped so that it is not lost.
  */
-function folded(chars: readonly string[], place: Place | undefined, quotes: number, double = false): string {
-  if (!place) return chars.join('')
+function folded(chars: readonly string[], position: Position | undefined, quotes: number, double = false): string {
+  if (!position) return chars.join('')
   let text = ''
-  let column = place.column + quotes
+  let column = position.column + quotes
   let spaces = false
   for (const [i, char] of chars.entries()) {
     const isSpace = char === ' '
     const inside = quotes === 0 || (i > 0 && i < chars.length - 1)
     if (isSpace && !spaces && column > width && inside && (double || chars[i + 1] !== ' ')) {
-      text += `\n${' '.repeat(place.indent)}${chars[i + 1] === ' ' ? '\\' : ''}`
-      column = place.indent
+      text += `\n${' '.repeat(position.indent)}${chars[i + 1] === ' ' ? '\\' : ''}`
+      column = position.indent
     } else {
       text += char
       column += char.length > 1 && !char.startsWith('\\') && char !== "''" ? 1 : char.length

@@ -1,22 +1,20 @@
 /**
- * JSON values to YAML, to the byte as Go's YAML library writes them for Kubernetes: keys in its order, lists at their key's
- * column, text quoted only where it must be and folded behind the eightieth column. Reading is in yaml.ts.
- *
- * Next: yaml-scalars.ts for one text.
+ * Writes JSON values as YAML, byte for byte as go-yaml does for Kubernetes: keys in its sort order, lists not indented under their key, and
+ * strings quoted only when necessary and folded after column 80. yaml.ts has the parser.
  */
-import { isLongKey, type Place, writeNumber, writeText } from './yaml-scalars.js'
+import { isLongKey, type Position, writeNumber, writeText } from './yaml-scalars.js'
 
-/** A value as YAML, with a line break at its end. */
+/** Returns the value as YAML with a final line break. */
 export function toYaml(value: unknown): string {
   return `${writeNode(value, 0)}\n`
 }
 
 const isCollection = (value: unknown): value is object => typeof value === 'object' && value !== null
 
-/** As in JSON, a field that is undefined is left out. */
+/** As in JSON, undefined fields are omitted. */
 const keysOf = (object: object): string[] => Object.entries(object).flatMap(([key, member]) => (member === undefined ? [] : [key]))
 
-/** A value that begins at the column `indent`; the line break at its end is left to whoever goes on. */
+/** Writes a value that starts at column `indent`, without a final line break. */
 function writeNode(value: unknown, indent: number): string {
   if (!isCollection(value)) return writeScalar(value, { indent, column: indent })
   const next = `\n${' '.repeat(indent)}`
@@ -25,7 +23,7 @@ function writeNode(value: unknown, indent: number): string {
   return keys.length === 0 ? '{}' : keys.map((key) => writeEntry(key, (value as Record<string, unknown>)[key], indent)).join(next)
 }
 
-/** What follows a dash, a question mark or a lone colon at the column `indent`. */
+/** Writes the value after a `-`, `?` or `:` indicator at column `indent`. */
 function writeItem(value: unknown, indent: number): string {
   return isCollection(value) ? writeNode(value, indent + 2) : writeScalar(value, { indent: indent + 2, column: indent + 2 })
 }
@@ -39,14 +37,14 @@ function writeEntry(key: string, value: unknown, indent: number): string {
   return `${name}\n${' '.repeat(inner)}${writeNode(value, inner)}`
 }
 
-function writeScalar(value: unknown, place: Place): string {
-  if (typeof value === 'string') return writeText(value, place)
+function writeScalar(value: unknown, position: Position): string {
+  if (typeof value === 'string') return writeText(value, position)
   return typeof value === 'number' ? writeNumber(value) : String(value ?? null)
 }
 
 const letter = /^\p{L}/u
 
-/** Numbers within keys are compared by value, and letters come behind everything else. */
+/** go-yaml's key order: digit runs compare numerically, and letters sort after all other characters. */
 function compareKeys(a: string, b: string): number {
   let at = 0
   while (at < a.length && a[at] === b[at]) at++
@@ -56,7 +54,7 @@ function compareKeys(a: string, b: string): number {
   if (letterX !== letterY) return letterX ? 1 : -1
   const byText = x < y ? -1 : 1
   if (letterX) return byText
-  // A zero behind other digits belongs to a larger number.
+  // A zero after a non-zero digit is significant, not a leading zero.
   const before = (x[0] === '0' || y[0] === '0') && /[1-9]\d*$/.test(a.slice(0, at)) ? '1' : ''
   const [digitsX = '', digitsY = ''] = [x, y].map((text) => /^\d*/.exec(text)?.[0])
   return Number(before + digitsX) - Number(before + digitsY) || digitsX.length - digitsY.length || byText

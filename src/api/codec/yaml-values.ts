@@ -1,5 +1,7 @@
 /** A YAML syntax tree to JSON values, as sigs.k8s.io/yaml converts it: tags, keys, aliases and merge keys. */
+
 import { type Alias, type Document, isAlias, isMap, isScalar, isSeq, type Node, type Scalar, visit, type YAMLMap } from 'yaml'
+import { bytesOfBase64 } from '../../base/bytes.js'
 import { put } from '../../base/records.js'
 import { wholeNumber } from './json-text.js'
 import { isTimestamp, type PlainValue, resolvePlain } from './yaml-plain.js'
@@ -133,7 +135,7 @@ export class ValueReader {
     const base64 = text.replace(/[\r\n]/g, '')
     if (base64.length % 4 !== 0 || !/^[A-Za-z\d+/]*={0,2}$/.test(base64))
       throw this.#source.error(offsetOf(node), '!!binary value contains invalid base64 data')
-    return new TextDecoder('utf-8', { ignoreBOM: true }).decode(Uint8Array.from(atob(base64), (char) => char.charCodeAt(0)))
+    return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytesOfBase64(base64))
   }
 }
 

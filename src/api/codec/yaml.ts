@@ -1,8 +1,4 @@
-/**
- * YAML to JSON values as kubectl reads it, which is sigs.k8s.io/yaml over go-yaml v2. Writing is in yaml-text.ts.
- *
- * Next: yaml-syntax.ts, yaml-values.ts, yaml-plain.ts.
- */
+/** Parses YAML into JSON values as kubectl does, which uses sigs.k8s.io/yaml over go-yaml v2. yaml-text.ts has the writer. */
 import { type Document, visit } from 'yaml'
 import { exact } from './exact-json.js'
 import { JsonSyntaxError, parseJsonStream } from './json-text.js'
@@ -12,16 +8,18 @@ import { ValueReader } from './yaml-values.js'
 export { YamlError, type YamlRules }
 
 export interface YamlDocument {
-  /** JSON values: what JSON can hold. */
+  /** The document as a JSON value. */
   readonly value: unknown
-  /** `yaml: unmarshal errors:\n  line 3: key "a" already set in map`, when a key comes twice. */
+  /** Duplicate key errors, such as `yaml: unmarshal errors:\n  line 3: key "a" already set in map`. */
   readonly strict: readonly string[]
 }
 
-/** Words, punctuation and runs of spaces in one document. Each takes about 400 bytes of heap while it is parsed. */
+/**
+ * The token limit per document. Words, punctuation and runs of spaces are tokens, and each takes about 400 bytes of heap during parsing.
+ */
 const tokensMax = { body: 400_000, file: 3_000_000 }
 
-/** The first document of a request body; null when there is none. Throws YamlError. */
+/** Parses the first document of a request body. The value is null if there is none. Throws YamlError. */
 export function parseYaml(text: string): YamlDocument {
   return withHints(text, 'kubectl', (source) => {
     const [document] = composeDocuments(source, tokensMax.body)
@@ -30,8 +28,8 @@ export function parseYaml(text: string): YamlDocument {
 }
 
 /**
- * Every document of a user's file, without the empty ones. The file is YAML, or JSON values in a row. Throws YamlError, also for a
- * non-breaking space in place of a space.
+ * Parses all non-empty documents of a user's file, which holds YAML or concatenated JSON values. Throws YamlError, also for a non-breaking
+ * space in place of a space.
  */
 export function parseYamlDocuments(text: string, rules: YamlRules = 'kubectl'): YamlDocument[] {
   const json = /^\s*\{\s*"/.test(text) ? readJson(text) : undefined
@@ -63,7 +61,7 @@ function readAll(source: YamlSource): YamlDocument[] {
   const documents: YamlDocument[] = []
   for (const document of composeDocuments(source, tokensMax.file)) {
     const tab = document.errors.find(({ code }) => code === 'TAB_AS_INDENT')
-    if (tab) throw source.error(tab.pos[0], `${wording(tab.message)}; indent with spaces, not tabs`)
+    if (tab) throw source.error(tab.pos[0], `${goYamlMessage(tab.message)}; indent with spaces, not tabs`)
     const parsed = read(document, source, values)
     if (source.text.includes('\u00a0')) rejectNonBreakingSpaces(document, source)
     if (parsed.value !== null) documents.push(parsed)
@@ -73,7 +71,7 @@ function readAll(source: YamlSource): YamlDocument[] {
 
 function read(document: Document.Parsed, source: YamlSource, values: ValueReader): YamlDocument {
   const [error] = document.errors
-  if (error) throw source.error(error.pos[0], wording(error.message))
+  if (error) throw source.error(error.pos[0], goYamlMessage(error.message))
   const { value, repeated } = values.read(document)
   return { value, strict: repeated.length ? [`yaml: unmarshal errors:\n${repeated.map((line) => `  ${line}`).join('\n')}`] : [] }
 }
@@ -88,7 +86,7 @@ const suspects: readonly (readonly [RegExp, string])[] = [
   [/^\t/m, 'tabs'],
 ]
 
-/** Reads a lone CR as a line end, as go-yaml does, and adds the likely cause to a syntax error. */
+/** Treats a lone CR as a line end, as go-yaml does, and adds the likely cause to a syntax error. */
 function withHints<T>(text: string, rules: YamlRules, parse: (source: YamlSource) => T): T {
   const source = new YamlSource(text.replace(/\r\n?/g, '\n'), rules)
   try {
@@ -104,7 +102,10 @@ function withHints<T>(text: string, rules: YamlRules, parse: (source: YamlSource
   }
 }
 
-/** As indentation, after `-` or `key:`, or after a single word, one is valid YAML but silently becomes part of a key or value. */
+/**
+ * A non-breaking space used as indentation, after `-` or `key:`, or after a single word is valid YAML, but silently becomes part of a key
+ * or value.
+ */
 function rejectNonBreakingSpaces(document: Document.Parsed, source: YamlSource): void {
   visit(document, {
     Scalar(_, { type, source: text = '', range }) {
@@ -114,8 +115,8 @@ function rejectNonBreakingSpaces(document: Document.Parsed, source: YamlSource):
   })
 }
 
-/** The first line of the parser's message. */
-function wording(message: string): string {
+/** Returns the first line of the parser's message, in go-yaml's wording for common errors. */
+function goYamlMessage(message: string): string {
   const line = message.split('\n')[0] ?? ''
   if (/Nested mappings are not allowed in compact mappings|Implicit keys need to be on a single line/.test(line))
     return 'mapping values are not allowed in this context'

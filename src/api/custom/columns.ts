@@ -1,4 +1,4 @@
-/** What `kubectl get` shows of a custom resource (apiextensions-apiserver's pkg/registry/customresource/tableconvertor). */
+/** The Table columns of a custom resource, for `kubectl get` (apiextensions-apiserver's pkg/registry/customresource/tableconvertor). */
 import type { Strategy, TableColumn } from '../kind.js'
 import { parseTime } from '../meta/time.js'
 import { formatValue } from '../patch/go-format.js'
@@ -11,11 +11,11 @@ const nameColumn: TableColumn = { name: 'Name', type: 'string', format: 'name', 
 const age: CustomResourceColumnDefinition = {
   name: 'Age',
   type: 'date',
-  description: 'When the server made the object.',
+  description: 'The time at which the object was created.',
   jsonPath: '.metadata.creationTimestamp',
 }
 
-/** The columns that a definition names; without any its objects show their age, with a bad path their name alone. */
+/** Returns Name plus the additionalPrinterColumns, or plus Age if there are none. If any JSONPath is invalid, only Name remains. */
 export function columnsOf(defined: readonly CustomResourceColumnDefinition[]): Required<Pick<Strategy, 'columns' | 'row'>> {
   const all = (defined.length > 0 ? defined : [age]).map((column) => ({ column, path: pathOf(column.jsonPath) }))
   const known = all.every(({ path }) => path !== undefined) ? all : []

@@ -1,45 +1,46 @@
-/** Fills in what the schema of a custom resource says of absent fields (apiextensions-apiserver's schema/defaulting). */
-import { getOwn, put } from '../../base/records.js'
+/** Applies schema defaults to custom resources (apiextensions-apiserver's schema/defaulting). */
+import { getOwn, isRecord, put } from '../../base/records.js'
 import { additionalOf, itemsOf, type Schema } from '../validation/apiextensions/schema-parts.js'
-import { isFields, propertyOf } from './prune.js'
+import { propertyOf } from './prune.js'
 
 const hasDefault = (schema: Schema): boolean => schema.default !== undefined && schema.default !== null
 
-/** Whether a null stands there that the schema does not allow: it counts as absent. */
-const isVoid = (value: unknown, schema: Schema | undefined): boolean => value === null && schema !== undefined && !schema.nullable
+/** Reports whether the value is null and the schema is not nullable. Such a value counts as absent. */
+const isDisallowedNull = (value: unknown, schema: Schema | undefined): boolean => value === null && schema !== undefined && !schema.nullable
 
-/** Fills in defaults, in place. */
+/** Applies defaults in place. */
 export function fillDefaults(value: unknown, schema: Schema | undefined): void {
-  if (!schema || !leadsToDefault(schema)) return
+  if (!schema || !containsDefault(schema)) return
   if (Array.isArray(value)) {
     const items = itemsOf(schema)?.schema
     for (let i = 0; i < value.length; i++) {
-      if (items && isVoid(value[i], items)) value[i] = structuredClone(items.default ?? null)
+      if (items && isDisallowedNull(value[i], items)) value[i] = structuredClone(items.default ?? null)
       fillDefaults(value[i], items)
     }
     return
   }
-  if (!isFields(value)) return
+  if (!isRecord(value)) return
   for (const [name, property] of Object.entries(schema.properties ?? {}))
-    if (hasDefault(property) && (!Object.hasOwn(value, name) || isVoid(value[name], property)))
+    if (hasDefault(property) && (!Object.hasOwn(value, name) || isDisallowedNull(value[name], property)))
       put(value, name, structuredClone(property.default))
   const additional = additionalOf(schema)?.schema
   for (const name of Object.keys(value)) {
     const property = propertyOf(schema, name)
-    if (!property && additional && isVoid(getOwn(value, name), additional)) put(value, name, structuredClone(additional.default ?? null))
+    if (!property && additional && isDisallowedNull(getOwn(value, name), additional))
+      put(value, name, structuredClone(additional.default ?? null))
     fillDefaults(getOwn(value, name), property ?? additional)
   }
 }
 
-const known = new WeakMap<Schema, boolean>()
+const cache = new WeakMap<Schema, boolean>()
 
-/** Whether there is any default in the schema: most have none, and objects are read often. */
-function leadsToDefault(schema: Schema): boolean {
-  let leads = known.get(schema)
-  if (leads === undefined) {
+/** Reports whether the schema contains any default. Most do not, which lets frequent reads skip the walk. */
+function containsDefault(schema: Schema): boolean {
+  let contains = cache.get(schema)
+  if (contains === undefined) {
     const parts = [...Object.values(schema.properties ?? {}), itemsOf(schema)?.schema, additionalOf(schema)?.schema]
-    leads = parts.some((part) => part !== undefined && (hasDefault(part) || leadsToDefault(part)))
-    known.set(schema, leads)
+    contains = parts.some((part) => part !== undefined && (hasDefault(part) || containsDefault(part)))
+    cache.set(schema, contains)
   }
-  return leads
+  return contains
 }

@@ -1,15 +1,15 @@
 /**
- * JSON paths as the definitions of custom resources write them, for columns and selectable fields: `.spec.replicas`,
- * `.status.conditions[?(@.type=="Ready")].status`, `.spec.ports[*].name` (client-go's util/jsonpath, one expression of it).
+ * JSONPath for the printer columns and selectable fields of CRDs, such as `.spec.replicas`, `.status.conditions[?(@.type=="Ready")].status`
+ * and `.spec.ports[*].name`. Supports a single expression of client-go's util/jsonpath.
  */
-import { isFields } from './prune.js'
+import { isRecord } from '../../base/records.js'
 
-/** A path that cannot be parsed, or that does not fit what it is asked of. */
+/** A path cannot be parsed, or cannot be applied to a value. */
 export class JsonPathError extends Error {
   override readonly name = 'JsonPathError'
 }
 
-/** All that a path leads to; empty where there is nothing. Throws JsonPathError when the value is of another form. */
+/** Returns all matching values, possibly none. Throws JsonPathError if the value has the wrong shape. */
 export type JsonPath = (value: unknown) => readonly unknown[]
 
 type Step = (values: readonly unknown[]) => unknown[]
@@ -70,13 +70,13 @@ class Parser {
     throw new JsonPathError(`unrecognized character in action: ${this.#text.slice(this.#at, this.#at + 1) || 'none'}`)
   }
 
-  #name(demanded: boolean): Step[] {
+  #name(isRequired: boolean): Step[] {
     const name = this.#take(/(?:\\.|[^\s.,[\]$@{}\\])+/)?.[0]
-    if (name === undefined) return demanded ? [member('')] : []
+    if (name === undefined) return isRequired ? [member('')] : []
     return [name === '*' ? (values) => values.flatMap(members) : member(name.replaceAll('\\', ''))]
   }
 
-  /** The text between `[?(` and `)]`; brackets within quotes are not its end. */
+  /** Consumes a filter and returns the text between `[?(` and `)]`. Quoted brackets do not end it. */
   #filter(): string {
     const found = this.#take(/\[\?\(((?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[^)"'\n])*)\)\]/)
     if (!found) throw new JsonPathError('unterminated filter')
@@ -92,14 +92,14 @@ const constant =
 const member =
   (name: string): Step =>
   (values) =>
-    values.flatMap((value) => (isFields(value) && Object.hasOwn(value, name) ? [value[name]] : []))
+    values.flatMap((value) => (isRecord(value) && Object.hasOwn(value, name) ? [value[name]] : []))
 
 function members(value: unknown): unknown[] {
   if (Array.isArray(value)) return value as unknown[]
-  return isFields(value) ? Object.values(value) : []
+  return isRecord(value) ? Object.values(value) : []
 }
 
-/** The value and all objects and lists in it that hold anything. */
+/** Returns the value and all its descendants that are non-empty objects or lists. */
 function descendants(value: unknown): unknown[] {
   const inner = members(value)
   return inner.length === 0 ? [] : [value, ...inner.flatMap(descendants)]
@@ -121,7 +121,7 @@ function inBrackets(text: string): Step {
   return slice(Number(from || 0), to === ':' ? undefined : Number(to.slice(1)), Number(step?.slice(1) || 1))
 }
 
-function listed(value: unknown): readonly unknown[] | undefined {
+function asList(value: unknown): readonly unknown[] | undefined {
   if (value === null || value === undefined) return undefined
   if (!Array.isArray(value)) throw new JsonPathError(`${typeof value} is not array or slice`)
   return value
@@ -131,7 +131,7 @@ const item =
   (index: number): Step =>
   (values) =>
     values.flatMap((value) => {
-      const list = listed(value)
+      const list = asList(value)
       if (!list) return []
       const at = index < 0 ? index + list.length : index
       if (at < 0 || at >= list.length) throw new JsonPathError(`array index out of bounds: index ${at}, length ${list.length}`)
@@ -143,7 +143,7 @@ const slice =
   (values) =>
     values.flatMap(
       (value) =>
-        listed(value)
+        asList(value)
           ?.slice(from, to)
           .filter((_item, i) => i % step === 0) ?? [],
     )
@@ -151,18 +151,18 @@ const slice =
 function filter(text: string): Step {
   const [, left = '', operator = '', right = ''] = /^([^!<>=]+)([!<>=]+)(.+)$/.exec(text) ?? []
   if (operator === '') {
-    const there = new Parser(text).steps()
-    return (values) => values.flatMap((value) => (listed(value) ?? []).filter((one) => follow(there, [one]).length > 0))
+    const existence = new Parser(text).steps()
+    return (values) => values.flatMap((value) => (asList(value) ?? []).filter((one) => follow(existence, [one]).length > 0))
   }
   const compare = comparisons[operator]
   if (!compare) throw new JsonPathError(`unrecognized filter operator ${operator}`)
-  const [mine, theirs] = [new Parser(left).steps(), new Parser(right).steps()]
+  const [leftSteps, rightSteps] = [new Parser(left).steps(), new Parser(right).steps()]
   const passes = (one: unknown): boolean => {
-    const [a, b] = [follow(mine, [one]), follow(theirs, [one])]
+    const [a, b] = [follow(leftSteps, [one]), follow(rightSteps, [one])]
     if (a.length === 0 || b.length === 0) return false
     if (a.length > 1 || b.length > 1) throw new JsonPathError('can only compare one element at a time')
     if (typeof a[0] !== typeof b[0] || typeof a[0] === 'object') throw new JsonPathError('incompatible types for comparison')
     return compare(a[0] as string, b[0] as string)
   }
-  return (values) => values.flatMap((value) => (listed(value) ?? []).filter(passes))
+  return (values) => values.flatMap((value) => (asList(value) ?? []).filter(passes))
 }

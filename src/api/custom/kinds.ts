@@ -1,9 +1,6 @@
 /**
- * The kinds that a CustomResourceDefinition defines: one for each version, in the form of the built-in ones
- * (apiextensions-apiserver's pkg/apiserver/customresource_handler.go). They have the names that the definition's status
- * says were accepted.
- *
- * Next: schema.ts, strategy.ts, read.ts, versions.ts.
+ * Builds one Kind for each version of a CustomResourceDefinition, in the same form as built-in kinds (apiextensions-apiserver's
+ * pkg/apiserver/customresource_handler.go). The names come from status.acceptedNames.
  */
 import { storageVersionHash } from '../discovery/storage-version-hash.js'
 import type { Kind, Subresource } from '../kind.js'
@@ -13,25 +10,27 @@ import { compareVersions } from '../registry.js'
 import type { SchemaTable } from '../schema/table.js'
 import type { ObjectSchema } from '../schema/types.js'
 import type { CustomResourceDefinition, CustomResourceDefinitionSpec, CustomResourceDefinitionVersion } from '../types/apiextensions-v1.js'
-import type { RuleJudge } from '../validation/apiextensions/custom-resource.js'
+import type { RuleValidator } from '../validation/apiextensions/custom-resource.js'
 import type { Schema } from '../validation/apiextensions/schema-parts.js'
 import { objectSchemaOf } from './schema.js'
 import { strategyOf } from './strategy.js'
 import type { CustomVersions } from './versions.js'
 
 const verbs = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch']
-/** What can still be done when the definition is being deleted. */
-const lastVerbs = ['delete', 'deletecollection', 'get', 'list', 'watch']
+/** The verbs that remain while the CRD is being deleted. */
+const terminatingVerbs = ['delete', 'deletecollection', 'get', 'list', 'watch']
 const metadataName = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
 
-/** What others add to the kinds of a definition. */
 export interface KindsOptions {
   readonly schemas: SchemaTable
-  /** Makes the judge of the x-kubernetes-validations in a schema; without it they are not judged. */
-  readonly rulesOf?: ((schema: Schema) => RuleJudge | undefined) | undefined
+  /** Builds the validator for a schema's x-kubernetes-validations. If absent, the rules are not evaluated. */
+  readonly rulesOf?: ((schema: Schema) => RuleValidator | undefined) | undefined
 }
 
-/** The kinds of a definition whose names are accepted, in its order of versions; the storage version's even when it is not served. */
+/**
+ * Returns a kind for each version of a CRD with accepted names, in spec order. Versions that are not served are included, because one may
+ * be the storage version.
+ */
 export function customKinds(
   { spec, status }: CustomResourceDefinition,
   { schemas, rulesOf }: KindsOptions,
@@ -67,12 +66,12 @@ export function customKinds(
       namespaced: spec.scope === 'Namespaced',
       shortNames: names.shortNames ?? [],
       categories: names.categories ?? [],
-      verbs: isTerminating ? lastVerbs : verbs,
+      verbs: isTerminating ? terminatingVerbs : verbs,
       subresources: subresourcesOf(names.kind, version),
       schema: schemaOf.get(`${group}/${version.name}`) as ObjectSchema,
       strategy: {
         ...strategyOf(version, schema && rulesOf?.(schema)),
-        ...(isTerminating ? { prepareForCreate: refuseCreate({ group, names }) } : {}),
+        ...(isTerminating ? { prepareForCreate: rejectCreate({ group, names }) } : {}),
       },
       storage: `${group}/${names.plural}`,
       storedAs: { group, version: storage },
@@ -84,7 +83,7 @@ export function customKinds(
   })
 }
 
-function refuseCreate({ group, names }: Pick<CustomResourceDefinitionSpec, 'group' | 'names'>): (object: KubeObject) => never {
+function rejectCreate({ group, names }: Pick<CustomResourceDefinitionSpec, 'group' | 'names'>): (object: KubeObject) => never {
   return ({ metadata }) => {
     const resource = { group, resource: names.plural }
     throw forbidden(resource, metadata.name, 'create not allowed while custom resource definition is terminating')
@@ -105,7 +104,7 @@ function scalesOf({ group, versions }: CustomResourceDefinitionSpec): CustomVers
   )
 }
 
-/** What is said with every answer of a deprecated version. */
+/** Returns the warning that is sent with every response for a deprecated version. */
 function deprecationOf(
   { name, deprecationWarning }: CustomResourceDefinitionVersion,
   { group, names, versions }: CustomResourceDefinitionSpec,

@@ -1,26 +1,24 @@
 /**
- * What decoding is for custom resources: an object is kept as it was written, with keys in order, except that metadata is
- * read as everybody's is, unknown fields are pruned and nulls that stand for nothing dropped (unstructuredSchemaCoercer in
- * apiextensions-apiserver's customresource_handler.go). Defaults are filled in after this, see defaults.ts.
- *
- * Next: prune.ts; versions.ts for what comes out of the store.
+ * Decodes custom resources. The object is kept as written, with sorted keys, except that metadata is decoded as ObjectMeta and unknown
+ * fields and disallowed nulls are pruned (unstructuredSchemaCoercer in apiextensions-apiserver's customresource_handler.go). Defaults are
+ * applied afterwards, by defaults.ts.
  */
-import { getOwn } from '../../base/records.js'
+import { getOwn, isRecord } from '../../base/records.js'
 import { DecodeError, type DecodeResult, decodeValue } from '../codec/decode.js'
 import { NumberLiteral, ordered } from '../codec/json-text.js'
 import type { CustomForm, ObjectSchema } from '../schema/types.js'
 import { additionalOf, itemsOf, type Schema } from '../validation/apiextensions/schema-parts.js'
 import { type FieldPath, field, invalid } from '../validation/field-path.js'
-import { isFields, propertyOf, pruneNulls, pruneUnknown } from './prune.js'
+import { propertyOf, pruneNulls, pruneUnknown } from './prune.js'
 
 type Repeated = ReadonlyMap<object, readonly (readonly [string, unknown])[]>
 const none: Repeated = new Map()
 
-/** Reads a body as decodeValue() does for built-in kinds. Throws DecodeError. */
+/** The counterpart of decodeValue() for custom resources. Throws DecodeError. */
 export function readCustom(value: unknown, { structural, metadata }: CustomForm, repeated: Repeated = none): DecodeResult {
   const strict = repeated.size > 0 ? duplicates(value, repeated) : []
   const object = ordered(value)
-  if (!isFields(object)) throw new DecodeError('json: cannot unmarshal into an object')
+  if (!isRecord(object)) throw new DecodeError('json: cannot unmarshal into an object')
   if (Object.hasOwn(object, 'metadata')) {
     const meta = decodeValue(object['metadata'], metadata)
     object['metadata'] = meta.object
@@ -32,10 +30,10 @@ export function readCustom(value: unknown, { structural, metadata }: CustomForm,
   return { object, strict }
 }
 
-/** What keys come twice, as strict decoding says it: `duplicate field "spec.a"`. */
+/** Returns a strict decoding error for each duplicate key, such as `duplicate field "spec.a"`. */
 export function duplicates(value: unknown, repeated: Repeated, path = ''): string[] {
   if (Array.isArray(value)) return value.flatMap((item, i) => duplicates(item, repeated, `${path}[${i}]`))
-  if (!isFields(value) || value instanceof NumberLiteral) return []
+  if (!isRecord(value) || value instanceof NumberLiteral) return []
   const seen = new Set<string>()
   const entries = repeated.get(value) ?? Object.entries(value)
   return entries.flatMap(([key, member]) => {
@@ -46,7 +44,7 @@ export function duplicates(value: unknown, repeated: Repeated, path = ''): strin
   })
 }
 
-/** Reads the metadata of resources within the resource, in place; gives what is unknown there. Throws DecodeError. */
+/** Decodes the metadata of embedded resources in place, and returns their unknown field errors. Throws DecodeError. */
 function readEmbedded(object: Record<string, unknown>, form: CustomForm): string[] {
   if (!hasEmbedded(form.structural)) return []
   const unknown: string[] = []
@@ -61,7 +59,7 @@ function embedded(value: unknown, schema: Schema | undefined, path: FieldPath, m
     for (const [i, item] of value.entries()) embedded(item, items, path.index(i), metadata, unknown)
     return
   }
-  if (!isFields(value)) return
+  if (!isRecord(value)) return
   if (schema['x-kubernetes-embedded-resource']) embeddedResource(value, path, metadata, unknown)
   const additional = additionalOf(schema)?.schema
   for (const [name, member] of Object.entries(value)) {

@@ -1,7 +1,6 @@
 /**
- * The schema of a custom resource as server-side apply and the published API know schemas: what is an object, a map or a
- * list, and what its keys are (kube-openapi's schemaconv of what the definition publishes). Objects are read and written
- * by the definition's own schema, see read.ts.
+ * Converts a CRD's schema to the internal ObjectSchema, which server-side apply and OpenAPI publishing use to tell objects, maps and lists
+ * apart and to find list keys (kube-openapi's schemaconv). Decoding uses the CRD's own schema instead: see read.ts.
  */
 import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
 import { additionalOf, itemsOf, propertiesOf, type Schema } from '../validation/apiextensions/schema-parts.js'
@@ -12,8 +11,8 @@ interface Named {
   readonly kind: string
 }
 
-/** How the schema is read: what an embedded resource's metadata is, and whether unknown fields are kept from here on. */
-interface Reading {
+/** The state of a conversion: ObjectMeta's schema for embedded resources, and whether an ancestor preserves unknown fields. */
+interface Conversion {
   readonly metadata: ObjectSchema
   readonly keeps: boolean
 }
@@ -23,12 +22,12 @@ const text: TypeSchema = { type: 'string' }
 /** A scalar of any type. */
 const scalar: TypeSchema = { type: 'string', format: 'int-or-string' }
 
-/** What the published API calls the kind: `com.example.stable.v1.CronTab`. */
+/** Returns the kind's OpenAPI definition name, such as `com.example.stable.v1.CronTab`. */
 export function definitionNameOf({ group, version, kind }: Named): string {
   return `${group.split('.').reverse().join('.')}.${version}.${kind}`
 }
 
-/** The schema of the objects of a kind; `metadata` is ObjectMeta's. Without a schema everything is kept. */
+/** Returns the schema of a custom kind. `metadata` is ObjectMeta's schema. Without a CRD schema, all fields are preserved. */
 export function objectSchemaOf(named: Named, schema: Schema | undefined, metadata: ObjectSchema): ObjectSchema {
   const name = definitionNameOf(named)
   const structural: Schema = schema ?? { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
@@ -36,16 +35,16 @@ export function objectSchemaOf(named: Named, schema: Schema | undefined, metadat
   return { ...object, groupVersionKinds: [named], custom: { structural, metadata } }
 }
 
-function objectOf(name: string, schema: Schema, reading: Reading): ObjectSchema {
-  const keeps = reading.keeps || schema['x-kubernetes-preserve-unknown-fields'] === true
+function objectOf(name: string, schema: Schema, conversion: Conversion): ObjectSchema {
+  const keeps = conversion.keeps || schema['x-kubernetes-preserve-unknown-fields'] === true
   const fields = new Map<string, FieldSchema>()
   if (schema['x-kubernetes-embedded-resource']) {
     for (const field of ['apiVersion', 'kind']) fields.set(field, fieldOf(field, text))
-    fields.set('metadata', fieldOf('metadata', { type: 'object', object: reading.metadata }))
+    fields.set('metadata', fieldOf('metadata', { type: 'object', object: conversion.metadata }))
   }
   for (const [key, property] of propertiesOf(schema))
     if (!fields.has(key))
-      fields.set(key, { ...fieldOf(key, typeOf(`${name}.${key}`, property, { ...reading, keeps })), ...presetOf(property) })
+      fields.set(key, { ...fieldOf(key, typeOf(`${name}.${key}`, property, { ...conversion, keeps })), ...defaultOf(property) })
   return {
     name,
     fields,
@@ -55,21 +54,21 @@ function objectOf(name: string, schema: Schema, reading: Reading): ObjectSchema 
   }
 }
 
-/** Keys of lists count as there when they have a default. */
-const presetOf = (schema: Schema): { default?: unknown } =>
+/** Keeps the default, because an omitted list map key takes its default value. */
+const defaultOf = (schema: Schema): { default?: unknown } =>
   schema.default === undefined || schema.default === null ? {} : { default: schema.default }
 
 function fieldOf(name: string, type: TypeSchema): FieldSchema {
-  // As Go's pointers: a zero value that somebody wrote is kept.
+  // Like a Go pointer field, so that an explicit zero value is kept.
   return { name, type, required: false, patchStrategy: [], pointer: true }
 }
 
-function typeOf(name: string, schema: Schema, reading: Reading): TypeSchema {
+function typeOf(name: string, schema: Schema, conversion: Conversion): TypeSchema {
   switch (schema.type) {
     case 'array':
-      return listOf(name, schema, reading)
+      return listOf(name, schema, conversion)
     case 'object':
-      return mapOf(name, schema, reading)
+      return mapOf(name, schema, conversion)
     case 'integer':
       return { type: 'integer', format: 'int64' }
     case 'number':
@@ -83,18 +82,18 @@ function typeOf(name: string, schema: Schema, reading: Reading): TypeSchema {
   }
 }
 
-function mapOf(name: string, schema: Schema, reading: Reading): TypeSchema {
+function mapOf(name: string, schema: Schema, conversion: Conversion): TypeSchema {
   const mapType = schema['x-kubernetes-map-type'] === 'atomic' ? 'atomic' : 'granular'
   const additional = additionalOf(schema)
   if (additional && propertiesOf(schema).length === 0)
-    return { type: 'map', values: additional.schema ? typeOf(name, additional.schema, reading) : anything, mapType }
-  return { type: 'object', object: objectOf(name, schema, reading), mapType }
+    return { type: 'map', values: additional.schema ? typeOf(name, additional.schema, conversion) : anything, mapType }
+  return { type: 'object', object: objectOf(name, schema, conversion), mapType }
 }
 
-function listOf(name: string, schema: Schema, reading: Reading): TypeSchema {
+function listOf(name: string, schema: Schema, conversion: Conversion): TypeSchema {
   const items = itemsOf(schema)?.schema
-  const said = schema['x-kubernetes-list-type']
-  const listType = said === 'set' || said === 'map' ? said : 'atomic'
+  const declared = schema['x-kubernetes-list-type']
+  const listType = declared === 'set' || declared === 'map' ? declared : 'atomic'
   const mapKeys = listType === 'map' ? (schema['x-kubernetes-list-map-keys'] ?? []) : []
-  return { type: 'list', items: items ? typeOf(name, items, reading) : anything, listType, mapKeys }
+  return { type: 'list', items: items ? typeOf(name, items, conversion) : anything, listType, mapKeys }
 }

@@ -1,6 +1,6 @@
 /**
- * What the status of a CustomResourceDefinition says of it: which names it was given, whether it is served, and what is
- * amiss (apiextensions-apiserver's pkg/controller/{status,establish,nonstructuralschema,apiapproval}).
+ * Computes the status of a CustomResourceDefinition: its accepted names, whether it is established, and its schema and API approval
+ * conditions (apiextensions-apiserver's pkg/controller/{status,establish,nonstructuralschema,apiapproval}).
  */
 import { conditionIs, removeConditions, setCondition } from '../meta/conditions.js'
 import type {
@@ -10,7 +10,7 @@ import type {
   CustomResourceDefinitionStatus,
 } from '../types/apiextensions-v1.js'
 import { approvalConditionOf } from '../validation/apiextensions/approval.js'
-import { notStructural, structuralErrors } from '../validation/apiextensions/structural.js'
+import { structuralErrors, unsupportedFeature } from '../validation/apiextensions/structural.js'
 import { type FieldError, field, invalid } from '../validation/field-path.js'
 
 type Condition = Omit<CustomResourceDefinitionCondition, 'lastTransitionTime'>
@@ -20,13 +20,13 @@ export function hasCondition({ status }: CustomResourceDefinition, type: string)
   return conditionIs(status?.conditions, type, 'True')
 }
 
-/** The status that a definition is to have; `others` are all definitions of its group. `now` is RFC 3339. */
+/** Returns the desired status of a CRD. `others` are all CRDs of its group, and `now` is an RFC 3339 time. */
 export function definitionStatus(
   definition: CustomResourceDefinition,
   others: readonly CustomResourceDefinition[],
   now: string,
 ): CustomResourceDefinitionStatus {
-  const { accepted, condition } = judgeNames(definition, others)
+  const { accepted, condition } = acceptNames(definition, others)
   const set = (found: Condition): void => {
     conditions = setCondition(conditions, found, now)
   }
@@ -52,8 +52,8 @@ const notAccepted: Condition = { type: 'Established', status: 'False', reason: '
 
 const namesOf = ({ status }: CustomResourceDefinition): CustomResourceDefinitionNames | undefined => status?.acceptedNames
 
-/** Each name is accepted unless another definition of the group has it; what is not accepted stays as it was. */
-function judgeNames(
+/** Accepts each name unless another CRD of the group has it. A conflicting name keeps its previously accepted value. */
+function acceptNames(
   definition: CustomResourceDefinition,
   others: readonly CustomResourceDefinition[],
 ): { readonly accepted: CustomResourceDefinitionNames; readonly condition: Condition } {
@@ -89,13 +89,13 @@ function judgeNames(
   }
 }
 
-/** Definitions from before schemas had to be structural may still be there. */
+/** Returns the NonStructuralSchema condition. Stored CRDs may predate the requirement for structural schemas. */
 function structureCondition({ spec }: CustomResourceDefinition): Condition | undefined {
   const errors: FieldError[] = []
   if (spec.preserveUnknownFields) errors.push(invalid(field('spec', 'preserveUnknownFields'), true, 'must be false'))
   for (const [i, { name, schema }] of spec.versions.entries()) {
     if (!schema?.openAPIV3Schema) continue
-    const unreadable = notStructural(schema.openAPIV3Schema)
+    const unreadable = unsupportedFeature(schema.openAPIV3Schema)
     if (unreadable !== undefined)
       return {
         type: 'NonStructuralSchema',

@@ -1,4 +1,4 @@
-/** What no schema says of a custom resource (apiextensions-apiserver's pkg/registry/customresource). */
+/** The registry strategy of custom resources (apiextensions-apiserver's pkg/registry/customresource). */
 import { putAll } from '../../base/records.js'
 import type { Strategy } from '../kind.js'
 import type { KubeObject } from '../meta/object.js'
@@ -6,7 +6,7 @@ import { formatValue } from '../patch/go-format.js'
 import { equalJson } from '../patch/json-patch.js'
 import type { CustomResourceDefinitionVersion } from '../types/apiextensions-v1.js'
 import {
-  type RuleJudge,
+  type RuleValidator,
   validateCustomResource,
   validateCustomResourceStatus,
   validateCustomResourceUpdate,
@@ -16,11 +16,11 @@ import { columnsOf } from './columns.js'
 import { fillDefaults } from './defaults.js'
 import { parseJsonPath } from './json-path.js'
 
-/** The strategy of one version; `rules` judges x-kubernetes-validations. */
-export function strategyOf(version: CustomResourceDefinitionVersion, rules: RuleJudge | undefined): Strategy {
+/** Returns the strategy of one version. `rules` evaluates its x-kubernetes-validations. */
+export function strategyOf(version: CustomResourceDefinitionVersion, rules: RuleValidator | undefined): Strategy {
   const schema = version.schema?.openAPIV3Schema
   const hasStatus = version.subresources?.status !== undefined
-  const demands = { schema, scale: version.subresources?.scale, rules }
+  const constraints = { schema, scale: version.subresources?.scale, rules }
   return {
     applyDefaults: (object) => fillDefaults(object, schema),
     prepareForCreate: (object) => {
@@ -31,9 +31,9 @@ export function strategyOf(version: CustomResourceDefinitionVersion, rules: Rule
       if (!sameContent(object, old)) object.metadata.generation = (old.metadata.generation ?? 0) + 1
     },
     prepareForStatusUpdate: keepAllButStatus,
-    validate: (object) => validateCustomResource(object, demands),
-    validateUpdate: (object, old, warn) => validateCustomResourceUpdate(object, old, { ...demands, warn }),
-    validateStatusUpdate: (object, old, warn) => validateCustomResourceStatus(object, old, { ...demands, warn }),
+    validate: (object) => validateCustomResource(object, constraints),
+    validateUpdate: (object, old, warn) => validateCustomResourceUpdate(object, old, { ...constraints, warn }),
+    validateStatusUpdate: (object, old, warn) => validateCustomResourceStatus(object, old, { ...constraints, warn }),
     warnings: finalizerWarnings,
     hasGeneration: true,
     allowUnconditionalUpdate: false,
@@ -48,7 +48,7 @@ function keepStatus(object: KubeObject, old: KubeObject): void {
   else object.status = structuredClone(old.status)
 }
 
-/** Whoever writes status writes nothing else, not even labels; who did it is remembered. */
+/** Resets everything except status and managedFields. A status update cannot change even labels. */
 function keepAllButStatus(object: KubeObject, old: KubeObject): void {
   const { status } = object
   const { managedFields } = object.metadata
@@ -60,14 +60,14 @@ function keepAllButStatus(object: KubeObject, old: KubeObject): void {
   else object.status = status
 }
 
-/** Whether all but metadata is as it was. */
+/** Reports whether everything except metadata is unchanged. */
 function sameContent({ metadata: _mine, ...object }: KubeObject, { metadata: _theirs, ...old }: KubeObject): boolean {
   return equalJson(object, old)
 }
 
 const standardFinalizers: ReadonlySet<string> = new Set(['orphan', 'foregroundDeletion', 'kubernetes'])
 
-/** What is said of finalizers that a write adds. */
+/** Returns warnings about the names of newly added finalizers. */
 function finalizerWarnings({ metadata }: KubeObject, old?: KubeObject): string[] {
   const added = new Set(metadata.finalizers?.filter((name) => !old?.metadata.finalizers?.includes(name)))
   const at = (name: string): string => `metadata.finalizers: ${JSON.stringify(name)}`

@@ -1,7 +1,7 @@
 /**
- * The versions of one custom resource: how a stored object, which may be of any of them, gets into the one that is asked
- * for. With conversion strategy None versions differ in apiVersion, and in what their schemas know; with a webhook somebody
- * else converts (apiserver/custom-resources/converter.ts), and a stored object stays in its version until it is written.
+ * Converts stored custom resources, which may be in any version, to the requested version. With strategy None, conversion changes
+ * apiVersion and prunes by the target schema. With a webhook, apiserver/custom-resources/converter.ts converts, and a stored object keeps
+ * its version until it is written again.
  */
 import { DecodeError } from '../codec/decode.js'
 import type { KubeObject } from '../meta/object.js'
@@ -12,21 +12,24 @@ import { pruneNulls, pruneUnknown } from './prune.js'
 import { readCustom } from './read.js'
 
 export interface CustomVersions {
-  /** The apiVersion in which objects are stored from now on. */
+  /** The apiVersion in which new writes are stored. */
   readonly stored: string
-  /** By apiVersion; those that are not served too. */
+  /** Schemas by apiVersion, including versions that are not served. */
   readonly schemas: ReadonlyMap<string, ObjectSchema>
-  /** Where the scale subresource finds its fields, by apiVersion; for versions that have one. */
+  /** The field paths of the scale subresource, by apiVersion, for versions that have it. */
   readonly scales: ReadonlyMap<string, CustomResourceSubresourceScale>
-  /** Who converts; absent for strategy None. */
+  /** The conversion webhook. Absent for strategy None. */
   readonly webhook?: WebhookConversion
 }
 
-/** A stored object in the storage version (with a webhook in its own), with the defaults that its own version has today. The argument is used up. */
+/**
+ * Prunes and defaults a stored object with its version's current schema, then converts it to the storage version unless a webhook converts.
+ * May modify the argument.
+ */
 export function reviveCustom(object: KubeObject, versions: CustomVersions): KubeObject {
   const custom = versions.schemas.get(object.apiVersion)?.custom
   const revived = custom ? reread(object, custom) : object
-  // Objects from before there were generations.
+  // Old stored objects may have no generation.
   revived.metadata.generation ||= 1
   return versions.webhook ? revived : convertCustom(revived, versions.stored, versions)
 }
@@ -37,13 +40,13 @@ function reread(object: KubeObject, custom: NonNullable<ObjectSchema['custom']>)
     fillDefaults(read, custom.structural)
     return read
   } catch (error) {
-    // What was good when it was written is still there when the schema has changed.
+    // An object that was valid when written must stay readable after its schema changes.
     if (error instanceof DecodeError) return object
     throw error
   }
 }
 
-/** The object in another version. The argument is used up. */
+/** Converts an object in place with strategy None. */
 export function convertCustom(object: KubeObject, apiVersion: string, { schemas }: CustomVersions): KubeObject {
   if (object.apiVersion === apiVersion) return object
   object.apiVersion = apiVersion

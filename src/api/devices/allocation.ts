@@ -1,4 +1,4 @@
-/** What a claim's status says of the devices that were found for it. */
+/** Builds a ResourceClaim's status.allocation from the devices that the search selected. */
 import type { NodeSelector, NodeSelectorRequirement } from '../types/core-v1.js'
 import type {
   AllocationResult,
@@ -10,42 +10,47 @@ import type {
   ResourceSliceSpec,
 } from '../types/resource-v1.js'
 import type { Consumed } from './in-use.js'
-import { isMeant, type Wish } from './requests.js'
+import { appliesTo, type Subrequest } from './requests.js'
 
-/** A device that a wish got. */
-export interface Grant {
-  readonly wish: Wish
+/** A device selected for a subrequest. */
+export interface AllocatedDevice {
+  readonly subrequest: Subrequest
   readonly device: Device
   readonly slice: ResourceSliceSpec
-  /** Of a device that is shared: which share, and what it takes. */
+  /** For a device that allows multiple allocations: the share's ID and the capacity that it consumes. */
   readonly share?: { readonly id: string; readonly consumed: Consumed } | undefined
 }
 
-/** A wish that was met, with its class. */
-export interface Met {
-  readonly wish: Wish
+/** A satisfied subrequest and its DeviceClass. */
+export interface SatisfiedRequest {
+  readonly subrequest: Subrequest
   readonly deviceClass: DeviceClass
 }
 
-export function allocationOf(claim: ResourceClaim, met: readonly Met[], grants: readonly Grant[], node: string): AllocationResult {
-  const config = [...configurationsOfClasses(met), ...configurationsOfClaim(claim, met)]
-  const nodeSelector = selectorOf(grants, node)
+export function allocationOf(
+  claim: ResourceClaim,
+  satisfied: readonly SatisfiedRequest[],
+  devices: readonly AllocatedDevice[],
+  node: string,
+): AllocationResult {
+  const config = [...configurationsOfClasses(satisfied), ...configurationsOfClaim(claim, satisfied)]
+  const nodeSelector = selectorOf(devices, node)
   return {
-    devices: { results: grants.map(resultOf), ...(config.length > 0 ? { config } : {}) },
+    devices: { results: devices.map(resultOf), ...(config.length > 0 ? { config } : {}) },
     ...(nodeSelector ? { nodeSelector } : {}),
   }
 }
 
-function resultOf({ wish, device, slice, share }: Grant): DeviceRequestAllocationResult {
+function resultOf({ subrequest, device, slice, share }: AllocatedDevice): DeviceRequestAllocationResult {
   const { bindingConditions, bindingFailureConditions } = device
   const amounts = [...(share?.consumed ?? [])].map(([name, amount]) => [name, amount.toString()])
   return {
-    request: wish.reference,
+    request: subrequest.reference,
     driver: slice.driver,
     pool: slice.pool.name,
     device: device.name,
-    ...(wish.isAdmin ? { adminAccess: true } : {}),
-    ...(wish.tolerations?.length ? { tolerations: [...wish.tolerations] } : {}),
+    ...(subrequest.isAdmin ? { adminAccess: true } : {}),
+    ...(subrequest.tolerations?.length ? { tolerations: [...subrequest.tolerations] } : {}),
     ...(bindingConditions ? { bindingConditions } : {}),
     ...(bindingFailureConditions ? { bindingFailureConditions } : {}),
     ...(share ? { shareID: share.id } : {}),
@@ -53,27 +58,29 @@ function resultOf({ wish, device, slice, share }: Grant): DeviceRequestAllocatio
   }
 }
 
-/** Each once, for all the requests of its class. */
-function configurationsOfClasses(met: readonly Met[]): DeviceAllocationConfiguration[] {
-  const classes = new Map(met.map(({ deviceClass }) => [deviceClass.metadata.name, deviceClass]))
+/** Returns each class's configuration once, listing all requests that use the class. */
+function configurationsOfClasses(satisfied: readonly SatisfiedRequest[]): DeviceAllocationConfiguration[] {
+  const classes = new Map(satisfied.map(({ deviceClass }) => [deviceClass.metadata.name, deviceClass]))
   return [...classes].flatMap(([name, { spec }]) => {
-    const requests = met.flatMap(({ wish, deviceClass }) => (deviceClass.metadata.name === name ? [wish.reference] : []))
+    const requests = satisfied.flatMap(({ subrequest, deviceClass }) => (deviceClass.metadata.name === name ? [subrequest.reference] : []))
     return (spec.config ?? []).map((one) => ({ source: 'FromClass', requests, ...one }))
   })
 }
 
-/** Once for all requests, or once for each that it names: as many as upstream writes. */
-function configurationsOfClaim({ spec }: ResourceClaim, met: readonly Met[]): DeviceAllocationConfiguration[] {
+/**
+ * As upstream, a claim configuration is written once if it names no requests, and otherwise once for each satisfied request that it names.
+ */
+function configurationsOfClaim({ spec }: ResourceClaim, satisfied: readonly SatisfiedRequest[]): DeviceAllocationConfiguration[] {
   return (spec.devices?.config ?? []).flatMap((one) => {
-    const times = one.requests?.length ? met.filter(({ wish }) => isMeant(one.requests, wish)).length : 1
+    const times = one.requests?.length ? satisfied.filter(({ subrequest }) => appliesTo(one.requests, subrequest)).length : 1
     return Array.from({ length: times }, () => ({ source: 'FromClaim', ...one }))
   })
 }
 
-/** Where all the devices can be had: on this node alone, on nodes that are alike, or (undefined) anywhere. */
-function selectorOf(grants: readonly Grant[], node: string): NodeSelector | undefined {
+/** Returns the nodes that can access all the devices: this node only, the nodes that match their selectors, or all nodes (undefined). */
+function selectorOf(devices: readonly AllocatedDevice[], node: string): NodeSelector | undefined {
   const [matchFields, matchExpressions]: [NodeSelectorRequirement[], NodeSelectorRequirement[]] = [[], []]
-  for (const { device, slice } of grants) {
+  for (const { device, slice } of devices) {
     const { nodeName, nodeSelector } = slice.perDeviceNodeSelection ? device : slice
     if (nodeName || device.bindsToNode)
       return { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [node] }] }] }

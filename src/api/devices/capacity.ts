@@ -1,16 +1,19 @@
-/** Shares of devices: what a request takes of each capacity, and whether that is left (structured allocator's consumable_capacity.go). */
+/**
+ * Consumable capacity of shared devices: how much a request consumes, and whether that much is left (the structured allocator's
+ * consumable_capacity.go).
+ */
 import { getOwn } from '../../base/records.js'
 import { Quantity } from '../meta/quantity.js'
 import type { CapacityRequestPolicy, CapacityRequirements, Device, DeviceCapacity } from '../types/resource-v1.js'
 import type { Consumed } from './in-use.js'
 
-/** What a share takes: of capacities that are not asked for the default, and all where there is none. */
+/** Returns what a share consumes. A capacity that is not requested consumes its policy's default, or all of it if there is no default. */
 export function consumedBy({ requests = {} }: CapacityRequirements = {}, { capacity = {} }: Device): Consumed {
-  const asked = new Map(Object.entries(requests))
-  return new Map(Object.entries(capacity).map(([name, one]) => [name, amountOf(asked.get(name), one)]))
+  const amounts = new Map(Object.entries(requests))
+  return new Map(Object.entries(capacity).map(([name, one]) => [name, amountOf(amounts.get(name), one)]))
 }
 
-/** Whether the device has every capacity that is asked for, and enough of it beside what is `taken`. */
+/** Reports whether the device has every requested capacity, with enough left after `taken`. */
 export function hasRoom(wanted: CapacityRequirements | undefined, device: Device, taken: Consumed): boolean {
   const { capacity = {} } = device
   if (Object.keys(wanted?.requests ?? {}).some((name) => !Object.hasOwn(capacity, name))) return false
@@ -22,7 +25,7 @@ export function hasRoom(wanted: CapacityRequirements | undefined, device: Device
   return true
 }
 
-/** Rounded up to what may be asked for. */
+/** Rounds a requested amount up to the next value that the request policy allows. */
 function amountOf(requested: string | undefined, { value, requestPolicy: policy }: DeviceCapacity): Quantity {
   if (requested === undefined) return Quantity.parse(policy?.default ?? value)
   const amount = Quantity.parse(requested)
@@ -38,8 +41,11 @@ function amountOf(requested: string | undefined, { value, requestPolicy: policy 
   return values?.map((one) => Quantity.parse(one)).find((one) => amount.cmp(one) <= 0) ?? amount
 }
 
-function isAllowed(amount: Quantity, { default: usual, validRange: range, validValues: values = [] }: CapacityRequestPolicy = {}): boolean {
-  if (usual !== undefined && amount.equals(Quantity.parse(usual))) return true
+function isAllowed(
+  amount: Quantity,
+  { default: defaultValue, validRange: range, validValues: values = [] }: CapacityRequestPolicy = {},
+): boolean {
+  if (defaultValue !== undefined && amount.equals(Quantity.parse(defaultValue))) return true
   if (!range) return values.length === 0 || values.some((one) => amount.equals(Quantity.parse(one)))
   if (range.max !== undefined && amount.cmp(Quantity.parse(range.max)) > 0) return false
   if (range.step === undefined) return true

@@ -1,16 +1,16 @@
-/** What devices that are parts of one piece of hardware use up together, and what of that is left. */
+/** The shared counters of partitionable devices, which are parts of the same hardware. */
 import { Quantity } from '../meta/quantity.js'
 import type { Device } from '../types/resource-v1.js'
 import { type DevicesInUse, deviceKey } from './in-use.js'
 import type { Pool } from './pools.js'
 
 export interface Counters {
-  /** Takes what the device needs; false, and nothing is taken, when that is not left. */
+  /** Consumes the device's counters. Returns false and consumes nothing if not enough is left. */
   take(device: Device): boolean
   giveBack(device: Device): void
 }
 
-/** The counters of a pool beside the devices that are in use. */
+/** Returns a pool's counters, less what the allocated devices consume. */
 export function countersOf({ counterSets, slices, others }: Pool, { whole, shared }: DevicesInUse): Counters {
   const left = new Map<string, Quantity>()
   const add = ({ consumesCounters = [] }: Device, sign: 1 | -1): void => {

@@ -1,15 +1,15 @@
 /**
- * Devices for pods that ask for them as for any resource of a node, `example.com/gpu: 1`: a class says which resource its
- * devices are (KEP-5004; scheduler's plugins/dynamicresources/extendeddynamicresources.go).
+ * Extended resources backed by DRA. A pod requests `example.com/gpu: 1`, and a DeviceClass declares that its devices provide that resource
+ * (KEP-5004; scheduler's plugins/dynamicresources/extendeddynamicresources.go).
  */
 import { Quantity } from '../meta/quantity.js'
 import type { Container, ContainerExtendedResourceRequest, Pod } from '../types/core-v1.js'
 import type { DeviceClass, DeviceRequest } from '../types/resource-v1.js'
 
-/** Every class is a resource by its own name as well. */
+/** Every class also provides an implicit resource: this prefix plus its name. */
 const prefix = 'deviceclass.resource.kubernetes.io/'
 
-/** The class whose devices are this resource: of several the youngest, then the first by name. */
+/** Returns the class that provides the resource. The newest class wins, then the first by name. */
 export function classOfResource(resource: string, classes: readonly DeviceClass[]): DeviceClass | undefined {
   const ageOf = ({ metadata }: DeviceClass): string => metadata.creationTimestamp ?? ''
   return classes
@@ -23,58 +23,61 @@ export interface ExtendedRequests {
   readonly mappings: readonly ContainerExtendedResourceRequest[]
 }
 
-interface Numbered {
+interface IndexedContainer {
   readonly container: Container
   readonly index: number
-  /** A container that ends before the main ones start. */
-  readonly isBrief: boolean
+  /** True for a regular init container, which exits before the main containers start. */
+  readonly isShortLived: boolean
 }
-interface Part {
+interface CountedRequest {
   readonly name: string
   readonly count: number
 }
 
-/** What a claim has to ask for so that the pod's containers get these resources; `classes` has the class's name by the resource's. */
+/** Returns the device requests that give the pod's containers their extended resources. `classes` maps resource names to class names. */
 export function extendedRequests({ spec }: Pod, classes: ReadonlyMap<string, string>): ExtendedRequests {
   const { initContainers = [], containers = [] } = spec ?? {}
-  const all = [...initContainers, ...containers].map((container, index): Numbered => {
-    const isBrief = index < initContainers.length && container.restartPolicy !== 'Always'
-    return { container, index, isBrief }
+  const all = [...initContainers, ...containers].map((container, index): IndexedContainer => {
+    const isShortLived = index < initContainers.length && container.restartPolicy !== 'Always'
+    return { container, index, isShortLived }
   })
   const found = [...classes].sort(([a], [b]) => (a < b ? -1 : 1)).map(([resource, name]) => requestsFor(resource, name, all))
   const requests = found.flatMap((one) => one.requests).sort((a, b) => (a.name < b.name ? -1 : 1))
   return { requests, mappings: found.flatMap(({ mappings }) => mappings) }
 }
 
-/** Containers that are brief use what those after them will have, and one request for the most that any of them needs beyond that. */
-function requestsFor(resource: string, deviceClassName: string, all: readonly Numbered[]): ExtendedRequests {
-  const lasting = new Map<number, Part>()
+/**
+ * Each long-lived container gets its own request. Init containers reuse the devices of later containers, and share one extra request for
+ * the largest shortfall.
+ */
+function requestsFor(resource: string, deviceClassName: string, all: readonly IndexedContainer[]): ExtendedRequests {
+  const longLived = new Map<number, CountedRequest>()
   const mapped = (container: Container, requestName: string) => ({ containerName: container.name, requestName, resourceName: resource })
   const mappings: ContainerExtendedResourceRequest[] = []
-  for (const { container, index, isBrief } of all) {
+  for (const { container, index, isShortLived } of all) {
     const count = countOf(container, resource)
-    if (isBrief || count === 0) continue
+    if (isShortLived || count === 0) continue
     const part = { name: nameOf(container, index, resource), count }
-    lasting.set(index, part)
+    longLived.set(index, part)
     mappings.push(mapped(container, part.name))
   }
-  let most: Part | undefined
-  const brief: ContainerExtendedResourceRequest[] = []
-  for (const { container, index, isBrief } of all) {
-    let missing = isBrief ? countOf(container, resource) : 0
-    for (const [place, { name, count }] of lasting) {
+  let largest: CountedRequest | undefined
+  const shortLived: ContainerExtendedResourceRequest[] = []
+  for (const { container, index, isShortLived } of all) {
+    let missing = isShortLived ? countOf(container, resource) : 0
+    for (const [position, { name, count }] of longLived) {
       if (missing <= 0) break
-      if (place < index) continue
+      if (position < index) continue
       mappings.push(mapped(container, name))
       missing -= count
     }
     if (missing <= 0) continue
-    if (missing > (most?.count ?? 0)) most = { name: nameOf(container, index, resource), count: missing }
-    brief.push(mapped(container, ''))
-    mappings.push(...brief.slice(-1))
+    if (missing > (largest?.count ?? 0)) largest = { name: nameOf(container, index, resource), count: missing }
+    shortLived.push(mapped(container, ''))
+    mappings.push(...shortLived.slice(-1))
   }
-  for (const one of brief) one.requestName = most?.name ?? ''
-  const parts = [...(most ? [most] : []), ...lasting.values()]
+  for (const one of shortLived) one.requestName = largest?.name ?? ''
+  const parts = [...(largest ? [largest] : []), ...longLived.values()]
   const requests = parts.map(({ name, count }) => ({ name, exactly: { deviceClassName, allocationMode: 'ExactCount', count } }))
   return { requests, mappings }
 }
@@ -82,7 +85,7 @@ function requestsFor(resource: string, deviceClassName: string, all: readonly Nu
 const countOf = ({ resources }: Container, resource: string): number =>
   Number(Quantity.tryParse(resources?.requests?.[resource])?.value() ?? 0n)
 
-/** By the container's place and the resource's among all that it asks for. */
+/** Names a request by the container's index and the resource's index among the container's sorted requests. */
 const nameOf = ({ resources }: Container, index: number, resource: string): string =>
   `container-${index}-request-${Object.keys(resources?.requests ?? {})
     .sort()

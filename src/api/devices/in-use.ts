@@ -1,24 +1,24 @@
-/** Which devices are taken, by what claims have been given (scheduler's plugins/dynamicresources/allocateddevices.go). Read next: pools.ts. */
+/** Computes which devices are in use from the claims' allocations (scheduler's plugins/dynamicresources/allocateddevices.go). */
 import { Quantity } from '../meta/quantity.js'
 import type { DeviceRequestAllocationResult, ResourceClaim } from '../types/resource-v1.js'
 
-/** Amounts by the name of the capacity. */
+/** Amounts by capacity name. */
 export type Consumed = ReadonlyMap<string, Quantity>
 
 export interface DevicesInUse {
-  /** Keys of devices that one claim has for itself. */
+  /** Keys of exclusively allocated devices. */
   readonly whole: ReadonlySet<string>
-  /** Keys of devices of which claims have shares. */
+  /** Keys of devices that have allocated shares. */
   readonly shared: ReadonlySet<string>
-  /** What all the shares take together, by the device's key. */
+  /** The capacity that all shares of a device consume, by device key. */
   readonly consumed: ReadonlyMap<string, Consumed>
 }
 
-/** A device among all; only a pool's name may have slashes in it. */
+/** Returns a device's cluster-wide key. It is unambiguous because only the pool name may contain slashes. */
 export const deviceKey = ({ driver, pool, device }: Pick<DeviceRequestAllocationResult, 'driver' | 'pool' | 'device'>): string =>
   `${driver}/${pool}/${device}`
 
-/** What these claims have. Access for administration takes nothing from anybody. */
+/** Returns the devices allocated to the claims. Admin access does not count as use. */
 export function devicesInUse(claims: Iterable<ResourceClaim>): DevicesInUse {
   const [whole, shared, consumed] = [new Set<string>(), new Set<string>(), new Map<string, Consumed>()]
   for (const { status } of claims)
@@ -31,13 +31,12 @@ export function devicesInUse(claims: Iterable<ResourceClaim>): DevicesInUse {
       }
       shared.add(key)
       const amounts = Object.entries(result.consumedCapacity ?? {}).map(([name, amount]) => [name, Quantity.parse(amount)] as const)
-      if (amounts.length > 0) consumed.set(key, together([consumed.get(key), new Map(amounts)]))
+      if (amounts.length > 0) consumed.set(key, sumConsumed([consumed.get(key), new Map(amounts)]))
     }
   return { whole, shared, consumed }
 }
 
-/** Their sum. */
-export function together(parts: readonly (Consumed | undefined)[]): Consumed {
+export function sumConsumed(parts: readonly (Consumed | undefined)[]): Consumed {
   const sum = new Map<string, Quantity>()
   for (const part of parts) for (const [name, amount] of part ?? []) sum.set(name, sum.get(name)?.add(amount) ?? amount)
   return sum

@@ -1,7 +1,6 @@
 /**
- * The pools whose devices a node can reach, of the slices that drivers publish (structured allocator's pools.go). A pool is
- * in one generation or another, never in two; while slices of it are missing, or say what cannot be, nothing is taken from it.
- * Read next: allocator.ts.
+ * Gathers ResourceSlices into the pools that a node can access (the structured allocator's pools.go). Only a pool's newest generation
+ * counts. No device is allocated from an incomplete or invalid pool.
  */
 import { matchesNodeSelector } from '../meta/node-selector.js'
 import type { Node, NodeSelector } from '../types/core-v1.js'
@@ -11,14 +10,14 @@ export interface Pool {
   /** `driver/pool` */
   readonly id: string
   readonly state: 'usable' | 'incomplete' | 'invalid'
-  /** Slices with devices that the node may reach, by name. */
+  /** The slices with devices that the node may access, sorted by name. */
   readonly slices: readonly ResourceSlice[]
-  /** The others' devices use up the same counters. */
+  /** The pool's other slices, whose devices consume the same counters. */
   readonly others: readonly ResourceSlice[]
   readonly counterSets: ReadonlyMap<string, CounterSet>
 }
 
-/** Slices as they are looked for: a node's own, and those that are not one node's. */
+/** Slices indexed by node and by pool. `ofNoNode` has those that are not local to one node, and those with shared counters. */
 export interface SliceIndex {
   readonly ofNode: ReadonlyMap<string, readonly ResourceSlice[]>
   readonly ofNoNode: readonly ResourceSlice[]
@@ -29,37 +28,37 @@ const poolOf = ({ spec }: ResourceSlice): string => `${spec.driver}/${spec.pool.
 
 export function indexSlices(slices: Iterable<ResourceSlice>): SliceIndex {
   const [ofNode, ofPool, ofNoNode] = [new Map<string, ResourceSlice[]>(), new Map<string, ResourceSlice[]>(), [] as ResourceSlice[]]
-  const file = (map: Map<string, ResourceSlice[]>, key: string, slice: ResourceSlice): void => {
+  const append = (map: Map<string, ResourceSlice[]>, key: string, slice: ResourceSlice): void => {
     const list = map.get(key)
     if (list) list.push(slice)
     else map.set(key, [slice])
   }
   for (const slice of slices) {
     const { nodeName, sharedCounters = [] } = slice.spec
-    file(ofPool, poolOf(slice), slice)
-    if (nodeName && sharedCounters.length === 0) file(ofNode, nodeName, slice)
+    append(ofPool, poolOf(slice), slice)
+    if (nodeName && sharedCounters.length === 0) append(ofNode, nodeName, slice)
     else ofNoNode.push(slice)
   }
   return { ofNode, ofNoNode, ofPool }
 }
 
-interface Place {
+interface NodeAccess {
   readonly nodeName?: string | undefined
   readonly allNodes?: boolean | undefined
   readonly nodeSelector?: NodeSelector | undefined
 }
 
-/** Whether what is at this place can be had on the node. */
-export function isReached({ nodeName, allNodes, nodeSelector }: Place, node: Node): boolean {
+/** Reports whether a slice or device is accessible from the node. */
+export function isAccessible({ nodeName, allNodes, nodeSelector }: NodeAccess, node: Node): boolean {
   if (nodeName) return nodeName === node.metadata.name
   return allNodes || (nodeSelector !== undefined && matchesNodeSelector(nodeSelector, node))
 }
 
-/** In the order in which they are tried: by driver and name, those last whose devices must be made ready first. */
+/** Returns the node's pools in search order: by driver and name, with pools that have binding conditions last. */
 export function poolsOf({ ofNode, ofNoNode, ofPool }: SliceIndex, node: Node): Pool[] {
   const found = new Map<string, ResourceSlice[]>()
   for (const slice of [...(ofNode.get(node.metadata.name) ?? []), ...ofNoNode]) {
-    if (!concerns(slice, node)) continue
+    if (!isRelevant(slice, node)) continue
     const known = found.get(poolOf(slice))
     const newest = known?.[0]?.spec.pool.generation ?? -1
     if (!known || newest < slice.spec.pool.generation) found.set(poolOf(slice), [slice])
@@ -70,15 +69,15 @@ export function poolsOf({ ofNode, ofNoNode, ofPool }: SliceIndex, node: Node): P
   return sortedBy(pools, rank)
 }
 
-/** Counters are needed whatever node they are said to be for. */
-function concerns({ spec }: ResourceSlice, node: Node): boolean {
-  if (spec.sharedCounters?.length || isReached(spec, node)) return true
-  return spec.perDeviceNodeSelection === true && (spec.devices ?? []).some((device) => isReached(device, node))
+/** Reports whether the node needs this slice. Slices with shared counters are always needed. */
+function isRelevant({ spec }: ResourceSlice, node: Node): boolean {
+  if (spec.sharedCounters?.length || isAccessible(spec, node)) return true
+  return spec.perDeviceNodeSelection === true && (spec.devices ?? []).some((device) => isAccessible(device, node))
 }
 
 const needsBinding = ({ slices }: Pool): boolean => slices.some(({ spec }) => spec.devices?.some((device) => device.bindingConditions))
 
-/** Undefined when a newer generation has begun elsewhere: the driver is about to replace these slices. */
+/** Returns undefined if the pool has a newer generation for other nodes, because the driver is about to replace these slices. */
 function poolFrom(id: string, slices: ResourceSlice[], all: readonly ResourceSlice[]): Pool | undefined {
   const { generation = 0, resourceSliceCount = 0 } = slices[0]?.spec.pool ?? {}
   const pool = { id, slices: [], others: [], counterSets: new Map() }
@@ -96,23 +95,23 @@ function poolFrom(id: string, slices: ResourceSlice[], all: readonly ResourceSli
   const isValid =
     new Set(names).size === names.length &&
     counterSets.size === sets.length &&
-    devicesOf([...slices, ...others]).every((device) => countersAreThere(device, counterSets))
+    devicesOf([...slices, ...others]).every((device) => countersExist(device, counterSets))
   return isValid ? { ...pool, state: 'usable', slices: withDevices, others, counterSets } : { ...pool, state: 'invalid' }
 }
 
-/** By the first of the keys in which two differ. */
+/** Sorts lexicographically by a list of keys. */
 const sortedBy = <T>(items: readonly T[], keysOf: (item: T) => readonly string[]): T[] =>
   items
     .map((item) => ({ item, keys: keysOf(item) }))
     .sort((a, b) => {
-      const place = a.keys.findIndex((key, i) => key !== b.keys[i])
-      return place < 0 ? 0 : (a.keys[place] ?? '') < (b.keys[place] ?? '') ? -1 : 1
+      const index = a.keys.findIndex((key, i) => key !== b.keys[i])
+      return index < 0 ? 0 : (a.keys[index] ?? '') < (b.keys[index] ?? '') ? -1 : 1
     })
     .map(({ item }) => item)
 
 const devicesOf = (slices: readonly ResourceSlice[]): Device[] => slices.flatMap(({ spec }) => spec.devices ?? [])
 
-const countersAreThere = ({ consumesCounters = [] }: Device, sets: ReadonlyMap<string, CounterSet>): boolean =>
+const countersExist = ({ consumesCounters = [] }: Device, sets: ReadonlyMap<string, CounterSet>): boolean =>
   consumesCounters.every(({ counterSet, counters }) => {
     const known = sets.get(counterSet)?.counters
     return known !== undefined && Object.keys(counters).every((name) => Object.hasOwn(known, name))

@@ -1,12 +1,15 @@
-/** What a claim asks for: for each request one wish, or several of which the first that can be met is. */
+/**
+ * One way to satisfy a claim's request. An `exactly` request has one subrequest. A `firstAvailable` request has several, which are tried in
+ * order.
+ */
 import type { CapacityRequirements, DeviceRequest, DeviceSelector, DeviceToleration, ResourceClaim } from '../types/resource-v1.js'
 
-export interface Wish {
-  /** As allocations and configurations call it: `request`, or `request/alternative`. */
+export interface Subrequest {
+  /** The name in allocation results and configurations: `request` or `request/subrequest`. */
   readonly reference: string
-  /** The request's. */
+  /** The parent request's name. */
   readonly request: string
-  /** The alternative's or, where there is none, the request's. */
+  /** The subrequest's name, or the request's name for an `exactly` request. */
   readonly name: string
   readonly deviceClassName: string
   /** 'All' or 'ExactCount'. */
@@ -18,10 +21,10 @@ export interface Wish {
   readonly capacity: CapacityRequirements | undefined
 }
 
-/** The wishes of each of the claim's requests, in order. */
-export const wishesOf = ({ spec }: ResourceClaim): Wish[][] => (spec.devices?.requests ?? []).map(alternativesOf)
+/** Returns the subrequests of each of the claim's requests, in order. */
+export const subrequestsOf = ({ spec }: ResourceClaim): Subrequest[][] => (spec.devices?.requests ?? []).map(alternativesOf)
 
-function alternativesOf({ name: request, exactly, firstAvailable = [] }: DeviceRequest): Wish[] {
+function alternativesOf({ name: request, exactly, firstAvailable = [] }: DeviceRequest): Subrequest[] {
   const all = exactly ? [{ name: request, ...exactly }] : firstAvailable.map((one) => ({ adminAccess: false, ...one }))
   return all.map(
     ({ name, deviceClassName, allocationMode = 'ExactCount', count = 1, adminAccess = false, selectors = [], tolerations, capacity }) => ({
@@ -39,6 +42,6 @@ function alternativesOf({ name: request, exactly, firstAvailable = [] }: DeviceR
   )
 }
 
-/** Whether what is said of these requests is said of the wish; of none: of all. */
-export const isMeant = (requests: readonly string[] = [], { reference, request }: Wish): boolean =>
+/** Reports whether a constraint's or configuration's `requests` list covers the subrequest. An empty list covers all. */
+export const appliesTo = (requests: readonly string[] = [], { reference, request }: Subrequest): boolean =>
   requests.length === 0 || requests.includes(request) || requests.includes(reference)

@@ -1,12 +1,12 @@
-/** Expressions that choose devices, judged; those asked for last stay compiled. */
+/** Evaluates CEL device selectors, with an LRU cache of compiled expressions. */
 import { type DeviceExpression, deviceExpression } from '../cel/device.js'
-import { Fault } from '../cel/values.js'
+import { CelError } from '../cel/values.js'
 import type { Device, DeviceSelector } from '../types/resource-v1.js'
 
 const compiledMax = 100
 
 export interface DeviceSelectors {
-  /** Whether all of them choose the device, or which does not know and why. */
+  /** Reports whether all selectors match the device, or returns the first error. */
   choose(selectors: readonly DeviceSelector[], driver: string, device: Device): boolean | { readonly error: string }
 }
 
@@ -25,9 +25,9 @@ export function createDeviceSelectors(): DeviceSelectors {
       for (const [i, { cel }] of selectors.entries()) {
         const expression = expressionOf(cel?.expression ?? '')
         if ('error' in expression) return { error: `selector #${i}: CEL compile error: ${expression.error}` }
-        const isChosen = expression.matches(driver, device)
-        if (isChosen instanceof Fault) return { error: `selector #${i}: CEL runtime error: ${isChosen.message}` }
-        if (!isChosen) return false
+        const matches = expression.matches(driver, device)
+        if (matches instanceof CelError) return { error: `selector #${i}: CEL runtime error: ${matches.message}` }
+        if (!matches) return false
       }
       return true
     },

@@ -1,17 +1,17 @@
 /**
- * Taints that administrators put on devices, whatever their drivers say of them (k8s.io/dynamic-resource-allocation's
+ * Applies DeviceTaintRules, with which administrators taint devices independently of the driver (k8s.io/dynamic-resource-allocation's
  * resourceslice/tracker).
  */
 import type { DeviceRequestAllocationResult, ResourceSlice } from '../types/resource-v1.js'
 import type { DeviceTaintRule } from '../types/resource-v1alpha3.js'
 
-/** Whether the rule is for this device. One without a selector is for none, as its API says. */
-export function isRuleFor({ spec }: DeviceTaintRule, is: Pick<DeviceRequestAllocationResult, 'driver' | 'pool' | 'device'>): boolean {
-  const { deviceSelector: asked } = spec
-  return asked !== undefined && (['driver', 'pool', 'device'] as const).every((name) => (asked[name] ?? is[name]) === is[name])
+/** Reports whether the rule selects the device. As the API specifies, a rule without a selector matches no device. */
+export function isRuleFor({ spec }: DeviceTaintRule, id: Pick<DeviceRequestAllocationResult, 'driver' | 'pool' | 'device'>): boolean {
+  const { deviceSelector: selector } = spec
+  return selector !== undefined && (['driver', 'pool', 'device'] as const).every((name) => (selector[name] ?? id[name]) === id[name])
 }
 
-/** The slices, their devices with the rules' taints besides their own. */
+/** Returns the slices with the rules' taints added to the matching devices. */
 export function withTaintRules(slices: readonly ResourceSlice[], rules: readonly DeviceTaintRule[]): readonly ResourceSlice[] {
   if (rules.length === 0) return slices
   return slices.map((slice) => {

@@ -1,6 +1,6 @@
 /**
- * apidiscovery.k8s.io/v2 as messages of protobuf. OpenAPI tells nothing of these types, so they are no part of the generated
- * tables; their numbers are those of k8s.io/api's apidiscovery/v2/generated.proto.
+ * The protobuf schema of apidiscovery.k8s.io/v2. These types are not in OpenAPI, so the generated tables lack them. The field numbers come
+ * from k8s.io/api's apidiscovery/v2/generated.proto.
  */
 import { metaV1 } from '../generated/meta-v1.js'
 import { SchemaTable } from '../schema/table.js'
@@ -17,7 +17,7 @@ GroupVersionKind group+:s@1 version+:s@2 kind+:s@3
 `
 let schemas: SchemaTable | undefined
 
-/** What aggregatedDiscovery() gives, for encodeProtobuf(). */
+/** Returns the schema of aggregatedDiscovery()'s result, for encodeProtobuf(). */
 export function aggregatedSchema(): ObjectSchema {
   schemas ??= new SchemaTable([metaV1, table], '')
   return schemas.object(`${own}.APIGroupDiscoveryList`)

@@ -1,12 +1,12 @@
 /**
- * The discovery documents of a registry: what /api, /apis, /apis/<group>, /api/v1, /apis/<group>/<version> and the
- * aggregated form of /api and /apis (apidiscovery.k8s.io/v2) answer. Clients learn from them which resources there are.
+ * Builds the discovery documents, which tell clients what resources exist: /api, /apis, /apis/<group>, /api/v1, /apis/<group>/<version>,
+ * and the aggregated form of /api and /apis (apidiscovery.k8s.io/v2).
  */
 import type { Kind, Subresource } from '../kind.js'
 import { apiVersionOf } from '../meta/object.js'
 import type { GroupVersions, Registry } from '../registry.js'
 
-export interface GroupVersionForDiscovery {
+interface GroupVersionForDiscovery {
   readonly groupVersion: string
   readonly version: string
 }
@@ -34,7 +34,7 @@ export interface ApiResource {
   readonly storageVersionHash?: string
 }
 
-/** meta.k8s.io/v1 APIResourceList; `apiVersion` is left out of the core group's, as upstream does. */
+/** meta.k8s.io/v1 APIResourceList. As upstream, the core group's list has no `apiVersion`. */
 export interface ApiResourceList {
   readonly kind: 'APIResourceList'
   readonly apiVersion?: 'v1'
@@ -42,7 +42,7 @@ export interface ApiResourceList {
   readonly resources: readonly ApiResource[]
 }
 
-/** apidiscovery.k8s.io APIVersionDiscovery; `freshness` tells whether the server behind it could be asked. */
+/** apidiscovery.k8s.io APIVersionDiscovery. `freshness` is Stale if the server behind this version is unreachable. */
 export interface ApiVersionDiscovery {
   readonly version: string
   readonly resources?: readonly unknown[]
@@ -95,7 +95,7 @@ export function apiResourceList(registry: Registry, group: string, version: stri
   }
 }
 
-/** GET /api or /apis with `as=APIGroupDiscoveryList`: apidiscovery.k8s.io v2 (or v2beta1, which says the same). */
+/** GET /api or /apis with `as=APIGroupDiscoveryList`. Versions v2 and v2beta1 have the same content. */
 export function aggregatedDiscovery(registry: Registry, root: 'api' | 'apis', version: 'v2' | 'v2beta1' = 'v2'): ApiGroupDiscoveryList {
   const groups = root === 'api' ? registry.groups().filter(({ group }) => group === '') : customLast(registry)
   return {
@@ -113,7 +113,7 @@ export function aggregatedDiscovery(registry: Registry, root: 'api' | 'apis', ve
   }
 }
 
-/** Groups of custom resources follow the server's own by name, whichever was there first. */
+/** Lists the built-in groups first, then custom resource groups by name, regardless of creation order. */
 function customLast(registry: Registry): GroupVersions[] {
   const groups = namedGroups(registry)
   const custom = groups.filter(({ group }) => !registry.hasBuiltIn(group)).sort((a, b) => (a.group < b.group ? -1 : 1))
@@ -154,7 +154,7 @@ function subresourceOf(kind: Kind, { name, group, version, kind: body, verbs }: 
 }
 
 function discoveredResource(kind: Kind): unknown {
-  // Only custom resources tell it; for the others it is that of the list.
+  // Only custom resources report their group and version here. Built-in kinds inherit those of the list.
   const own = kind.versions ? { group: kind.group, version: kind.version } : { group: '', version: '' }
   return {
     resource: kind.plural,

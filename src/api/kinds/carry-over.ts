@@ -1,22 +1,29 @@
-/** What updates carry over from the object as it was (apimachinery's ResetObjectMetaForStatus and its like). */
-import type { KubeObject } from '../meta/object.js'
+/** Helpers with which prepare functions reset parts of an object (like apimachinery's ResetObjectMetaForStatus). */
+import type { ApiObject } from '../meta/object.js'
 
-const statusKeeps = ['generation', 'labels', 'annotations', 'finalizers', 'ownerReferences', 'deletionTimestamp'] as const
+type ObjectWithStatus = ApiObject & { spec?: unknown; status?: unknown }
 
-/** Takes all of metadata but managedFields and what concerns the write itself from `old`: a status update is for status alone. */
-export function keepMetadata(object: KubeObject, old: KubeObject): void {
-  for (const name of statusKeeps) keepField(object.metadata, old.metadata, name)
+const preservedMetadata = ['generation', 'labels', 'annotations', 'finalizers', 'ownerReferences', 'deletionTimestamp'] as const
+
+/** Restores from `old` the metadata that a status update may not change. Leaves managedFields and resourceVersion alone. */
+export function keepMetadata(object: ApiObject, old: ApiObject): void {
+  for (const name of preservedMetadata) keepField(object.metadata, old.metadata, name)
 }
 
-/** Takes the whole status from `old`. */
-export function keepStatus(object: KubeObject, old: KubeObject): void {
+/** Restores the status from `old`. */
+export function keepStatus(object: ObjectWithStatus, old: ObjectWithStatus): void {
   keepField(object, old, 'status')
 }
 
-/** Takes the spec, and metadata, from `old`. */
-export function keepAllButStatus(object: KubeObject, old: KubeObject): void {
+/** Restores the spec and metadata from `old`. */
+export function keepAllButStatus(object: ObjectWithStatus, old: ObjectWithStatus): void {
   keepField(object, old, 'spec')
   keepMetadata(object, old)
+}
+
+/** Replaces the status with an empty one, as a create does. */
+export function clearStatus(object: ObjectWithStatus): void {
+  object.status = {}
 }
 
 function keepField<T extends object, K extends keyof T>(object: T, old: T, name: K): void {

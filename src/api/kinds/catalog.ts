@@ -1,9 +1,10 @@
 /**
- * The strategies of the built-in kinds, by `GROUP/KIND` ('core/Pod', 'apps/Deployment', 'rbac.authorization.k8s.io/Role').
- * Where versions of a kind differ, `GROUP/VERSION/KIND` ('autoscaling/v1/HorizontalPodAutoscaler') goes before. A kind
- * that is not here has the empty strategy: its schema says all that is checked. Each strategy is in <group>/<kind>.ts.
+ * The strategies of the built-in kinds, keyed by `GROUP/KIND` ('core/Pod', 'apps/Deployment', 'rbac.authorization.k8s.io/Role'). A
+ * `GROUP/VERSION/KIND` key ('autoscaling/v1/HorizontalPodAutoscaler') takes precedence. An unlisted kind has an empty strategy and is
+ * checked only against its schema. Each strategy is defined in <group>/<kind>.ts.
  */
 import type { Strategy } from '../kind.js'
+import type { GroupVersionKind } from '../meta/object.js'
 import {
   mutatingAdmissionPolicyBindingStrategy,
   mutatingAdmissionPolicyStrategy,
@@ -33,7 +34,7 @@ import { leaseCandidateStrategy } from './coordination/lease-candidate.js'
 import { componentStatusStrategy } from './core/component-status.js'
 import { configMapStrategy } from './core/config-map.js'
 import { endpointsStrategy } from './core/endpoints.js'
-import { eventStrategy, newEventStrategy } from './core/event.js'
+import { eventStrategy, eventsV1Strategy } from './core/event.js'
 import { limitRangeStrategy } from './core/limit-range.js'
 import { namespaceStrategy } from './core/namespace.js'
 import { nodeStrategy } from './core/node.js'
@@ -75,7 +76,8 @@ import { volumeAttachmentStrategy } from './storage/volume-attachment.js'
 import { volumeAttributesClassStrategy } from './storage/volume-attributes-class.js'
 import { storageVersionMigrationStrategy } from './storagemigration/storage-version-migration.js'
 
-export const strategies: Readonly<Record<string, Strategy>> = {
+/** A strategy only consumes objects, so `Strategy<never>` is the supertype of all strategies. */
+const strategies: Readonly<Record<string, Strategy<never>>> = {
   'core/ComponentStatus': componentStatusStrategy,
   'core/ConfigMap': configMapStrategy,
   'core/Endpoints': endpointsStrategy,
@@ -123,7 +125,7 @@ export const strategies: Readonly<Record<string, Strategy>> = {
   'certificates.k8s.io/PodCertificateRequest': podCertificateRequestStrategy,
   'coordination.k8s.io/Lease': leaseStrategy,
   'coordination.k8s.io/LeaseCandidate': leaseCandidateStrategy,
-  'events.k8s.io/Event': newEventStrategy,
+  'events.k8s.io/Event': eventsV1Strategy,
   'internal.apiserver.k8s.io/StorageVersion': storageVersionStrategy,
   'scheduling.k8s.io/PodGroup': podGroupStrategy,
   'scheduling.k8s.io/PriorityClass': priorityClassStrategy,
@@ -149,4 +151,13 @@ export const strategies: Readonly<Record<string, Strategy>> = {
   'apiregistration.k8s.io/APIService': apiServiceStrategy,
   'flowcontrol.apiserver.k8s.io/FlowSchema': flowSchemaStrategy,
   'flowcontrol.apiserver.k8s.io/PriorityLevelConfiguration': priorityLevelConfigurationStrategy,
+}
+
+/**
+ * Returns the strategy of a built-in kind. The cast is the boundary between the untyped objects of the API server and the
+ * typed per-kind code. It is safe because the server decodes an object with the kind's schema before it calls the strategy.
+ */
+export function builtInStrategy({ group, version, kind }: GroupVersionKind): Strategy {
+  const prefix = group === '' ? 'core' : group
+  return (strategies[`${prefix}/${version}/${kind}`] ?? strategies[`${prefix}/${kind}`] ?? {}) as Strategy
 }

@@ -1,7 +1,7 @@
-/** What is said of kinds on their way out: k8s.io/api/…/zz_generated.prerelease-lifecycle.go, apiserver/pkg/endpoints/deprecation. */
+/** Deprecation warnings for API versions (k8s.io/api/…/zz_generated.prerelease-lifecycle.go and apiserver/pkg/endpoints/deprecation). */
 import type { GroupVersionKind } from '../meta/object.js'
 
-/** The minor release that deprecated a kind; versions before v1 are served for three more. */
+/** The minor release in which each kind was deprecated. Alpha and beta versions are removed three releases later. */
 const since: Readonly<Record<string, number>> = {
   'admissionregistration.k8s.io/v1alpha1 MutatingAdmissionPolicy': 35,
   'admissionregistration.k8s.io/v1alpha1 MutatingAdmissionPolicyBinding': 35,
@@ -29,13 +29,13 @@ const successors: Readonly<Record<string, string>> = {
 
 const nameOf = ({ group, version, kind }: GroupVersionKind): string => `${group === '' ? '' : `${group}/`}${version} ${kind}`
 
-/** The release that will not serve the kind any more, '1.39'; '' when none is named. */
+/** Returns the release that removes the kind, such as '1.39', or '' if no removal is planned. */
 export function removedIn(gvk: GroupVersionKind): string {
   const minor = since[nameOf(gvk)]
   return minor === undefined || gvk.version === 'v1' ? '' : `1.${minor + 3}`
 }
 
-/** The warning that every answer about the kind carries. */
+/** Returns the warning for responses about a deprecated kind. */
 export function deprecationOf(gvk: GroupVersionKind): string | undefined {
   const name = nameOf(gvk)
   const minor = since[name]

@@ -1,29 +1,29 @@
-/** Whom a certificate is asked for: PKCS #10 requests (RFC 2986) in PEM, as far as admission and signers look into them. */
-import { type DerElement, derChildren, derContent, derElement, derOfPem, derTags, derWhole, readOid } from '../../base/der.js'
+/** Parses PKCS #10 certificate requests (RFC 2986), as far as admission and the signers need. */
+import { type DerElement, derChildren, derContent, derElement, derOfPem, derTags, derWhole, readOid } from '../../pki/der.js'
 
 export interface CertificateSubject {
   readonly commonName: string
   readonly organizations: readonly string[]
 }
 
-/** All of a request. Byte strings are DER, tag and length included, unless told otherwise. */
+/** A parsed request. Unless noted, byte arrays are complete DER elements with tag and length. */
 export interface CertificateRequest extends CertificateSubject {
   readonly subject: Uint8Array
   /** SubjectPublicKeyInfo. */
   readonly publicKey: Uint8Array
-  /** How many names of each kind it asks for. */
+  /** The number of subject alternative names of each type. */
   readonly names: { readonly dns: number; readonly ip: number; readonly email: number; readonly uri: number }
-  /** The value of the extension subjectAltName; absent when it has none. */
+  /** The value of the subjectAltName extension, if present. */
   readonly alternativeNames?: Uint8Array
-  /** What its signature is over. */
+  /** The signed bytes (CertificationRequestInfo). */
   readonly signed: Uint8Array
-  /** The signature's algorithm as an object identifier: `1.2.840.10045.4.3.2`. */
+  /** The signature algorithm's OID, such as `1.2.840.10045.4.3.2`. */
   readonly algorithm: string
-  /** The signature's bytes alone. */
+  /** The raw signature, without DER framing. */
   readonly signature: Uint8Array
 }
 
-/** A request that cannot be read. */
+/** A request cannot be parsed. */
 export class CertificateRequestError extends Error {
   override readonly name = 'CertificateRequestError'
 }
@@ -36,7 +36,7 @@ const bmpStringTag = 0x1e
 /** Context tags of GeneralName (RFC 5280 §4.2.1.6). */
 const nameTags = { email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 } as const
 
-/** Reads `spec.request` of a CertificateSigningRequest: base64 of PEM. Throws CertificateRequestError. */
+/** Parses the subject from a CertificateSigningRequest's `spec.request`, which is base64-encoded PEM. Throws CertificateRequestError. */
 export function certificateSubjectOf(base64: string): CertificateSubject {
   return reading(() => {
     const bytes = derOf(base64)
@@ -46,12 +46,12 @@ export function certificateSubjectOf(base64: string): CertificateSubject {
   })
 }
 
-/** As certificateSubjectOf(), and the rest of it. */
+/** Like certificateSubjectOf(), but parses the whole request. */
 export function certificateRequestOf(base64: string): CertificateRequest {
   return reading(() => certificateRequestIn(derOf(base64)))
 }
 
-/** Reads a request that is DER itself. Throws CertificateRequestError. */
+/** Parses a request in DER. Throws CertificateRequestError. */
 export function certificateRequestIn(bytes: Uint8Array): CertificateRequest {
   return reading(() => {
     const whole = derElement(bytes)
@@ -70,7 +70,7 @@ export function certificateRequestIn(bytes: Uint8Array): CertificateRequest {
       ...(alternativeNames ? { alternativeNames } : {}),
       signed: derWhole(bytes, info),
       algorithm: readOid(bytes, derChildren(bytes, algorithm)[0]),
-      // The first byte of a bit string counts the bits that are left over.
+      // The first byte of a bit string is the number of unused bits.
       signature: derContent(bytes, signature).subarray(1),
     }
   })
@@ -91,7 +91,7 @@ function derOf(base64: string): Uint8Array {
   try {
     der = derOfPem(atob(base64), 'CERTIFICATE REQUEST')
   } catch {
-    // Not base64: no request either.
+    // Invalid base64 gets the same error below.
   }
   if (!der) throw new CertificateRequestError('PEM block type must be CERTIFICATE REQUEST')
   return der

@@ -1,5 +1,5 @@
-/** Certificates (RFC 5280) as far as the API looks into them: how long they are good, for whom, and whether they may sign others. */
-import { type DerElement, DerError, derChildren, derContent, derElement, derTags, derWhole, readOid, readTime } from '../../base/der.js'
+/** Parses the parts of X.509 certificates (RFC 5280) that the API needs: validity period, public key, names and CA flag. */
+import { type DerElement, DerError, derChildren, derContent, derElement, derTags, derWhole, readOid, readTime } from '../../pki/der.js'
 
 export interface Certificate {
   /** Milliseconds since the epoch. */
@@ -9,16 +9,16 @@ export interface Certificate {
   readonly publicKey: Uint8Array
   readonly dnsNames: readonly string[]
   readonly emailAddresses: readonly string[]
-  /** Whether its basic constraints say that it may sign others. */
+  /** Whether the basic constraints mark it as a CA. */
   readonly isAuthority: boolean
 }
 
 const basicConstraintsOid = '2.5.29.19'
 const alternativeNameOid = '2.5.29.17'
-/** Context tags: of parts that may be left out, and of GeneralName (§4.2.1.6). */
+/** Context tags of the optional certificate fields and of GeneralName (§4.2.1.6). */
 const tags = { version: 0xa0, extensions: 0xa3, email: 0x81, dns: 0x82 } as const
 
-/** Reads a certificate in DER. Throws DerError when it is none. */
+/** Parses a DER certificate. Throws DerError if it is malformed. */
 export function certificateOf(bytes: Uint8Array): Certificate {
   const whole = derElement(bytes)
   if (whole.to !== bytes.length) throw new DerError('x509: trailing data')
@@ -41,12 +41,12 @@ export function certificateOf(bytes: Uint8Array): Certificate {
     publicKey: derWhole(bytes, publicKey),
     dnsNames: named(tags.dns),
     emailAddresses: named(tags.email),
-    // BasicConstraints begins with cA, which is left out when it is false.
+    // BasicConstraints starts with cA, which is omitted when false.
     isAuthority: listOf(extensions.get(basicConstraintsOid)).some(({ tag, text }) => tag === 0x01 && text !== '\0'),
   }
 }
 
-/** Values of extensions by object identifier. */
+/** Returns the extension values by OID. */
 function extensionsOf(bytes: Uint8Array, element: DerElement | undefined): Map<string, Uint8Array> {
   const found = new Map<string, Uint8Array>()
   if (!element) return found
@@ -59,7 +59,7 @@ function extensionsOf(bytes: Uint8Array, element: DerElement | undefined): Map<s
   return found
 }
 
-/** What a sequence holds, each part as text of one character a byte. */
+/** Returns the elements of a DER sequence, with each content as a binary string. */
 function listOf(bytes: Uint8Array | undefined): { readonly tag: number; readonly text: string }[] {
   if (!bytes) return []
   return derChildren(bytes, derElement(bytes), derTags.sequence).map((part) => ({

@@ -1,9 +1,9 @@
 /**
- * Conditions: a list keyed by `type` in which lastTransitionTime moves only when `status` changes
- * (k8s.io/apimachinery/pkg/api/meta/conditions.go). Works on every kind's conditions, whatever else they carry.
+ * Helpers for status conditions of any kind (k8s.io/apimachinery/pkg/api/meta/conditions.go). The list is keyed by `type`, and
+ * lastTransitionTime changes only when `status` does.
  */
 
-/** What all kinds' conditions have in common. */
+/** The fields that the conditions of all kinds share. */
 export interface ConditionLike {
   type: string
   status: string
@@ -13,19 +13,18 @@ export interface ConditionLike {
   lastTransitionTime?: string | undefined
 }
 
-/** The condition of this type. */
 export function findCondition<T extends ConditionLike>(conditions: readonly T[] | undefined, type: string): T | undefined {
   return conditions?.find((condition) => condition.type === type)
 }
 
-/** Whether the condition is there with this status. */
+/** Reports whether the condition exists and has this status. */
 export function conditionIs(conditions: readonly ConditionLike[] | undefined, type: string, status: 'True' | 'False' | 'Unknown'): boolean {
   return findCondition(conditions, type)?.status === status
 }
 
 /**
- * The list with the condition set: in its place or at the end, its lastTransitionTime `now` (RFC 3339) when the status is
- * new and as before when it is not. The same list when nothing changes.
+ * Returns the list with the condition updated in place or appended. lastTransitionTime becomes `now` (RFC 3339) only if the status changes.
+ * Returns the same list if nothing changes.
  */
 export function setCondition<T extends ConditionLike>(
   conditions: readonly T[] | undefined,
@@ -41,20 +40,20 @@ export function setCondition<T extends ConditionLike>(
   return sameCondition(old, next) ? list : list.with(at, next)
 }
 
-/** The list without conditions of these types; the same list when there were none. */
+/** Returns the list without conditions of these types, or the same list if it has none. */
 export function removeConditions<T extends ConditionLike>(conditions: readonly T[] | undefined, ...types: readonly string[]): readonly T[] {
   const list = conditions ?? []
   return list.some(({ type }) => types.includes(type)) ? list.filter(({ type }) => !types.includes(type)) : list
 }
 
-/** Whether two conditions say the same, times included. */
-export function sameCondition(a: ConditionLike, b: ConditionLike): boolean {
+/** Reports whether two conditions are equal in all fields, including timestamps. */
+function sameCondition(a: ConditionLike, b: ConditionLike): boolean {
   const left = a as unknown as Record<string, unknown>
   const right = b as unknown as Record<string, unknown>
   return [...new Set([...Object.keys(left), ...Object.keys(right)])].every((name) => left[name] === right[name])
 }
 
-/** The types whose condition differs between two lists in anything but its times. */
+/** Returns the types of the conditions that were added or removed, or whose status, reason or message changed. */
 export function changedConditions(before: readonly ConditionLike[] | undefined, after: readonly ConditionLike[] | undefined): string[] {
   const types = [...new Set([...(before ?? []), ...(after ?? [])].map(({ type }) => type))]
   return types.filter((type) => {

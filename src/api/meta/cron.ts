@@ -1,19 +1,19 @@
 /**
- * Schedules of CronJobs: five fields, a name like @daily, or @every with a duration (robfig/cron v3, standard form, which
- * upstream uses). What is wrong with one is api/validation/batch/cron-schedule.ts's to say; here it is taken to be right.
+ * CronJob schedules in the standard syntax of robfig/cron v3, which upstream uses: five fields, a descriptor such as @daily, or @every with
+ * a duration. The input must already have passed api/validation/batch/cron-schedule.ts.
  */
 
 import { getOwn } from '../../base/records.js'
 import { parseDuration } from './duration.js'
 
 export interface Schedule {
-  /** The next time after `ms`, in milliseconds since the epoch; undefined when there is none in five years. */
+  /** Returns the next activation after `ms`, in milliseconds since the epoch, or undefined if there is none within five years. */
   next(ms: number): number | undefined
 }
 
 interface Field {
   readonly values: ReadonlySet<number>
-  /** Written as *, so that only the other of two days decides. */
+  /** True for `*` or `?`. This decides how day of month and day of week combine. */
   readonly isAny: boolean
 }
 
@@ -34,7 +34,7 @@ const descriptors: Readonly<Record<string, string>> = {
 const months = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec']
 const days = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat']
 
-/** `timeZone` is an IANA name; a TZ= in the schedule itself counts more. */
+/** Parses a schedule. `timeZone` is an IANA name. A TZ= prefix in the schedule overrides it. */
 export function parseSchedule(text: string, timeZone = 'UTC'): Schedule {
   const zoned = /^(?:CRON_)?TZ=(\S*)\s+(.*)$/.exec(text)
   const [zone, expression] = zoned ? [zoned[1] || 'UTC', (zoned[2] ?? '').trim()] : [timeZone, text.trim()]
@@ -51,7 +51,7 @@ export function parseSchedule(text: string, timeZone = 'UTC'): Schedule {
   return { next: (ms) => search(fields, local, ms) }
 }
 
-/** Whole seconds, at least one. */
+/** Rounds the interval down to whole seconds, with a minimum of one. */
 function every(delayMs: number): Schedule {
   const wholeMs = Math.max(secondMs, Math.floor(delayMs / secondMs) * secondMs)
   return { next: (ms) => Math.floor(ms / secondMs) * secondMs + wholeMs }
@@ -83,7 +83,7 @@ interface Local {
   readonly minute: number
 }
 
-/** What clocks in a zone show at a time. */
+/** Returns a function that converts a time to the zone's wall clock. */
 function localTime(zone: string): (ms: number) => Local {
   if (zone === 'UTC' || zone === 'Local') return utc
   const format = new Intl.DateTimeFormat('en-US', {
@@ -116,28 +116,28 @@ function utc(ms: number): Local {
 
 type Fields = Readonly<Record<'minute' | 'hour' | 'day' | 'month' | 'weekday', Field>>
 
-/** Steps from minute to minute, hour to hour or day to day, whichever does not fit. An hour that is skipped in spring never comes. */
+/** Advances by a day, an hour or a minute until all fields match. A time skipped by daylight saving never matches. */
 function search(fields: Fields, local: (ms: number) => Local, after: number): number | undefined {
   let ms = (Math.floor(after / minuteMs) + 1) * minuteMs
   const lastYear = local(ms).year + yearsMax
   for (;;) {
     const time = local(ms)
     if (time.year > lastYear) return undefined
-    if (!fitsDay(fields, time)) ms = nextDay(local, ms, time)
+    if (!matchesDay(fields, time)) ms = nextDay(local, ms, time)
     else if (!fields.hour.values.has(time.hour)) ms += (60 - time.minute) * minuteMs
     else if (!fields.minute.values.has(time.minute)) ms += minuteMs
     else return ms
   }
 }
 
-/** Both days must fit when one of them is any; else either is enough. */
-function fitsDay({ month, day, weekday }: Fields, time: Local): boolean {
+/** If day of month or day of week is `*`, both must match. Otherwise either is enough. */
+function matchesDay({ month, day, weekday }: Fields, time: Local): boolean {
   if (!month.values.has(time.month)) return false
   const [byDay, byWeekday] = [day.values.has(time.day), weekday.values.has(time.weekday)]
   return day.isAny || weekday.isAny ? byDay && byWeekday : byDay || byWeekday
 }
 
-/** The first minute of the next day, which has 23 or 25 hours now and then. */
+/** Returns the first minute of the next day, allowing for days of 23 or 25 hours. */
 function nextDay(local: (ms: number) => Local, ms: number, { day, hour, minute }: Local): number {
   const guess = ms + (dayMinutes - hour * 60 - minute) * minuteMs
   const found = local(guess)

@@ -1,20 +1,42 @@
-/** Durations as Go writes them (`1h30m0s`, `1.5s`, `100ms`): the form of metav1.Duration. In milliseconds. */
+/** Parses and formats Go durations (`1h30m0s`, `1.5s`, `100ms`), as used by metav1.Duration. Numbers are milliseconds. */
 
-const unitsMs: Readonly<Record<string, number>> = { ns: 1e-6, us: 1e-3, µs: 1e-3, μs: 1e-3, ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
-
-/** Milliseconds for a text as time.ParseDuration reads it; undefined when it is none. */
-export function parseDuration(text: string): number | undefined {
-  const match = /^([+-]?)(.*)$/s.exec(text)
-  const rest = match?.[2] ?? ''
-  if (rest === '0') return 0
-  if (!/^((\d+(\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h))+$/.test(rest)) return undefined
-  let total = 0
-  for (const [, number = '', unit = ''] of rest.matchAll(/(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g))
-    total += Number(number) * (unitsMs[unit] ?? 0)
-  return match?.[1] === '-' ? -total : total
+const second = 1_000_000_000n
+const unitNanoseconds: Readonly<Record<string, bigint>> = {
+  ns: 1n,
+  us: 1_000n,
+  µs: 1_000n,
+  μs: 1_000n,
+  ms: 1_000_000n,
+  s: second,
+  m: 60n * second,
+  h: 3600n * second,
 }
 
-/** What Go says of a text that is no duration. */
+/** Like Go's time.ParseDuration. Returns undefined for invalid text, and for more than 64 bits of nanoseconds (about 292 years). */
+export function parseNanoseconds(text: string): bigint | undefined {
+  const [, sign, rest = ''] = /^([+-]?)(.*)$/s.exec(text) ?? []
+  if (rest === '0') return 0n
+  if (!/^(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/.test(rest)) return undefined
+  let total = 0n
+  for (const [, whole = '', fraction = '', unit = ''] of rest.matchAll(/(\d*)(?:\.(\d*))?(ns|us|µs|μs|ms|s|m|h)/g)) {
+    const scale = unitNanoseconds[unit] ?? 0n
+    const digits = fraction.slice(0, 18)
+    total += BigInt(whole || '0') * scale + (BigInt(digits || '0') * scale) / 10n ** BigInt(digits.length)
+  }
+  const value = sign === '-' ? -total : total
+  return BigInt.asIntN(64, value) === value ? value : undefined
+}
+
+/** parseNanoseconds() in milliseconds. */
+export function parseDuration(text: string): number | undefined {
+  const nanoseconds = parseNanoseconds(text)
+  return nanoseconds === undefined ? undefined : Number(nanoseconds / 1_000_000n) + Number(nanoseconds % 1_000_000n) / 1e6
+}
+
+/** parseDuration() for timeouts and intervals, which cannot be negative. */
+export const parseInterval = (text: string): number | undefined => (text.startsWith('-') ? undefined : parseDuration(text))
+
+/** Returns Go's error message for an invalid duration. */
 export function durationError(text: string): string {
   const quoted = JSON.stringify(text)
   if (/^[+-]?(\d+(\.\d*)?|\.\d+)$/.test(text)) return `time: missing unit in duration ${quoted}`
@@ -22,7 +44,7 @@ export function durationError(text: string): string {
   return unit === undefined ? `time: invalid duration ${quoted}` : `time: unknown unit ${JSON.stringify(unit)} in duration ${quoted}`
 }
 
-/** The text that Duration.String() gives: `0s`, `1.5ms`, `2m0s`, `1h0m0.25s`. */
+/** Formats like Go's Duration.String(): `0s`, `1.5ms`, `2m0s`, `1h0m0.25s`. */
 export function formatDuration(ms: number): string {
   const nanos = BigInt(Math.round(ms * 1e6))
   if (nanos === 0n) return '0s'
@@ -38,7 +60,7 @@ export function formatDuration(ms: number): string {
   return `${sign}${minutes / 60n}h${minutes % 60n}m${seconds}`
 }
 
-/** value / 10^digits without trailing zeros. */
+/** Formats value / 10^digits without trailing zeros. */
 function decimal(value: bigint, digits: number): string {
   const divisor = 10n ** BigInt(digits)
   const fraction = String(value % divisor)

@@ -1,10 +1,10 @@
 /**
- * Semantic equality of API values: absent, null, empty list and empty map are the same, and the order of keys does not
- * count (apimachinery equality.Semantic.DeepEqual, as far as JSON shows a difference).
+ * Semantic equality of API values, like apimachinery's equality.Semantic.DeepEqual on the JSON form. Absent, null, an empty list and an
+ * empty map are equal, and key order is ignored.
  */
 import { exactJson } from '../codec/exact-json.js'
 
-/** JSON with sorted keys and without what is empty; equal texts mean equal values. */
+/** Returns JSON with sorted keys and without empty values, so that equal values have equal text. */
 export function canonicalJson(value: unknown): string {
   return exactJson(canonical(value)) ?? ''
 }

@@ -1,25 +1,24 @@
 /**
- * Field selectors (`metadata.name=x,status.phase!=Running`): terms of equality joined by commas; `\\`, `\,` and `\=` stand
- * for themselves in values. Which fields a kind knows is its Strategy.selectableFields. Upstream: apimachinery/pkg/fields.
+ * Field selectors such as `metadata.name=x,status.phase!=Running` (apimachinery/pkg/fields). Values may contain the escapes `\\`, `\,` and
+ * `\=`. A kind's Strategy.selectableFields lists the fields that it supports.
  */
 
-/** One term of a field selector. */
 export interface FieldTerm {
   readonly field: string
   readonly value: string
-  /** Whether the field must have the value, or must not. */
+  /** True for `=` and `==`, false for `!=`. */
   readonly equal: boolean
 }
 
-/** All terms must hold; none: everything is selected. */
+/** All terms must match. An empty selector matches everything. */
 export type FieldSelector = readonly FieldTerm[]
 
-/** What a selector's text that cannot be read throws; upstream's words. */
+/** A selector cannot be parsed. The message is upstream's. */
 export class SelectorError extends Error {
   override readonly name: string = 'SelectorError'
 }
 
-/** Reads a field selector; terms come sorted, as upstream has them. Throws SelectorError. */
+/** Parses a field selector and sorts its terms, as upstream does. Throws SelectorError. */
 export function parseFieldSelector(text: string): FieldSelector {
   const terms: FieldTerm[] = []
   for (const part of splitTerms(text).sort()) {
@@ -63,17 +62,16 @@ function unescapeValue(value: string): string {
   return out
 }
 
-/** The text of a field selector. */
 export function formatFieldSelector(selector: FieldSelector): string {
   return selector.map(({ field, value, equal }) => `${field}${equal ? '=' : '!='}${value.replace(/[\\,=]/g, '\\$&')}`).join(',')
 }
 
-/** Whether an object whose fields `read` gives is selected. A field that `read` does not know counts as empty. */
+/** Reports whether an object matches. `read` returns its field values, and undefined counts as the empty string. */
 export function matchesFields(selector: FieldSelector, read: (field: string) => string | undefined): boolean {
   return selector.every(({ field, value, equal }) => ((read(field) ?? '') === value) === equal)
 }
 
-/** The value that the selector demands of the field, if it demands one. */
+/** Returns the value that the selector requires for the field, if any. */
 export function requiredFieldValue(selector: FieldSelector, field: string): string | undefined {
   return selector.find((term) => term.equal && term.field === field)?.value
 }

@@ -1,16 +1,11 @@
-/** IntOrString: a number, a name, or a percentage of something (k8s.io/apimachinery/pkg/util/intstr). */
+/** Helpers for IntOrString, which holds a number, a name or a percentage (k8s.io/apimachinery/pkg/util/intstr). */
 
-/** A port by number or name, an amount by number or per cent. */
+/** A port number or name, or an absolute amount or percentage. */
 export type IntOrString = number | string
 
-/** Whether the value is written as a percentage, well or badly. */
-export function isPercentage(value: IntOrString): value is string {
-  return typeof value === 'string' && value.endsWith('%')
-}
-
 /**
- * The number that `value` stands for, of `total` when it is a percentage, which is then rounded up or down. Throws
- * Error with upstream's text when it is neither (GetScaledValueFromIntOrPercent).
+ * Returns a number as it is, or a percentage of `total` rounded up or down. Throws an Error with upstream's message for any other string
+ * (GetScaledValueFromIntOrPercent).
  */
 export function scaledValue(value: IntOrString, total: number, roundUp: boolean): number {
   if (typeof value === 'number') return value

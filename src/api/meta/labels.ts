@@ -1,6 +1,6 @@
 /**
- * Label selectors, as text (`app=web,tier in (a,b),!canary`) and as the LabelSelector object, brought to one form and
- * matched. Grammar and error texts: k8s.io/apimachinery/pkg/labels and apis/meta/v1/helpers.go.
+ * Parses and matches label selectors, both as text (`app=web,tier in (a,b),!canary`) and as LabelSelector objects. The grammar and error
+ * messages follow k8s.io/apimachinery/pkg/labels and apis/meta/v1/helpers.go.
  */
 import { getOwn } from '../../base/records.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../validation/field-path.js'
@@ -8,23 +8,20 @@ import { isLabelValue, isQualifiedName } from '../validation/names.js'
 import { SelectorError } from './fields.js'
 import type { LabelSelector } from './object.js'
 
-/** The labels of an object. */
 export type Labels = Readonly<Record<string, string>>
 
-/** The operators, as they are written. */
 export type LabelOperator = '=' | '==' | '!=' | 'in' | 'notin' | 'exists' | '!' | 'gt' | 'lt'
 
-/** One demand on one label. `values` is sorted; it has one element for =, ==, !=, gt and lt, none for exists and !. */
+/** A requirement on one label. `values` is sorted. It has one element for =, ==, !=, gt and lt, and none for exists and !. */
 export interface LabelRequirement {
   readonly key: string
   readonly operator: LabelOperator
   readonly values: readonly string[]
 }
 
-/** All requirements must hold; an empty list selects everything, 'nothing' nothing. */
+/** All requirements must match. An empty list selects everything, and 'nothing' selects nothing. */
 export type LabelQuery = readonly LabelRequirement[] | 'nothing'
 
-/** Whether the labels meet the query. */
 export function matchesLabels(query: LabelQuery, labels: Labels | undefined): boolean {
   if (query === 'nothing') return false
   return query.every((requirement) => meets(requirement, getOwn(labels, requirement.key)))
@@ -56,7 +53,7 @@ function integer(text: string | undefined): bigint | undefined {
   return text !== undefined && /^[+-]?\d{1,19}$/.test(text) ? BigInt(text.replace(/^\+/, '')) : undefined
 }
 
-/** The text of a query; '' for everything (and for nothing). */
+/** Formats a query as text. Both the empty query and 'nothing' give ''. */
 export function formatLabelQuery(query: LabelQuery): string {
   if (query === 'nothing') return ''
   return query.map(formatRequirement).join(',')
@@ -81,7 +78,7 @@ function formatRequirement({ key, operator, values }: LabelRequirement): string 
   }
 }
 
-/** The query that a LabelSelector object makes: absent selects nothing, empty everything. Throws SelectorError. */
+/** Converts a LabelSelector object. An absent selector selects nothing and an empty one everything. Throws SelectorError. */
 export function labelSelectorQuery(selector: Readonly<LabelSelector> | undefined | null): LabelQuery {
   if (!selector) return 'nothing'
   const requirements = Object.entries(selector.matchLabels ?? {}).map(([key, value]) => requirement(key, '=', [value]))
@@ -95,12 +92,12 @@ export function labelSelectorQuery(selector: Readonly<LabelSelector> | undefined
 
 const objectOperators: Readonly<Record<string, LabelOperator>> = { In: 'in', NotIn: 'notin', Exists: 'exists', DoesNotExist: '!' }
 
-/** The query for exactly these labels, unchecked (the selector of a Service or ReplicationController). */
+/** Converts a label map, such as the selector of a Service or ReplicationController, without validating it. */
 export function labelsQuery(labels: Labels): LabelRequirement[] {
   return sortByKey(Object.entries(labels).map(([key, value]): LabelRequirement => ({ key, operator: '=', values: [value] })))
 }
 
-/** What is wrong with a LabelSelector in a spec (ValidateLabelSelector). */
+/** Validates a LabelSelector in a spec (ValidateLabelSelector). */
 export function validateLabelSelector(selector: Readonly<LabelSelector> | undefined, path: FieldPath): FieldError[] {
   const errors: FieldError[] = []
   for (const [key, value] of Object.entries(selector?.matchLabels ?? {})) {
@@ -122,13 +119,13 @@ export function validateLabelSelector(selector: Readonly<LabelSelector> | undefi
   return errors
 }
 
-/** A checked requirement; throws SelectorError with all that is wrong with it. */
+/** Builds a requirement. Throws a SelectorError that lists all its validation errors. */
 export function requirement(key: string, operator: LabelOperator, values: readonly string[]): LabelRequirement {
   const errors: FieldError[] = []
-  const complaints = isQualifiedName(key)
-  if (complaints.length > 0) errors.push(invalid(field('key'), key, complaints.join('; ')))
-  const wrong = wrongCount(operator, values)
-  if (wrong !== undefined) errors.push(invalid(field('values'), values, wrong))
+  const keyErrors = isQualifiedName(key)
+  if (keyErrors.length > 0) errors.push(invalid(field('key'), key, keyErrors.join('; ')))
+  const countError = valueCountError(operator, values)
+  if (countError !== undefined) errors.push(invalid(field('values'), values, countError))
   for (const [i, value] of values.entries()) {
     const at = field('values').index(i)
     if ((operator === 'gt' || operator === 'lt') && integer(value) === undefined)
@@ -142,7 +139,7 @@ export function requirement(key: string, operator: LabelOperator, values: readon
   return { key, operator, values: [...new Set(values)].sort() }
 }
 
-function wrongCount(operator: LabelOperator, values: readonly string[]): string | undefined {
+function valueCountError(operator: LabelOperator, values: readonly string[]): string | undefined {
   switch (operator) {
     case 'in':
     case 'notin':
@@ -167,7 +164,7 @@ function sortByKey(requirements: LabelRequirement[]): LabelRequirement[] {
   return requirements.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
 }
 
-/** Reads a selector's text; requirements come sorted by key. Throws SelectorError. */
+/** Parses a selector and sorts its requirements by key. Throws SelectorError. */
 export function parseLabelSelector(text: string): LabelRequirement[] {
   return sortByKey(new SelectorParser(text).parse())
 }
@@ -246,8 +243,8 @@ class SelectorParser {
     if (negated) this.#take()
     const key = this.#take()
     if (key.type !== 'word') throw new SelectorError(`found '${key.text}', expected: identifier`)
-    const complaints = isQualifiedName(key.text)
-    if (complaints.length > 0) throw new SelectorError(aggregate([invalid(field('<nil>'), key.text, complaints.join('; '))]))
+    const keyErrors = isQualifiedName(key.text)
+    if (keyErrors.length > 0) throw new SelectorError(aggregate([invalid(field('<nil>'), key.text, keyErrors.join('; '))]))
     if (negated) return requirement(key.text, '!', [])
     const next = this.#peek()
     if (next.type === 'end' || is(next, ',')) return requirement(key.text, 'exists', [])
@@ -285,7 +282,7 @@ class SelectorParser {
     return [...new Set(values)].sort()
   }
 
-  /** Words and commas up to the closing parenthesis; nothing between two commas is the empty value. */
+  /** Parses a value list up to the closing parenthesis. Two adjacent commas give the empty value. */
   #list(): string[] {
     const values: string[] = []
     for (;;) {

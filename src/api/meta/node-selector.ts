@@ -1,11 +1,11 @@
 /**
- * Node selectors and node affinity judged (k8s.io/component-helpers/scheduling/corev1/nodeaffinity). Asked by whoever
- * decides where a pod may go: the scheduler's plugins and DaemonSets.
+ * Matches node selectors and node affinity (k8s.io/component-helpers/scheduling/corev1/nodeaffinity). Used by the scheduler's plugins and
+ * the DaemonSet controller, among others.
  */
 import { getOwn } from '../../base/records.js'
 import type { Node, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, Pod } from '../types/core-v1.js'
 
-/** Whether spec.nodeSelector and the required node affinity of `pod` admit `node`. */
+/** Reports whether the node matches the pod's spec.nodeSelector and required node affinity. */
 export function matchesRequiredNodeAffinity(pod: Pod, node: Node): boolean {
   const labels = node.metadata.labels ?? {}
   for (const [key, value] of Object.entries(pod.spec?.nodeSelector ?? {})) if (getOwn(labels, key) !== value) return false
@@ -13,12 +13,12 @@ export function matchesRequiredNodeAffinity(pod: Pod, node: Node): boolean {
   return !required || matchesNodeSelector(required, node)
 }
 
-/** Terms are alternatives; none at all matches nothing. */
+/** Any one term must match. A selector without terms matches nothing. */
 export function matchesNodeSelector({ nodeSelectorTerms }: NodeSelector, node: Node): boolean {
   return (nodeSelectorTerms ?? []).some((term) => matchesNodeSelectorTerm(term, node))
 }
 
-/** All requirements of a term hold; a term without any matches nothing. */
+/** All requirements of the term must match. An empty term matches nothing. */
 export function matchesNodeSelectorTerm({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, node: Node): boolean {
   if (matchExpressions.length + matchFields.length === 0) return false
   const labels = node.metadata.labels ?? {}
@@ -28,7 +28,7 @@ export function matchesNodeSelectorTerm({ matchExpressions = [], matchFields = [
   )
 }
 
-/** One requirement of a node or label selector, judged on the value of its key (apimachinery labels.Requirement.Matches). */
+/** Matches one node or label selector requirement against the value of its key (apimachinery labels.Requirement.Matches). */
 export function meetsRequirement({ operator, values = [] }: NodeSelectorRequirement, value: string | undefined): boolean {
   switch (operator) {
     case 'In':

@@ -1,22 +1,18 @@
-/** What every object of the API has in common, as the machinery sees it: a kind, metadata, and fields it knows by schema. */
+/** The types that all API objects share: apiVersion, kind and metadata. */
 import type { ObjectMeta } from '../types/meta-v1.js'
 
-export type { LabelSelector, ListMeta, ManagedFieldsEntry, ObjectMeta, OwnerReference } from '../types/meta-v1.js'
+export type { LabelSelector, ManagedFieldsEntry, ObjectMeta, OwnerReference } from '../types/meta-v1.js'
 
-/** Any object of the API. Its fields beyond these are known by its kind's schema. */
-export interface KubeObject {
+/** The fields that all API objects have. The generated types (Pod, Deployment and so on) are subtypes of it. */
+export interface ApiObject {
   apiVersion: string
   kind: string
   metadata: ObjectMeta
-  [field: string]: unknown
 }
 
-/** A list of objects. Items of built-in lists carry no apiVersion and kind of their own on the wire. */
-export interface KubeList<T = KubeObject> {
-  apiVersion: string
-  kind: string
-  metadata: { resourceVersion?: string; continue?: string; remainingItemCount?: number }
-  items: T[]
+/** An object of any kind, like upstream's Unstructured. The kind's schema describes its other fields. */
+export interface KubeObject extends ApiObject {
+  [field: string]: unknown
 }
 
 export interface GroupVersionKind {
@@ -31,12 +27,12 @@ export interface GroupVersionResource {
   readonly resource: string
 }
 
-/** 'v1' for the core group, 'apps/v1' otherwise. */
+/** Returns the apiVersion string, such as 'v1' for the core group or 'apps/v1'. */
 export function apiVersionOf({ group, version }: { readonly group: string; readonly version: string }): string {
   return group === '' ? version : `${group}/${version}`
 }
 
-/** The group and version of an apiVersion; undefined when it has more than one slash or none of the parts. */
+/** Splits an apiVersion into group and version. Returns undefined if it has an empty part or more than one slash. */
 export function parseApiVersion(apiVersion: string): { group: string; version: string } | undefined {
   const parts = apiVersion.split('/')
   if (parts.length === 1 && parts[0]) return { group: '', version: parts[0] }

@@ -1,23 +1,18 @@
-/** Owners of an object: who its controller is, and adding, replacing and removing one. Garbage collection follows them. */
+/** Helpers for metadata.ownerReferences, which garbage collection follows. */
 import type { KubeObject, ObjectMeta, OwnerReference } from './object.js'
 
-/** The owner that controls the object. */
+/** Returns the owner reference that has `controller: true`. */
 export function controllerOf(object: { readonly metadata: Readonly<Pick<ObjectMeta, 'ownerReferences'>> }): OwnerReference | undefined {
   return object.metadata.ownerReferences?.find((owner) => owner.controller === true)
 }
 
-/** Whether the object is controlled by the one with this uid. */
-export function isControlledBy(object: { readonly metadata: Readonly<Pick<ObjectMeta, 'ownerReferences'>> }, uid: string): boolean {
-  return controllerOf(object)?.uid === uid
-}
-
-/** The reference by which `owner` controls what it makes: controller, and blocking its deletion in the foreground. */
+/** Returns a controller reference to `owner` that blocks foreground deletion, like NewControllerRef. */
 export function controllerReference(owner: Pick<KubeObject, 'apiVersion' | 'kind' | 'metadata'>): OwnerReference {
   const { name, uid } = owner.metadata
   return { apiVersion: owner.apiVersion, kind: owner.kind, name, uid: uid ?? '', controller: true, blockOwnerDeletion: true }
 }
 
-/** The list with `owner` in it: in the place of one with the same uid, or at the end. */
+/** Returns the list with `owner` replacing the reference that has its UID, or appended. */
 export function withOwner(owners: readonly OwnerReference[] | undefined, owner: OwnerReference): OwnerReference[] {
   const list = [...(owners ?? [])]
   const at = list.findIndex(({ uid }) => uid === owner.uid)
@@ -26,12 +21,7 @@ export function withOwner(owners: readonly OwnerReference[] | undefined, owner: 
   return list
 }
 
-/** The list without the owner of this uid. */
-export function withoutOwner(owners: readonly OwnerReference[] | undefined, uid: string): OwnerReference[] {
-  return (owners ?? []).filter((owner) => owner.uid !== uid)
-}
-
-/** The list without references that say the same as an earlier one, and the repeated ones. */
+/** Splits the list into the first occurrence of each reference and the exact duplicates. */
 export function dedupOwners(owners: readonly OwnerReference[]): { owners: OwnerReference[]; repeated: OwnerReference[] } {
   const seen = new Set<string>()
   const kept: OwnerReference[] = []

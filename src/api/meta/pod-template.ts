@@ -1,4 +1,4 @@
-/** Where kinds that make Pods have their template. */
+/** Locates the pod template in workload resources. */
 import type { PodTemplateSpec } from '../types/core-v1.js'
 import type { KubeObject } from './object.js'
 
@@ -16,7 +16,7 @@ const templates: Readonly<Record<string, (object: KubeObject) => PodTemplateSpec
     (spec as { jobTemplate?: { spec?: { template?: PodTemplateSpec } } } | undefined)?.jobTemplate?.spec?.template,
 }
 
-/** What finds the template in objects of this resource; undefined for one that makes no Pods. */
+/** Returns a function that extracts the pod template from objects of this resource, or undefined if the resource has none. */
 export function podTemplateIn({
   group,
   plural,

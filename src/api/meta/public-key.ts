@@ -1,12 +1,12 @@
-/** Public keys as certificates carry them (SubjectPublicKeyInfo, RFC 5280 §4.1.2.7): of which kind, and how strong. */
-import { DerError, derChildren, derContent, derElement, derTags, readOid } from '../../base/der.js'
+/** Parses the type and strength of a public key (SubjectPublicKeyInfo, RFC 5280 §4.1.2.7). */
+import { DerError, derChildren, derContent, derElement, derTags, readOid } from '../../pki/der.js'
 
 export type PublicKey =
   | { readonly type: 'ed25519' }
-  /** `curve` as Go names it: `P-256`. */
+  /** `curve` is Go's name, such as `P-256`. */
   | { readonly type: 'ecdsa'; readonly curve: string }
   | { readonly type: 'rsa'; readonly bits: number }
-  /** One that is none of these. */
+  /** A known algorithm that is not supported for signing. */
   | { readonly type: 'other' }
 
 const curves: Readonly<Record<string, string>> = {
@@ -15,10 +15,10 @@ const curves: Readonly<Record<string, string>> = {
   '1.3.132.0.34': 'P-384',
   '1.3.132.0.35': 'P-521',
 }
-/** DSA and X25519: Go can read them, and nobody signs with them. */
+/** DSA and X25519, which Go can parse but does not sign certificates with. */
 const others: ReadonlySet<string> = new Set(['1.2.840.10040.4.1', '1.3.101.110'])
 
-/** Reads a key in DER. Throws DerError for one of an algorithm or curve that nobody knows. */
+/** Parses a DER public key. Throws DerError for an unknown algorithm or curve. */
 export function publicKeyOf(bytes: Uint8Array): PublicKey {
   const whole = derElement(bytes)
   if (whole.to !== bytes.length) throw new DerError('x509: trailing data after ASN.1 of public-key')
@@ -34,7 +34,7 @@ export function publicKeyOf(bytes: Uint8Array): PublicKey {
   return { type: 'ecdsa', curve }
 }
 
-/** The size of an RSA key in whole bytes, in bits. */
+/** Returns the size of an RSA modulus in bits, rounded up to whole bytes. */
 function modulusBits(bytes: Uint8Array): number {
   const [modulus] = derChildren(bytes, derElement(bytes), derTags.sequence)
   if (modulus?.tag !== derTags.integer) throw new DerError('x509: invalid RSA modulus')

@@ -1,19 +1,19 @@
 /**
- * Resource quantities (`100m`, `1.5Gi`, `2e3`), exactly: an integer times a power of ten, in BigInt, parsed and printed as
- * k8s.io/apimachinery/pkg/api/resource does, whose form every stored object carries and clients compare as strings.
+ * Resource quantities such as `100m`, `1.5Gi` and `2e3`, stored exactly as a BigInt times a power of ten. Parsing and formatting match
+ * k8s.io/apimachinery/pkg/api/resource, because stored objects contain the formatted text and clients compare it as a string.
  */
 
-/** How a quantity prints: `12M`, `12Mi` or `12e6`. */
+/** The output format: `12M`, `12Mi` or `12e6`. */
 export type QuantityFormat = 'DecimalSI' | 'BinarySI' | 'DecimalExponent'
 
-/** What parsing a quantity throws; upstream's texts. */
+/** A quantity cannot be parsed. The message is upstream's. */
 export class QuantityError extends Error {
   override readonly name = 'QuantityError'
 }
 
-const wrongFormat = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
-const wrongNumber = 'unable to parse numeric part of quantity'
-const wrongSuffix = "unable to parse quantity's suffix"
+const formatError = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
+const numericError = 'unable to parse numeric part of quantity'
+const suffixError = "unable to parse quantity's suffix"
 
 const decimalSuffixes: ReadonlyMap<string, number> = new Map(
   ['n', 'u', 'm', '', 'k', 'M', 'G', 'T', 'P', 'E'].map((suffix, i) => [suffix, 3 * (i - 3)]),
@@ -22,7 +22,7 @@ const binarySuffixes: ReadonlyMap<string, number> = new Map(['Ki', 'Mi', 'Gi', '
 const suffixOfDecimal: ReadonlyMap<number, string> = new Map([...decimalSuffixes].map(([suffix, exponent]) => [exponent, suffix]))
 const suffixOfBinary: ReadonlyMap<number, string> = new Map([...binarySuffixes].map(([suffix, exponent]) => [exponent, suffix]))
 const int64Max = 2n ** 63n - 1n
-/** Exponents beyond this are refused rather than computed; upstream's int32 wraps around there. */
+/** Larger exponents are rejected instead of computed. Upstream accepts them until its int32 overflows. */
 const exponentMax = 1000
 
 /** An immutable quantity: mantissa × 10^exponent. */
@@ -30,7 +30,7 @@ export class Quantity {
   readonly mantissa: bigint
   readonly exponent: number
   readonly format: QuantityFormat
-  /** The text it was parsed from, where upstream keeps that instead of the canonical form. */
+  /** The original text, in the cases where upstream prints that instead of the canonical form. */
   readonly #text: string | undefined
 
   private constructor(mantissa: bigint, exponent: number, format: QuantityFormat, text?: string) {
@@ -40,11 +40,11 @@ export class Quantity {
     this.#text = text
   }
 
-  /** The quantity in a string or JSON number; throws QuantityError. */
+  /** Parses a string or JSON number. Throws QuantityError. */
   static parse(value: string | number): Quantity {
     const text = typeof value === 'number' ? String(value) : value
     const match = /^([+-]?)0*([0-9]*)(?:\.([0-9]*))?([eEinumkKMGTP]*[-+]?[0-9]*)$/.exec(text)
-    if (text === '' || match === null) throw new QuantityError(wrongFormat)
+    if (text === '' || match === null) throw new QuantityError(formatError)
     const [, sign = '', whole = '', fraction = '', suffix = ''] = match
     if (whole === '' && fraction === '' && !/[0-9]/.test(text.slice(0, text.length - suffix.length))) return Quantity.#numberless(suffix)
     const unit = interpret(suffix)
@@ -54,14 +54,14 @@ export class Quantity {
     return Quantity.#rounded(digits * 2n ** BigInt(unit.exponent), -fraction.length, 'BinarySI', canonicalText)
   }
 
-  /** Text without a digit before its suffix is nothing of it, unless upstream takes the way that wants a number. */
+  /** A suffix without digits parses as zero on upstream's fast path, and is an error on its slow path. */
   static #numberless(suffix: string): Quantity {
     const { base, exponent, format } = interpret(suffix)
-    if (base === 2 ? exponent > 40 : exponent < -9) throw new QuantityError(wrongNumber)
+    if (base === 2 ? exponent > 40 : exponent < -9) throw new QuantityError(numericError)
     return new Quantity(0n, 0, format)
   }
 
-  /** No finer than nano, rounded away from zero; binary ones no larger than an int64. */
+  /** Rounds away from zero to nano precision, and clamps binary quantities to the int64 range. */
   static #rounded(mantissa: bigint, exponent: number, format: QuantityFormat, text: string | undefined): Quantity {
     if (exponent < -9) return new Quantity(divideAway(mantissa, 10n ** BigInt(-9 - exponent)), -9, smallBinary(format, mantissa, exponent))
     if (format !== 'BinarySI') return new Quantity(mantissa, exponent, format, text)
@@ -71,17 +71,17 @@ export class Quantity {
     return new Quantity(mantissa, exponent, smallBinary(format, mantissa, exponent), text)
   }
 
-  /** Whole units. */
+  /** Creates a quantity from whole units. */
   static of(value: bigint | number, format: QuantityFormat = 'DecimalSI'): Quantity {
     return new Quantity(BigInt(value), 0, format)
   }
 
-  /** Thousandths. */
+  /** Creates a quantity from thousandths. */
   static ofMilli(value: bigint | number, format: QuantityFormat = 'DecimalSI'): Quantity {
     return new Quantity(BigInt(value), -3, format)
   }
 
-  /** The quantity in `value`, or undefined when it is none. */
+  /** Like parse(), but returns undefined for invalid input. */
   static tryParse(value: unknown): Quantity | undefined {
     if (typeof value !== 'string' && typeof value !== 'number') return undefined
     try {
@@ -92,7 +92,6 @@ export class Quantity {
     }
   }
 
-  /** Nothing of anything. */
   static readonly zero = new Quantity(0n, 0, 'DecimalSI', '0')
 
   add(other: Quantity): Quantity {
@@ -132,18 +131,18 @@ export class Quantity {
     return this.mantissa === 0n
   }
 
-  /** In units of 10^scale, rounded away from zero. */
+  /** Returns the value in units of 10^scale, rounded away from zero. */
   scaled(scale: number): bigint {
     if (this.exponent >= scale) return this.mantissa * 10n ** BigInt(this.exponent - scale)
     return divideAway(this.mantissa, 10n ** BigInt(scale - this.exponent))
   }
 
-  /** Whole units, rounded up (away from zero). */
+  /** Returns whole units, rounded away from zero. */
   value(): bigint {
     return this.scaled(0)
   }
 
-  /** Thousandths, rounded up. */
+  /** Returns thousandths, rounded away from zero. */
   milliValue(): bigint {
     return this.scaled(-3)
   }
@@ -153,7 +152,7 @@ export class Quantity {
     return this.exponent >= 0 ? Number(this.mantissa * 10n ** BigInt(this.exponent)) : Number(`${this.mantissa}e${this.exponent}`)
   }
 
-  /** The form in which the API prints it. */
+  /** Formats the quantity as the API does. */
   toString(): string {
     if (this.#text !== undefined) return this.#text
     if (this.mantissa === 0n) return '0'
@@ -207,11 +206,11 @@ function interpret(suffix: string): Unit {
   if (decimal !== undefined) return { base: 10, exponent: decimal, format: 'DecimalSI' }
   const binary = binarySuffixes.get(suffix)
   if (binary !== undefined) return { base: 2, exponent: binary, format: 'BinarySI' }
-  if (!/^[eE][-+]?[0-9]+$/.test(suffix) || Math.abs(Number(suffix.slice(1))) > exponentMax) throw new QuantityError(wrongSuffix)
+  if (!/^[eE][-+]?[0-9]+$/.test(suffix) || Math.abs(Number(suffix.slice(1))) > exponentMax) throw new QuantityError(suffixError)
   return { base: 10, exponent: Number(suffix.slice(1)), format: 'DecimalExponent' }
 }
 
-/** Whether upstream's fast path keeps the text as it was written: small numbers that look canonical. */
+/** Reports whether upstream's fast path keeps the original text, which it does for small numbers that look canonical. */
 function keepsText({ base, exponent, format }: Unit, whole: string, fraction: string): boolean {
   if (whole === '0' && fraction === '') return false
   const digits = whole + fraction

@@ -1,8 +1,8 @@
-/** The names by which the API server and the cleaner of service-account tokens that are kept in Secrets tell each other of them (KEP-2799). */
+/** Names that the API server and the legacy service account token cleaner share to track tokens stored in Secrets (KEP-2799). */
 
-/** The day on which the token was last used: '2006-01-02'. */
+/** The date on which the token was last used, in the format '2006-01-02'. */
 export const lastUsedLabel = 'kubernetes.io/legacy-token-last-used'
-/** The day since which the token does not count. */
+/** The date since which the token is invalid. */
 export const invalidSinceLabel = 'kubernetes.io/legacy-token-invalid-since'
-/** The ConfigMap of kube-system whose `since` is the day from which on uses are written down. */
+/** The ConfigMap in kube-system whose `since` key holds the date on which tracking began. */
 export const trackingConfigMap = 'kube-apiserver-legacy-service-account-token-tracking'

@@ -1,4 +1,4 @@
-/** Which Services get ports on the nodes (pkg/registry/core/service/storage shouldAllocateNodePorts). */
+/** Reports whether a Service gets node ports (pkg/registry/core/service/storage shouldAllocateNodePorts). */
 import type { ServiceSpec } from '../types/core-v1.js'
 
 export function needsNodePorts({ type, allocateLoadBalancerNodePorts }: ServiceSpec): boolean {

@@ -1,6 +1,6 @@
 /**
- * Status, the API's answer when something is not to be had, and the errors that become one. Reasons, codes and texts are
- * those of k8s.io/apimachinery/pkg/api/errors, because clients match on them.
+ * The Status object and the API errors that carry one. Reasons, codes and messages match k8s.io/apimachinery/pkg/api/errors, because
+ * clients match on them.
  */
 
 export interface StatusCause {
@@ -30,7 +30,7 @@ export interface Status {
   readonly code?: number
 }
 
-/** An error that a client is to be told: an answer, thrown by the request path and turned into its Status at the door. */
+/** An error for the client. Request handlers throw it, and the transport sends its Status as the response. */
 export class ApiError extends Error {
   override readonly name = 'ApiError'
   readonly status: Status
@@ -49,18 +49,18 @@ export class ApiError extends Error {
   }
 }
 
-/** A resource as errors name it: group and plural. */
+/** A resource's group and plural name. */
 export interface GroupResource {
   readonly group: string
   readonly resource: string
 }
 
 /** `pods` or `deployments.apps`. */
-export function formatGroupResource({ group, resource }: GroupResource): string {
+function formatGroupResource({ group, resource }: GroupResource): string {
   return group ? `${resource}.${group}` : resource
 }
 
-/** details as errors about one object carry them; `kind` is the plural, as upstream has it. */
+/** Returns the details of an error about one object. As upstream, `kind` holds the plural resource name. */
 function detailsOf({ group, resource }: GroupResource, name: string): StatusDetails {
   return { ...(name ? { name } : {}), ...(group ? { group } : {}), kind: resource }
 }
@@ -83,7 +83,7 @@ export const conflict = (resource: GroupResource, name: string, why: string): Ap
     `Operation cannot be fulfilled on ${formatGroupResource(resource)} "${name}": ${why}`,
     detailsOf(resource, name),
   )
-/** The text of a lost update; see conflict(). */
+/** The conflict() message for an update with a stale resourceVersion. */
 export const objectWasModified = 'the object has been modified; please apply your changes to the latest version and try again'
 export const methodNotAllowed = (resource: GroupResource, action: string): ApiError =>
   new ApiError(

@@ -1,11 +1,11 @@
-/** Times as the API writes them: RFC 3339 in UTC, to the second (meta/v1 Time) or to the microsecond (MicroTime). */
+/** The API's time formats: RFC 3339 in UTC, with second precision (meta/v1 Time) or microsecond precision (MicroTime). */
 
-/** `2006-01-02T15:04:05Z` for milliseconds since the epoch; the rest of the second is dropped. */
+/** Formats milliseconds since the epoch as `2006-01-02T15:04:05Z`, truncated to the second. */
 export function formatTime(ms: number): string {
   return `${new Date(Math.floor(ms / 1000) * 1000).toISOString().slice(0, 19)}Z`
 }
 
-/** `2006-01-02T15:04:05.000000Z` for milliseconds since the epoch, fractions of which are the microseconds. */
+/** Formats milliseconds since the epoch as `2006-01-02T15:04:05.000000Z`. The fraction of `ms` supplies the microseconds. */
 export function formatMicroTime(ms: number): string {
   const micros = Math.floor(ms * 1000)
   const rest = ((micros % 1000) + 1000) % 1000
@@ -14,7 +14,7 @@ export function formatMicroTime(ms: number): string {
 
 const pattern = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d)$/
 
-/** Milliseconds since the epoch, with microseconds as a fraction; undefined when the text is no RFC 3339 time. */
+/** Parses an RFC 3339 time to milliseconds since the epoch, with microseconds as a fraction. Returns undefined for invalid input. */
 export function parseTime(text: string): number | undefined {
   const match = pattern.exec(text)
   if (match === null) return undefined
@@ -33,7 +33,7 @@ function daysIn(year: number, month: number): number {
   return [4, 6, 9, 11].includes(month) ? 30 : 31
 }
 
-/** What Go says of a text that is no time: `parsing time "x" as "2006-01-02T15:04:05Z07:00": cannot parse "x" as "2006"`. */
+/** Returns Go's error for an invalid time, such as `parsing time "x" as "2006-01-02T15:04:05Z07:00": cannot parse "x" as "2006"`. */
 export function timeError(text: string, precision: 'second' | 'micro' = 'second'): string {
   const layout = precision === 'second' ? '2006-01-02T15:04:05Z07:00' : '2006-01-02T15:04:05.000000Z07:00'
   const at = `parsing time ${JSON.stringify(text)}`
@@ -71,7 +71,7 @@ export function timeError(text: string, precision: 'second' | 'micro' = 'second'
   return `${at}: ${part} out of range`
 }
 
-/** The text as the API would print it back; undefined when it is no time. */
+/** Returns the time in the API's canonical form, or undefined for invalid input. */
 export function normalizeTime(text: string, precision: 'second' | 'micro' = 'second'): string | undefined {
   const ms = parseTime(text)
   if (ms === undefined) return undefined

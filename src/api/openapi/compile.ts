@@ -1,6 +1,6 @@
 /**
- * All OpenAPI documents of a registry at once, as bytes: a second of computing, so whoever serves requests has it done
- * elsewhere.
+ * Builds and encodes all OpenAPI documents of a registry. This takes about a second of CPU, so it must not run on the thread that serves
+ * requests.
  */
 import { exactJson } from '../codec/exact-json.js'
 import { Registry } from '../registry.js'
@@ -15,11 +15,11 @@ export interface CompiledOpenApi {
   readonly v2: { readonly json: Uint8Array; readonly protobuf: Uint8Array }
   /** /openapi/v3/<path>, by path: 'api', 'apis', 'api/v1', 'apis/apps/v1', 'version', ... */
   readonly v3: readonly (readonly [path: string, json: Uint8Array])[]
-  /** What the documents of custom resources have in common with all others. */
+  /** The descriptions of the shared types that custom resource documents refer to. */
   readonly descriptions: Descriptions
 }
 
-/** What another server says of the group-version that it serves. */
+/** The OpenAPI documents of an aggregated API server. */
 export interface OtherDocuments {
   readonly v2?: { readonly paths: Json; readonly definitions: Json }
   readonly v3: readonly (readonly [path: string, json: Uint8Array])[]
@@ -31,7 +31,7 @@ const encode = (document: unknown): Uint8Array => encoder.encode(exactJson(docum
 const isShared = (name: string): boolean =>
   /^io\.k8s\.(?:apimachinery\.|api\.autoscaling\.v1\.Scale|api\.core\.v1\.Pod(?:List)?$)/.test(name)
 
-/** The documents of the built-in kinds. `descriptions` as parseDescriptions() reads them. */
+/** Builds the documents of the built-in kinds. `descriptions` is the input of parseDescriptions(). */
 export function compileOpenApi(all: Registry, descriptions: string): CompiledOpenApi {
   const registry = new Registry(
     all.schemas,
@@ -46,7 +46,10 @@ export function compileOpenApi(all: Registry, descriptions: string): CompiledOpe
   }
 }
 
-/** The documents with the registry's custom resources and what other servers add in them: quickly made, but for version 2, which is made when it is wanted. */
+/**
+ * Adds custom resources and aggregated APIs to the built-in documents. The v3 documents are cheap and built at once. The v2 document is
+ * built on demand.
+ */
 export function withCustomResources(
   base: CompiledOpenApi,
   registry: Registry,
@@ -61,17 +64,17 @@ export function withCustomResources(
   const more = others.flatMap((other) => other.v2 ?? [])
   return {
     v3: [...v3].sort(([a], [b]) => (a < b ? -1 : 1)),
-    v2: () => [customOpenApiV2(registry, options), ...more].reduce(joined, base.v2),
+    v2: () => [customOpenApiV2(registry, options), ...more].reduce(appendToV2, base.v2),
   }
 }
 
-/** Version 2 is one large document: what custom resources add is put into its text, not made anew with it. */
-function joined(
+/** Splices paths and definitions into the encoded v2 document, which is too large to rebuild. */
+function appendToV2(
   { json, protobuf }: CompiledOpenApi['v2'],
   more: { readonly paths: Json; readonly definitions: Json },
 ): CompiledOpenApi['v2'] {
   let text = decoder.decode(json)
-  // What several servers know, such as ObjectMeta, is told once.
+  // Skips definitions that the document already has, such as ObjectMeta.
   const definitions = Object.fromEntries(Object.entries(more.definitions).filter(([name]) => !text.includes(`"${name}":{`)))
   const parts = { paths: more.paths, definitions }
   for (const name of ['paths', 'definitions'] as const) {
@@ -80,7 +83,7 @@ function joined(
     const members = exactJson(parts[name]).slice(1, -1)
     if (members !== '') text = `${text.slice(0, at)}${members},${text.slice(at)}`
   }
-  // Two messages one after the other are one message with the members of both.
+  // Concatenating two protobuf messages merges them.
   const addition = encodeGnosticV2({ ...parts, info: {} })
   const both = new Uint8Array(protobuf.length + addition.length)
   both.set(protobuf)

@@ -1,4 +1,4 @@
-/** What custom resources add to the document of version 2. */
+/** Returns the paths and definitions that custom resources add to the OpenAPI v2 document. */
 import { Registry } from '../registry.js'
 import { customDefinitions } from './custom.js'
 import type { Json } from './definitions.js'

@@ -1,11 +1,11 @@
-/** ObjectSchemas as OpenAPI definitions of version 2 or 3, with Kubernetes' extensions. */
+/** Converts ObjectSchemas to OpenAPI v2 or v3 definitions, with Kubernetes' extensions. */
 import { unreachable } from '../../base/assert.js'
 import type { FieldSchema, ObjectSchema, OpaqueForm, TypeSchema } from '../schema/types.js'
-import { valuesOf } from './enumerations.js'
+import { enumValuesOf } from './enumerations.js'
 
 export type Json = Readonly<Record<string, unknown>>
 
-/** What every document says of itself: the version is that of the API. */
+/** The `info` of every document. The version is that of the Kubernetes API. */
 export const info = { title: 'Kubernetes', version: '1.36' } as const
 
 /** Descriptions by definition and field; the field '' is the definition itself. */
@@ -34,13 +34,13 @@ const formatNames: Readonly<Record<string, string>> = {
   'int-or-string': 'io.k8s.apimachinery.pkg.util.intstr.IntOrString',
 }
 
-/** The descriptions in the text of the build's descriptions.json; see test/generators/descriptions.mjs. */
+/** Parses the build's descriptions.json, which test/generators/descriptions.mjs generates. */
 export function parseDescriptions(text: string): Descriptions {
   const all = JSON.parse(text) as Readonly<Record<string, Readonly<Record<string, string>>>>
   return new Map(Object.entries(all).map(([name, texts]) => [name, new Map(Object.entries(texts))]))
 }
 
-/** Definitions that are no objects of fields, by name; undefined for those that are. */
+/** Returns the definition of a type without fields, such as Time or Quantity. Returns undefined for other names. */
 export function scalarDefinition(name: string, { version, descriptions }: Dialect): Json | undefined {
   const body = scalarBody(name, version)
   const description = descriptions.get(name)?.get('')
@@ -70,14 +70,14 @@ function scalarBody(name: string, version: 2 | 3): Json | undefined {
   }
 }
 
-/** The definition of an object. `kinds` are the group-versions a document names where that is not all of the schema's. */
+/** Returns the definition of an object type. `kinds` overrides the group-version-kinds that it lists. */
 export function objectDefinition(schema: ObjectSchema, dialect: Dialect, kinds = schema.groupVersionKinds): Json {
   const texts = dialect.descriptions.get(schema.name)
   const required = [...schema.fields.values()].filter((field) => field.required).map(({ name }) => name)
   const properties: Record<string, Json> = {}
   for (const name of [...schema.fields.keys()].sort()) {
     const field = schema.fields.get(name)
-    if (field) properties[name] = property(field, { dialect, of: schema.name }, texts?.get(name) ?? ownWords(field, dialect))
+    if (field) properties[name] = property(field, { dialect, of: schema.name }, texts?.get(name) ?? typeDescription(field, dialect))
   }
   return {
     ...(texts?.get('') ? { description: texts.get('') } : {}),
@@ -97,23 +97,23 @@ export function objectDefinition(schema: ObjectSchema, dialect: Dialect, kinds =
   }
 }
 
-/** Where nothing is said of a field of an object's type, what is said of the type is better than nothing. */
-function ownWords({ type }: FieldSchema, { descriptions }: Dialect): string | undefined {
+/** Returns the description of an object field's type, as a fallback for a field without its own. */
+function typeDescription({ type }: FieldSchema, { descriptions }: Dialect): string | undefined {
   return type.type === 'object' ? descriptions.get(type.object.name)?.get('') : undefined
 }
 
-/** Where a type stands. */
-interface Place {
+/** The definition in which a type appears. */
+interface DefinitionContext {
   readonly dialect: Dialect
   /** The name of the definition. */
   readonly of: string
 }
 
-function property(field: FieldSchema, place: Place, description: string | undefined): Json {
-  const { version } = place.dialect
-  const type = typeDefinition(field.type, place)
+function property(field: FieldSchema, context: DefinitionContext, description: string | undefined): Json {
+  const { version } = context.dialect
+  const type = typeDefinition(field.type, context)
   const preset = version === 3 ? defaultOf(field) : {}
-  const text = `${description ?? ''}${shownValues(type)}`
+  const text = `${description ?? ''}${enumSuffix(type)}`
   const extra = {
     ...(text ? { description: text } : {}),
     ...preset,
@@ -121,16 +121,16 @@ function property(field: FieldSchema, place: Place, description: string | undefi
     ...(field.patchStrategy.length ? { 'x-kubernetes-patch-strategy': field.patchStrategy.join(',') } : {}),
     ...(field.type.type === 'object' && field.type.mapType ? { 'x-kubernetes-map-type': field.type.mapType } : {}),
   }
-  return version === 3 ? joined(type, extra) : { ...type, ...extra }
+  return version === 3 ? withSiblings(type, extra) : { ...type, ...extra }
 }
 
-/** Behind a description, for who sees nothing else. */
-function shownValues({ enum: values }: Json): string {
+/** Lists the enum values after a description, for clients that show only descriptions. */
+function enumSuffix({ enum: values }: Json): string {
   return values ? `\n\nPossible enum values:\n${(values as readonly string[]).map((value) => ` - \`"${value}"\``).join('\n')}` : ''
 }
 
-/** Beside a reference nothing else may stand. */
-function joined(type: Json, extra: Json): Json {
+/** A $ref may have no siblings, so it is wrapped in allOf when there are extra keys. */
+function withSiblings(type: Json, extra: Json): Json {
   return '$ref' in type && Object.keys(extra).length > 0 ? { ...extra, allOf: [type] } : { ...type, ...extra }
 }
 
@@ -153,20 +153,20 @@ function zeroOf(type: TypeSchema): unknown {
   }
 }
 
-/** What a list or map holds. In version 3 it has its zero value as default, unless it writes itself in a way of its own. */
-function elementDefinition(type: TypeSchema, place: Place): Json {
-  const definition = typeDefinition(type, place)
+/** Returns the schema of a list item or map value. In v3 its default is the zero value, unless the type has a custom encoding. */
+function elementDefinition(type: TypeSchema, context: DefinitionContext): Json {
+  const definition = typeDefinition(type, context)
   const isPlain = type.type === 'string' ? type.format === undefined : !['list', 'map', 'any'].includes(type.type)
-  return place.dialect.version === 3 && isPlain ? joined(definition, { default: zeroOf(type) }) : definition
+  return context.dialect.version === 3 && isPlain ? withSiblings(definition, { default: zeroOf(type) }) : definition
 }
 
-function typeDefinition(type: TypeSchema, place: Place): Json {
-  const { version } = place.dialect
+function typeDefinition(type: TypeSchema, context: DefinitionContext): Json {
+  const { version } = context.dialect
   switch (type.type) {
     case 'string': {
       const name = formatNames[type.format ?? '']
       if (name) return reference(name, version)
-      const values = type.goName ? valuesOf(type.goName, place.of) : undefined
+      const values = type.goName ? enumValuesOf(type.goName, context.of) : undefined
       return {
         type: 'string',
         ...(values ? { enum: values } : {}),
@@ -187,14 +187,14 @@ function typeDefinition(type: TypeSchema, place: Place): Json {
     case 'list':
       return {
         type: 'array',
-        items: elementDefinition(type.items, place),
+        items: elementDefinition(type.items, context),
         ...(type.unstated ? {} : { 'x-kubernetes-list-type': type.listType }),
         ...(type.mapKeys.length ? { 'x-kubernetes-list-map-keys': type.mapKeys } : {}),
       }
     case 'map':
       return {
         type: 'object',
-        additionalProperties: elementDefinition(type.values, place),
+        additionalProperties: elementDefinition(type.values, context),
         ...(type.unstated ? {} : { 'x-kubernetes-map-type': type.mapType }),
       }
     default:
@@ -202,14 +202,13 @@ function typeDefinition(type: TypeSchema, place: Place): Json {
   }
 }
 
-/** A reference to a definition. */
 export function reference(name: string, version: 2 | 3): Json {
   return { $ref: `${version === 2 ? '#/definitions/' : '#/components/schemas/'}${name}` }
 }
 
 /**
- * The definitions that these names reach, in order of name. `find` gives the schemas of objects, `refersTo` the names that a
- * definition without one refers to.
+ * Returns the sorted names of all definitions reachable from `names`. `find` returns an object's schema, and `refersTo` returns the
+ * references of a definition that has no such schema.
  */
 export function closure(
   names: Iterable<string>,

@@ -1,6 +1,6 @@
 /**
- * What fields may hold that have only so many values, for `kubectl explain` to show. The table has a line `# PACKAGE` and after it one for
- * each of its types: `NAME=VALUE,VALUE`.
+ * The allowed values of enum fields, which `kubectl explain` shows. The table has a `# PACKAGE` line for each package, followed by one
+ * `NAME=VALUE,VALUE` line for each type.
  */
 import { enums } from '../generated/enums.js'
 
@@ -8,12 +8,15 @@ const core = 'io.k8s.api.core.v1'
 /** Values by package and name of the Go type. */
 let known: ReadonlyMap<string, readonly string[]> | undefined
 
-/** The values of a Go type (`v1.RestartPolicy`) that a field of the named definition has; undefined: any. */
-export function valuesOf(goName: string, definition: string): readonly string[] | undefined {
+/**
+ * Returns the enum values of a Go type, such as `v1.RestartPolicy`, that is used in the named definition. Returns undefined if it is not an
+ * enum.
+ */
+export function enumValuesOf(goName: string, definition: string): readonly string[] | undefined {
   known ??= parse()
   const name = goName.slice(goName.lastIndexOf('.') + 1)
   const own = definition.slice(0, definition.lastIndexOf('.'))
-  // What a package has not itself is the core's.
+  // A type that is not in the definition's own package is looked up in core/v1.
   return known.get(`${own}.${name}`) ?? known.get(`${core}.${name}`)
 }
 

@@ -1,4 +1,4 @@
-/** Fields of gnostic's messages, as both versions of OpenAPI write them: what is absent, empty or zero is left out. */
+/** Field writers for gnostic's OpenAPI v2 and v3 messages. Absent, empty and zero values are omitted. */
 
 import type protobuf from 'protobufjs/minimal.js'
 import { exactJson } from '../codec/exact-json.js'
@@ -32,7 +32,7 @@ export function message(writer: Writer, number: number, write: (writer: Writer) 
   writer.ldelim()
 }
 
-/** Named* messages: {name = 1, value = 2}, one for each member. */
+/** Writes one Named* message {name = 1, value = 2} for each member. */
 export function eachNamed(writer: Writer, number: number, members: unknown, write: (writer: Writer, value: unknown) => void): void {
   for (const [name, value] of Object.entries((members as Json | undefined) ?? {}))
     message(writer, number, (w) => {
@@ -41,7 +41,7 @@ export function eachNamed(writer: Writer, number: number, members: unknown, writ
     })
 }
 
-/** Any values as YAML, of which JSON is a part: {yaml = 2}. */
+/** Writes gnostic's Any {yaml = 2}. The value is encoded as JSON, which is valid YAML. */
 export function any(writer: Writer, number: number, value: unknown): void {
   message(writer, number, (w) => text(w, 2, `${exactJson(value)}\n`))
 }

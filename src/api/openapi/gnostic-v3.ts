@@ -1,12 +1,12 @@
 /**
- * OpenAPI v3 as gnostic's protobuf message openapi.v3.Document. Field numbers are those of gnostic-models' OpenAPIv3.proto.
- * Only what openApiV3() and custom resources write is known.
+ * Encodes OpenAPI v3 as gnostic's protobuf message openapi.v3.Document. Field numbers come from gnostic-models' OpenAPIv3.proto. Only the
+ * fields that openApiV3() and custom resources produce are supported.
  */
 import protobuf from 'protobufjs/minimal.js'
 import type { Json } from './definitions.js'
 import { any, double, eachNamed, flag, integer, message, text, texts, vendorExtensions, type Writer } from './gnostic-fields.js'
 
-/** Encodes what openApiV3() makes. */
+/** Encodes a document from openApiV3(). */
 export function encodeGnosticV3(document: Json): Uint8Array {
   const writer = protobuf.Writer.create()
   const { info, components } = document as { readonly info: Json; readonly components?: Json }
@@ -72,7 +72,7 @@ function responseOf(writer: Writer, value: unknown): void {
   content(writer, 3, response['content'])
 }
 
-/** MediaTypes: by type, the schema of what is sent. */
+/** MediaTypes: the schema for each media type. */
 function content(writer: Writer, number: number, types: unknown): void {
   if (!types) return
   message(writer, number, (all) =>
@@ -131,7 +131,7 @@ function securityScheme(writer: Writer, value: unknown): void {
   })
 }
 
-/** DefaultType {number = 1, boolean = 2, string = 3}; it can tell of nothing else, and then says nothing. */
+/** DefaultType {number = 1, boolean = 2, string = 3}. Other defaults cannot be represented and are left empty. */
 function scalar(writer: Writer, value: unknown): void {
   if (typeof value === 'number') writer.uint32((1 << 3) | 1).double(value)
   else if (typeof value === 'boolean') writer.uint32(2 << 3).bool(value)

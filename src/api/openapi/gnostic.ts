@@ -1,15 +1,12 @@
 /**
- * OpenAPI v2 as gnostic's protobuf message openapi.v2.Document, which kubectl (for lists and unknown kinds) and Argo CD ask
- * for. Field numbers are those of gnostic-models' OpenAPIv2.proto. Only what openApiV2() and custom resources write is known.
+ * Encodes OpenAPI v2 as gnostic's protobuf message openapi.v2.Document, which kubectl (for lists and unknown kinds) and Argo CD request.
+ * Field numbers come from gnostic-models' OpenAPIv2.proto. Only the fields that openApiV2() and custom resources produce are supported.
  */
 import protobuf from 'protobufjs/minimal.js'
 import type { Json } from './definitions.js'
 import { any, double, eachNamed, flag, integer, message, text, texts, vendorExtensions, type Writer } from './gnostic-fields.js'
 
-/** The media type of the encoded document; clients also send it with `@` before the version. */
-export const gnosticMediaType = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf'
-
-/** Encodes what openApiV2() makes. */
+/** Encodes a document from openApiV2(). */
 export function encodeGnosticV2(document: Json): Uint8Array {
   const writer = protobuf.Writer.create()
   text(writer, 1, document['swagger'])
@@ -66,7 +63,7 @@ function parameterOf(writer: Writer, object: Json): void {
   })
 }
 
-/** Path and query parameters differ in that the latter have allow_empty_value = 5 in between. */
+/** Query parameters have an extra field, allow_empty_value = 5, which shifts the later field numbers by one. */
 function simpleParameter(writer: Writer, object: Json): void {
   const shift = object['in'] === 'path' ? 0 : 1
   flag(writer, 1, object['required'])

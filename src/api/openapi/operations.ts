@@ -1,8 +1,6 @@
 /**
- * What can be asked of a group-version, as OpenAPI tells it: paths, methods, parameters, bodies and answers, derived from
- * the registry's kinds as apiserver's installer derives them from its storages. Both OpenAPI versions render this.
- *
- * Next: parameters.ts, v3.ts, v2.ts.
+ * The OpenAPI operations of a group-version: paths, methods, parameters, bodies and responses. They are derived from the registry's kinds,
+ * as apiserver's installer derives them from its storage objects. v2.ts and v3.ts render them.
  */
 import type { Kind, Subresource } from '../kind.js'
 import { apiVersionOf, type GroupVersionKind } from '../meta/object.js'
@@ -21,7 +19,7 @@ import {
   writeParameters,
 } from './parameters.js'
 
-export type Method = 'get' | 'put' | 'post' | 'delete' | 'options' | 'head' | 'patch'
+type Method = 'get' | 'put' | 'post' | 'delete' | 'options' | 'head' | 'patch'
 
 export interface Operation {
   readonly path: string
@@ -32,12 +30,12 @@ export interface Operation {
   readonly action?: string
   readonly gvk?: GroupVersionKind
   readonly parameters: readonly Parameter[]
-  /** The definition of the body. */
+  /** The request body, with the name of its definition. */
   readonly body?: { readonly definition: string; readonly required: boolean; readonly types: readonly string[] }
-  /** Media types of the answer. */
+  /** The media types of the response. */
   readonly produces: readonly string[]
-  /** What 200 and the like answer: a definition's name, or undefined for a string. */
-  readonly answers: readonly { readonly code: '200' | '201' | '202'; readonly definition?: string }[]
+  /** The success responses. `definition` is undefined for a plain string. */
+  readonly responses: readonly { readonly code: '200' | '201' | '202'; readonly definition?: string }[]
 }
 
 const meta = 'io.k8s.apimachinery.pkg.apis.meta.v1'
@@ -53,7 +51,7 @@ const patches = [
 ] as const
 const connectMethods: readonly Method[] = ['delete', 'get', 'head', 'options', 'patch', 'post', 'put']
 
-/** Kinds whose DELETE answers with the object (DeleteReturnsDeletedObject of their storages). */
+/** Kinds whose DELETE returns the object instead of a Status (upstream's DeleteReturnsDeletedObject). */
 const deletedIsReturned: ReadonlySet<string> = new Set([
   ...['PersistentVolume', 'PersistentVolumeClaim', 'Pod', 'PodTemplate', 'ResourceQuota', 'Service', 'ServiceAccount'].map(
     (kind) => `/${kind}`,
@@ -77,14 +75,14 @@ function groupWord(group: string): string {
         .join('')
 }
 
-/** The tag of a group-version's operations: 'rbacAuthorization_v1'; without a version that of the group. */
-export function tagOf(group: string, version?: string): string {
+/** Returns the operation tag of a group-version, such as 'rbacAuthorization_v1', or of the group if there is no version. */
+function tagOf(group: string, version?: string): string {
   const word = groupWord(group)
   return `${word.charAt(0).toLowerCase()}${word.slice(1)}${version === undefined ? '' : `_${version}`}`
 }
 
-/** Names, paths and forms that the operations of one kind have in common. */
-interface Place {
+/** The names and paths that the operations of one kind share. */
+interface KindContext {
   readonly kind: Kind
   readonly root: string
   readonly word: string
@@ -94,7 +92,7 @@ interface Place {
   readonly builtin: boolean
 }
 
-/** All operations of a group-version, those of GET on its root included. */
+/** Returns all operations of a group-version, including the GET of its discovery document. */
 export function operationsOf(registry: Registry, group: string, version: string): Operation[] {
   const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`
   const word = `${groupWord(group)}${capitalized(version)}`
@@ -107,14 +105,14 @@ export function operationsOf(registry: Registry, group: string, version: string)
     tag,
     parameters: [],
     produces: json,
-    answers: [{ code: '200', definition: `${meta}.APIResourceList` }],
+    responses: [{ code: '200', definition: `${meta}.APIResourceList` }],
   }
   const kinds = registry.kindsOf(group, version)
-  // Of custom resources upstream tells neither the list of resources nor the paths of old watches.
+  // For custom resources, upstream publishes neither the discovery operation nor the deprecated watch paths.
   const all = kinds.some(({ versions }) => versions === undefined) ? [first] : []
   for (const kind of kinds) {
     const collection = kind.namespaced ? `${root}/namespaces/{namespace}/${kind.plural}` : `${root}/${kind.plural}`
-    const place: Place = {
+    const context: KindContext = {
       kind,
       root,
       word,
@@ -123,37 +121,38 @@ export function operationsOf(registry: Registry, group: string, version: string)
       collection,
       builtin: registry.schemas.find(kind.schema.name) !== undefined,
     }
-    all.push(...collectionOperations(place), ...objectOperations(place), ...(kind.versions ? [] : watchOperations(place)))
-    for (const subresource of kind.subresources) all.push(...subresourceOperations(place, subresource, registry))
+    all.push(...collectionOperations(context), ...objectOperations(context), ...(kind.versions ? [] : watchOperations(context)))
+    for (const subresource of kind.subresources) all.push(...subresourceOperations(context, subresource, registry))
   }
   return all
 }
 
-const namespaceOf = ({ kind }: Place): Parameter[] =>
+const namespaceOf = ({ kind }: KindContext): Parameter[] =>
   kind.namespaced ? [pathParameter('namespace', 'object name and auth scope, such as for teams and projects')] : []
 const nameOf = (kind: string): Parameter => pathParameter('name', `name of the ${kind}`)
-const definitionOf = (place: Place): string => place.kind.schema.name
-const typesOf = (place: Place): readonly string[] => (place.builtin ? json : jsonOnly)
-const streamsOf = (place: Place): readonly string[] => (place.builtin ? streams : jsonStreams)
-const patchesOf = (place: Place): readonly string[] => (place.builtin ? patches : patches.filter((type) => !type.includes('strategic')))
+const definitionOf = (context: KindContext): string => context.kind.schema.name
+const typesOf = (context: KindContext): readonly string[] => (context.builtin ? json : jsonOnly)
+const streamsOf = (context: KindContext): readonly string[] => (context.builtin ? streams : jsonStreams)
+const patchesOf = (context: KindContext): readonly string[] =>
+  context.builtin ? patches : patches.filter((type) => !type.includes('strategic'))
 
-function common({ kind, tag }: Place, action: string): { tag: string; action: string; gvk: GroupVersionKind } {
+function common({ kind, tag }: KindContext, action: string): { tag: string; action: string; gvk: GroupVersionKind } {
   return { tag, action, gvk: { group: kind.group, version: kind.version, kind: kind.kind } }
 }
 
 const deleteBody = { definition: `${meta}.DeleteOptions`, required: false, types: ['*/*'] }
 
-function collectionOperations(place: Place): Operation[] {
-  const { kind, word, scope, collection, root } = place
+function collectionOperations(context: KindContext): Operation[] {
+  const { kind, word, scope, collection, root } = context
   const verbs = new Set(kind.verbs)
   const all: Operation[] = []
-  const parameters = [...namespaceOf(place), pretty]
+  const parameters = [...namespaceOf(context), pretty]
   const list = {
-    ...common(place, 'list'),
+    ...common(context, 'list'),
     method: 'get',
     description: `list ${verbs.has('watch') ? 'or watch ' : ''}objects of kind ${kind.kind}`,
-    produces: streamsOf(place),
-    answers: [{ code: '200', definition: kind.versions ? listNameOf(kind) : `${definitionOf(place)}List` }],
+    produces: streamsOf(context),
+    responses: [{ code: '200', definition: kind.versions ? listNameOf(kind) : `${definitionOf(context)}List` }],
   } as const
   if (verbs.has('list'))
     all.push({ ...list, path: collection, id: `list${word}${scope}${kind.kind}`, parameters: [...parameters, ...listParameters] })
@@ -167,17 +166,17 @@ function collectionOperations(place: Place): Operation[] {
   if (verbs.has('create'))
     all.push(
       createOperation(
-        place,
+        context,
         collection,
         `create${word}${scope}${kind.kind}`,
         `create ${article(kind.kind)}`,
-        definitionOf(place),
+        definitionOf(context),
         parameters,
       ),
     )
   if (verbs.has('deletecollection'))
     all.push({
-      ...common(place, 'deletecollection'),
+      ...common(context, 'deletecollection'),
       path: collection,
       method: 'delete',
       id: `delete${word}Collection${scope}${kind.kind}`,
@@ -188,8 +187,8 @@ function collectionOperations(place: Place): Operation[] {
         ...listParameters.filter(({ name }) => name !== 'watch' && name !== 'allowWatchBookmarks'),
       ],
       body: deleteBody,
-      produces: typesOf(place),
-      answers: [{ code: '200', definition: `${meta}.Status` }],
+      produces: typesOf(context),
+      responses: [{ code: '200', definition: `${meta}.Status` }],
     })
   return all
 }
@@ -197,7 +196,7 @@ function collectionOperations(place: Place): Operation[] {
 const article = (kind: string): string => `${/^[AEIOU]/.test(kind) ? 'an' : 'a'} ${kind}`
 
 function createOperation(
-  place: Place,
+  context: KindContext,
   path: string,
   id: string,
   description: string,
@@ -205,34 +204,34 @@ function createOperation(
   parameters: readonly Parameter[],
 ): Operation {
   return {
-    ...common(place, 'post'),
+    ...common(context, 'post'),
     path,
     method: 'post',
     id,
     description,
     parameters: [...parameters, ...writeParameters],
     body: { definition, required: true, types: ['*/*'] },
-    produces: typesOf(place),
-    answers: (['200', '201', '202'] as const).map((code) => ({ code, definition })),
+    produces: typesOf(context),
+    responses: (['200', '201', '202'] as const).map((code) => ({ code, definition })),
   }
 }
 
-function objectOperations(place: Place): Operation[] {
-  const { kind, word, scope, collection } = place
+function objectOperations(context: KindContext): Operation[] {
+  const { kind, word, scope, collection } = context
   const names = { path: `${collection}/{name}`, id: `${word}${scope}${kind.kind}`, of: '' }
-  const all = readAndWrite(place, names, kind.verbs, definitionOf(place))
+  const all = readAndWrite(context, names, kind.verbs, definitionOf(context))
   if (!kind.verbs.includes('delete')) return all
-  const definition = deletedIsReturned.has(`${kind.group}/${kind.kind}`) ? definitionOf(place) : `${meta}.Status`
+  const definition = deletedIsReturned.has(`${kind.group}/${kind.kind}`) ? definitionOf(context) : `${meta}.Status`
   all.push({
-    ...common(place, 'delete'),
+    ...common(context, 'delete'),
     path: names.path,
     method: 'delete',
     id: `delete${names.id}`,
     description: `delete ${article(kind.kind)}`,
-    parameters: [...namespaceOf(place), nameOf(kind.kind), pretty, ...deleteParameters],
+    parameters: [...namespaceOf(context), nameOf(kind.kind), pretty, ...deleteParameters],
     body: deleteBody,
-    produces: typesOf(place),
-    answers: [
+    produces: typesOf(context),
+    responses: [
       { code: '200', definition },
       { code: '202', definition },
     ],
@@ -240,19 +239,19 @@ function objectOperations(place: Place): Operation[] {
   return all
 }
 
-/** GET, PUT and PATCH of an object or its subresource (`of`: 'status of '). */
+/** Returns GET, PUT and PATCH for an object or a subresource. `of` is a prefix for descriptions, such as 'status of '. */
 function readAndWrite(
-  place: Place,
+  context: KindContext,
   { path, id, of }: { path: string; id: string; of: string },
   verbs: readonly string[],
   definition: string,
   gvk?: GroupVersionKind,
 ): Operation[] {
-  const kind = place.kind.kind
-  const parameters = [...namespaceOf(place), nameOf(gvk?.kind ?? kind), pretty]
-  const shared = (action: string): ReturnType<typeof common> => ({ ...common(place, action), ...(gvk ? { gvk } : {}) })
+  const kind = context.kind.kind
+  const parameters = [...namespaceOf(context), nameOf(gvk?.kind ?? kind), pretty]
+  const shared = (action: string): ReturnType<typeof common> => ({ ...common(context, action), ...(gvk ? { gvk } : {}) })
   const all: Operation[] = []
-  const base = { path, produces: typesOf(place) }
+  const base = { path, produces: typesOf(context) }
   if (verbs.includes('get'))
     all.push({
       ...base,
@@ -261,9 +260,9 @@ function readAndWrite(
       id: `read${id}`,
       description: `read ${of}the specified ${kind}`,
       parameters,
-      answers: [{ code: '200', definition }],
+      responses: [{ code: '200', definition }],
     })
-  const answers = [
+  const responses = [
     { code: '200', definition },
     { code: '201', definition },
   ] as const
@@ -276,7 +275,7 @@ function readAndWrite(
       description: `replace ${of}the specified ${kind}`,
       parameters: [...parameters, ...writeParameters],
       body: { definition, required: true, types: ['*/*'] },
-      answers,
+      responses,
     })
   if (verbs.includes('patch')) {
     all.push({
@@ -286,33 +285,33 @@ function readAndWrite(
       id: `patch${id}`,
       description: `partially update ${of}the specified ${kind}`,
       parameters: [...parameters, ...writeParameters, force],
-      body: { definition: `${meta}.Patch`, required: true, types: patchesOf(place) },
-      answers,
+      body: { definition: `${meta}.Patch`, required: true, types: patchesOf(context) },
+      responses,
     })
   }
   return all
 }
 
-function watchOperations(place: Place): Operation[] {
-  const { kind, root, word, scope } = place
+function watchOperations(context: KindContext): Operation[] {
+  const { kind, root, word, scope } = context
   if (!kind.verbs.includes('watch')) return []
-  const shared = { method: 'get', produces: streamsOf(place), answers: [{ code: '200', definition: `${meta}.WatchEvent` }] } as const
+  const shared = { method: 'get', produces: streamsOf(context), responses: [{ code: '200', definition: `${meta}.WatchEvent` }] } as const
   const list = {
     ...shared,
-    ...common(place, 'watchlist'),
+    ...common(context, 'watchlist'),
     description: `watch individual changes to a list of ${kind.kind}. deprecated: use the 'watch' parameter with a list operation instead.`,
   }
   const one = `watch changes to an object of kind ${kind.kind}. deprecated: use the 'watch' parameter with a list operation instead, filtered to a single item with the 'fieldSelector' parameter.`
   const within = kind.namespaced ? `${root}/watch/namespaces/{namespace}/${kind.plural}` : `${root}/watch/${kind.plural}`
   const all: Operation[] = [
-    { ...list, path: within, id: `watch${word}${scope}${kind.kind}List`, parameters: [...namespaceOf(place), ...watchListParameters] },
+    { ...list, path: within, id: `watch${word}${scope}${kind.kind}List`, parameters: [...namespaceOf(context), ...watchListParameters] },
     {
       ...shared,
-      ...common(place, 'watch'),
+      ...common(context, 'watch'),
       path: `${within}/{name}`,
       id: `watch${word}${scope}${kind.kind}`,
       description: one,
-      parameters: [...namespaceOf(place), nameOf(kind.kind), ...watchListParameters],
+      parameters: [...namespaceOf(context), nameOf(kind.kind), ...watchListParameters],
     },
   ]
   if (kind.namespaced)
@@ -325,42 +324,42 @@ function watchOperations(place: Place): Operation[] {
   return all
 }
 
-function subresourceOperations(place: Place, subresource: Subresource, registry: Registry): Operation[] {
-  const { kind, word, scope, collection } = place
+function subresourceOperations(context: KindContext, subresource: Subresource, registry: Registry): Operation[] {
+  const { kind, word, scope, collection } = context
   const gvk = { group: subresource.group ?? kind.group, version: subresource.version ?? kind.version, kind: subresource.kind }
   const id = `${word}${scope}${kind.kind}${capitalized(subresource.name)}`
   const path = `${collection}/{name}/${subresource.name}`
-  if (subresource.name === 'log') return [logOperation(place, path, id)]
+  if (subresource.name === 'log') return [logOperation(context, path, id)]
   const options = connectParameters[subresource.kind]
-  if (options) return connectOperations(place, subresource, gvk, path, options)
+  if (options) return connectOperations(context, subresource, gvk, path, options)
   const definition = registry.schemaOf(gvk)?.name ?? `${meta}.Status`
   if (subresource.verbs.includes('create')) {
-    const created = createOperation(place, path, `create${id}`, `create ${subresource.name} of ${article(kind.kind)}`, definition, [
-      ...namespaceOf(place),
+    const created = createOperation(context, path, `create${id}`, `create ${subresource.name} of ${article(kind.kind)}`, definition, [
+      ...namespaceOf(context),
       nameOf(gvk.kind),
       pretty,
     ])
     return [{ ...created, gvk }]
   }
-  return readAndWrite(place, { path, id, of: `${subresource.name} of ` }, subresource.verbs, definition, gvk)
+  return readAndWrite(context, { path, id, of: `${subresource.name} of ` }, subresource.verbs, definition, gvk)
 }
 
-function logOperation(place: Place, path: string, id: string): Operation {
-  const parameters = [...namespaceOf(place), nameOf(place.kind.kind), pretty, ...logParameters]
+function logOperation(context: KindContext, path: string, id: string): Operation {
+  const parameters = [...namespaceOf(context), nameOf(context.kind.kind), pretty, ...logParameters]
   return {
-    ...common(place, 'get'),
+    ...common(context, 'get'),
     path,
     method: 'get',
     id: `read${id}`,
-    description: `read log of the specified ${place.kind.kind}`,
+    description: `read log of the specified ${context.kind.kind}`,
     parameters,
     produces: ['text/plain', ...json],
-    answers: [{ code: '200' }],
+    responses: [{ code: '200' }],
   }
 }
 
 function connectOperations(
-  place: Place,
+  context: KindContext,
   { name, kind: options }: Subresource,
   gvk: GroupVersionKind,
   path: string,
@@ -369,42 +368,42 @@ function connectOperations(
   const proxied = name === 'proxy'
   const methods = proxied ? connectMethods : (['get', 'post'] as const)
   const paths = proxied ? [path, `${path}/{path}`] : [path]
-  const kind = place.kind.kind
+  const kind = context.kind.kind
   return paths.flatMap((at) =>
     methods.map((method) => ({
-      ...common(place, 'connect'),
+      ...common(context, 'connect'),
       gvk,
       path: at,
       method,
-      id: `connect${place.word}${capitalized(method)}${place.scope}${kind}${capitalized(name)}${at.endsWith('{path}') ? 'WithPath' : ''}`,
+      id: `connect${context.word}${capitalized(method)}${context.scope}${kind}${capitalized(name)}${at.endsWith('{path}') ? 'WithPath' : ''}`,
       description: `connect ${method.toUpperCase()} requests to ${name} of ${kind}`,
       parameters: [
-        ...namespaceOf(place),
+        ...namespaceOf(context),
         nameOf(options),
         ...(at.endsWith('{path}') ? [pathParameter('path', 'path to the resource')] : []),
         ...query,
       ],
       produces: ['*/*'],
-      answers: [{ code: '200' as const }],
+      responses: [{ code: '200' as const }],
     })),
   )
 }
 
-/** GET on the roots: /api/, /apis/, /apis/<group>/ and /version/. */
-export function rootOperation(path: string, id: string, description: string, tag: string, definition: string): Operation {
+/** Returns the GET operation of a root path: /api/, /apis/, /apis/<group>/ or /version/. */
+function rootOperation(path: string, id: string, description: string, tag: string, definition: string): Operation {
   const produces = path === '/version/' ? ['application/json'] : json.slice(0, 3)
-  return { path, method: 'get', id, description, tag, parameters: [], produces, answers: [{ code: '200', definition }] }
+  return { path, method: 'get', id, description, tag, parameters: [], produces, responses: [{ code: '200', definition }] }
 }
 
-/** The operation on a group's root; core's is /api/. */
+/** Returns the GET operation of a group's root, which is /api/ for the core group. */
 export function groupOperation(group: string): Operation {
   if (group === '') return rootOperation('/api/', 'getCoreAPIVersions', 'get available API versions', 'core', `${meta}.APIVersions`)
   return rootOperation(`/apis/${group}/`, `get${groupWord(group)}APIGroup`, 'get information of a group', tagOf(group), `${meta}.APIGroup`)
 }
 
-const openid = { method: 'get', parameters: [], answers: [{ code: '200' }] } as const
+const openid = { method: 'get', parameters: [], responses: [{ code: '200' }] } as const
 
-/** The operations that belong to no group: /apis/, /version/ and what is said of service-account tokens. */
+/** The operations outside any group: /apis/, /version/ and service account issuer discovery. */
 export const plainOperations: readonly Operation[] = [
   {
     ...openid,
@@ -432,7 +431,7 @@ export const plainOperations: readonly Operation[] = [
   ),
 ]
 
-/** The name under which a group-version's document is found: 'api/v1', 'apis/apps/v1'. */
+/** Returns the name of a group-version's v3 document, such as 'api/v1' or 'apis/apps/v1'. */
 export function documentName(group: string, version: string): string {
   return group === '' ? `api/${version}` : `apis/${apiVersionOf({ group, version })}`
 }

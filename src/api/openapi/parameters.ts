@@ -9,21 +9,21 @@ export interface Parameter {
 
 const query = (type: Parameter['type'], name: string, description: string): Parameter => ({ name, in: 'query', type, description })
 
-/** A parameter in the path; always required. */
+/** Returns a path parameter. Path parameters are always required. */
 export function pathParameter(name: string, description: string): Parameter {
   return { name, in: 'path', type: 'string', description }
 }
 
-export const pretty = query('string', 'pretty', "If 'true', the answer is indented. Browsers, curl and wget get that unasked.")
+export const pretty = query('string', 'pretty', "If 'true', the response is indented. This is the default for browsers, curl and wget.")
 
-/** Of lists, and of watches through lists. */
+/** The parameters of list and watch requests. */
 export const listParameters: readonly Parameter[] = [
-  query('boolean', 'allowWatchBookmarks', 'Asks for BOOKMARK events, which tell how far a watch has come. Ignored unless watching.'),
-  query('string', 'continue', 'The token of the previous page of a list, to get the next one.'),
+  query('boolean', 'allowWatchBookmarks', 'Requests BOOKMARK events, which report the progress of a watch. Ignored unless watching.'),
+  query('string', 'continue', 'The token from the previous page of a list. Requests the next page.'),
   query('string', 'fieldSelector', 'A selector to restrict the list of returned objects by their fields. Defaults to everything.'),
   query('string', 'labelSelector', 'A selector to restrict the list of returned objects by their labels. Defaults to everything.'),
-  query('integer', 'limit', 'How many objects a page of the list may hold; the rest is had with continue.'),
-  query('string', 'resourceVersion', 'From which versions the answer may be served. Defaults to the most recent.'),
+  query('integer', 'limit', 'The maximum number of objects in a page of the list. Use continue to get the rest.'),
+  query('string', 'resourceVersion', 'Constrains the resource versions that the request may be served from. Defaults to the most recent.'),
   query('string', 'resourceVersionMatch', 'How resourceVersion applies to lists: Exact or NotOlderThan.'),
   query(
     'boolean',
@@ -31,60 +31,60 @@ export const listParameters: readonly Parameter[] = [
     'Begins a watch with ADDED events for the current state, closed by a BOOKMARK. Needs resourceVersionMatch.',
   ),
   query('string', 'shardSelector', 'Restricts the list of returned objects to ranges of a hash of their identity.'),
-  query('integer', 'timeoutSeconds', 'How long a list or watch may take.'),
-  query('boolean', 'watch', 'Answers with a stream of changes to the described resources instead of a list.'),
+  query('integer', 'timeoutSeconds', 'The maximum duration of a list or watch.'),
+  query('boolean', 'watch', 'Returns a stream of changes to the described resources instead of a list.'),
 ]
 
-/** Of the deprecated watch paths. */
+/** The parameters of the deprecated watch paths. */
 export const watchListParameters: readonly Parameter[] = [...listParameters, pretty]
 
 const dryRun = query('string', 'dryRun', "'All' runs every stage of the request and stores nothing.")
 
-/** Of create, update and patch. */
+/** The parameters of create, update and patch. */
 export const writeParameters: readonly Parameter[] = [
   dryRun,
-  query('string', 'fieldManager', 'Who is making these changes: at most 128 printable characters.'),
-  query('string', 'fieldValidation', 'What becomes of unknown and duplicate fields: Ignore, Warn (the default) or Strict.'),
+  query('string', 'fieldManager', 'The name of the actor that makes these changes: at most 128 printable characters.'),
+  query('string', 'fieldValidation', 'How to handle unknown and duplicate fields: Ignore, Warn (the default) or Strict.'),
 ]
 
-/** Of patch. */
-export const force = query('boolean', 'force', 'Take fields over from other field managers. Only for apply patches.')
+/** An additional parameter of patch. */
+export const force = query('boolean', 'force', 'Takes ownership of conflicting fields from other field managers. Only for apply patches.')
 
-/** Of delete, where the body does not say it. */
+/** The parameters of delete, an alternative to a DeleteOptions body. */
 export const deleteParameters: readonly Parameter[] = [
   dryRun,
-  query('integer', 'gracePeriodSeconds', "How long the object may take to end; zero deletes it at once. Defaults to the object's own."),
+  query('integer', 'gracePeriodSeconds', "The grace period in seconds. Zero deletes the object immediately. Defaults to the object's own."),
   query(
     'boolean',
     'ignoreStoreReadErrorWithClusterBreakingPotential',
-    'Deletes an object that cannot be read from the store any more, without its finalizers.',
+    'Deletes an object that cannot be read from the store, ignoring its finalizers.',
   ),
   query('boolean', 'orphanDependents', 'Deprecated: use propagationPolicy.'),
-  query('string', 'propagationPolicy', 'What becomes of dependents: Orphan, Background or Foreground.'),
+  query('string', 'propagationPolicy', 'How dependents are garbage collected: Orphan, Background or Foreground.'),
 ]
 
 export const logParameters: readonly Parameter[] = [
-  query('string', 'container', 'The container whose log is wanted. May be left out when there is one container.'),
-  query('boolean', 'follow', 'Go on with the log as it grows. Defaults to false.'),
-  query('boolean', 'insecureSkipTLSVerifyBackend', 'Take the log from a kubelet whose certificate cannot be verified.'),
-  query('integer', 'limitBytes', 'How many bytes of the log to answer at most.'),
-  query('boolean', 'previous', 'The log of the container that was terminated before this one. Defaults to false.'),
-  query('integer', 'sinceSeconds', 'How many seconds before now the log is to begin.'),
-  query('string', 'stream', 'Which stream: All, Stdout or Stderr.'),
-  query('integer', 'tailLines', 'How many lines from the end of the log to answer.'),
-  query('boolean', 'timestamps', 'Put the time before each line. Defaults to false.'),
+  query('string', 'container', 'The container to read the log of. Optional if the pod has one container.'),
+  query('boolean', 'follow', 'Streams the log as it grows. Defaults to false.'),
+  query('boolean', 'insecureSkipTLSVerifyBackend', 'Reads the log without verifying the serving certificate of the kubelet.'),
+  query('integer', 'limitBytes', 'The maximum number of bytes to return.'),
+  query('boolean', 'previous', 'Returns the log of the previous, terminated container. Defaults to false.'),
+  query('integer', 'sinceSeconds', 'Returns only the lines of the last given number of seconds.'),
+  query('string', 'stream', 'The stream to return: All, Stdout or Stderr.'),
+  query('integer', 'tailLines', 'The number of lines to return from the end of the log.'),
+  query('boolean', 'timestamps', 'Prefixes each line with a timestamp. Defaults to false.'),
 ]
 
 const stream = (what: string, fallback: string): Parameter =>
   query('boolean', what, `Whether ${what} is connected. Defaults to ${fallback}.`)
 const container = query('string', 'container', 'The container to connect to. Defaults to the only one.')
 const tty = query('boolean', 'tty', 'Whether a terminal is allocated. Defaults to false.')
-const proxied = [query('string', 'path', 'The part of the URL to ask for.')]
+const proxied = [query('string', 'path', 'The URL path to request through the proxy.')]
 
-/** Of connections, by the kind of their options. */
+/** The parameters of connect subresources, by options kind. */
 export const connectParameters: Readonly<Record<string, readonly Parameter[]>> = {
   PodExecOptions: [
-    query('string', 'command', 'The command to run, one argument a parameter. No shell takes part.'),
+    query('string', 'command', 'The command to run, with one parameter per argument. It does not run in a shell.'),
     container,
     stream('stderr', 'false'),
     stream('stdin', 'false'),

@@ -1,12 +1,12 @@
-/** OpenAPI v2 (Swagger 2.0) of a whole registry, as /openapi/v2 serves it in JSON; gnostic.ts has the protobuf form. */
+/** Builds the OpenAPI v2 (Swagger 2.0) document of a registry, which /openapi/v2 serves as JSON. gnostic.ts encodes it as protobuf. */
 import type { Registry } from '../registry.js'
 import { customDefinitions } from './custom.js'
 import { closure, type Dialect, info, type Json, objectDefinition, reference, scalarDefinition } from './definitions.js'
 import { groupOperation, type Operation, operationsOf, plainOperations } from './operations.js'
 import type { Parameter } from './parameters.js'
-import { answerTexts, byPath, namesIn, type OpenApiOptions, ownParameters } from './v3.js'
+import { byPath, namesIn, type OpenApiOptions, ownParameters, statusTexts } from './v3.js'
 
-/** GET /openapi/v2. Parameters stand where they are used; upstream refers to a common list of them. */
+/** GET /openapi/v2. Parameters are inlined, whereas upstream references a shared list. */
 export function openApiV2(registry: Registry, options: OpenApiOptions): Json {
   const dialect: Dialect = { ...options, version: 2 }
   const operations = [
@@ -36,7 +36,7 @@ export function openApiV2(registry: Registry, options: OpenApiOptions): Json {
   }
 }
 
-/** The operations by their paths. */
+/** Builds the document's `paths` object. */
 export function pathsOf(operations: readonly Operation[]): Json {
   const paths: Record<string, Json> = {}
   for (const [path, { operations: own, shared }] of byPath(operations)) {
@@ -58,14 +58,14 @@ function operationObject(operation: Operation, shared: readonly Parameter[]): Js
   if (body)
     parameters.unshift({ name: 'body', in: 'body', ...(body.required ? { required: true } : {}), schema: reference(body.definition, 2) })
   const responses: Record<string, Json> = {}
-  for (const { code, definition } of operation.answers)
-    responses[code] = { description: answerTexts[code], schema: definition ? reference(definition, 2) : { type: 'string' } }
-  responses['401'] = { description: answerTexts['401'] }
+  for (const { code, definition } of operation.responses)
+    responses[code] = { description: statusTexts[code], schema: definition ? reference(definition, 2) : { type: 'string' } }
+  responses['401'] = { description: statusTexts['401'] }
   return {
     description: operation.description,
     ...(body || operation.action
       ? { consumes: body?.types ?? ['*/*'] }
-      : operation.answers[0]?.definition
+      : operation.responses[0]?.definition
         ? { consumes: operation.produces }
         : {}),
     produces: operation.produces,

@@ -1,6 +1,6 @@
 /**
- * OpenAPI v3 of a registry: one document for each group-version, group and root, as /openapi/v3/... serves them, and the
- * index of them. kubectl reads these for validation, explain and apply.
+ * Builds the OpenAPI v3 documents of a registry and their index. /openapi/v3/... serves one document for each group-version, group and root
+ * path. kubectl reads them for validation, explain and apply.
  */
 import type { Registry } from '../registry.js'
 import { customDefinitions } from './custom.js'
@@ -10,7 +10,7 @@ import type { Parameter } from './parameters.js'
 
 export type OpenApiOptions = Omit<Dialect, 'version'>
 
-/** Names of all documents, in the order of the index: 'api', 'api/v1', 'apis', 'apis/apps', 'apis/apps/v1', 'version', ... */
+/** Returns the sorted names of all documents: 'api', 'api/v1', 'apis', 'apis/apps', 'apis/apps/v1', 'version' and so on. */
 export function openApiV3Names(registry: Registry): string[] {
   const groups = registry
     .groups()
@@ -18,7 +18,7 @@ export function openApiV3Names(registry: Registry): string[] {
   return [...groups, ...plainOperations.map(({ path }) => path.slice(1, -1))].sort()
 }
 
-/** The document of this name (see openApiV3Names); undefined when there is none. */
+/** Returns the document with a name from openApiV3Names(), or undefined if there is none. */
 export function openApiV3(registry: Registry, name: string, options: OpenApiOptions): Json | undefined {
   const [root, group = '', version, more] = name.split('/')
   const plain = plainOperations.filter(({ path }) => path === `/${name}/`)
@@ -31,7 +31,9 @@ export function openApiV3(registry: Registry, name: string, options: OpenApiOpti
   return registry.serves({ group, version }) ? groupVersionDocument(registry, group, version, options) : undefined
 }
 
-/** GET /openapi/v3. `hashOf` gives a document's hash: upstream's is SHA-512 in upper-case hexadecimal; clients only compare it. */
+/**
+ * GET /openapi/v3. `hashOf` returns a document's hash. Upstream uses upper-case hexadecimal SHA-512, but clients only compare the values.
+ */
 export function openApiV3Index(registry: Registry, hashOf: (name: string) => string): Json {
   const paths: Record<string, Json> = {}
   for (const name of openApiV3Names(registry)) paths[name] = { serverRelativeURL: `/openapi/v3/${name}?hash=${hashOf(name)}` }
@@ -78,17 +80,17 @@ function document(
   }
 }
 
-/** The definitions that operations name. */
+/** Returns the names of the definitions that the operations reference. */
 export function namesIn(operations: readonly Operation[]): Set<string> {
   const names = new Set<string>()
-  for (const { body, answers } of operations) {
+  for (const { body, responses } of operations) {
     if (body) names.add(body.definition)
-    for (const { definition } of answers) if (definition) names.add(definition)
+    for (const { definition } of responses) if (definition) names.add(definition)
   }
   return names
 }
 
-/** Groups operations by path; what all operations of a path take belongs to the path (go-restful's common parameters). */
+/** Groups operations by path. Parameters that all operations of a path have become the path's (go-restful's common parameters). */
 export function byPath(operations: readonly Operation[]): Map<string, { operations: Operation[]; shared: Parameter[] }> {
   const paths = new Map<string, { operations: Operation[]; shared: Parameter[] }>()
   for (const operation of operations) {
@@ -107,13 +109,13 @@ export function byPath(operations: readonly Operation[]): Map<string, { operatio
 
 const byName = (a: Parameter, b: Parameter): number => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0)
 
-/** What an operation takes beyond its path's parameters. */
+/** Returns an operation's parameters that are not shared by its path. */
 export function ownParameters(operation: Operation, shared: readonly Parameter[]): Parameter[] {
   return operation.parameters.filter((p) => !shared.some((q) => q.name === p.name && q.in === p.in)).sort(byName)
 }
 
-/** The texts of answers by code. */
-export const answerTexts: Readonly<Record<string, string>> = { '200': 'OK', '201': 'Created', '202': 'Accepted', '401': 'Unauthorized' }
+/** Response descriptions by status code. */
+export const statusTexts: Readonly<Record<string, string>> = { '200': 'OK', '201': 'Created', '202': 'Accepted', '401': 'Unauthorized' }
 
 function pathsOf(operations: readonly Operation[]): Json {
   const paths: Record<string, Json> = {}
@@ -138,9 +140,9 @@ function contentOf(types: readonly string[], definition: string | undefined): Js
 function operationObject(operation: Operation, shared: readonly Parameter[]): Json {
   const own = ownParameters(operation, shared)
   const responses: Record<string, Json> = {}
-  for (const { code, definition } of operation.answers)
-    responses[code] = { description: answerTexts[code], content: contentOf(operation.produces, definition) }
-  responses['401'] = { description: answerTexts['401'] }
+  for (const { code, definition } of operation.responses)
+    responses[code] = { description: statusTexts[code], content: contentOf(operation.produces, definition) }
+  responses['401'] = { description: statusTexts['401'] }
   const { body } = operation
   return {
     tags: [operation.tag],

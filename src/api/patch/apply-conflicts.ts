@@ -1,17 +1,17 @@
-/** What an apply is told when others own what it would change: a 409 that names every field and its manager. */
+/** The 409 error of server-side apply when it would change fields that other managers own. It names every field and its manager. */
 import { ApiError } from '../meta/status.js'
 import { type FieldSet, pathsOf } from './field-set.js'
 import { sortFieldSet } from './fields-v1.js'
 import type { Managed, ManagerRecord } from './managed-fields.js'
 import { printPath } from './path-element.js'
 
-/** One field that somebody else owns. */
+/** A field that another manager owns. */
 export interface Conflict {
   readonly manager: ManagerRecord
   readonly path: readonly string[]
 }
 
-/** The conflicts, manager by manager in the order of their identities, paths in theirs. */
+/** Lists the conflicts, sorted by manager identifier and then by path. */
 export function conflictsOf(sets: ReadonlyMap<string, FieldSet>, managed: Managed): Conflict[] {
   return [...sets]
     .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -21,13 +21,13 @@ export function conflictsOf(sets: ReadonlyMap<string, FieldSet>, managed: Manage
     })
 }
 
-/** `"kubectl" with subresource "status" using apps/v1`; appliers have no version. */
+/** Formats a manager, such as `"kubectl" with subresource "status" using apps/v1`. Apply managers are printed without a version. */
 function printManager({ manager, operation, apiVersion, subresource }: ManagerRecord): string {
   const name = `${JSON.stringify(manager)}${subresource ? ` with subresource ${JSON.stringify(subresource)}` : ''}`
   return operation === 'Update' ? `${name} using ${apiVersion}` : name
 }
 
-/** The 409 for at least one conflict, as NewConflictError formats it. */
+/** Returns the 409 for one or more conflicts, in the format of NewConflictError. */
 export function conflictError(conflicts: readonly Conflict[]): ApiError {
   const causes = conflicts.map(({ manager, path }) => ({
     reason: 'FieldManagerConflict',

@@ -1,7 +1,6 @@
 /**
- * What a change of an object does to its managers: who loses what to whom. Shared by track-update.ts, where the writer
- * simply takes what it changes, and server-side-apply.ts, where taking what another manager owns is a conflict unless forced.
- * Upstream: structured-merge-diff/merge/update.go.
+ * Computes how a change to an object affects its field managers. In an update (track-update.ts) the writer takes over the fields that it
+ * changes. In an apply (server-side-apply.ts) that is a conflict unless forced. Upstream: structured-merge-diff/merge/update.go.
  */
 import type { KubeObject } from '../meta/object.js'
 import type { ObjectSchema } from '../schema/types.js'
@@ -10,20 +9,20 @@ import type { Managed } from './managed-fields.js'
 import { type Comparison, changedPaths, compareTyped, filterComparison } from './typed-compare.js'
 import { typeOf } from './typed-value.js'
 
-/** An object of another version of its kind; undefined when there is no such version. */
+/** Converts an object to another version of its kind. Returns undefined if that version does not exist. */
 export type ConvertVersion = (
   object: KubeObject,
   apiVersion: string,
 ) => { readonly object: KubeObject; readonly schema: ObjectSchema } | undefined
 
-/** The version in which a request is made, and how to get to others. */
+/** The request's API version, and the conversion to other versions. */
 export interface Version {
   readonly apiVersion: string
   readonly schema: ObjectSchema
   readonly convert?: ConvertVersion | undefined
 }
 
-/** The object in the version asked for; undefined when there is no such version. */
+/** Returns the object in `apiVersion`, or undefined if that version does not exist. */
 export function inVersion(
   object: KubeObject,
   version: Version,
@@ -33,17 +32,17 @@ export function inVersion(
   return version.convert?.(object, apiVersion)
 }
 
-/** The change as its writer sees it, unfiltered, and what it would take from others. */
+/** The unfiltered comparison in the writer's version, and its effect on other managers. */
 export interface Change {
   readonly comparison: Comparison
-  /** By record identity: what others own of what is changed. */
+  /** The changed fields that other managers own, by manager identifier. */
   readonly conflicts: ReadonlyMap<string, FieldSet>
-  /** By record identity: what is gone from the object. */
+  /** The fields removed from the object, by manager identifier. */
   readonly removed: ReadonlyMap<string, FieldSet>
 }
 
-/** Compares two objects without their managedFields, and with what each manager but `writer` owns. */
-export function judgeChange(change: {
+/** Compares two objects, which have no managedFields, and intersects the changes with the fields of every manager except `writer`. */
+export function compareWithOwners(change: {
   readonly before: KubeObject
   readonly after: KubeObject
   readonly version: Version
@@ -63,7 +62,7 @@ export function judgeChange(change: {
     if (seen === undefined) {
       const [old, next] = [inVersion(before, version, record.apiVersion), inVersion(after, version, record.apiVersion)]
       if (old === undefined || next === undefined) {
-        // The version is served no more; what was managed in it is managed by nobody.
+        // The version is no longer served, so its managers are dropped.
         managed.delete(id)
         continue
       }
@@ -77,7 +76,7 @@ export function judgeChange(change: {
   return { comparison, conflicts, removed }
 }
 
-/** Takes from the managers what a change takes from them; who is left with nothing is gone. */
+/** Removes conflicting and deleted fields from the managers, and drops managers that own nothing. */
 export function takeFields(managed: Managed, { conflicts, removed }: Change): void {
   for (const sets of [conflicts, removed]) {
     for (const [id, set] of sets) {

@@ -1,50 +1,50 @@
 /**
- * Sets of field paths, which is what a manager owns. The form is that of FieldsV1 itself, so that sets are stored, compared
- * and combined without conversion: an object whose keys are path elements (`f:spec`, `k:{"name":"a"}`, `v:1`, `i:0`) and
- * whose values are the sets below them. A path is a member when its node is empty or holds the key '.'; a node without
- * '.' only leads to members. Sets are immutable and share what they can. All functions here are algebra; the order of
- * keys, which means nothing, is put right by sortFieldSet() before a set is shown. Next: path-element.ts, fields-v1.ts.
+ * Sets of field paths, like structured-merge-diff's fieldpath.Set. A manager owns one.
+ *
+ * The representation is FieldsV1 itself, so sets are stored, compared and combined without conversion. A set is an object whose keys are
+ * path elements (`f:spec`, `k:{"name":"a"}`, `v:1`, `i:0`) and whose values are child sets. A path is a member if its node is empty or has
+ * the key '.'. Other nodes only lead to members.
+ *
+ * Sets are immutable and share structure. Key order has no meaning, and sortFieldSet() normalizes it for output.
  */
 
-/** A set of paths; see above. */
 export interface FieldSet {
   readonly [element: string]: FieldSet
 }
 
-/** The set without paths, and the node of a member without members below it. */
+/** The empty set. As a node, it is a member without children. */
 export const emptySet: FieldSet = Object.freeze({})
 
-/** Whether the set has no paths (as a node: whether it is a member and nothing more). */
+/** Reports whether the set is empty or, for a node, whether it is a leaf member. */
 export function isEmptySet(set: FieldSet): boolean {
   for (const _ in set) return false
   return true
 }
 
-/** Whether the path that leads to this node belongs to the set. */
+/** Reports whether the path to this node is a member of the set. */
 export function isMember(node: FieldSet | undefined): boolean {
   return node !== undefined && (node['.'] !== undefined || isEmptySet(node))
 }
 
-/** Whether the set has the path. */
 export function hasPath(set: FieldSet, path: readonly string[]): boolean {
   let node: FieldSet | undefined = set
   for (const element of path) node = node?.[element]
   return path.length > 0 && isMember(node)
 }
 
-/** The paths below this element. */
+/** Returns the child set of an element, or undefined if it has no children. */
 export function below(set: FieldSet, element: string): FieldSet | undefined {
   const node = set[element]
   return node === undefined || isEmptySet(node) ? undefined : node
 }
 
-/** A node from what is below it and whether it is a member itself; undefined when it is nothing at all. */
+/** Builds a node from its membership and children. Returns undefined if it has neither. */
 function nodeOf(member: boolean, children: FieldSet): FieldSet | undefined {
   if (isEmptySet(children)) return member ? emptySet : undefined
   return member ? { '.': emptySet, ...children } : children
 }
 
-/** The paths below a node, without the node's own membership. */
+/** Returns a node's children without its '.' key. */
 function childrenOf(node: FieldSet): FieldSet {
   if (node['.'] === undefined) return node
   const children: Record<string, FieldSet> = {}
@@ -52,7 +52,6 @@ function childrenOf(node: FieldSet): FieldSet {
   return children
 }
 
-/** The paths of either set. */
 export function union(a: FieldSet, b: FieldSet): FieldSet {
   if (a === b || isEmptySet(b)) return a
   if (isEmptySet(a)) return b
@@ -71,7 +70,6 @@ function unionNode(a: FieldSet, b: FieldSet): FieldSet {
   return union(a, b)
 }
 
-/** The paths of both sets. */
 export function intersection(a: FieldSet, b: FieldSet): FieldSet {
   const out: Record<string, FieldSet> = {}
   const [small, large] = [b, a]
@@ -84,12 +82,12 @@ export function intersection(a: FieldSet, b: FieldSet): FieldSet {
   return out
 }
 
-/** The paths of `a` that `b` does not have; `a` itself when there are none of those in it. */
+/** Returns the paths of `a` that are not in `b`, or `a` itself if nothing is removed. */
 export function difference(a: FieldSet, b: FieldSet): FieldSet {
   return subtract(a, b, false)
 }
 
-/** The paths of `a` that `b` does not have and that are not below one that it has. */
+/** Like difference(), but also removes all descendants of the paths in `b`. */
 export function recursiveDifference(a: FieldSet, b: FieldSet): FieldSet {
   return subtract(a, b, true)
 }
@@ -115,7 +113,6 @@ function subtractNode(a: FieldSet, b: FieldSet, recursive: boolean): FieldSet | 
   return nodeOf(member, childrenOf(children))
 }
 
-/** Whether both have the same paths. */
 export function sameSet(a: FieldSet, b: FieldSet): boolean {
   if (a === b) return true
   let size = 0
@@ -128,11 +125,11 @@ export function sameSet(a: FieldSet, b: FieldSet): boolean {
   return size === 0
 }
 
-/** A set being put together path by path; `set` is to be read when it is done. */
+/** Builds a set path by path. Read `set` after the last insert. */
 export class FieldSetBuilder {
   readonly set: FieldSet = {}
 
-  /** Adds a path; the empty path, which would be the whole object, is not tracked. */
+  /** Adds a path. The empty path, which would be the whole object, is ignored. */
   insert(path: readonly string[]): void {
     if (path.length === 0) return
     let node = this.set as Record<string, Record<string, FieldSet>>
@@ -151,13 +148,12 @@ export class FieldSetBuilder {
   }
 }
 
-/** Only what a filter lets through: without the excluded paths and all below them, or only what lies along the included ones. */
+/** A filter either excludes a set of paths with their descendants, or includes only paths that match a pattern. */
 export type FieldFilter =
   | { readonly type: 'exclude'; readonly set: FieldSet }
-  /** Field names from the root; '*' stands for any element. */
+  /** Each pattern is a list of field names from the root. '*' matches any element. */
   | { readonly type: 'include'; readonly patterns: readonly (readonly string[])[] }
 
-/** The paths that the filter lets through. */
 export function filterSet(set: FieldSet, filter: FieldFilter | undefined): FieldSet {
   if (filter === undefined) return set
   if (filter.type === 'exclude') return isEmptySet(filter.set) ? set : recursiveDifference(set, filter.set)
@@ -178,7 +174,7 @@ function include(set: FieldSet, patterns: readonly (readonly string[])[]): Field
   return out
 }
 
-/** All paths, in the order of their listing; what order elements have is up to the set. */
+/** Yields all paths in the set's key order. At each level, members come before the paths below them. */
 export function* pathsOf(set: FieldSet, prefix: readonly string[] = []): Generator<string[]> {
   for (const element in set) if (element !== '.' && isMember(set[element])) yield [...prefix, element]
   for (const element in set) {

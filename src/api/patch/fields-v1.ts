@@ -1,15 +1,16 @@
-/** FieldsV1, the JSON of a field set: checked when it comes in, put in order when it goes out. */
+/** FieldsV1, the JSON form of a field set. It is validated and canonicalized on input, and sorted on output. */
+import { isRecord } from '../../base/records.js'
 import { emptySet, type FieldSet, isEmptySet } from './field-set.js'
 import { canonicalElement, compareElements } from './path-element.js'
 
-/** The set that stored or received FieldsV1 means: elements in their one form, unknown kinds left out. Throws SyntaxError. */
+/** Decodes FieldsV1. Path elements are canonicalized, and those of unknown type are dropped. Throws SyntaxError. */
 export function decodeFieldsV1(fields: unknown): FieldSet {
   if (fields === undefined || fields === null) return emptySet
   if (typeof fields !== 'object' || Array.isArray(fields)) throw new SyntaxError('expected an object')
   return decodeNode(fields as Record<string, unknown>)
 }
 
-/** The same object when nothing has to be changed, which is nearly always: a first look decides. */
+/** Returns the same object if it is already canonical, which is nearly always the case. */
 function decodeNode(fields: Record<string, unknown>): FieldSet {
   for (const text in fields) if (!isCanonical(text, fields[text])) return rebuild(fields)
   return fields as FieldSet
@@ -25,13 +26,12 @@ function rebuild(fields: Record<string, unknown>): FieldSet {
   for (const [text, value] of Object.entries(fields)) {
     const element = text === '.' ? text : canonicalElement(text)
     if (element === '.') out[element] = emptySet
-    else if (element !== undefined && typeof value === 'object' && value !== null && !Array.isArray(value))
-      out[element] = decodeNode(value as Record<string, unknown>)
+    else if (element !== undefined && isRecord(value)) out[element] = decodeNode(value as Record<string, unknown>)
   }
   return out
 }
 
-/** The set with its elements in upstream's order, '.' first; the same object when they are. */
+/** Returns the set with its elements in upstream's order, '.' first, or the same object if it is already sorted. */
 export function sortFieldSet(set: FieldSet): FieldSet {
   return isSorted(set) ? set : sorted(set)
 }

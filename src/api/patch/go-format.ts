@@ -1,38 +1,37 @@
-/** Values as Go's fmt prints them, for error texts that carry them: `map[a:1 b:[x y]]`, `map[string]interface {}{"a":1}`. */
+/** Formats values as Go's fmt does, for error messages: `map[a:1 b:[x y]]`, `map[string]interface {}{"a":1}`. */
+import { isRecord } from '../../base/records.js'
 
-const isMap = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null && !Array.isArray(value)
-
-/** As `%v` prints a value decoded from JSON. */
+/** Formats a decoded JSON value like `%v`. */
 export function formatValue(value: unknown): string {
   if (value === null || value === undefined) return '<nil>'
   if (Array.isArray(value)) return `[${value.map(formatValue).join(' ')}]`
-  if (isMap(value)) {
+  if (isRecord(value)) {
     const keys = Object.keys(value).sort()
     return `map[${keys.map((key) => `${key}:${formatValue(value[key])}`).join(' ')}]`
   }
   return typeof value === 'number' ? formatNumber(value) : String(value)
 }
 
-/** As `%#v` prints it. */
+/** Formats a decoded JSON value like `%#v`. */
 export function formatSource(value: unknown): string {
   if (value === null || value === undefined) return 'interface {}(nil)'
   if (typeof value === 'string') return JSON.stringify(value)
   if (Array.isArray(value)) return `[]interface {}{${value.map(formatSource).join(', ')}}`
-  if (isMap(value)) {
+  if (isRecord(value)) {
     const keys = Object.keys(value).sort()
     return `map[string]interface {}{${keys.map((key) => `${JSON.stringify(key)}:${formatSource(value[key])}`).join(', ')}}`
   }
   return typeof value === 'number' ? formatNumber(value) : String(value)
 }
 
-/** An integer in full; a float with an exponent from 1e21 on and below 1e-4, of two digits at least. */
+/** Prints an integer in full. A float below 1e-4 or from 1e21 up gets an exponent of at least two digits. */
 function formatNumber(value: number): string {
   if (Number.isSafeInteger(value)) return String(value)
   if (value !== 0 && Math.abs(value) < 1e-4) return value.toExponential().replace(/e([+-])(\d)$/, 'e$10$2')
   return String(value).replace(/e([+-])(\d)$/, 'e$10$2')
 }
 
-/** What Go calls the type of a value decoded from JSON. */
+/** Returns the Go type name of a decoded JSON value. */
 export function goTypeOf(value: unknown): string {
   if (value === null || value === undefined) return '%!s(<nil>)'
   if (Array.isArray(value)) return '[]interface {}'
@@ -50,7 +49,7 @@ export function goTypeOf(value: unknown): string {
   }
 }
 
-/** What encoding/json calls a JSON value that does not fit: `array`, `string`, `number`, `bool`, `object`. */
+/** Returns the JSON type as encoding/json names it in errors: `array`, `string`, `number`, `bool` or `object`. */
 export function jsonKindOf(value: unknown): string {
   if (Array.isArray(value)) return 'array'
   if (typeof value === 'bigint') return 'number'

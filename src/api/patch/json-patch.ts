@@ -1,33 +1,32 @@
 /**
- * JSON Patch (RFC 6902) as kube-apiserver applies it: that is, as github.com/evanphx/json-patch v4 does. Where that is laxer
- * than the RFC (negative indexes, replace and test of what is absent) so are we, since clients rely on it. Whatever fails to
- * apply is a 422 without a word about why; upstream keeps the reason to itself.
+ * JSON Patch (RFC 6902) as kube-apiserver applies it, with github.com/evanphx/json-patch v4. That library is more lenient than the RFC: it
+ * allows negative indexes, and replace and test on absent fields. Clients rely on this, so it is kept. As upstream, a patch that fails to
+ * apply gets a 422 that does not include the reason.
  */
-import { getOwn, put } from '../../base/records.js'
+import { getOwn, isRecord, put } from '../../base/records.js'
 import { ApiError, badRequest } from '../meta/status.js'
 import { jsonKindOf } from './go-format.js'
 
-/** Operations that one patch may have. */
+/** The maximum number of operations in one patch. */
 export const jsonPatchOperationsMax = 10_000
 
-/** The 422 of a patch that does not apply. */
+/** Returns the 422 for a patch that cannot be applied. */
 export function patchRejected(): ApiError {
   return new ApiError(422, 'Invalid', 'the server rejected our request due to an error in our request', {})
 }
 
-/** An operation that cannot be carried out; becomes patchRejected(). */
+/** An operation cannot be applied. applyJsonPatch() converts it to patchRejected(). */
 class Rejected extends Error {}
 
-/** The cause where a patch is rejected for what it tests. */
+/** The `cause` of the 422 when a `test` operation fails. */
 export class TestFailed extends Error {}
 
 type Json = unknown
 type Container = Json[] | Record<string, Json>
 
 /**
- * The document with the patch applied to it; neither argument is changed, and the result shares what it can with them.
- * Throws ApiError: 400 when the patch is no list of operations, 413 when it has too many, 422 when one does not apply;
- * why it does not is its `cause`.
+ * Returns the patched document without modifying the arguments. Throws ApiError: 400 if the patch is not a list of operations, 413 if it
+ * has too many, and 422 if an operation fails, with the reason in `cause`.
  */
 export function applyJsonPatch(document: Json, patch: Json): Json {
   const operations = decodeOperations(patch)
@@ -45,7 +44,7 @@ export function applyJsonPatch(document: Json, patch: Json): Json {
   return holder.root
 }
 
-/** Why an operation does not apply, in the library's words. */
+/** Returns the library's error message for a failed operation. */
 function reasonOf({ op, path, from }: Record<string, Json>): string {
   switch (op) {
     case 'add':
@@ -64,10 +63,10 @@ function reasonOf({ op, path, from }: Record<string, Json>): string {
 }
 
 function decodeOperations(patch: Json): Record<string, Json>[] {
-  const wrong = (value: Json, type: string): ApiError =>
+  const decodeError = (value: Json, type: string): ApiError =>
     badRequest(`error decoding patch: json: cannot unmarshal ${jsonKindOf(value)} into Go value of type ${type}`)
-  if (!Array.isArray(patch)) throw wrong(patch, '[]handlers.jsonPatchOp')
-  for (const operation of patch) if (!isObject(operation)) throw wrong(operation, 'handlers.jsonPatchOp')
+  if (!Array.isArray(patch)) throw decodeError(patch, '[]handlers.jsonPatchOp')
+  for (const operation of patch) if (!isRecord(operation)) throw decodeError(operation, 'handlers.jsonPatchOp')
   if (patch.length > jsonPatchOperationsMax) {
     const why = `The allowed maximum operations in a JSON patch is ${jsonPatchOperationsMax}, got ${patch.length}`
     throw new ApiError(413, 'RequestEntityTooLarge', `Request entity too large: ${why}`)
@@ -98,7 +97,6 @@ function apply(holder: { root: Json }, operation: Record<string, Json>): void {
   }
 }
 
-const isObject = (value: Json): value is Record<string, Json> => typeof value === 'object' && value !== null && !Array.isArray(value)
 const valueIn = (operation: Record<string, Json>): Json => structuredClone(operation['value'] ?? null)
 
 function text(value: Json): string {
@@ -106,13 +104,13 @@ function text(value: Json): string {
   return value
 }
 
-/** The container that the path's last part is in, and that part. */
+/** Returns the container that holds the path's last segment, and that segment. */
 function locate(root: Json, path: string): { container: Container; key: string } {
   const parts = path.split('/')
   if (parts.length < 2) throw new Rejected()
   let at: Json = root
   for (const part of parts.slice(1, -1)) at = child(at, unescapePart(part))
-  if (!Array.isArray(at) && !isObject(at)) throw new Rejected()
+  if (!Array.isArray(at) && !isRecord(at)) throw new Rejected()
   return { container: at, key: unescapePart(parts[parts.length - 1] ?? '') }
 }
 
@@ -120,10 +118,10 @@ const unescapePart = (part: string): string => part.replace(/~[01]/g, (found) =>
 
 function child(container: Json, key: string): Json {
   if (Array.isArray(container)) return container[index(key, container.length, container.length - 1)]
-  return isObject(container) && Object.hasOwn(container, key) ? container[key] : undefined
+  return isRecord(container) && Object.hasOwn(container, key) ? container[key] : undefined
 }
 
-/** The index that `key` means in a list of `length`; counting from the end when it is negative. */
+/** Parses a list index. A negative index counts from the end. */
 function index(key: string, length: number, last: number): number {
   if (!/^[+-]?\d+$/.test(key)) throw new Rejected()
   const number = Number(key)
@@ -153,7 +151,7 @@ function remove(root: Json, path: string): void {
 
 function replace(holder: { root: Json }, path: string, value: Json): void {
   if (path === '') {
-    if (!Array.isArray(value) && !isObject(value)) throw new Rejected()
+    if (!Array.isArray(value) && !isRecord(value)) throw new Rejected()
     holder.root = value
     return
   }
@@ -167,11 +165,11 @@ function test(root: Json, path: string, expected: Json): void {
   if (!equalJson(found ?? null, expected)) throw new Rejected()
 }
 
-/** Whether two JSON values say the same, whatever the order of their keys. */
+/** Reports whether two JSON values are deeply equal, ignoring key order. */
 export function equalJson(a: Json, b: Json): boolean {
   if (a === b) return true
   if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length && a.every((item, i) => equalJson(item, b[i]))
-  if (!isObject(a) || !isObject(b)) return false
+  if (!isRecord(a) || !isRecord(b)) return false
   let size = 0
   for (const key in a) {
     if (getOwn(a, key) === undefined) continue

@@ -1,8 +1,9 @@
 /**
- * The annotation of client-side `kubectl apply`, which server-side apply by the manager `kubectl` keeps in step, so that
- * users can go back and forth. What the annotation says kubectl had applied, and still stands, conflicts with nobody.
- * Upstream: managedfields/internal/lastappliedmanager.go, lastappliedupdater.go.
+ * Keeps the last-applied annotation of client-side `kubectl apply` in sync during server-side applies by the manager `kubectl`, so that
+ * users can switch between the two. A field that is in the annotation and unchanged since causes no conflict. Upstream:
+ * managedfields/internal/lastappliedmanager.go and lastappliedupdater.go.
  */
+import { isRecord } from '../../base/records.js'
 import { exactJson, parseExact } from '../codec/exact-json.js'
 import type { KubeObject } from '../meta/object.js'
 import type { ObjectSchema } from '../schema/types.js'
@@ -16,11 +17,11 @@ import { typedSet } from './typed-set.js'
 import { typedErrors } from './typed-validate.js'
 import { typeOf } from './typed-value.js'
 
-/** The manager for which all this holds. */
+/** The only manager that gets this treatment. */
 export const kubectlManager = 'kubectl'
 const annotation = 'kubectl.kubernetes.io/last-applied-configuration'
 
-/** The conflicts that the annotation does not explain; undefined when there is no annotation to go by. */
+/** Returns the conflicts that the annotation does not cover, or undefined if there is no usable annotation. */
 export function conflictsNotLastApplied(
   conflicts: readonly Conflict[],
   live: KubeObject,
@@ -44,13 +45,13 @@ export function conflictsNotLastApplied(
 function parseObject(text: string): Record<string, unknown> | undefined {
   try {
     const value = parseExact(text)
-    return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Record<string, unknown>) : undefined
+    return isRecord(value) ? value : undefined
   } catch {
     return undefined
   }
 }
 
-/** The outcome with the annotation, if the object has one, saying what has been applied now. */
+/** Updates the annotation to the applied configuration, if the object has one. Drops it if the annotations would become too large. */
 export function syncLastApplied<T extends { readonly object: KubeObject }>(outcome: T, applied: Readonly<Record<string, unknown>>): T {
   const { metadata } = outcome.object
   if (!metadata.annotations?.[annotation]) return outcome
@@ -68,7 +69,7 @@ function withoutAnnotation(applied: Readonly<Record<string, unknown>>): unknown 
   return { ...applied, metadata: { ...metadata, annotations: rest } }
 }
 
-/** JSON as Go encodes it: keys sorted, <, > and & escaped, a line's end. */
+/** Encodes JSON as Go does: with sorted keys, `<`, `>` and `&` escaped, and a final newline. */
 function encode(value: unknown): string {
   return `${exactJson(sorted(value)).replace(/[<>&]/g, (found) => `\\u00${found.charCodeAt(0).toString(16)}`)}\n`
 }

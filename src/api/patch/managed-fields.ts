@@ -1,7 +1,7 @@
 /**
- * metadata.managedFields: who owns which fields. One record for each manager, operation, subresource and, of updates,
- * API version. Read from an object, changed by track-update.ts and server-side-apply.ts, and written back sorted by
- * operation, time and name. Upstream: apimachinery/pkg/util/managedfields/internal (managedfields.go, capmanagers.go, ...).
+ * Decodes and encodes metadata.managedFields. There is one record for each manager, operation and subresource, and for updates also each
+ * API version. track-update.ts and server-side-apply.ts modify the records, which are then written back sorted by operation, time and name.
+ * Upstream: apimachinery/pkg/util/managedfields/internal (managedfields.go, capmanagers.go and others).
  */
 
 import type { ManagedFieldsEntry, ObjectMeta } from '../meta/object.js'
@@ -12,25 +12,25 @@ import { decodeFieldsV1, sortFieldSet } from './fields-v1.js'
 import { equalJson } from './json-patch.js'
 import { childType, namedField, shapeOf, typeOf } from './typed-value.js'
 
-/** Records of updates that an object keeps; older ones are merged into `ancient-changes`. */
-export const updateManagersMax = 10
+/** The maximum number of Update records on an object. Older ones are merged into `ancient-changes`. */
+const updateManagersMax = 10
 
-/** What one manager owns. */
+/** A decoded managedFields entry. */
 export interface ManagerRecord {
   readonly manager: string
   readonly operation: 'Apply' | 'Update'
   readonly apiVersion: string
   readonly subresource: string
-  /** RFC 3339, to the second; absent in records that were written without. */
+  /** RFC 3339 with second precision. Absent if the entry has no time. */
   readonly time?: string | undefined
   readonly set: FieldSet
 }
 
-/** The records of an object by their identity, see identify(). */
+/** An object's records, keyed by managerIdentifier(). */
 export type Managed = Map<string, ManagerRecord>
 
-/** What makes a record one of its own: the JSON that upstream sorts by as well. */
-export function identify(record: Pick<ManagerRecord, 'manager' | 'operation' | 'apiVersion' | 'subresource'>): string {
+/** Returns the key that identifies a record, like upstream's BuildManagerIdentifier. It is also the sort key. */
+export function managerIdentifier(record: Pick<ManagerRecord, 'manager' | 'operation' | 'apiVersion' | 'subresource'>): string {
   const { manager, operation, apiVersion, subresource } = record
   const name = manager ? `"manager":${JSON.stringify(manager)},` : ''
   const version = operation === 'Update' ? `,"apiVersion":${JSON.stringify(apiVersion)}` : ''
@@ -39,7 +39,7 @@ export function identify(record: Pick<ManagerRecord, 'manager' | 'operation' | '
 
 const wellFormed = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/
 
-/** The records that an object carries. Throws SyntaxError, with upstream's text, for what is no such record. */
+/** Decodes managedFields. Throws a SyntaxError with upstream's message for an invalid entry. */
 export function decodeManaged(entries: readonly ManagedFieldsEntry[] | undefined): Managed {
   const managed: Managed = new Map()
   for (const [i, entry] of (entries ?? []).entries()) {
@@ -51,12 +51,12 @@ export function decodeManaged(entries: readonly ManagedFieldsEntry[] | undefined
     const time = entry.time === undefined || wellFormed.test(entry.time) ? entry.time : normalizeTime(entry.time)
     const set = decodeFieldsV1(entry.fieldsV1)
     const record: ManagerRecord = { manager: entry.manager ?? '', operation, apiVersion, subresource: entry.subresource ?? '', time, set }
-    managed.set(identify(record), record)
+    managed.set(managerIdentifier(record), record)
   }
   return managed
 }
 
-/** The records of the live object, or none if they cannot be read. */
+/** Like decodeManaged(), but returns no records if any entry is invalid. */
 export function decodeManagedOrNone(entries: readonly ManagedFieldsEntry[] | undefined): Managed {
   try {
     return decodeManaged(entries)
@@ -66,13 +66,13 @@ export function decodeManagedOrNone(entries: readonly ManagedFieldsEntry[] | und
   }
 }
 
-/** As metadata carries them; undefined when there are none. */
+/** Encodes records as managedFields. Returns undefined if there are none. */
 export function encodeManaged(managed: Managed): ManagedFieldsEntry[] | undefined {
   if (managed.size === 0) return undefined
   return [...managed.values()].sort(compareRecords).map(encodeRecord)
 }
 
-/** Keys in the order in which upstream writes them. */
+/** Sets the keys in the order in which upstream writes them. */
 function encodeRecord({ manager, operation, apiVersion, time, set, subresource }: ManagerRecord): ManagedFieldsEntry {
   const entry: ManagedFieldsEntry = {}
   if (manager) entry.manager = manager
@@ -89,17 +89,17 @@ const epoch = '1970-01-01T00:00:00Z'
 
 function compareRecords(a: ManagerRecord, b: ManagerRecord): number {
   return (
-    compareText(a.operation, b.operation) ||
-    compareText(a.time ?? epoch, b.time ?? epoch) ||
-    compareText(a.manager, b.manager) ||
-    compareText(a.apiVersion, b.apiVersion) ||
-    compareText(a.subresource, b.subresource)
+    compareStrings(a.operation, b.operation) ||
+    compareStrings(a.time ?? epoch, b.time ?? epoch) ||
+    compareStrings(a.manager, b.manager) ||
+    compareStrings(a.apiVersion, b.apiVersion) ||
+    compareStrings(a.subresource, b.subresource)
   )
 }
 
-const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
+const compareStrings = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
-/** Whether a client asked for all records to be forgotten: `managedFields: []` or `[{}]`. */
+/** Reports whether the client asks to clear managedFields, by sending `[]` or `[{}]`. */
 export function isReset(entries: readonly ManagedFieldsEntry[] | undefined): boolean {
   if (entries === undefined) return false
   return (
@@ -107,7 +107,7 @@ export function isReset(entries: readonly ManagedFieldsEntry[] | undefined): boo
   )
 }
 
-/** metadata with other records, or none. */
+/** Returns a copy of the metadata with managedFields replaced or removed. */
 export function withManagedFields(metadata: ObjectMeta, entries: ManagedFieldsEntry[] | undefined): ObjectMeta {
   const { managedFields: _, ...rest } = metadata
   return entries === undefined ? rest : { ...rest, managedFields: entries }
@@ -131,16 +131,16 @@ const stripped: FieldSet = {
   },
 }
 
-/** The set without what identifies the object or is the server's own, which nobody manages. */
+/** Removes the fields that identify the object or are set by the server. No manager owns these. */
 export function stripServerFields(set: FieldSet): FieldSet {
   return difference(set, stripped)
 }
 
-/** Merges the oldest records of updates, version by version, until no more than updateManagersMax are left. */
+/** Merges the oldest Update records, per API version, until at most updateManagersMax remain. */
 export function capUpdateManagers(managed: Managed): void {
   const updates = [...managed].filter(([, record]) => record.operation === 'Update')
   if (updates.length <= updateManagersMax) return
-  updates.sort(([a, x], [b, y]) => compareText(x.time ?? epoch, y.time ?? epoch) || compareText(a, b))
+  updates.sort(([a, x], [b, y]) => compareStrings(x.time ?? epoch, y.time ?? epoch) || compareStrings(a, b))
   let left = updates.length
   const firstOfVersion = new Map<string, string>()
   for (const [id, record] of updates) {
@@ -152,7 +152,7 @@ export function capUpdateManagers(managed: Managed): void {
       continue
     }
     const bucket: ManagerRecord = { manager: 'ancient-changes', operation: 'Update', apiVersion, subresource: '', set: emptySet }
-    const bucketId = identify(bucket)
+    const bucketId = managerIdentifier(bucket)
     const before = managed.get(bucketId) ?? managed.get(first)
     if (!managed.has(bucketId)) managed.delete(first)
     managed.delete(id)
@@ -162,8 +162,8 @@ export function capUpdateManagers(managed: Managed): void {
 }
 
 /**
- * Brings records written under an earlier schema up to this one: who owned parts of what is atomic now owns it whole.
- * Changes from atomic to granular need nothing, as upstream has it.
+ * Updates records that were written under an earlier schema. A manager that owned part of a value that is now atomic owns all of it. As
+ * upstream, a change from atomic to granular needs no update.
  */
 export function reconcileWithSchema(managed: Managed, schemaOf: (apiVersion: string) => ObjectSchema | undefined): void {
   for (const [id, record] of managed) {
@@ -196,21 +196,21 @@ function typeBelow(type: TypeSchema, element: string): TypeSchema | undefined {
 }
 
 /**
- * The object as it is to be stored: when nothing but the times of its records differs from `old`, the old times, so that
- * a write that changes nothing changes nothing (IgnoreManagedFieldsTimestampsTransformer). Else the object itself.
+ * Restores the old managedFields if only their timestamps differ from `old`, so that a no-op write stays a no-op
+ * (IgnoreManagedFieldsTimestampsTransformer). Otherwise returns the object unchanged.
  */
 export function keepUnchangedTimes<T extends { metadata: ObjectMeta }>(object: T, old: { metadata: ObjectMeta }): T {
-  const [mine, theirs] = [object.metadata.managedFields ?? [], old.metadata.managedFields ?? []]
-  if (mine.length === 0 || mine.length !== theirs.length) return object
-  if (mine.every((entry, i) => entry.time === theirs[i]?.time)) return object
-  const same = mine.every((entry, i) => equalJson({ ...entry, time: undefined }, { ...theirs[i], time: undefined }))
+  const [mine, oldEntries] = [object.metadata.managedFields ?? [], old.metadata.managedFields ?? []]
+  if (mine.length === 0 || mine.length !== oldEntries.length) return object
+  if (mine.every((entry, i) => entry.time === oldEntries[i]?.time)) return object
+  const same = mine.every((entry, i) => equalJson({ ...entry, time: undefined }, { ...oldEntries[i], time: undefined }))
   if (!same) return object
   const bare = (each: { metadata: ObjectMeta }): unknown => ({ ...each, metadata: { ...each.metadata, managedFields: undefined } })
   if (!equalJson(bare(object), bare(old))) return object
-  return { ...object, metadata: { ...object.metadata, managedFields: theirs } }
+  return { ...object, metadata: { ...object.metadata, managedFields: oldEntries } }
 }
 
-/** The record, its set joined with what it had, at this time. */
+/** Returns the record with its previous fields added and its time set to `now`. */
 export function touched(record: ManagerRecord, before: ManagerRecord | undefined, now: number): ManagerRecord {
   return { ...record, set: before === undefined ? record.set : union(record.set, before.set), time: formatTime(now) }
 }

@@ -1,14 +1,13 @@
 /**
- * Path elements: one step from a value into it, as FieldsV1 writes it: `f:<field>`, `k:<keys of a list's item as JSON>`,
- * `v:<item of a set as JSON>`, `i:<index>`. Here they are made from values, parsed, ordered and printed for people.
- * Upstream: structured-merge-diff/fieldpath (element.go, serialize-pe.go).
+ * Builds, parses, sorts and prints the path elements of FieldsV1: `f:<field>`, `k:<keys of a list item as JSON>`, `v:<set item as JSON>`
+ * and `i:<index>`. Upstream: structured-merge-diff/fieldpath (element.go, serialize-pe.go).
  */
 import { getOwn } from '../../base/records.js'
 import { exactJson, parseExact } from '../codec/exact-json.js'
 import type { TypeSchema } from '../schema/types.js'
 
 type ListSchema = Extract<TypeSchema, { type: 'list' }>
-/** A key of a keyed list, with the value that stands for it when the item has none. */
+/** A key field of an associative list, with its default for items that omit it. */
 interface KeyField {
   readonly name: string
   readonly default: unknown
@@ -16,7 +15,7 @@ interface KeyField {
 
 const keyFields = new WeakMap<ListSchema, readonly KeyField[]>()
 
-/** The keys of a list in the order in which elements write them. Defaults count: a port without protocol is a TCP port. */
+/** Returns a list's key fields, sorted by name. Defaults apply, so a port without a protocol has the key of a TCP port. */
 function keysOf(list: ListSchema): readonly KeyField[] {
   const known = keyFields.get(list)
   if (known !== undefined) return known
@@ -43,10 +42,10 @@ function zeroOf(type: TypeSchema): unknown {
   }
 }
 
-/** Why an item has no path element; upstream's words. */
+/** A list item has no valid path element. The message is upstream's. */
 export class ItemError extends Error {}
 
-/** The element of an item of a `set` or `map` list; throws ItemError. */
+/** Returns the path element of an item in a `set` or `map` list. Throws ItemError. */
 export function elementOfItem(list: ListSchema, item: unknown): string {
   return list.mapKeys.length > 0 ? keyedElement(list, item) : setElement(item)
 }
@@ -76,8 +75,8 @@ function setElement(item: unknown): string {
 }
 
 /**
- * The element in the one form that equal elements have, for text that came from outside; undefined for a kind that is
- * not known, which is to be passed over. Throws SyntaxError when the text is no element.
+ * Canonicalizes a path element from a request or from storage, so that equal elements have equal text. Returns undefined for an unknown
+ * element type, which callers skip. Throws SyntaxError for malformed text.
  */
 export function canonicalElement(text: string): string | undefined {
   if (text.startsWith('f:')) return text
@@ -89,7 +88,7 @@ export function canonicalElement(text: string): string | undefined {
   return element
 }
 
-/** The same few elements come with every write; parsing them costs more than all else. Emptied when full. */
+/** A cache, because the same few elements come with every write and parsing them dominates the cost. It is cleared when full. */
 const canonicalElements = new Map<string, string>()
 const canonicalElementsMax = 4096
 
@@ -110,7 +109,7 @@ function canonicalize(text: string): string | undefined {
   }
 }
 
-/** The keys of a `k:` element, sorted by name; remembered like canonicalElement()'s results. */
+/** Returns the key fields of a `k:` element, sorted by name. Results are cached. */
 function pairsOf(element: string): readonly [string, unknown][] {
   let pairs = pairsOfElements.get(element)
   if (pairs === undefined) {
@@ -131,7 +130,7 @@ function parsePairs(element: string): [string, unknown][] {
 
 const ranks: Readonly<Record<string, number>> = { f: 0, k: 1, v: 2, i: 3 }
 
-/** Orders elements: fields by name, keyed items key by key, values, indexes. */
+/** Sorts fields by name, then keyed items key by key, then values, then indexes. */
 export function compareElements(a: string, b: string): number {
   if (a.startsWith('f:') && b.startsWith('f:')) return a < b ? -1 : a > b ? 1 : 0
   const rank = (ranks[a.charAt(0)] ?? 4) - (ranks[b.charAt(0)] ?? 4)
@@ -158,7 +157,7 @@ function compareKeys(a: readonly [string, unknown][], b: readonly [string, unkno
   }
 }
 
-/** Numbers before strings before booleans before the rest. */
+/** Sorts numbers first, then strings, then booleans, then other values. */
 function compareScalars(a: unknown, b: unknown): number {
   const types = ['number', 'string', 'boolean']
   const isNumber = (value: unknown): value is number | bigint => typeof value === 'number' || typeof value === 'bigint'
@@ -169,7 +168,7 @@ function compareScalars(a: unknown, b: unknown): number {
   return left < right ? -1 : left > right ? 1 : 0
 }
 
-/** An element as error texts print it: `.spec`, `[name="a"]`, `[=1]`, `[0]`. */
+/** Formats an element for error messages: `.spec`, `[name="a"]`, `[=1]` or `[0]`. */
 export function printElement(element: string): string {
   const rest = element.slice(2)
   switch (element.charAt(0)) {
@@ -186,7 +185,7 @@ export function printElement(element: string): string {
   }
 }
 
-/** A path as error texts print it: `.spec.template.spec.containers[name="a"].image`. */
+/** Formats a path for error messages, such as `.spec.template.spec.containers[name="a"].image`. */
 export function printPath(path: readonly string[]): string {
   return path.map(printElement).join('')
 }

@@ -1,13 +1,13 @@
 /**
- * managedFields of the scale subresource: the owners of replicas in the main object are its owners in the Scale, and back.
- * Upstream: apimachinery/pkg/util/managedfields/scalehandler.go.
+ * Maps managedFields between an object and its scale subresource, so that both have the same owners of replicas. Upstream:
+ * apimachinery/pkg/util/managedfields/scalehandler.go.
  */
 import { getOwn } from '../../base/records.js'
 import type { ManagedFieldsEntry } from '../meta/object.js'
 import { difference, emptySet, type FieldSet, hasPath, isEmptySet } from './field-set.js'
-import { decodeManaged, encodeManaged, identify, type Managed, type ManagerRecord } from './managed-fields.js'
+import { decodeManaged, encodeManaged, type Managed, type ManagerRecord, managerIdentifier } from './managed-fields.js'
 
-/** For each version that the main resource has been served in, where its replicas are: {'apps/v1': ['spec', 'replicas']}. */
+/** The path of the replicas field in each version of the parent resource, such as {'apps/v1': ['spec', 'replicas']}. */
 export type ReplicasPaths = Readonly<Record<string, readonly string[]>>
 
 const scaleVersion = 'autoscaling/v1'
@@ -19,7 +19,7 @@ function setOf(path: readonly string[]): FieldSet {
   return path.reduceRight<FieldSet>((below, name) => ({ [`f:${name}`]: below }), emptySet)
 }
 
-/** The records that the Scale of an object carries. */
+/** Returns the managedFields of an object's Scale. */
 export function scaleManagedFields(
   parent: readonly ManagedFieldsEntry[] | undefined,
   paths: ReplicasPaths,
@@ -32,7 +32,7 @@ export function scaleManagedFields(
   return encodeManaged(scale)
 }
 
-/** The records of the main object after its Scale was written; `apiVersion` is the main resource's. */
+/** Returns the parent's managedFields after a write to its Scale. `apiVersion` is the parent's. */
 export function parentManagedFields(options: {
   readonly parent: readonly ManagedFieldsEntry[] | undefined
   readonly scale: readonly ManagedFieldsEntry[] | undefined
@@ -48,7 +48,7 @@ export function parentManagedFields(options: {
     if (!hasPath(record.set, elements(path))) parent.set(id, record)
     else if (scale.delete(ownerOf(record, scaleVersion))) parent.set(id, record)
     else {
-      // Somebody took the replicas through the Scale.
+      // Another manager took over replicas through the Scale.
       const set = difference(record.set, setOf(path))
       if (!isEmptySet(set)) parent.set(id, { ...record, set })
     }
@@ -56,12 +56,12 @@ export function parentManagedFields(options: {
   const own = getOwn(paths, apiVersion) ?? ['spec', 'replicas']
   for (const record of scale.values()) {
     if (!hasPath(record.set, scalePath)) continue
-    // Upstream looks for its time among the main object's records, where there is none.
+    // No time is set, because upstream looks it up in the parent's records, which do not have this manager yet.
     const taken: ManagerRecord = { ...record, apiVersion, set: setOf(own), time: undefined }
-    parent.set(identify(taken), taken)
+    parent.set(managerIdentifier(taken), taken)
   }
   return encodeManaged(parent)
 }
 
-const ownerOf = (record: ManagerRecord, apiVersion: string): string => identify({ ...record, apiVersion })
+const ownerOf = (record: ManagerRecord, apiVersion: string): string => managerIdentifier({ ...record, apiVersion })
 const byOwner = (managed: Managed): Managed => new Map([...managed.values()].map((record) => [ownerOf(record, scaleVersion), record]))

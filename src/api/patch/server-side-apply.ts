@@ -1,8 +1,7 @@
 /**
- * Server-side apply: merges a configuration into the live object, makes its manager the owner of all that the configuration
- * says, removes what the manager had applied before and says no more, and refuses to take what others own unless forced.
- * Behaviour and texts: KEP-555; FieldManager.Apply in apimachinery/pkg/util/managedfields, and structured-merge-diff.
- * Next: apply-prune.ts, apply-conflicts.ts, last-applied.ts.
+ * Server-side apply. It merges a configuration into the live object, makes the manager an owner of every field in the configuration, and
+ * removes fields that the manager applied before and now omits. Changing another manager's field is a conflict unless forced. Behaviour and
+ * messages follow KEP-555, FieldManager.Apply in apimachinery/pkg/util/managedfields, and structured-merge-diff.
  */
 
 import { apiVersionOf, type KubeObject, parseApiVersion } from '../meta/object.js'
@@ -11,7 +10,7 @@ import { formatTime } from '../meta/time.js'
 import type { ObjectSchema } from '../schema/types.js'
 import { type Conflict, conflictError, conflictsOf } from './apply-conflicts.js'
 import { pruneApplied, withEmptied } from './apply-prune.js'
-import { type ConvertVersion, judgeChange, takeFields, type Version } from './field-owners.js'
+import { type ConvertVersion, compareWithOwners, takeFields, type Version } from './field-owners.js'
 import { filterSet, isEmptySet } from './field-set.js'
 import { equalJson } from './json-patch.js'
 import { conflictsNotLastApplied, kubectlManager, syncLastApplied } from './last-applied.js'
@@ -19,25 +18,24 @@ import {
   capUpdateManagers,
   decodeManaged,
   encodeManaged,
-  identify,
   type Managed,
   type ManagerRecord,
+  managerIdentifier,
   reconcileWithSchema,
   stripServerFields,
   withManagedFields,
 } from './managed-fields.js'
 import { ItemError } from './path-element.js'
-import { emptyObject, fieldFilter, type ResetFields, recordUpdate, withoutRecords } from './track-update.js'
+import { emptyObject, fieldFilter, type ResetFields, recordUpdate, withoutManagedFields } from './track-update.js'
 import { mergeTyped } from './typed-merge.js'
 import { typedSet } from './typed-set.js'
 import { typedErrors } from './typed-validate.js'
 import { typeOf } from './typed-value.js'
 
-/** One apply. */
 export interface ApplyOptions {
-  /** The live object; absent when the apply creates it. */
+  /** The live object, or undefined if the apply creates it. */
   readonly live?: KubeObject | undefined
-  /** The configuration: any JSON object that claims to be of the kind. */
+  /** The applied configuration, which has not been validated yet. */
   readonly applied: Readonly<Record<string, unknown>>
   readonly manager: string
   readonly force: boolean
@@ -48,32 +46,34 @@ export interface ApplyOptions {
   /** Milliseconds since the epoch. */
   readonly now: number
   readonly resetFields?: ResetFields | undefined
-  /** For kinds with several versions; without it records of other versions are dropped. */
+  /** Converts between the kind's versions. Without it, records of other versions are dropped. */
   readonly convert?: ConvertVersion | undefined
 }
 
-/** What an apply came to. */
 export interface ApplyResult {
-  /** The object with its managedFields, still to be defaulted and judged. */
+  /** The merged object with its managedFields, not yet defaulted or validated. */
   readonly object: KubeObject
   /** Whether anything but managedFields differs from the live object. */
   readonly changed: boolean
 }
 
-/** Applies; throws ApiError: 400 for a wrong kind or managedFields in it, 409 for conflicts, 500 for what the schema does not know. */
+/**
+ * Performs an apply. Throws ApiError: 400 if the configuration has the wrong kind or contains managedFields, 409 for conflicts, and 500 if
+ * it does not match the schema.
+ */
 export function serverSideApply(options: ApplyOptions): ApplyResult {
   const { live, applied, apiVersion, schema, convert } = options
   checkKind(applied, apiVersion, schema)
   const managed = managedOf(live)
-  const before = withoutRecords(live ?? emptyObject(applied as KubeObject))
+  const before = withoutManagedFields(live ?? emptyObject(applied as KubeObject))
   if (managed.size === 0 && live !== undefined) {
-    // What was there before anybody applied belongs to nobody in particular, and can be conflicted with.
+    // Existing untracked fields go to the manager `before-first-apply`, so that changing them is a conflict.
     recordUnowned(managed, before, options)
     capUpdateManagers(managed)
   }
   checkConfiguration(applied, schema)
   reconcileWithSchema(managed, (wanted) => (wanted === apiVersion ? schema : convert?.(before, wanted)?.schema))
-  const outcome = applyKnowing(before, managed, options)
+  const outcome = applyWithLastApplied(before, managed, options)
   const { object, changed } = options.manager === kubectlManager ? syncLastApplied(outcome, applied) : outcome
   return { object: { ...object, metadata: withManagedFields(object.metadata, encodeManaged(outcome.managed)) }, changed }
 }
@@ -92,8 +92,8 @@ function recordUnowned(managed: Managed, before: KubeObject, options: ApplyOptio
   }
 }
 
-/** As kubectl, conflicts with what kubectl itself applied from the client's side before do not count. */
-function applyKnowing(before: KubeObject, managed: Managed, options: ApplyOptions): Outcome {
+/** Applies, and throws on conflicts. For the manager `kubectl`, conflicts with its earlier client-side applies are ignored. */
+function applyWithLastApplied(before: KubeObject, managed: Managed, options: ApplyOptions): Outcome {
   const outcome = applyOnce(before, new Map(managed), options, options.force)
   if (!('conflicts' in outcome)) return outcome
   let { conflicts } = outcome
@@ -129,12 +129,12 @@ function applyOnce(
     apiVersion,
     subresource: options.subresource ?? '',
   } as const
-  const id = identify(identity)
+  const id = managerIdentifier(identity)
   const last = managed.get(id)
   const record: ManagerRecord = { ...identity, set: filterSet(typedSet(type, applied), filter) }
   managed.set(id, { ...record, time: last?.time })
   const after = last === undefined ? merged : withEmptied(pruneApplied(merged, managed, last, version), applied)
-  const change = judgeChange({ before, after, version, managed, writer: id, filter, literally: true })
+  const change = compareWithOwners({ before, after, version, managed, writer: id, filter, literally: true })
   if (!force && change.conflicts.size > 0) return { conflicts: conflictsOf(change.conflicts, managed) }
   takeFields(managed, change)
   const set = stripServerFields(record.set)
@@ -153,12 +153,12 @@ function managedOf(live: KubeObject | undefined): Managed {
   }
 }
 
-/** Which object it is, as errors of applies name it. */
+/** Identifies an object in apply errors. */
 export function printObject({ apiVersion, kind, metadata }: Partial<KubeObject>): string {
   return `${metadata?.namespace ?? ''}/${metadata?.name ?? ''}; ${printKind(String(apiVersion), String(kind))}`
 }
 
-/** A group-version-kind as Go prints it: `apps/v1, Kind=Deployment`. */
+/** Formats a group-version-kind as Go does, such as `apps/v1, Kind=Deployment`. */
 export function printKind(apiVersion: string, kind: string): string {
   const { group, version } = parseApiVersion(apiVersion) ?? { group: '', version: '' }
   return `${group}/${version}, Kind=${kind}`

@@ -1,35 +1,35 @@
 /**
- * Strategic merge patch: a merge patch that knows the schema. Lists with patch strategy `merge` merge by their key (or as
- * sets of scalars), and directives say what a document cannot: `$patch: replace | delete`, `$retainKeys`,
- * `$deleteFromPrimitiveList/<field>` and `$setElementOrder/<field>`, on which kubectl relies for order. Behaviour, order and
- * texts: k8s.io/apimachinery/pkg/util/strategicpatch/patch.go. Next: strategic-order.ts.
+ * Strategic merge patch, a merge patch guided by the schema. Lists with the patch strategy `merge` are merged by their merge key, or as
+ * sets of scalars. The directives are `$patch: replace | delete`, `$retainKeys`, `$deleteFromPrimitiveList/<field>` and
+ * `$setElementOrder/<field>`, which kubectl uses to keep list order. Behaviour, ordering and messages follow
+ * k8s.io/apimachinery/pkg/util/strategicpatch/patch.go.
  */
-import { getOwn, put } from '../../base/records.js'
+import { getOwn, isRecord, put } from '../../base/records.js'
 import { ApiError, badRequest } from '../meta/status.js'
 import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
 import { formatValue } from './go-format.js'
 import { patchRejected } from './json-patch.js'
-import { type Fields, findByKey, isFields, noMergeKey, orderElements, partition, StrategicError, wrongType } from './strategic-order.js'
+import { type Fields, findByKey, noMergeKey, orderElements, partition, StrategicError, wrongType } from './strategic-order.js'
 
 const directive = '$patch'
 const retainKeys = '$retainKeys'
 const deleteList = '$deleteFromPrimitiveList'
 const setOrder = '$setElementOrder'
 
-/** Where in the schema we are: an object with fields, or a map or free-form value, which has none. */
-type Place = ObjectSchema | TypeSchema
+/** The schema of the value that is being merged: an object with fields, or a map or free-form value. */
+type PatchSchema = ObjectSchema | TypeSchema
 
 /**
- * The document with the patch merged into it by the schema; neither is changed. Throws ApiError: 400 for a malformed
- * directive, 422 for lists of lists, 500 with upstream's text for the rest.
+ * Returns the patched document without modifying the arguments. Throws ApiError: 400 for a malformed directive, 422 for lists of lists, and
+ * 500 with upstream's message for other errors.
  */
 export function applyStrategicMerge(document: unknown, patch: unknown, schema: ObjectSchema): unknown {
-  if (!isFields(patch))
+  if (!isRecord(patch))
     throw badRequest(
       `json: cannot unmarshal ${Array.isArray(patch) ? 'array' : typeof patch} into Go value of type map[string]interface {}`,
     )
   try {
-    return mergeMap(isFields(document) ? structuredClone(document) : {}, structuredClone(patch), schema)
+    return mergeMap(isRecord(document) ? structuredClone(document) : {}, structuredClone(patch), schema)
   } catch (error) {
     if (!(error instanceof StrategicError)) throw error
     if (error.kind === 'format') throw badRequest(error.message)
@@ -38,11 +38,11 @@ export function applyStrategicMerge(document: unknown, patch: unknown, schema: O
   }
 }
 
-/** Merges `patch` into `original`; both are ours to change. */
-function mergeMap(original: Fields, patch: Fields, place: Place): Fields {
+/** Merges `patch` into `original`. May modify both. */
+function mergeMap(original: Fields, patch: Fields, patchSchema: PatchSchema): Fields {
   if (Object.hasOwn(patch, directive)) return replaceOrDelete(patch)
   applyRetainKeys(original, patch)
-  for (const key of Object.keys(patch)) if (key.startsWith(setOrder)) applyElementOrder(original, patch, key, place)
+  for (const key of Object.keys(patch)) if (key.startsWith(setOrder)) applyElementOrder(original, patch, key, patchSchema)
   for (const [name, value] of Object.entries(patch)) {
     const deletion = name.startsWith(deleteList)
     const key = deletion ? afterSlash(name, deleteList, 'invalid patch format of primitive list') : name
@@ -52,18 +52,18 @@ function mergeMap(original: Fields, patch: Fields, place: Place): Fields {
     }
     const current = getOwn(original, key)
     if (current === undefined || kindOf(current) !== kindOf(value)) {
-      if (!deletion) take(original, key, value)
+      if (!deletion) setFromPatch(original, key, value)
     } else if (Array.isArray(current) && Array.isArray(value)) {
-      const { field, items } = listAt(place, key)
+      const { field, items } = listAt(patchSchema, key)
       put(
         original,
         key,
         deletion || strategyOf(field) === 'merge' ? mergeList(current, value, items, field?.patchMergeKey, deletion) : value,
       )
-    } else if (isFields(current) && isFields(value)) {
-      const { field, type } = mapAt(place, key)
+    } else if (isRecord(current) && isRecord(value)) {
+      const { field, type } = mapAt(patchSchema, key)
       put(original, key, strategyOf(field) === 'replace' ? value : mergeMap(current, value, type))
-    } else take(original, key, value)
+    } else setFromPatch(original, key, value)
   }
   return original
 }
@@ -71,15 +71,15 @@ function mergeMap(original: Fields, patch: Fields, place: Place): Fields {
 const kindOf = (value: unknown): string => (Array.isArray(value) ? 'list' : value === null ? 'null' : typeof value)
 
 function replaceOrDelete(patch: Fields): Fields {
-  const wish = patch[directive]
-  if (wish === 'delete') return {}
-  if (wish !== 'replace') throw new StrategicError(`unknown patch type: ${formatValue(wish)} in map: ${formatValue(patch)}`)
+  const action = patch[directive]
+  if (action === 'delete') return {}
+  if (action !== 'replace') throw new StrategicError(`unknown patch type: ${formatValue(action)} in map: ${formatValue(patch)}`)
   const { [directive]: _, ...rest } = patch
   return rest
 }
 
-/** What the document does not have, or has in another form, comes from the patch, less its nulls and directives. */
-function take(original: Fields, key: string, value: unknown): void {
+/** Sets a field that the document lacks, or has with a different type, to the patch's value without its nulls and directives. */
+function setFromPatch(original: Fields, key: string, value: unknown): void {
   const kept = withoutDirectives(withoutNulls(value))
   if (kept === undefined) delete original[key]
   else put(original, key, kept)
@@ -87,20 +87,20 @@ function take(original: Fields, key: string, value: unknown): void {
 
 function withoutNulls(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutNulls)
-  if (!isFields(value)) return value
+  if (!isRecord(value)) return value
   return Object.fromEntries(Object.entries(value).flatMap(([name, each]) => (each === null ? [] : [[name, withoutNulls(each)]])))
 }
 
-/** undefined for a map that is a directive itself. */
+/** Removes all maps that contain a `$patch` directive. Returns undefined if the value itself is one. */
 function withoutDirectives(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutDirectives).filter((item) => item !== undefined)
-  if (!isFields(value)) return value
+  if (!isRecord(value)) return value
   if (Object.hasOwn(value, directive)) return undefined
   const kept = Object.entries(value).map(([name, each]) => [name, withoutDirectives(each)] as const)
   return Object.fromEntries(kept.filter(([, each]) => each !== undefined))
 }
 
-/** Clears what $retainKeys does not list; the patch may set nothing else. */
+/** Deletes the fields that $retainKeys does not list. The patch may set only listed fields. */
 function applyRetainKeys(original: Fields, patch: Fields): void {
   if (!Object.hasOwn(patch, retainKeys)) return
   const list = patch[retainKeys]
@@ -114,16 +114,16 @@ function applyRetainKeys(original: Fields, patch: Fields): void {
   for (const name of Object.keys(original)) if (!kept.has(name)) delete original[name]
 }
 
-function afterSlash(name: string, prefix: string, complaint: string): string {
+function afterSlash(name: string, prefix: string, message: string): string {
   const slash = name.indexOf('/')
-  if (name.slice(0, slash) !== prefix) throw new StrategicError(complaint, 'format')
+  if (name.slice(0, slash) !== prefix) throw new StrategicError(message, 'format')
   return name.slice(slash + 1)
 }
 
 const badOrder = 'invalid patch format of setElementOrder list'
 
-/** Merges the list that a $setElementOrder is about, and puts it into the order that the directive gives. */
-function applyElementOrder(original: Fields, patch: Fields, directiveKey: string, place: Place): void {
+/** Merges the list that a $setElementOrder directive names, and sorts it as the directive says. */
+function applyElementOrder(original: Fields, patch: Fields, directiveKey: string, patchSchema: PatchSchema): void {
   const order = patch[directiveKey]
   delete patch[directiveKey]
   if (!Array.isArray(order)) throw wrongType([], order)
@@ -131,7 +131,7 @@ function applyElementOrder(original: Fields, patch: Fields, directiveKey: string
   const [current, changes] = [getOwn(original, key), getOwn(patch, key)]
   if (current !== undefined && !Array.isArray(current)) throw wrongType([], current)
   if (changes !== undefined && !Array.isArray(changes)) throw wrongType([], changes)
-  const { field, items } = listAt(place, key)
+  const { field, items } = listAt(patchSchema, key)
   const mergeKey = field?.patchMergeKey
   checkOrder(changes ?? [], order, mergeKey)
   if (current === undefined && changes === undefined) return
@@ -145,7 +145,7 @@ function applyElementOrder(original: Fields, patch: Fields, directiveKey: string
 function mergeOrTake(
   current: unknown[] | undefined,
   changes: unknown[] | undefined,
-  items: Place,
+  items: PatchSchema,
   field: FieldSchema | undefined,
 ): unknown[] {
   if (changes === undefined) return current ?? []
@@ -153,14 +153,14 @@ function mergeOrTake(
   return strategyOf(field) === 'merge' ? mergeList(current, changes, items, field?.patchMergeKey, false) : changes
 }
 
-/** What the patch changes must stand in the order in which $setElementOrder lists it. */
+/** Checks that the patch's items are in the same relative order as in $setElementOrder. */
 function checkOrder(changes: readonly unknown[], order: readonly unknown[], mergeKey: string | undefined): void {
   if (order.length === 0 || changes.length === 0) return
   const kept = mergeKey === undefined ? changes : changes.filter((item) => !(asFields(item)[directive] === 'delete'))
   let at = 0
   let i = 0
   while (i < kept.length && at < order.length) {
-    if (isFields(kept[i]) && Object.hasOwn(asFields(kept[i]), directive)) i++
+    if (isRecord(kept[i]) && Object.hasOwn(asFields(kept[i]), directive)) i++
     else if (sameKey(kept[i], order[at++], mergeKey)) i++
   }
   if (i < kept.length && at >= order.length)
@@ -176,11 +176,11 @@ function sameKey(a: unknown, b: unknown, mergeKey: string | undefined): boolean 
 }
 
 function asFields(value: unknown): Fields {
-  if (!isFields(value)) throw wrongType({}, value)
+  if (!isRecord(value)) throw wrongType({}, value)
   return value
 }
 
-function mergeList(current: unknown[], changes: unknown[], items: Place, mergeKey: string | undefined, deletion: boolean): unknown[] {
+function mergeList(current: unknown[], changes: unknown[], items: PatchSchema, mergeKey: string | undefined, deletion: boolean): unknown[] {
   if (current.length === 0 && changes.length === 0) return current
   let [original, patch, merged] = [current, changes, [] as unknown[]]
   if (elementKind([current, changes]) !== 'object') {
@@ -195,7 +195,7 @@ function mergeList(current: unknown[], changes: unknown[], items: Place, mergeKe
   return orderElements({ patch: listed, others, patchOrder: patch, serverOrder: original, mergeKey })
 }
 
-/** The kind that all elements of the lists share. */
+/** Returns the JSON type that all elements of the lists share. Throws if they differ. */
 function elementKind(lists: readonly (readonly unknown[])[]): string {
   let kind: string | undefined
   for (const item of lists.flat()) {
@@ -208,7 +208,7 @@ function elementKind(lists: readonly (readonly unknown[])[]): string {
   return kind
 }
 
-/** Carries out the elements of the patch that are directives; `replace` means that only the patch's others stay. */
+/** Applies the `$patch` directives among a patch list's elements. With `replace`, only the patch's other elements remain. */
 function applySpecialElements(
   current: unknown[],
   changes: readonly unknown[],
@@ -230,7 +230,7 @@ function applySpecialElements(
   return replace ? { original: patch, patch: [] } : { original, patch }
 }
 
-function mergeElements(original: unknown[], patch: readonly unknown[], mergeKey: string, items: Place): unknown[] {
+function mergeElements(original: unknown[], patch: readonly unknown[], mergeKey: string, items: PatchSchema): unknown[] {
   for (const item of patch) {
     const change = asFields(item)
     if (!Object.hasOwn(change, mergeKey)) throw noMergeKey(change, mergeKey)
@@ -241,32 +241,32 @@ function mergeElements(original: unknown[], patch: readonly unknown[], mergeKey:
   return original
 }
 
-/** The schema of a field; maps and free-form values let any name be. */
-function fieldAt(place: Place, key: string): { field: FieldSchema | undefined; type: TypeSchema } {
-  if (!('type' in place)) {
-    const found = place.fields.get(key)
+/** Returns the schema of a field. Maps and free-form values accept any name. */
+function fieldAt(patchSchema: PatchSchema, key: string): { field: FieldSchema | undefined; type: TypeSchema } {
+  if (!('type' in patchSchema)) {
+    const found = patchSchema.fields.get(key)
     if (found) return { field: found, type: found.type }
-    if (place.preserveUnknown) return { field: undefined, type: { type: 'any' } }
-    throw new StrategicError(`unable to find api field in struct ${goNameOf(place)} for the json field ${JSON.stringify(key)}`)
+    if (patchSchema.preserveUnknown) return { field: undefined, type: { type: 'any' } }
+    throw new StrategicError(`unable to find api field in struct ${goNameOf(patchSchema)} for the json field ${JSON.stringify(key)}`)
   }
-  if (place.type === 'object') return fieldAt(place.object, key)
-  return { field: undefined, type: place.type === 'map' ? place.values : { type: 'any' } }
+  if (patchSchema.type === 'object') return fieldAt(patchSchema.object, key)
+  return { field: undefined, type: patchSchema.type === 'map' ? patchSchema.values : { type: 'any' } }
 }
 
 const goNameOf = (schema: ObjectSchema): string => schema.name.slice(schema.name.lastIndexOf('.') + 1)
 
-function mapAt(place: Place, key: string): { field: FieldSchema | undefined; type: Place } {
-  return fieldAt(place, key)
+function mapAt(patchSchema: PatchSchema, key: string): { field: FieldSchema | undefined; type: PatchSchema } {
+  return fieldAt(patchSchema, key)
 }
 
-function listAt(place: Place, key: string): { field: FieldSchema | undefined; items: Place } {
-  const { field, type } = fieldAt(place, key)
+function listAt(patchSchema: PatchSchema, key: string): { field: FieldSchema | undefined; items: PatchSchema } {
+  const { field, type } = fieldAt(patchSchema, key)
   return { field, items: type.type === 'list' ? type.items : { type: 'any' } }
 }
 
-const goKindOf = (place: Place): string =>
-  !('type' in place) || place.type === 'object' ? 'struct' : place.type === 'map' ? 'map' : 'interface'
+const goKindOf = (patchSchema: PatchSchema): string =>
+  !('type' in patchSchema) || patchSchema.type === 'object' ? 'struct' : patchSchema.type === 'map' ? 'map' : 'interface'
 
-/** The strategy beside retainKeys. */
+/** Returns the field's patch strategy other than retainKeys. */
 const strategyOf = (field: FieldSchema | undefined): string | undefined =>
   field?.patchStrategy.find((strategy) => strategy !== 'retainKeys')

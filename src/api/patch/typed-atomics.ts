@@ -1,8 +1,8 @@
-/** What a configuration would replace as a whole, where only parts may be merged in. */
+/** Finds the atomic values in a configuration, for callers that allow merging but not replacing a whole value. */
 import type { TypeSchema } from '../schema/types.js'
 import { asFields, asList, namedField, shapeOf } from './typed-value.js'
 
-/** The paths of atomic lists, maps and structs in `value`. */
+/** Returns the paths of the atomic lists, maps and structs in `value`. */
 export function atomicPaths(type: TypeSchema, value: unknown, path = ''): string[] {
   const [fields, items] = [asFields(value), asList(value)]
   const here = (fields || items) && shapeOf(type, value) === 'atomic' ? [path] : []

@@ -1,7 +1,7 @@
 /**
- * Compares two objects by their schema: which paths one has that the other has not, and which both have with different
- * values. Leaves are scalars, atomic lists and maps, and what is empty on both sides; a list with keys or of scalars is
- * compared item by item, whatever its order. Runs on every write, so equal parts are passed over early.
+ * Compares two objects by their schema and returns the added, removed and modified paths, like structured-merge-diff's TypedValue.Compare.
+ * Leaves are scalars, atomic lists and maps, and values that are empty on both sides. Associative lists are compared item by item, ignoring
+ * order. This runs on every write, so equal subtrees are skipped early.
  */
 import { getOwn } from '../../base/records.js'
 import type { TypeSchema } from '../schema/types.js'
@@ -10,7 +10,7 @@ import { equalJson } from './json-patch.js'
 import { elementOfItem } from './path-element.js'
 import { asFields, asList, childType, type Fields, hasNoFields, impliedValue, namedField, shapeOf, writtenAsNull } from './typed-value.js'
 
-/** No path is in two of the three. */
+/** The three sets are disjoint. */
 export interface Comparison {
   readonly removed: FieldSet
   readonly modified: FieldSet
@@ -20,8 +20,8 @@ export interface Comparison {
 type ListType = Extract<TypeSchema, { type: 'list' }>
 
 /**
- * What has to be done to `before` to make it `after`. Fields that Go always writes are taken to be in both; with
- * `literally`, only in `before`: what an apply has pruned from `after` is gone. Throws ItemError for an item without its key.
+ * Returns the changes from `before` to `after`. Fields without omitempty count as present in both. With `literally`, they count as present
+ * only in `before`, so that fields pruned by an apply count as removed. Throws ItemError for a list item without its key.
  */
 export function compareTyped(type: TypeSchema, before: unknown, after: unknown, literally = false): Comparison {
   const comparer = new Comparer(literally)
@@ -29,7 +29,6 @@ export function compareTyped(type: TypeSchema, before: unknown, after: unknown, 
   return { removed: comparer.removed.set, modified: comparer.modified.set, added: comparer.added.set }
 }
 
-/** The comparison without what the filter keeps back. */
 export function filterComparison(comparison: Comparison, filter: FieldFilter | undefined): Comparison {
   if (filter === undefined) return comparison
   return {
@@ -39,7 +38,7 @@ export function filterComparison(comparison: Comparison, filter: FieldFilter | u
   }
 }
 
-/** All paths with a new value. */
+/** Returns the modified and added paths. */
 export function changedPaths({ modified, added }: Comparison): FieldSet {
   return union(modified, added)
 }
@@ -54,7 +53,7 @@ class Comparer {
     this.#literally = literally
   }
 
-  /** At least one of the two is there. */
+  /** At least one of the two values is defined. */
   compare(type: TypeSchema, before: unknown, after: unknown): void {
     if (before === after) return
     const shape = shapeOf(type, after ?? before)
@@ -70,7 +69,7 @@ class Comparer {
     else if (after === undefined) this.removed.insert(this.#path)
   }
 
-  /** Whether the values have parts, which have then been compared; else they were compared as leaves. */
+  /** Compares the children and returns true, or compares the values as leaves and returns false. */
   #parts(shape: ReturnType<typeof shapeOf>, type: TypeSchema, before: unknown, after: unknown): boolean {
     if (shape === 'fields') {
       const [left, right] = [asFields(before), asFields(after)]
@@ -101,7 +100,7 @@ class Comparer {
       const left = before === undefined ? undefined : (getOwn(before, name) ?? impliedFrom(before, type, name))
       this.#step(`f:${name}`, childType(type, name), left, right)
     }
-    // What is new is there with all that Go writes.
+    // A new struct also adds the fields that Go writes as null.
     if (before === undefined && after !== undefined && !this.#literally)
       for (const name of writtenAsNull(type))
         if (getOwn(after, name) === undefined) this.#step(`f:${name}`, childType(type, name), undefined, null)
@@ -128,7 +127,7 @@ class Comparer {
     for (const [element, items] of right) if (!left.has(element)) this.#item(element, type, [], items)
   }
 
-  /** Items that share an element count as one leaf. */
+  /** Items with duplicate keys are treated as one leaf. */
   #item(element: string, type: ListType, before: readonly unknown[], after: readonly unknown[]): void {
     if (before.length <= 1 && after.length <= 1) return this.#step(element, type.items, before[0], after[0])
     const path = [...this.#path, element]
@@ -144,12 +143,12 @@ class Comparer {
   }
 }
 
-/** null where Go would have null: a field that is there, and there with nothing. */
+/** Returns the value that Go's encoding would have for a field that is absent or null in `before`. */
 function impliedFrom(before: Fields, type: TypeSchema, name: string): unknown {
   return getOwn(before, name) === null ? null : impliedValue(namedField(type, name))
 }
 
-/** Items by element; throws ItemError for one that has none. */
+/** Groups items by path element. Throws ItemError for an item without a valid one. */
 function groupItems(type: ListType, items: readonly unknown[]): Map<string, unknown[]> {
   const groups = new Map<string, unknown[]>()
   for (const item of items) {

@@ -1,7 +1,7 @@
 /**
- * Merges an applied configuration into the live object, and takes out of an object the items that nobody owns any more.
- * Nothing is removed by merging; a leaf in the configuration wins; a list keeps the configuration's order for what the
- * configuration has, and what only the live object has stays where it was between its neighbours.
+ * Merges an applied configuration into the live object, and removes a set of paths from an object. Merging never removes anything, and the
+ * configuration's leaves win. List items in the configuration take its order, and items that only the live object has stay between their
+ * neighbours.
  */
 import { getOwn, put } from '../../base/records.js'
 import type { TypeSchema } from '../schema/types.js'
@@ -11,7 +11,7 @@ import { asFields, asList, childType, type Fields, hasNoFields, shapeOf } from '
 
 type ListType = Extract<TypeSchema, { type: 'list' }>
 
-/** `live` with `applied` merged into it; neither is changed. undefined when nothing is left. */
+/** Returns `live` with `applied` merged in, without modifying either. Returns undefined if both are undefined. */
 export function mergeTyped(type: TypeSchema, live: unknown, applied: unknown): unknown {
   if (applied === undefined) return live
   const shape = shapeOf(type, applied ?? live)
@@ -53,7 +53,7 @@ function mergeItems(type: ListType, live: readonly unknown[], applied: readonly 
     Item[],
   ]
   const liveValues = new Map<string, unknown>()
-  // An item that the live object has twice is not merged but replaced.
+  // An item with a duplicate key in the live list is replaced instead of merged.
   for (const { element, value } of left) liveValues.set(element, liveValues.has(element) ? undefined : value)
   const wanted = new Set(right.map(({ element }) => element))
   const shared = right.map(({ element }) => element).filter((element) => liveValues.has(element))
@@ -66,28 +66,28 @@ function mergeItems(type: ListType, live: readonly unknown[], applied: readonly 
   }
   let [i, j] = [0, 0]
   while (i < left.length || j < right.length) {
-    const [mine, theirs] = [left[i], right[j]]
-    if (mine !== undefined && theirs !== undefined) {
-      if (mine.element === theirs.element) {
-        put(theirs)
+    const [liveItem, appliedItem] = [left[i], right[j]]
+    if (liveItem !== undefined && appliedItem !== undefined) {
+      if (liveItem.element === appliedItem.element) {
+        put(appliedItem)
         i++
         j++
         continue
       }
-      // The configuration has this one elsewhere; it is not its turn.
-      if (wanted.has(mine.element) && shared.length > 0 && shared[0] !== mine.element) {
+      // The configuration has this item at another position, so it is emitted there.
+      if (wanted.has(liveItem.element) && shared.length > 0 && shared[0] !== liveItem.element) {
         i++
         continue
       }
     }
-    if (mine !== undefined && !wanted.has(mine.element)) {
-      out.push(mine.value)
+    if (liveItem !== undefined && !wanted.has(liveItem.element)) {
+      out.push(liveItem.value)
       i++
       continue
     }
-    if (mine !== undefined && done.has(mine.element)) i++
-    if (theirs !== undefined) {
-      put(theirs)
+    if (liveItem !== undefined && done.has(liveItem.element)) i++
+    if (appliedItem !== undefined) {
+      put(appliedItem)
       j++
     }
   }
@@ -95,8 +95,8 @@ function mergeItems(type: ListType, live: readonly unknown[], applied: readonly 
 }
 
 /**
- * The value without the members of `set`. What is emptied by that is null, and so are atomic values and what was empty
- * already when something within them is a member; only as members of their parent do they vanish.
+ * Returns the value without the members of `set`. A value is deleted only if it is a member itself. A container that ends up empty becomes
+ * null, and so does an atomic value if a path inside it is a member.
  */
 export function removePaths(type: TypeSchema, value: unknown, set: FieldSet): unknown {
   const shape = shapeOf(type, value)

@@ -1,10 +1,10 @@
-/** The paths that a value mentions, by its schema: what an applied configuration lays claim to. */
+/** Computes the field set of a value from its schema, like structured-merge-diff's ToFieldSet. These are the fields that an apply owns. */
 import type { TypeSchema } from '../schema/types.js'
 import { emptySet, type FieldSet, FieldSetBuilder, isEmptySet } from './field-set.js'
 import { elementOfItem } from './path-element.js'
 import { asFields, asList, childType, hasNoFields, namedField, shapeOf } from './typed-value.js'
 
-/** Every leaf and every item of a list or map that the value has. */
+/** Returns the paths of all leaves, list items and map entries in the value. */
 export function typedSet(type: TypeSchema, value: unknown): FieldSet {
   const builder = new FieldSetBuilder()
   collect(builder, [], type, value)
@@ -36,7 +36,7 @@ const isEmptyObject = (value: unknown): boolean => {
   return fields !== undefined && hasNoFields(fields)
 }
 
-/** Items that share an element are owned as one, without what is in them. */
+/** Items with duplicate keys are owned as one leaf. */
 function collectItems(
   builder: FieldSetBuilder,
   path: string[],
@@ -52,7 +52,10 @@ function collectItems(
   }
 }
 
-/** The set with every named field on the way to a member made a member, so that what becomes empty can be removed whole. */
+/**
+ * Makes every struct field on the path to a member a member too, so that emptied structs can be removed (upstream's
+ * EnsureNamedFieldsAreMembers).
+ */
 export function withNamedFields(set: FieldSet, type: TypeSchema | undefined): FieldSet {
   const out: Record<string, FieldSet> = {}
   for (const element in set) {

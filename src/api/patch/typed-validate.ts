@@ -1,4 +1,6 @@
-/** Whether an applied configuration fits its schema, in the words of structured-merge-diff/typed: fields, types, keys of lists. */
+/**
+ * Validates an applied configuration's fields, types and list keys against its schema, with the messages of structured-merge-diff/typed.
+ */
 import type { TypeSchema } from '../schema/types.js'
 import { formatSource, formatValue, goTypeOf } from './go-format.js'
 import { elementOfItem, ItemError, printElement } from './path-element.js'
@@ -9,7 +11,7 @@ interface TypedError {
   readonly message: string
 }
 
-/** All complaints as one text, as upstream joins them; undefined when there are none. */
+/** Returns all errors as one message in upstream's format, or undefined if there are none. */
 export function typedErrors(type: TypeSchema, value: unknown): string | undefined {
   const errors = validate(type, value, '')
   const texts = errors.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`))
@@ -19,24 +21,26 @@ export function typedErrors(type: TypeSchema, value: unknown): string | undefine
 
 function validate(type: TypeSchema, value: unknown, path: string): TypedError[] {
   if (value === null || value === undefined) return []
-  const wrong = (message: string): TypedError[] => [{ path, message }]
+  const mismatch = (message: string): TypedError[] => [{ path, message }]
   switch (type.type) {
     case 'any':
       return []
     case 'object':
     case 'map':
-      return asFields(value) ? validateFields(type, value, path) : wrong(`expected map, got &{${formatValue(value)}}`)
+      return asFields(value) ? validateFields(type, value, path) : mismatch(`expected map, got &{${formatValue(value)}}`)
     case 'list':
-      return Array.isArray(value) ? validateItems(type, value, path) : wrong(`expected list, got &{${formatValue(value)}}`)
+      return Array.isArray(value) ? validateItems(type, value, path) : mismatch(`expected list, got &{${formatValue(value)}}`)
     case 'integer':
     case 'number':
-      return typeof value === 'number' || typeof value === 'bigint' ? [] : wrong(`expected numeric (int or float), got ${goTypeOf(value)}`)
+      return typeof value === 'number' || typeof value === 'bigint'
+        ? []
+        : mismatch(`expected numeric (int or float), got ${goTypeOf(value)}`)
     case 'boolean':
-      return typeof value === 'boolean' ? [] : wrong(`expected boolean, got &{${formatValue(value)}}`)
+      return typeof value === 'boolean' ? [] : mismatch(`expected boolean, got &{${formatValue(value)}}`)
     case 'string':
       if (type.format === undefined || type.format === 'byte' || type.format === 'duration')
-        return typeof value === 'string' ? [] : wrong(`expected string, got &value.valueUnstructured{Value:${formatSource(value)}}`)
-      return typeof value === 'object' ? wrong(`expected any scalar, got &{${formatValue(value)}}`) : []
+        return typeof value === 'string' ? [] : mismatch(`expected string, got &value.valueUnstructured{Value:${formatSource(value)}}`)
+      return typeof value === 'object' ? mismatch(`expected any scalar, got &{${formatValue(value)}}`) : []
   }
 }
 

@@ -1,25 +1,22 @@
 /**
- * What server-side apply needs to know of a value and its type: whether it is one leaf or has parts, and what a field that
- * is not there stands for. The rules are those of structured-merge-diff/typed over the schema that kube-openapi's schemaconv
- * makes of the published API. Next: typed-compare.ts, typed-merge.ts, typed-set.ts, typed-validate.ts.
+ * Schema helpers for server-side apply: whether a value is a leaf or has children, and what an absent field implies. The rules are those of
+ * structured-merge-diff/typed, on the schema that kube-openapi's schemaconv derives from the published API.
  */
-import { getOwn } from '../../base/records.js'
+import { getOwn, isRecord } from '../../base/records.js'
 import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
 
 /** A JSON object. */
 export type Fields = Readonly<Record<string, unknown>>
 
-/** The value as an object with fields, or undefined. */
 export function asFields(value: unknown): Fields | undefined {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Fields) : undefined
+  return isRecord(value) ? value : undefined
 }
 
-/** The value as a list, or undefined. */
 export function asList(value: unknown): readonly unknown[] | undefined {
   return Array.isArray(value) ? value : undefined
 }
 
-/** Whether the object has no field (one that is undefined is none). */
+/** Reports whether the object has no defined field. */
 export function hasNoFields(fields: Fields | undefined): boolean {
   for (const name in fields) if (getOwn(fields, name) !== undefined) return false
   return true
@@ -28,7 +25,7 @@ export function hasNoFields(fields: Fields | undefined): boolean {
 /** How a type is walked: as a leaf, as an object or map with fields, or as a list of addressable items. */
 export type Shape = 'scalar' | 'atomic' | 'fields' | 'items'
 
-/** The shape of a type; for a free-form one, which is what its value makes it, the shape of `value`. */
+/** Returns the shape of a type. For a free-form type it is deduced from `value`. */
 export function shapeOf(type: TypeSchema, value: unknown): Shape {
   switch (type.type) {
     case 'object':
@@ -47,18 +44,18 @@ export function shapeOf(type: TypeSchema, value: unknown): Shape {
 
 const freeForm: TypeSchema = { type: 'any' }
 
-/** The field of this name, where the type has named fields. */
+/** Returns the struct field with this name, if the type is a struct. */
 export function namedField(type: TypeSchema, name: string): FieldSchema | undefined {
   return type.type === 'object' ? type.object.fields.get(name) : undefined
 }
 
-/** The type of what stands under this name. */
+/** Returns the type of a struct field or map value. */
 export function childType(type: TypeSchema, name: string): TypeSchema {
   if (type.type === 'object') return type.object.fields.get(name)?.type ?? freeForm
   return type.type === 'map' ? type.values : freeForm
 }
 
-/** The schema of an object as a type. */
+/** Wraps an object schema as a TypeSchema. */
 export function typeOf(schema: ObjectSchema): TypeSchema {
   let type = types.get(schema)
   if (type === undefined) types.set(schema, (type = { type: 'object', object: schema }))
@@ -70,8 +67,8 @@ const emptyFields: Fields = Object.freeze({})
 const impliedStrings: Readonly<Record<string, unknown>> = { plain: '', quantity: '0', 'int-or-string': 0, duration: '0s' }
 
 /**
- * What an absent field stands for in an object of a Go type: one that is always written is there as its zero value (a
- * struct as an empty object), so that setting it is a change and not an addition. undefined for all others.
+ * Returns the implied value of an absent field. A field without omitempty is present as its zero value (an empty object for a struct), so
+ * setting it is a modification and not an addition. Returns undefined for other fields.
  */
 export function impliedValue(field: FieldSchema | undefined): unknown {
   if (field === undefined || field.always !== true) return undefined
@@ -93,7 +90,7 @@ export function impliedValue(field: FieldSchema | undefined): unknown {
 
 const nulls = new WeakMap<ObjectSchema, readonly string[]>()
 
-/** The fields of a type that Go always writes, and as null when they hold nothing. */
+/** Returns the fields that Go writes as null when they are unset. */
 export function writtenAsNull(type: TypeSchema): readonly string[] {
   if (type.type !== 'object') return []
   let names = nulls.get(type.object)

@@ -1,10 +1,22 @@
-/** The checks of the level baseline: known ways out of a container are closed (k8s.io/pod-security-admission/policy). */
+/** The checks of the baseline level, which prevents known privilege escalations (k8s.io/pod-security-admission/policy). */
 import type { Probe } from '../types/core-v1.js'
-import { type Check, containers, containersOf, hasOwnUsers, type Judge, namesOf, plural, quoted, setters, sorted, unless } from './check.js'
+import {
+  type Check,
+  type CheckPod,
+  containers,
+  containersOf,
+  hasUserNamespace,
+  namesOf,
+  plural,
+  quoted,
+  setters,
+  sorted,
+  unless,
+} from './check.js'
 
 const appArmorPrefix = 'container.apparmor.security.beta.kubernetes.io/'
 
-const appArmor: Judge = ({ metadata, spec }) => {
+const appArmor: CheckPod = ({ metadata, spec }) => {
   const types = ['RuntimeDefault', 'Localhost']
   const bad = (type: string | undefined): boolean => type !== undefined && !types.includes(type)
   const own = spec.securityContext?.appArmorProfile?.type
@@ -40,7 +52,7 @@ const defaultCapabilities: ReadonlySet<string> = new Set([
   'SYS_CHROOT',
 ])
 
-const capabilities: Judge = ({ spec }) => {
+const capabilities: CheckPod = ({ spec }) => {
   const added: string[] = []
   const names = namesOf(spec, (_container, context) => {
     const bad = (context.capabilities?.add ?? []).filter((name) => !defaultCapabilities.has(name))
@@ -54,19 +66,19 @@ const capabilities: Judge = ({ spec }) => {
   }
 }
 
-const hostNamespaces: Judge = ({ spec }) => {
+const hostNamespaces: CheckPod = ({ spec }) => {
   const shared = (['hostNetwork', 'hostPID', 'hostIPC'] as const).filter((name) => spec[name]).map((name) => `${name}=true`)
   return shared.length > 0 ? { reason: 'host namespaces', detail: shared.join(', ') } : undefined
 }
 
-const hostPaths: Judge = ({ spec }) => {
+const hostPaths: CheckPod = ({ spec }) => {
   const names = (spec.volumes ?? []).filter(({ hostPath }) => hostPath).map(({ name }) => name)
   return names.length > 0
     ? { reason: 'hostPath volumes', detail: `${plural('volume', 'volumes', names.length)} ${quoted(names)}` }
     : undefined
 }
 
-const hostPorts: Judge = ({ spec }) => {
+const hostPorts: CheckPod = ({ spec }) => {
   const found: string[] = []
   const names = namesOf(spec, ({ ports = [] }) => {
     const used = ports.flatMap(({ hostPort }) => (hostPort ? [String(hostPort)] : []))
@@ -81,7 +93,7 @@ const hostPorts: Judge = ({ spec }) => {
 
 type Handler = Pick<Probe, 'httpGet' | 'tcpSocket'> | undefined
 
-const hosts: Judge = ({ spec }) => {
+const hosts: CheckPod = ({ spec }) => {
   const found: string[] = []
   const names = namesOf(spec, ({ livenessProbe, readinessProbe, startupProbe, lifecycle }) => {
     const handlers: Handler[] = [livenessProbe, readinessProbe, startupProbe, lifecycle?.postStart, lifecycle?.preStop]
@@ -96,14 +108,14 @@ const hosts: Judge = ({ spec }) => {
   return { reason: 'probe or lifecycle host', detail: `${containers(who)} ${verb} ${title} ${quoted(what)}` }
 }
 
-const privileged: Judge = ({ spec }) => {
+const privileged: CheckPod = ({ spec }) => {
   const names = namesOf(spec, (_container, context) => context.privileged === true)
   return names.length > 0
     ? { reason: 'privileged', detail: `${containers(names)} must not set securityContext.privileged=true` }
     : undefined
 }
 
-export const procMount: Judge = ({ spec }) => {
+export const procMount: CheckPod = ({ spec }) => {
   const found: string[] = []
   const names = namesOf(spec, (_container, context) => {
     const bad = context.procMount !== undefined && context.procMount !== 'Default'
@@ -116,16 +128,16 @@ export const procMount: Judge = ({ spec }) => {
 
 const seLinuxTypes = ['', 'container_t', 'container_init_t', 'container_kvm_t']
 
-function seLinux(types: readonly string[]): Judge {
+function seLinux(types: readonly string[]): CheckPod {
   return ({ spec }) => {
     const all = [spec.securityContext, ...containersOf(spec).map(({ securityContext }) => securityContext)].flatMap(
       (context) => context?.seLinuxOptions ?? [],
     )
     const isBad = (options: { type?: string | undefined; user?: string | undefined; role?: string | undefined } | undefined): boolean =>
       options !== undefined && (!types.includes(options.type ?? '') || Boolean(options.user) || Boolean(options.role))
-    const podToo = isBad(spec.securityContext?.seLinuxOptions)
+    const includesPod = isBad(spec.securityContext?.seLinuxOptions)
     const set = setters(
-      podToo,
+      includesPod,
       namesOf(spec, (_container, context) => isBad(context.seLinuxOptions)),
     )
     if (set === '') return undefined
@@ -142,8 +154,8 @@ function seLinux(types: readonly string[]): Judge {
 const seccompPod = 'seccomp.security.alpha.kubernetes.io/pod'
 const seccompContainer = 'container.seccomp.security.alpha.kubernetes.io/'
 
-/** Before there were fields. */
-const seccompAnnotations: Judge = ({ metadata: { annotations = {} }, spec }) => {
+/** The check before 1.19, when seccomp profiles were annotations. */
+const seccompAnnotations: CheckPod = ({ metadata: { annotations = {} }, spec }) => {
   const names = [seccompPod, ...containersOf(spec).map(({ name }) => `${seccompContainer}${name}`)]
   const bad = sorted(
     names.flatMap((name) => {
@@ -159,8 +171,8 @@ const seccompAnnotations: Judge = ({ metadata: { annotations = {} }, spec }) => 
 
 export const isSeccompProfile = (type: string | undefined): boolean => type === 'RuntimeDefault' || type === 'Localhost'
 
-/** Profiles that are given must be one of these. */
-export const seccomp: Judge = ({ spec }) => {
+/** A profile that is set must be RuntimeDefault or Localhost. */
+export const seccomp: CheckPod = ({ spec }) => {
   const all = [spec.securityContext, ...containersOf(spec).map(({ securityContext }) => securityContext)]
   const isBad = (profile: { readonly type?: string } | undefined): boolean => profile !== undefined && !isSeccompProfile(profile.type)
   const set = setters(
@@ -182,17 +194,17 @@ const since0 = [
 const since27 = [...since0, 'net.ipv4.ip_local_reserved_ports']
 const keepalive = ['keepalive_time', 'fin_timeout', 'keepalive_intvl', 'keepalive_probes'].map((name) => `net.ipv4.tcp_${name}`)
 const since29 = [...since27, ...keepalive]
-/** Those of a Pod's own namespaces, which change nothing for others (pkg/kubelet/sysctl SafeSysctlAllowlist). */
+/** Sysctls that are isolated to the Pod and cannot affect others (SafeSysctlAllowlist in pkg/kubelet/sysctl). */
 export const safeSysctls = [...since29, 'net.ipv4.tcp_rmem', 'net.ipv4.tcp_wmem']
 
-function sysctls(safe: readonly string[]): Judge {
+function sysctls(safe: readonly string[]): CheckPod {
   return ({ spec }) => {
     const names = (spec.securityContext?.sysctls ?? []).map(({ name }) => name).filter((name) => !safe.includes(name))
     return names.length > 0 ? { reason: 'forbidden sysctls', detail: names.join(', ') } : undefined
   }
 }
 
-const hostProcess: Judge = ({ spec }) => {
+const hostProcess: CheckPod = ({ spec }) => {
   const set = setters(
     spec.securityContext?.windowsOptions?.hostProcess === true,
     namesOf(spec, (_container, context) => context.windowsOptions?.hostProcess === true),
@@ -200,7 +212,7 @@ const hostProcess: Judge = ({ spec }) => {
   return set === '' ? undefined : { reason: 'hostProcess', detail: `${set} must not set securityContext.windowsOptions.hostProcess=true` }
 }
 
-const always = (id: string, judge: Judge): Check => ({ id, level: 'baseline', versions: [{ since: 0, judge }] })
+const always = (id: string, checkPod: CheckPod): Check => ({ id, level: 'baseline', versions: [{ since: 0, checkPod }] })
 
 export const baselineChecks: readonly Check[] = [
   always('appArmorProfile', appArmor),
@@ -208,40 +220,40 @@ export const baselineChecks: readonly Check[] = [
   always('hostNamespaces', hostNamespaces),
   always('hostPathVolumes', hostPaths),
   always('hostPorts', hostPorts),
-  { id: 'hostProbesAndHostLifecycle', level: 'baseline', versions: [{ since: 34, judge: hosts }] },
+  { id: 'hostProbesAndHostLifecycle', level: 'baseline', versions: [{ since: 34, checkPod: hosts }] },
   always('privileged', privileged),
   {
     id: 'procMount',
     level: 'baseline',
     versions: [
-      { since: 0, judge: procMount },
-      { since: 35, judge: unless(hasOwnUsers, procMount) },
+      { since: 0, checkPod: procMount },
+      { since: 35, checkPod: unless(hasUserNamespace, procMount) },
     ],
   },
   {
     id: 'seLinuxOptions',
     level: 'baseline',
     versions: [
-      { since: 0, judge: seLinux(seLinuxTypes) },
-      { since: 31, judge: seLinux([...seLinuxTypes, 'container_engine_t']) },
+      { since: 0, checkPod: seLinux(seLinuxTypes) },
+      { since: 31, checkPod: seLinux([...seLinuxTypes, 'container_engine_t']) },
     ],
   },
   {
     id: 'seccompProfile_baseline',
     level: 'baseline',
     versions: [
-      { since: 0, judge: seccompAnnotations },
-      { since: 19, judge: seccomp },
+      { since: 0, checkPod: seccompAnnotations },
+      { since: 19, checkPod: seccomp },
     ],
   },
   {
     id: 'sysctls',
     level: 'baseline',
     versions: [
-      { since: 0, judge: sysctls(since0) },
-      { since: 27, judge: sysctls(since27) },
-      { since: 29, judge: sysctls(since29) },
-      { since: 32, judge: sysctls(safeSysctls) },
+      { since: 0, checkPod: sysctls(since0) },
+      { since: 27, checkPod: sysctls(since27) },
+      { since: 29, checkPod: sysctls(since29) },
+      { since: 32, checkPod: sysctls(safeSysctls) },
     ],
   },
   always('windowsHostProcess', hostProcess),

@@ -1,6 +1,6 @@
 /**
- * The Pod Security Standards (kubernetes.io/docs/concepts/security/pod-security-standards): which checks a Pod must pass
- * at a level as of a version of Kubernetes, and which levels a namespace asks for by its labels.
+ * Evaluates the Pod Security Standards (kubernetes.io/docs/concepts/security/pod-security-standards) for a level and Kubernetes version,
+ * and reads a namespace's policy from its labels.
  */
 import { type FieldError, field, invalid } from '../validation/field-path.js'
 import { baselineChecks } from './baseline.js'
@@ -9,19 +9,19 @@ import { restrictedChecks } from './restricted.js'
 
 export type Level = 'privileged' | 'baseline' | 'restricted'
 
-/** A level as of a version: `baseline:v1.30`, `restricted:latest`. */
+/** A level at a version, such as `baseline:v1.30` or `restricted:latest`. */
 export interface Standard {
   readonly level: Level
-  /** The minor version of Kubernetes 1. */
+  /** The Kubernetes minor version. */
   readonly version: number | 'latest'
 }
 
 export type Mode = 'enforce' | 'audit' | 'warn'
 export type Policy = Readonly<Record<Mode, Standard>>
 
-/** pod-security.admission.config.k8s.io/v1 PodSecurityConfiguration, as far as it is not labels. */
+/** The admission plugin's PodSecurityConfiguration (pod-security.admission.config.k8s.io/v1). */
 export interface PodSecurityConfiguration {
-  /** For namespaces that do not say; default privileged. */
+  /** The policy for modes that a namespace has no label for. Default: privileged. */
   readonly defaults?: Policy
   readonly exemptions?: {
     readonly namespaces?: readonly string[]
@@ -30,7 +30,7 @@ export interface PodSecurityConfiguration {
   }
 }
 
-/** What a namespace without labels asks for. */
+/** The default policy, which allows everything. */
 export const privilegedPolicy: Policy = {
   enforce: { level: 'privileged', version: 'latest' },
   audit: { level: 'privileged', version: 'latest' },
@@ -43,29 +43,32 @@ const checks = [[...baselineChecks].sort(byId), [...restrictedChecks].sort(byId)
 
 export const standardText = ({ level, version }: Standard): string => `${level}:${version === 'latest' ? version : `v1.${version}`}`
 
-/** All that is wrong with a Pod by this standard; checks of the baseline first, then by name. */
+/** Returns a Pod's violations of the standard: baseline checks first, each level in ID order. */
 export function violations({ level, version }: Standard, subject: Subject): Violation[] {
   if (level === 'privileged') return []
   const minor = version === 'latest' ? Number.POSITIVE_INFINITY : version
   const applying = checks.flatMap((check) => {
-    const judge = check.versions.findLast(({ since }) => since <= minor)?.judge
-    return judge && (level === 'restricted' || check.level === 'baseline') ? [{ check, judge }] : []
+    const checkPod = check.versions.findLast(({ since }) => since <= minor)?.checkPod
+    return checkPod && (level === 'restricted' || check.level === 'baseline') ? [{ check, checkPod }] : []
   })
   const overridden = new Set(applying.map(({ check }) => check.overrides))
-  return applying.flatMap(({ check, judge }) => (overridden.has(check.id) ? [] : (judge(subject) ?? [])))
+  return applying.flatMap(({ check, checkPod }) => (overridden.has(check.id) ? [] : (checkPod(subject) ?? [])))
 }
 
-/** `host namespaces (hostPID=true), privileged (...)`. */
+/** Formats violations as `host namespaces (hostPID=true), privileged (...)`. */
 export function violationsText(found: readonly Violation[]): string {
   return found.map(({ reason, detail }) => (detail === '' ? reason : `${reason} (${detail})`)).join(', ')
 }
 
-/** Whether one level asks for more than the other: positive, negative or 0. */
+/** Returns a positive number if `a` is stricter than `b`, a negative one if it is less strict, and otherwise 0. */
 export const compareLevels = (a: Level, b: Level): number => levels.indexOf(a) - levels.indexOf(b)
 
 const labelOf = (mode: Mode): string => `pod-security.kubernetes.io/${mode}`
 
-/** What labels ask for, and what is wrong with them: a bad level to enforce is restricted, others are let go. */
+/**
+ * Parses a namespace's labels into a policy and label errors. An invalid level counts as restricted for enforce, and as privileged for
+ * audit and warn.
+ */
 export function policyOfLabels(
   labels: Readonly<Record<string, string>> | undefined,
   defaults: Policy = privilegedPolicy,
@@ -79,8 +82,8 @@ export function policyOfLabels(
     if (version !== undefined) policy[mode] = { ...policy[mode], version: parseVersion(version, mode, errors) }
   }
   const enforced = labels[labelOf('enforce')]
-  const asked = levels.includes(enforced as Level) && labels[labelOf('warn')] === undefined
-  if (asked && compareLevels(policy.enforce.level, policy.warn.level) > 0)
+  const warnFollowsEnforce = levels.includes(enforced as Level) && labels[labelOf('warn')] === undefined
+  if (warnFollowsEnforce && compareLevels(policy.enforce.level, policy.warn.level) > 0)
     policy.warn = {
       level: policy.enforce.level,
       version: labels[`${labelOf('warn')}-version`] === undefined ? policy.enforce.version : policy.warn.version,

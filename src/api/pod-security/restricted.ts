@@ -1,9 +1,21 @@
-/** The checks that the level restricted adds: what hardened Pods must say of themselves (k8s.io/pod-security-admission/policy). */
+/** The checks that the restricted level adds to baseline, which enforce Pod hardening (k8s.io/pod-security-admission/policy). */
 import type { Volume } from '../types/core-v1.js'
 import { isSeccompProfile, procMount, seccomp } from './baseline.js'
-import { type Check, containers, hasOwnUsers, isWindows, type Judge, namesOf, plural, quoted, setters, sorted, unless } from './check.js'
+import {
+  type Check,
+  type CheckPod,
+  containers,
+  hasUserNamespace,
+  isWindows,
+  namesOf,
+  plural,
+  quoted,
+  setters,
+  sorted,
+  unless,
+} from './check.js'
 
-const allowPrivilegeEscalation: Judge = ({ spec }) => {
+const allowPrivilegeEscalation: CheckPod = ({ spec }) => {
   const names = namesOf(spec, (_container, context) => context.allowPrivilegeEscalation !== false)
   if (names.length === 0) return undefined
   return {
@@ -12,7 +24,7 @@ const allowPrivilegeEscalation: Judge = ({ spec }) => {
   }
 }
 
-const capabilities: Judge = ({ spec }) => {
+const capabilities: CheckPod = ({ spec }) => {
   const added: string[] = []
   const keeping = namesOf(spec, (_container, context) => !context.capabilities?.drop?.includes('ALL'))
   const adding = namesOf(spec, (_container, context) => {
@@ -38,7 +50,7 @@ const allowedVolumes = [
   'projected',
   'secret',
 ] as const
-/** The other kinds of volumes, in the order in which they are looked for. */
+/** The forbidden volume types, in upstream's lookup order. */
 const otherVolumes = [
   'hostPath',
   'gcePersistentDisk',
@@ -63,7 +75,7 @@ const otherVolumes = [
   'storageos',
 ] as const
 
-const volumes: Judge = ({ spec }) => {
+const volumes: CheckPod = ({ spec }) => {
   const bad = (spec.volumes ?? []).filter((volume) => allowedVolumes.every((type) => volume[type] === undefined))
   if (bad.length === 0) return undefined
   const typeOf = (volume: Volume): string => otherVolumes.find((type) => volume[type] !== undefined) ?? 'unknown'
@@ -76,7 +88,7 @@ const volumes: Judge = ({ spec }) => {
   }
 }
 
-const runAsNonRoot: Judge = ({ spec }) => {
+const runAsNonRoot: CheckPod = ({ spec }) => {
   const own = spec.securityContext?.runAsNonRoot
   const set = setters(
     own === false,
@@ -84,11 +96,11 @@ const runAsNonRoot: Judge = ({ spec }) => {
   )
   const reason = 'runAsNonRoot != true'
   if (set !== '') return { reason, detail: `${set} must not set securityContext.runAsNonRoot=false` }
-  const silent = own === true ? [] : namesOf(spec, (_container, context) => context.runAsNonRoot === undefined)
-  return silent.length > 0 ? { reason, detail: `pod or ${containers(silent)} must set securityContext.runAsNonRoot=true` } : undefined
+  const unset = own === true ? [] : namesOf(spec, (_container, context) => context.runAsNonRoot === undefined)
+  return unset.length > 0 ? { reason, detail: `pod or ${containers(unset)} must set securityContext.runAsNonRoot=true` } : undefined
 }
 
-const runAsUser: Judge = ({ spec }) => {
+const runAsUser: CheckPod = ({ spec }) => {
   const set = setters(
     spec.securityContext?.runAsUser === 0,
     namesOf(spec, (_container, context) => context.runAsUser === 0),
@@ -96,16 +108,16 @@ const runAsUser: Judge = ({ spec }) => {
   return set === '' ? undefined : { reason: 'runAsUser=0', detail: `${set} must not set runAsUser=0` }
 }
 
-const seccompGiven: Judge = (subject) => {
+const seccompRequired: CheckPod = (subject) => {
   const { spec } = subject
   const bad = seccomp(subject)
   if (bad) return bad
   if (isSeccompProfile(spec.securityContext?.seccompProfile?.type)) return undefined
-  const silent = namesOf(spec, (_container, context) => context.seccompProfile === undefined)
-  if (silent.length === 0) return undefined
+  const unset = namesOf(spec, (_container, context) => context.seccompProfile === undefined)
+  if (unset.length === 0) return undefined
   return {
     reason: 'seccompProfile',
-    detail: `pod or ${containers(silent)} must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"`,
+    detail: `pod or ${containers(unset)} must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"`,
   }
 }
 
@@ -114,8 +126,8 @@ export const restrictedChecks: readonly Check[] = [
     id: 'allowPrivilegeEscalation',
     level: 'restricted',
     versions: [
-      { since: 8, judge: allowPrivilegeEscalation },
-      { since: 25, judge: unless(isWindows, allowPrivilegeEscalation) },
+      { since: 8, checkPod: allowPrivilegeEscalation },
+      { since: 25, checkPod: unless(isWindows, allowPrivilegeEscalation) },
     ],
   },
   {
@@ -123,26 +135,26 @@ export const restrictedChecks: readonly Check[] = [
     level: 'restricted',
     overrides: 'capabilities_baseline',
     versions: [
-      { since: 22, judge: capabilities },
-      { since: 25, judge: unless(isWindows, capabilities) },
+      { since: 22, checkPod: capabilities },
+      { since: 25, checkPod: unless(isWindows, capabilities) },
     ],
   },
-  { id: 'procMount_restricted', level: 'restricted', overrides: 'procMount', versions: [{ since: 35, judge: procMount }] },
-  { id: 'restrictedVolumes', level: 'restricted', overrides: 'hostPathVolumes', versions: [{ since: 0, judge: volumes }] },
+  { id: 'procMount_restricted', level: 'restricted', overrides: 'procMount', versions: [{ since: 35, checkPod: procMount }] },
+  { id: 'restrictedVolumes', level: 'restricted', overrides: 'hostPathVolumes', versions: [{ since: 0, checkPod: volumes }] },
   {
     id: 'runAsNonRoot',
     level: 'restricted',
     versions: [
-      { since: 0, judge: runAsNonRoot },
-      { since: 35, judge: unless(hasOwnUsers, runAsNonRoot) },
+      { since: 0, checkPod: runAsNonRoot },
+      { since: 35, checkPod: unless(hasUserNamespace, runAsNonRoot) },
     ],
   },
   {
     id: 'runAsUser',
     level: 'restricted',
     versions: [
-      { since: 23, judge: runAsUser },
-      { since: 35, judge: unless(hasOwnUsers, runAsUser) },
+      { since: 23, checkPod: runAsUser },
+      { since: 35, checkPod: unless(hasUserNamespace, runAsUser) },
     ],
   },
   {
@@ -150,8 +162,8 @@ export const restrictedChecks: readonly Check[] = [
     level: 'restricted',
     overrides: 'seccompProfile_baseline',
     versions: [
-      { since: 19, judge: seccompGiven },
-      { since: 25, judge: unless(isWindows, seccompGiven) },
+      { since: 19, checkPod: seccompRequired },
+      { since: 25, checkPod: unless(isWindows, seccompRequired) },
     ],
   },
 ]

@@ -1,5 +1,4 @@
-/** Rows of who may do what: bindings, certificates, admission, priority and fairness (pkg/printers/internalversion). */
-import type { KubeObject } from '../meta/object.js'
+/** Table rows for RBAC bindings, certificates, admission configuration and flow control (pkg/printers/internalversion). */
 import type {
   MutatingAdmissionPolicy,
   MutatingAdmissionPolicyBinding,
@@ -15,9 +14,9 @@ import type { RoleBinding, Subject } from '../types/rbac-v1.js'
 import { createdAgo, labelsCell, selectorCell } from './cells.js'
 import { humanDuration } from './human-duration.js'
 
-/** NAME ROLE AGE USERS GROUPS SERVICEACCOUNTS, of both kinds of bindings. */
-export function roleBindingRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, roleRef, subjects = [] } = object as unknown as RoleBinding
+/** NAME ROLE AGE USERS GROUPS SERVICEACCOUNTS, for RoleBindings and ClusterRoleBindings. */
+export function roleBindingRow(object: RoleBinding, now: number): unknown[] {
+  const { metadata, roleRef, subjects = [] } = object
   const named = (kind: string, text: (subject: Subject) => string): string =>
     subjects
       .filter((subject) => subject.kind === kind)
@@ -34,8 +33,8 @@ export function roleBindingRow(object: KubeObject, now: number): unknown[] {
 }
 
 /** NAME AGE SIGNERNAME REQUESTOR REQUESTEDDURATION CONDITION. */
-export function certificateSigningRequestRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec, status } = object as unknown as CertificateSigningRequest
+export function certificateSigningRequestRow(object: CertificateSigningRequest, now: number): unknown[] {
+  const { metadata, spec, status } = object
   const { expirationSeconds } = spec
   return [
     metadata.name,
@@ -53,45 +52,43 @@ function certificateState(status: CertificateSigningRequest['status']): string {
   return `${state}${has('Failed') ? ',Failed' : ''}${status?.certificate ? ',Issued' : ''}`
 }
 
-export function clusterTrustBundleRow(object: KubeObject): unknown[] {
-  const { metadata, spec } = object as unknown as ClusterTrustBundle
+export function clusterTrustBundleRow({ metadata, spec }: ClusterTrustBundle): unknown[] {
   return [metadata.name, spec.signerName || '<none>']
 }
 
 /** NAME PODNAME SERVICEACCOUNTNAME NODENAME SIGNERNAME STATE UNVERIFIEDUSERANNOTATIONS. */
-export function podCertificateRequestRow(object: KubeObject): unknown[] {
-  const { metadata, spec, status } = object as unknown as PodCertificateRequest
-  const verdict = status?.conditions?.findLast(({ type }) => ['Issued', 'Denied', 'Failed'].includes(type))
+export function podCertificateRequestRow({ metadata, spec, status }: PodCertificateRequest): unknown[] {
+  const terminalCondition = status?.conditions?.findLast(({ type }) => ['Issued', 'Denied', 'Failed'].includes(type))
   return [
     metadata.name,
     spec.podName,
     spec.serviceAccountName,
     spec.nodeName,
     spec.signerName,
-    verdict?.type ?? 'Pending',
+    terminalCondition?.type ?? 'Pending',
     labelsCell(spec.unverifiedUserAnnotations),
   ]
 }
 
-/** NAME WEBHOOKS AGE, of both kinds of configurations. */
-export function webhookConfigurationRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, webhooks } = object as ValidatingWebhookConfiguration
+/** NAME WEBHOOKS AGE, for validating and mutating webhook configurations. */
+export function webhookConfigurationRow(object: ValidatingWebhookConfiguration, now: number): unknown[] {
+  const { metadata, webhooks } = object
   return [metadata.name, webhooks?.length ?? 0, createdAgo(object, now)]
 }
 
-export function validatingPolicyRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as ValidatingAdmissionPolicy
+export function validatingPolicyRow(object: ValidatingAdmissionPolicy, now: number): unknown[] {
+  const { metadata, spec } = object
   return [metadata.name, spec?.validations?.length ?? 0, paramKindCell(spec?.paramKind), createdAgo(object, now)]
 }
 
-export function mutatingPolicyRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as MutatingAdmissionPolicy
+export function mutatingPolicyRow(object: MutatingAdmissionPolicy, now: number): unknown[] {
+  const { metadata, spec } = object
   return [metadata.name, spec?.mutations?.length ?? 0, paramKindCell(spec?.paramKind), createdAgo(object, now)]
 }
 
-/** NAME POLICYNAME PARAMREF AGE, of both kinds of bindings. */
-export function policyBindingRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as MutatingAdmissionPolicyBinding
+/** NAME POLICYNAME PARAMREF AGE, for validating and mutating policy bindings. */
+export function policyBindingRow(object: MutatingAdmissionPolicyBinding, now: number): unknown[] {
+  const { metadata, spec } = object
   return [metadata.name, spec?.policyName ?? '', paramRefCell(spec?.paramRef), createdAgo(object, now)]
 }
 
@@ -99,14 +96,14 @@ function paramKindCell(kind: ParamKind | undefined): string {
   return kind ? `${kind.apiVersion ?? ''}/${kind.kind ?? ''}` : '<unset>'
 }
 
-/** Parameters without a namespace may be of any. */
+/** A paramRef without a namespace gets an asterisk in its place. */
 function paramRefCell(reference: ParamRef | undefined): string {
   if (reference?.name) return `${reference.namespace || '*'}/${reference.name}`
   return reference?.selector ? selectorCell(reference.selector) : '<unset>'
 }
 
-export function flowSchemaRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec, status } = object as FlowSchema
+export function flowSchemaRow(object: FlowSchema, now: number): unknown[] {
+  const { metadata, spec, status } = object
   return [
     metadata.name,
     spec?.priorityLevelConfiguration.name ?? '',
@@ -117,8 +114,8 @@ export function flowSchemaRow(object: KubeObject, now: number): unknown[] {
   ]
 }
 
-export function priorityLevelRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as PriorityLevelConfiguration
+export function priorityLevelRow(object: PriorityLevelConfiguration, now: number): unknown[] {
+  const { metadata, spec } = object
   const limited = spec?.limited
   const queuing = limited?.limitResponse?.queuing
   const none = '<none>'

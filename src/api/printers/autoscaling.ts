@@ -1,5 +1,4 @@
-/** The row of a HorizontalPodAutoscaler (formatHPAMetrics in pkg/printers/internalversion). */
-import type { KubeObject } from '../meta/object.js'
+/** The Table row of a HorizontalPodAutoscaler (formatHPAMetrics in pkg/printers/internalversion). */
 import type { HorizontalPodAutoscaler, MetricSpec, MetricStatus, MetricTarget, MetricValueStatus } from '../types/autoscaling-v2.js'
 import { createdAgo } from './cells.js'
 
@@ -7,8 +6,8 @@ const metricsMax = 2
 const unknown = '<unknown>'
 
 /** NAME REFERENCE TARGETS MINPODS MAXPODS REPLICAS AGE. */
-export function scalerRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec, status } = object as unknown as HorizontalPodAutoscaler
+export function autoscalerRow(object: HorizontalPodAutoscaler, now: number): unknown[] {
+  const { metadata, spec, status } = object
   return [
     metadata.name,
     `${spec.scaleTargetRef.kind}/${spec.scaleTargetRef.name}`,

@@ -1,24 +1,23 @@
-/** Rows of nodes, namespaces, events and the small kinds of core/v1 (pkg/printers/internalversion/printers.go). */
+/** Table rows for Nodes, Namespaces, Events and other small kinds (pkg/printers/internalversion/printers.go). */
 import { getOwn } from '../../base/records.js'
-import type { KubeObject } from '../meta/object.js'
 import { Quantity } from '../meta/quantity.js'
 import type { APIService } from '../types/apiregistration-v1.js'
 import type { StorageVersion } from '../types/apiserverinternal-v1alpha1.js'
 import type { Lease } from '../types/coordination-v1.js'
 import type { LeaseCandidate } from '../types/coordination-v1beta1.js'
 import type { ComponentStatus, ConfigMap, Event, Namespace, Node, ResourceQuota, Secret } from '../types/core-v1.js'
-import type { Event as NewEvent } from '../types/events-v1.js'
+import type { Event as EventsV1Event } from '../types/events-v1.js'
 import type { StorageVersionMigration } from '../types/storagemigration-v1beta1.js'
 import { ageOf, createdAgo, listCell } from './cells.js'
 
 /** NAME STATUS ROLES AGE VERSION INTERNAL-IP EXTERNAL-IP OS-IMAGE KERNEL-VERSION CONTAINER-RUNTIME. */
-export function nodeRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, status } = object as Node
+export function nodeRow(object: Node, now: number): unknown[] {
+  const { metadata, status } = object
   const info = status?.nodeInfo
-  const address = (type: string): string => status?.addresses?.find((one) => one.type === type)?.address ?? '<none>'
+  const address = (type: string): string => status?.addresses?.find((item) => item.type === type)?.address ?? '<none>'
   return [
     metadata.name,
-    nodeStatus(object as Node),
+    nodeStatus(object),
     nodeRoles(metadata.labels ?? {}),
     createdAgo(object, now),
     info?.kubeletVersion ?? '',
@@ -32,8 +31,8 @@ export function nodeRow(object: KubeObject, now: number): unknown[] {
 
 function nodeStatus({ spec, status }: Node): string {
   const ready = status?.conditions?.findLast(({ type }) => type === 'Ready')
-  const said = ready === undefined ? 'Unknown' : ready.status === 'True' ? 'Ready' : 'NotReady'
-  return spec?.unschedulable ? `${said},SchedulingDisabled` : said
+  const readiness = ready === undefined ? 'Unknown' : ready.status === 'True' ? 'Ready' : 'NotReady'
+  return spec?.unschedulable ? `${readiness},SchedulingDisabled` : readiness
 }
 
 const rolePrefix = 'node-role.kubernetes.io/'
@@ -46,49 +45,48 @@ function nodeRoles(labels: Readonly<Record<string, string>>): string {
   return [...new Set(roles.filter((role) => role !== ''))].sort().join(',') || '<none>'
 }
 
-export function namespaceRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, status } = object as Namespace
+export function namespaceRow(object: Namespace, now: number): unknown[] {
+  const { metadata, status } = object
   return [metadata.name, status?.phase ?? '', createdAgo(object, now)]
 }
 
-export function secretRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, type, data } = object as Secret
+export function secretRow(object: Secret, now: number): unknown[] {
+  const { metadata, type, data } = object
   return [metadata.name, type ?? '', Object.keys(data ?? {}).length, createdAgo(object, now)]
 }
 
-export function configMapRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, data, binaryData } = object as ConfigMap
+export function configMapRow(object: ConfigMap, now: number): unknown[] {
+  const { metadata, data, binaryData } = object
   return [metadata.name, Object.keys(data ?? {}).length + Object.keys(binaryData ?? {}).length, createdAgo(object, now)]
 }
 
-export function leaseRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as Lease
+export function leaseRow(object: Lease, now: number): unknown[] {
+  const { metadata, spec } = object
   return [metadata.name, spec?.holderIdentity ?? '', createdAgo(object, now)]
 }
 
 /** NAME LEASENAME BINARYVERSION EMULATIONVERSION AGE. */
-export function leaseCandidateRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as unknown as LeaseCandidate
+export function leaseCandidateRow(object: LeaseCandidate, now: number): unknown[] {
+  const { metadata, spec } = object
   return [metadata.name, spec.leaseName, spec.binaryVersion, spec.emulationVersion ?? '', createdAgo(object, now)]
 }
 
 /** NAME COMMONENCODINGVERSION STORAGEVERSIONS AGE. */
-export function storageVersionRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, status } = object as unknown as StorageVersion
+export function storageVersionRow(object: StorageVersion, now: number): unknown[] {
+  const { metadata, status } = object
   const servers = (status?.storageVersions ?? []).map(({ apiServerID, encodingVersion }) => `${apiServerID}=${encodingVersion}`)
   return [metadata.name, status?.commonEncodingVersion ?? '<unset>', listCell(servers, '<unset>'), createdAgo(object, now)]
 }
 
-export function componentStatusRow(object: KubeObject): unknown[] {
-  const { metadata, conditions } = object as ComponentStatus
+export function componentStatusRow({ metadata, conditions }: ComponentStatus): unknown[] {
   const healthy = conditions?.find(({ type }) => type === 'Healthy')
   const status = healthy === undefined ? 'Unknown' : healthy.status === 'True' ? 'Healthy' : 'Unhealthy'
   return [metadata.name, status, healthy?.message ?? '', healthy?.error ?? '']
 }
 
-/** NAME REQUEST LIMIT AGE: `pods: 1/10, ...`, limits apart from the rest. */
-export function resourceQuotaRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, status } = object as ResourceQuota
+/** NAME REQUEST LIMIT AGE. Entries look like `pods: 1/10`. The `limits.*` resources go under LIMIT, and all others under REQUEST. */
+export function resourceQuotaRow(object: ResourceQuota, now: number): unknown[] {
+  const { metadata, status } = object
   const text = (amount: string | undefined): string => (Quantity.tryParse(amount) ?? Quantity.zero).toString()
   const cells = { requests: [] as string[], limits: [] as string[] }
   for (const [name, hard] of Object.entries(status?.hard ?? {}).sort(([a], [b]) => (a < b ? -1 : 1)))
@@ -97,9 +95,8 @@ export function resourceQuotaRow(object: KubeObject, now: number): unknown[] {
 }
 
 /** LAST-SEEN TYPE REASON OBJECT SUBOBJECT SOURCE MESSAGE FIRST-SEEN COUNT NAME. */
-export function eventRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, type, reason, involvedObject, message, source, reportingComponent, reportingInstance, ...times } =
-    object as unknown as Event
+export function eventRow(object: Event, now: number): unknown[] {
+  const { metadata, type, reason, involvedObject, message, source, reportingComponent, reportingInstance, ...times } = object
   return [
     lastSeen(times, now),
     type ?? '',
@@ -114,9 +111,8 @@ export function eventRow(object: KubeObject, now: number): unknown[] {
   ]
 }
 
-/** As eventRow(), for the form that events.k8s.io/v1 gives the same object. */
-export function newEventRow(object: KubeObject, now: number): unknown[] {
-  const event = object as unknown as NewEvent
+/** The same row as eventRow(), for an events.k8s.io/v1 Event. */
+export function eventsV1Row(event: EventsV1Event, now: number): unknown[] {
   const renamed = {
     ...event,
     involvedObject: event.regarding ?? {},
@@ -127,7 +123,7 @@ export function newEventRow(object: KubeObject, now: number): unknown[] {
     count: event.deprecatedCount,
     reportingComponent: event.reportingController,
   }
-  return eventRow(renamed as unknown as KubeObject, now)
+  return eventRow(renamed, now)
 }
 
 type Times = Pick<Event, 'firstTimestamp' | 'lastTimestamp' | 'eventTime' | 'series' | 'count'>
@@ -150,8 +146,7 @@ function involvedText({ kind = '', name }: Event['involvedObject']): string {
 }
 
 /** NAME RESOURCE STATUS. */
-export function storageVersionMigrationRow(object: KubeObject): unknown[] {
-  const { metadata, spec, status } = object as unknown as StorageVersionMigration
+export function storageVersionMigrationRow({ metadata, spec, status }: StorageVersionMigration): unknown[] {
   const { group = '', resource = '' } = spec?.resource ?? {}
   const states = ['Running', 'Failed', 'Succeeded']
   const state = status?.conditions?.findLast((condition) => condition.status === 'True' && states.includes(condition.type))
@@ -159,8 +154,8 @@ export function storageVersionMigrationRow(object: KubeObject): unknown[] {
 }
 
 /** NAME SERVICE AVAILABLE AGE (kube-aggregator's pkg/registry/apiservice/etcd). */
-export function apiServiceRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec, status } = object as APIService
+export function apiServiceRow(object: APIService, now: number): unknown[] {
+  const { metadata, spec, status } = object
   const { service } = spec ?? {}
   const available = status?.conditions?.find(({ type }) => type === 'Available')
   const reason = available && available.status !== 'True' ? ` (${available.reason ?? ''})` : ''

@@ -1,9 +1,9 @@
-/** Durations as people read them in tables: `5s`, `2m10s`, `3h`, `4d2h` (k8s.io/apimachinery/pkg/util/duration). */
+/** Formats durations as kubectl's tables do: `5s`, `2m10s`, `3h`, `4d2h` (k8s.io/apimachinery/pkg/util/duration). */
 
-/** The text of a duration in milliseconds: two units while the larger one is small, one after that. */
+/** Formats a duration in milliseconds. It shows two units while the larger one has a small value, and otherwise one. */
 export function humanDuration(ms: number): string {
   const seconds = Math.trunc(ms / 1000)
-  // A clock that runs a second ahead of the server's is no reason to alarm anybody.
+  // Tolerates about a second of clock skew.
   if (seconds < -1) return '<invalid>'
   if (seconds < 0) return '0s'
   if (seconds < 120) return `${seconds}s`

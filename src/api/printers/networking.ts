@@ -1,18 +1,17 @@
-/** Rows of services, endpoints and what routes to them (pkg/printers/internalversion/printers.go). */
-import type { KubeObject } from '../meta/object.js'
+/** Table rows for Services, endpoints and the kinds of networking.k8s.io (pkg/printers/internalversion/printers.go). */
 import type { Endpoints, LoadBalancerStatus, Service, ServicePort } from '../types/core-v1.js'
 import type { EndpointSlice } from '../types/discovery-v1.js'
 import type { Ingress, IngressClass, IPAddress, NetworkPolicy, ServiceCIDR } from '../types/networking-v1.js'
 import { createdAgo, labelsCell, listCell, selectorCell } from './cells.js'
 
 /** NAME TYPE CLUSTER-IP EXTERNAL-IP PORT(S) AGE SELECTOR. */
-export function serviceRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as Service
+export function serviceRow(object: Service, now: number): unknown[] {
+  const { metadata, spec } = object
   return [
     metadata.name,
     spec?.type ?? '',
     spec?.clusterIPs?.[0] ?? '<none>',
-    externalIp(object as Service),
+    externalIp(object),
     (spec?.ports ?? []).map(portText).join(',') || '<none>',
     createdAgo(object, now),
     labelsCell(spec?.selector),
@@ -38,14 +37,14 @@ function externalIp({ spec, status }: Service): string {
   }
 }
 
-/** The addresses or names of a load balancer, each once, sorted. */
+/** Returns a load balancer's IPs or hostnames, sorted and without duplicates. */
 function balancerAddresses(status: Pick<LoadBalancerStatus, 'ingress'> | undefined): string[] {
   const addresses = (status?.ingress ?? []).map(({ ip, hostname }) => ip || hostname || '')
   return [...new Set(addresses.filter((address) => address !== ''))].sort()
 }
 
-export function endpointsRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, subsets } = object as Endpoints
+export function endpointsRow(object: Endpoints, now: number): unknown[] {
+  const { metadata, subsets } = object
   return [metadata.name, endpointsText(subsets ?? []), createdAgo(object, now)]
 }
 
@@ -61,16 +60,16 @@ function hostPort(ip: string, port: number): string {
   return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`
 }
 
-export function endpointSliceRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, addressType, ports, endpoints } = object as unknown as EndpointSlice
+export function endpointSliceRow(object: EndpointSlice, now: number): unknown[] {
+  const { metadata, addressType, ports, endpoints } = object
   const numbers = (ports ?? []).map(({ port, name }) => (port === undefined ? (name ?? '*') : String(port)))
   const addresses = (endpoints ?? []).flatMap((endpoint) => endpoint.addresses)
   return [metadata.name, addressType, listCell(numbers, '<unset>'), listCell(addresses, '<unset>'), createdAgo(object, now)]
 }
 
 /** NAME CLASS HOSTS ADDRESS PORTS AGE. */
-export function ingressRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec, status } = object as Ingress
+export function ingressRow(object: Ingress, now: number): unknown[] {
+  const { metadata, spec, status } = object
   return [
     metadata.name,
     spec?.ingressClassName ?? '<none>',
@@ -81,7 +80,7 @@ export function ingressRow(object: KubeObject, now: number): unknown[] {
   ]
 }
 
-/** The first three hosts; rules without one count among the rest. */
+/** Lists the first three hosts. Rules without a host count towards "N more". */
 function hosts(rules: readonly { readonly host?: string | undefined }[]): string {
   const named: string[] = []
   for (const { host } of rules) {
@@ -91,26 +90,26 @@ function hosts(rules: readonly { readonly host?: string | undefined }[]): string
   return named.join(',') || '*'
 }
 
-export function ingressClassRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as IngressClass
+export function ingressClassRow(object: IngressClass, now: number): unknown[] {
+  const { metadata, spec } = object
   const { kind = '', apiGroup, name = '' } = spec?.parameters ?? {}
   const parameters = spec?.parameters ? `${kind}${apiGroup === undefined ? '' : `.${apiGroup}`}/${name}` : '<none>'
   return [metadata.name, spec?.controller ?? '', parameters, createdAgo(object, now)]
 }
 
-export function networkPolicyRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as NetworkPolicy
+export function networkPolicyRow(object: NetworkPolicy, now: number): unknown[] {
+  const { metadata, spec } = object
   return [metadata.name, selectorCell(spec?.podSelector ?? {}), createdAgo(object, now)]
 }
 
-export function serviceCidrRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as ServiceCIDR
+export function serviceCidrRow(object: ServiceCIDR, now: number): unknown[] {
+  const { metadata, spec } = object
   return [metadata.name, (spec?.cidrs ?? []).join(','), createdAgo(object, now)]
 }
 
-/** NAME PARENTREF, and the age, which has no column upstream either. */
-export function ipAddressRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as unknown as IPAddress
+/** NAME PARENTREF. As upstream, the row also has an age cell without a column. */
+export function ipAddressRow(object: IPAddress, now: number): unknown[] {
+  const { metadata, spec } = object
   const { group, resource, namespace, name } = spec.parentRef ?? {}
   const parent = [group ? `${resource}.${group}` : resource, namespace, name].filter((part) => part)
   return [metadata.name, parent.join('/') || '<none>', createdAgo(object, now)]

@@ -1,16 +1,15 @@
 /**
- * The row of a Pod. Its STATUS is the most telling of what phase, conditions, init containers and containers say
- * (printPod in pkg/printers/internalversion).
+ * The Table row of a Pod (printPod in pkg/printers/internalversion). STATUS is derived from the phase, the conditions and the states of all
+ * containers.
  */
-import type { KubeObject } from '../meta/object.js'
 import { parseTime } from '../meta/time.js'
 import type { Container, ContainerState, ContainerStatus, Pod } from '../types/core-v1.js'
 import { ageOf, createdAgo } from './cells.js'
 
 /** NAME READY STATUS RESTARTS AGE IP NODE NOMINATED-NODE READINESS-GATES. */
-export function podRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec, status } = object as Pod
-  const summary = summarize(object as Pod)
+export function podRow(object: Pod, now: number): unknown[] {
+  const { metadata, spec, status } = object
+  const summary = summarize(object)
   const { restarts, restartedAt } = summary
   return [
     metadata.name,
@@ -21,7 +20,7 @@ export function podRow(object: KubeObject, now: number): unknown[] {
     status?.podIPs?.[0]?.ip || '<none>',
     spec?.nodeName || '<none>',
     status?.nominatedNodeName || '<none>',
-    readinessGates(object as Pod),
+    readinessGates(object),
   ]
 }
 
@@ -30,7 +29,7 @@ interface Summary {
   ready: number
   total: number
   restarts: number
-  /** RFC 3339; '' for never. */
+  /** The time of the last restart in RFC 3339, or '' if there was none. */
   restartedAt: string
 }
 
@@ -55,7 +54,7 @@ function firstReason({ status }: Pod): string {
   return gated ? 'SchedulingGated' : status?.reason || (status?.phase ?? '')
 }
 
-/** Counts sidecars into the summary; gives how many statuses there are up to the one that still initializes, or 0. */
+/** Adds the sidecars to the summary. Returns the 1-based position of the init container that is still initializing, or 0. */
 function countInitContainers({ spec, status }: Pod, summary: Summary): number {
   const specs = new Map((spec?.initContainers ?? []).map((container) => [container.name, container]))
   summary.total += [...specs.values()].filter(isSidecar).length

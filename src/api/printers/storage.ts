@@ -1,5 +1,5 @@
-/** Rows of volumes, claims and storage.k8s.io (pkg/printers/internalversion/printers.go). */
-import type { KubeObject } from '../meta/object.js'
+/** Table rows for PersistentVolumes, claims and the kinds of storage.k8s.io (pkg/printers/internalversion/printers.go). */
+import type { ApiObject } from '../meta/object.js'
 import { Quantity } from '../meta/quantity.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../types/core-v1.js'
 import type { CSIDriver, CSINode, StorageClass, VolumeAttachment, VolumeAttributesClass } from '../types/storage-v1.js'
@@ -8,8 +8,8 @@ import { createdAgo } from './cells.js'
 const betaClass = 'volume.beta.kubernetes.io/storage-class'
 
 /** NAME STATUS VOLUME CAPACITY ACCESS-MODES STORAGECLASS VOLUMEATTRIBUTESCLASS AGE VOLUMEMODE. */
-export function persistentVolumeClaimRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec, status } = object as PersistentVolumeClaim
+export function persistentVolumeClaimRow(object: PersistentVolumeClaim, now: number): unknown[] {
+  const { metadata, spec, status } = object
   const bound = Boolean(spec?.volumeName)
   return [
     metadata.name,
@@ -25,8 +25,8 @@ export function persistentVolumeClaimRow(object: KubeObject, now: number): unkno
 }
 
 /** NAME CAPACITY ACCESS-MODES RECLAIM-POLICY STATUS CLAIM STORAGECLASS VOLUMEATTRIBUTESCLASS REASON AGE VOLUMEMODE. */
-export function persistentVolumeRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec, status } = object as PersistentVolume
+export function persistentVolumeRow(object: PersistentVolume, now: number): unknown[] {
+  const { metadata, spec, status } = object
   const claim = spec?.claimRef
   return [
     metadata.name,
@@ -48,14 +48,14 @@ const defaultAnnotations = {
   attributes: ['volumeattributesclass.kubernetes.io/is-default-class'],
 } as const
 
-function classCell({ metadata }: KubeObject, which: keyof typeof defaultAnnotations): string {
+function classCell({ metadata }: ApiObject, which: keyof typeof defaultAnnotations): string {
   const isDefault = defaultAnnotations[which].some((name) => metadata.annotations?.[name] === 'true')
   return isDefault ? `${metadata.name} (default)` : metadata.name
 }
 
 /** NAME PROVISIONER RECLAIMPOLICY VOLUMEBINDINGMODE ALLOWVOLUMEEXPANSION AGE. */
-export function storageClassRow(object: KubeObject, now: number): unknown[] {
-  const { provisioner, reclaimPolicy, volumeBindingMode, allowVolumeExpansion } = object as unknown as StorageClass
+export function storageClassRow(object: StorageClass, now: number): unknown[] {
+  const { provisioner, reclaimPolicy, volumeBindingMode, allowVolumeExpansion } = object
   return [
     classCell(object, 'storage'),
     provisioner,
@@ -66,12 +66,12 @@ export function storageClassRow(object: KubeObject, now: number): unknown[] {
   ]
 }
 
-export function volumeAttributesClassRow(object: KubeObject, now: number): unknown[] {
-  return [classCell(object, 'attributes'), (object as unknown as VolumeAttributesClass).driverName, createdAgo(object, now)]
+export function volumeAttributesClassRow(object: VolumeAttributesClass, now: number): unknown[] {
+  return [classCell(object, 'attributes'), object.driverName, createdAgo(object, now)]
 }
 
-export function volumeAttachmentRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec, status } = object as unknown as VolumeAttachment
+export function volumeAttachmentRow(object: VolumeAttachment, now: number): unknown[] {
+  const { metadata, spec, status } = object
   return [
     metadata.name,
     spec.attacher,
@@ -82,14 +82,14 @@ export function volumeAttachmentRow(object: KubeObject, now: number): unknown[] 
   ]
 }
 
-export function csiNodeRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as unknown as CSINode
+export function csiNodeRow(object: CSINode, now: number): unknown[] {
+  const { metadata, spec } = object
   return [metadata.name, spec.drivers?.length ?? 0, createdAgo(object, now)]
 }
 
 /** NAME ATTACHREQUIRED PODINFOONMOUNT STORAGECAPACITY TOKENREQUESTS REQUIRESREPUBLISH MODES AGE. */
-export function csiDriverRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as unknown as CSIDriver
+export function csiDriverRow(object: CSIDriver, now: number): unknown[] {
+  const { metadata, spec } = object
   return [
     metadata.name,
     spec.attachRequired ?? true,
@@ -102,7 +102,7 @@ export function csiDriverRow(object: KubeObject, now: number): unknown[] {
   ]
 }
 
-/** What a volume holds; `0` when that is not known. */
+/** Formats the storage capacity, or `0` if it is unknown. */
 function capacityOf(resources: Readonly<Record<string, string>> | undefined): string {
   return (Quantity.tryParse(resources?.storage) ?? Quantity.zero).toString()
 }
@@ -114,7 +114,7 @@ const modes = [
   ['ReadWriteOncePod', 'RWOP'],
 ] as const
 
-/** `RWO,RWX`: each mode once, in upstream's order. */
+/** Abbreviates access modes, as in `RWO,RWX`: each once, in upstream's order. */
 function accessModesCell(given: readonly string[] | undefined): string {
   return modes.flatMap(([mode, short]) => (given?.includes(mode) ? short : [])).join(',')
 }

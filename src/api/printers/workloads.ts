@@ -1,5 +1,4 @@
-/** Rows of what runs Pods: apps/v1, batch/v1 and their like (pkg/printers/internalversion/printers.go). */
-import type { KubeObject } from '../meta/object.js'
+/** Table rows for the workload kinds of apps/v1, batch/v1 and core/v1 (pkg/printers/internalversion/printers.go). */
 import { parseTime } from '../meta/time.js'
 import type { ControllerRevision, DaemonSet, Deployment, ReplicaSet, StatefulSet } from '../types/apps-v1.js'
 import type { CronJob, Job } from '../types/batch-v1.js'
@@ -7,8 +6,8 @@ import type { PodTemplate, ReplicationController } from '../types/core-v1.js'
 import { ageOf, booleanCell, containerCells, createdAgo, labelsCell, selectorCell, selectorText } from './cells.js'
 import { humanDuration } from './human-duration.js'
 
-export function deploymentRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec, status } = object as Deployment
+export function deploymentRow(object: Deployment, now: number): unknown[] {
+  const { metadata, spec, status } = object
   return [
     metadata.name,
     `${status?.readyReplicas ?? 0}/${spec?.replicas ?? 0}`,
@@ -20,38 +19,33 @@ export function deploymentRow(object: KubeObject, now: number): unknown[] {
   ]
 }
 
-export function replicaSetRow(object: KubeObject, now: number): unknown[] {
-  const { spec } = object as ReplicaSet
+export function replicaSetRow(object: ReplicaSet, now: number): unknown[] {
+  const { spec } = object
   return [
-    ...replicaCells(object as ReplicaSet),
+    ...replicaCells(object),
     createdAgo(object, now),
     ...containerCells(spec?.template?.spec?.containers),
     selectorCell(spec?.selector),
   ]
 }
 
-export function replicationControllerRow(object: KubeObject, now: number): unknown[] {
-  const { spec } = object as ReplicationController
-  return [
-    ...replicaCells(object as ReplicationController),
-    createdAgo(object, now),
-    ...containerCells(spec?.template?.spec?.containers),
-    labelsCell(spec?.selector),
-  ]
+export function replicationControllerRow(object: ReplicationController, now: number): unknown[] {
+  const { spec } = object
+  return [...replicaCells(object), createdAgo(object, now), ...containerCells(spec?.template?.spec?.containers), labelsCell(spec?.selector)]
 }
 
 function replicaCells({ metadata, spec, status }: ReplicaSet | ReplicationController): unknown[] {
   return [metadata.name, spec?.replicas ?? 0, status?.replicas ?? 0, status?.readyReplicas ?? 0]
 }
 
-export function statefulSetRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec, status } = object as StatefulSet
+export function statefulSetRow(object: StatefulSet, now: number): unknown[] {
+  const { metadata, spec, status } = object
   const ready = `${status?.readyReplicas ?? 0}/${spec?.replicas ?? 0}`
   return [metadata.name, ready, createdAgo(object, now), ...containerCells(spec?.template.spec?.containers)]
 }
 
-export function daemonSetRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec, status } = object as DaemonSet
+export function daemonSetRow(object: DaemonSet, now: number): unknown[] {
+  const { metadata, spec, status } = object
   return [
     metadata.name,
     status?.desiredNumberScheduled ?? 0,
@@ -66,30 +60,29 @@ export function daemonSetRow(object: KubeObject, now: number): unknown[] {
   ]
 }
 
-export function controllerRevisionRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, revision } = object as unknown as ControllerRevision
+export function controllerRevisionRow(object: ControllerRevision, now: number): unknown[] {
+  const { metadata, revision } = object
   const owner = metadata.ownerReferences?.find(({ controller }) => controller)
   return [metadata.name, owner ? ownerText(owner) : '<none>', revision, createdAgo(object, now)]
 }
 
-/** `deployment.apps/web`, `pod/p`. */
+/** Formats an owner as `deployment.apps/web` or `pod/p`. */
 function ownerText({ kind, apiVersion, name }: { readonly kind: string; readonly apiVersion: string; readonly name: string }): string {
   const slash = apiVersion.indexOf('/')
   return `${kind.toLowerCase()}${slash < 0 ? '' : `.${apiVersion.slice(0, slash)}`}/${name}`
 }
 
-export function podTemplateRow(object: KubeObject): unknown[] {
-  const { metadata, template } = object as PodTemplate
+export function podTemplateRow({ metadata, template }: PodTemplate): unknown[] {
   return [metadata.name, ...containerCells(template?.spec?.containers), labelsCell(template?.metadata?.labels)]
 }
 
-export function jobRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec } = object as Job
+export function jobRow(object: Job, now: number): unknown[] {
+  const { metadata, spec } = object
   return [
     metadata.name,
-    jobStatus(object as Job),
-    jobCompletions(object as Job),
-    jobDuration(object as Job, now),
+    jobStatus(object),
+    jobCompletions(object),
+    jobDuration(object, now),
     createdAgo(object, now),
     ...containerCells(spec?.template.spec?.containers),
     selectorCell(spec?.selector),
@@ -119,8 +112,8 @@ function jobDuration({ status }: Job, now: number): string {
   return humanDuration((end ?? now) - start)
 }
 
-export function cronJobRow(object: KubeObject, now: number): unknown[] {
-  const { metadata, spec, status } = object as unknown as CronJob
+export function cronJobRow(object: CronJob, now: number): unknown[] {
+  const { metadata, spec, status } = object
   const job = spec?.jobTemplate.spec
   return [
     metadata.name,

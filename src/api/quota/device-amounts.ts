@@ -1,29 +1,31 @@
-/** How many devices of each class a ResourceClaim may get at most (pkg/quota/v1/evaluator/core/resource_claims.go). */
-import type { KubeObject } from '../meta/object.js'
+/**
+ * Computes a ResourceClaim's quota usage: the most devices of each class that it can be allocated
+ * (pkg/quota/v1/evaluator/core/resource_claims.go).
+ */
 import { Quantity } from '../meta/quantity.js'
-import type { DeviceRequest, ExactDeviceRequest, ResourceClaim } from '../types/resource-v1.js'
+import type { DeviceRequest, ResourceClaim } from '../types/resource-v1.js'
+import type { DeviceRequest as BetaDeviceRequest } from '../types/resource-v1beta1.js'
 import { type Amounts, add } from './pod-amounts.js'
 
-/** Follows the name of a class in a quota's resource names. */
+/** The suffix that turns a DeviceClass name into a quota resource name. */
 export const devicesOfClass = '.deviceclass.resource.k8s.io/devices'
-/** Where all devices that match are asked for, the worst is counted. */
+/** A request with allocationMode All counts as the most devices that a claim can hold. */
 const devicesMax = 32
 
-type Wanted = Pick<ExactDeviceRequest, 'deviceClassName' | 'allocationMode' | 'count'>
+type RequestedDevices = Pick<BetaDeviceRequest, 'deviceClassName' | 'allocationMode' | 'count'>
 
-export function deviceAmounts(claim: KubeObject): Amounts {
+export function deviceAmounts(claim: Partial<ResourceClaim>): Amounts {
   const total: Amounts = new Map()
-  for (const request of (claim as unknown as Partial<ResourceClaim>).spec?.devices?.requests ?? [])
-    add(total, worstOf(alternativesOf(request)))
+  for (const request of claim.spec?.devices?.requests ?? []) add(total, maxPerClass(alternativesOf(request)))
   return total
 }
 
-/** Early versions have what is wanted in the request itself. */
-const alternativesOf = (request: DeviceRequest): readonly Wanted[] =>
-  request.firstAvailable?.length ? request.firstAvailable : [request.exactly ?? (request as unknown as Wanted)]
+/** In v1beta1, the fields of `exactly` are on the request itself. */
+const alternativesOf = (request: DeviceRequest & BetaDeviceRequest): readonly RequestedDevices[] =>
+  request.firstAvailable?.length ? request.firstAvailable : [request.exactly ?? request]
 
-/** Of each class what the alternative wants that wants most. */
-function worstOf(alternatives: readonly Wanted[]): Amounts {
+/** Returns, for each class, the largest count among the alternatives. */
+function maxPerClass(alternatives: readonly RequestedDevices[]): Amounts {
   const worst = new Map<string, number>()
   for (const { deviceClassName, allocationMode, count = 0 } of alternatives) {
     const name = `${deviceClassName}${devicesOfClass}`

@@ -1,6 +1,7 @@
 /**
- * What a whole pod asks for and may use (k8s.io/component-helpers/resource PodRequests, PodLimits): containers together,
- * or the largest init container with the sidecars started before it, whichever is more; and the overhead.
+ * Computes a Pod's effective requests or limits (PodRequests and PodLimits in k8s.io/component-helpers/resource). This is the larger of the
+ * sum of its long-running containers, and its largest init container plus the sidecars started before it. Pod-level resources override
+ * that, and the overhead is added.
  */
 import { Quantity } from '../meta/quantity.js'
 import type { Container, PodSpec } from '../types/core-v1.js'
@@ -17,21 +18,21 @@ export function podAmounts(spec: PodSpec, list: 'requests' | 'limits'): Amounts 
     if (container.restartPolicy === 'Always') {
       add(total, own)
       add(sidecars, own)
-      atLeast(initial, sidecars)
+      raiseTo(initial, sidecars)
     } else {
       const together = new Map(sidecars)
       add(together, own)
-      atLeast(initial, together)
+      raiseTo(initial, together)
     }
   }
-  atLeast(total, initial)
+  raiseTo(total, initial)
   for (const [name, amount] of Object.entries(spec.resources?.[list] ?? {})) total.set(name, Quantity.parse(amount))
   for (const [name, amount] of Object.entries(spec.overhead ?? {}))
     if (list === 'requests' || total.has(name)) total.set(name, (total.get(name) ?? Quantity.zero).add(Quantity.parse(amount)))
   return total
 }
 
-/** One container's requests or limits. */
+/** Returns one container's requests or limits. */
 export function amountsOf({ resources }: Container, list: 'requests' | 'limits'): Amounts {
   return new Map(Object.entries(resources?.[list] ?? {}).map(([name, amount]) => [name, Quantity.parse(amount)]))
 }
@@ -41,6 +42,6 @@ export function add(total: Amounts, more: ReadonlyMap<string, Quantity>): void {
   for (const [name, amount] of more) total.set(name, (total.get(name) ?? Quantity.zero).add(amount))
 }
 
-function atLeast(total: Amounts, least: Amounts): void {
+function raiseTo(total: Amounts, least: Amounts): void {
   for (const [name, amount] of least) if ((total.get(name) ?? Quantity.zero).cmp(amount) < 0) total.set(name, amount)
 }

@@ -1,8 +1,5 @@
-/**
- * What an object counts for in a namespace's ResourceQuotas: the quota's resource names with amounts, and which quotas it
- * falls under (pkg/quota/v1/evaluator/core).
- */
-import type { KubeObject } from '../meta/object.js'
+/** Computes an object's ResourceQuota usage, and whether it matches a quota's scopes (pkg/quota/v1/evaluator/core). */
+import type { ApiObject } from '../meta/object.js'
 import { Quantity } from '../meta/quantity.js'
 import { needsNodePorts } from '../meta/service-ports.js'
 import type { PersistentVolumeClaim, Pod, PodSpec, ResourceQuota, ScopedResourceSelectorRequirement, Service } from '../types/core-v1.js'
@@ -10,7 +7,7 @@ import { deviceAmounts } from './device-amounts.js'
 import { type Amounts, podAmounts } from './pod-amounts.js'
 
 const one = Quantity.of(1)
-/** Core kinds that quotas count by their bare name. */
+/** Core resources that a quota can also count without the `count/` prefix. */
 const bareCounts: ReadonlySet<string> = new Set([
   'pods',
   'services',
@@ -21,26 +18,29 @@ const bareCounts: ReadonlySet<string> = new Set([
   'persistentvolumeclaims',
 ])
 
-/** The resource of an object: its API group, '' for core, and its plural. */
+/** An object's resource: its API group ('' for core) and plural. */
 export interface CountedResource {
   readonly group: string
   readonly plural: string
 }
 
-/** Amounts that the object adds to a quota's `used`. `now`: milliseconds since the epoch; with it, pods that outlive their end are free. */
-export function quotaUsage({ group, plural }: CountedResource, object: KubeObject, now = 0): Amounts {
+/**
+ * Returns the amounts that the object adds to a quota's status.used. With `now` (milliseconds since the epoch), a Pod that is past its
+ * deletion grace period counts as terminated.
+ */
+export function quotaUsage({ group, plural }: CountedResource, object: ApiObject, now = 0): Amounts {
   const usage: Amounts = new Map([[`count/${plural}${group ? `.${group}` : ''}`, one]])
   if (group === 'resource.k8s.io' && plural === 'resourceclaims') return new Map([...usage, ...deviceAmounts(object)])
   if (group !== '') return usage
-  if (plural === 'pods') return isTerminated(object as Pod & KubeObject, now) ? usage : podUsage(object as Pod & KubeObject, usage)
+  if (plural === 'pods') return isTerminated(object, now) ? usage : podUsage(object, usage)
   if (bareCounts.has(plural)) usage.set(plural, one)
-  if (plural === 'services') serviceUsage(object as unknown as Service, usage)
-  if (plural === 'persistentvolumeclaims') claimUsage(object as unknown as PersistentVolumeClaim, usage)
+  if (plural === 'services') serviceUsage(object, usage)
+  if (plural === 'persistentvolumeclaims') claimUsage(object, usage)
   return usage
 }
 
-/** At its end; or stuck there, on a node that is lost, say: that must not keep others out. */
-function isTerminated({ metadata, status }: Pod & KubeObject, now: number): boolean {
+/** Whether the Pod has finished or is stuck terminating, for example on a lost node. Such a Pod must not hold quota. */
+function isTerminated({ metadata, status }: Pod, now: number): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds: grace = 0 } = metadata
   const isStuck = deletionTimestamp !== undefined && now > Date.parse(deletionTimestamp) + Number(grace) * 1000
   return isStuck || status?.phase === 'Succeeded' || status?.phase === 'Failed'
@@ -76,22 +76,18 @@ function claimUsage({ spec }: PersistentVolumeClaim, usage: Amounts): void {
   if (prefix) usage.set(`${prefix}requests.storage`, Quantity.parse(storage))
 }
 
-/** Whether the quota's scopes hold for the object. */
-export function isInScopes({ spec }: ResourceQuota, { group, plural }: CountedResource, object: KubeObject): boolean {
+/** Whether the object matches all of the quota's scopes. */
+export function isInScopes({ spec }: ResourceQuota, { group, plural }: CountedResource, object: ApiObject): boolean {
   const scopes: ScopedResourceSelectorRequirement[] = [
     ...(spec?.scopes ?? []).map((scopeName) => ({ scopeName, operator: 'Exists' })),
     ...(spec?.scopeSelector?.matchExpressions ?? []),
   ]
   if (scopes.length === 0) return true
   if (group !== '' || (plural !== 'pods' && plural !== 'persistentvolumeclaims')) return false
-  return scopes.every((scope) =>
-    plural === 'pods'
-      ? podIsInScope((object as Pod & KubeObject).spec, scope)
-      : claimIsInScope(object as unknown as PersistentVolumeClaim, scope),
-  )
+  return scopes.every((scope) => (plural === 'pods' ? podIsInScope(object, scope) : claimIsInScope(object, scope)))
 }
 
-function podIsInScope(spec: PodSpec | undefined, { scopeName, operator, values }: ScopedResourceSelectorRequirement): boolean {
+function podIsInScope({ spec }: Pod, { scopeName, operator, values }: ScopedResourceSelectorRequirement): boolean {
   switch (scopeName) {
     case 'Terminating':
       return spec?.activeDeadlineSeconds !== undefined && spec.activeDeadlineSeconds >= 0
@@ -154,7 +150,7 @@ function usesOtherNamespaces(spec: PodSpec | undefined): boolean {
   return terms.some(({ namespaces, namespaceSelector }) => Boolean(namespaces?.length) || namespaceSelector !== undefined)
 }
 
-/** For quotas on compute resources every container must say what it needs: what is missing, as `name for: c1,c2`. */
+/** A quota on cpu or memory requires every container to specify it. Returns the missing ones as `name for: c1,c2`. */
 export function missingForQuota({ spec }: Pod, hard: readonly string[]): string[] {
   const containers = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])]
   const missing = new Map<string, string[]>()

@@ -1,10 +1,10 @@
-/** The columns of built-in Tables, from the table of the published API; a kind's Strategy gives the cells. */
+/** The Table column definitions of built-in kinds, read from a generated table. A kind's Strategy supplies the cells. */
 import { columns } from '../generated/columns.js'
 import type { TableColumn } from '../kind.js'
 
 /**
- * The columns of a kind as upstream's printers name it: the kind's own name but for 'MutatingWebhook' and
- * 'ValidatingWebhook' (...Configuration) and 'DeviceTaint'. Undefined for kinds that have the default columns.
+ * Returns the columns for an upstream printer name, or undefined if the kind has the default columns. The printer name is the kind, except
+ * for 'MutatingWebhook' and 'ValidatingWebhook' (...Configuration) and 'DeviceTaint'.
  */
 export function tableColumns(printer: string): readonly TableColumn[] | undefined {
   const line = columns.split('\n').find((candidate) => candidate.startsWith(`${printer}\t`))

@@ -1,10 +1,10 @@
 /**
- * The defaults that the published schema states (a port's protocol TCP, a disk's fsType ext4): filled in wherever they
- * apply in an object. The rest of defaulting is a kind's Strategy.applyDefaults, which runs after this.
+ * Applies the defaults that the published schema declares, such as a port's protocol TCP or a disk's fsType ext4. All other defaulting is
+ * in the kind's Strategy.applyDefaults, which runs afterwards.
  */
 import type { FieldSchema, ObjectSchema, TypeSchema } from './types.js'
 
-/** Fills in published defaults, in place. An empty value of what is no pointer in Go counts as absent. */
+/** Applies defaults in place. A zero value counts as absent unless the Go field is a pointer. */
 export function applySchemaDefaults(object: Record<string, unknown>, schema: ObjectSchema): void {
   for (const field of defaultedFields(schema)) {
     const value = object[field.name]
@@ -30,28 +30,28 @@ function applyWithin(value: unknown, type: TypeSchema): void {
   }
 }
 
-const known = new WeakMap<ObjectSchema, readonly FieldSchema[]>()
+const cache = new WeakMap<ObjectSchema, readonly FieldSchema[]>()
 
-/** The fields that have a default or lead to one. */
+/** Returns the fields that have a default or contain one. */
 function defaultedFields(schema: ObjectSchema): readonly FieldSchema[] {
-  let fields = known.get(schema)
+  let fields = cache.get(schema)
   if (!fields) {
-    fields = [...schema.fields.values()].filter((field) => field.default !== undefined || leadsToDefault(field.type, new Set([schema])))
-    known.set(schema, fields)
+    fields = [...schema.fields.values()].filter((field) => field.default !== undefined || containsDefault(field.type, new Set([schema])))
+    cache.set(schema, fields)
   }
   return fields
 }
 
-function leadsToDefault(type: TypeSchema, seen: Set<ObjectSchema>): boolean {
+function containsDefault(type: TypeSchema, seen: Set<ObjectSchema>): boolean {
   switch (type.type) {
     case 'list':
-      return leadsToDefault(type.items, seen)
+      return containsDefault(type.items, seen)
     case 'map':
-      return leadsToDefault(type.values, seen)
+      return containsDefault(type.values, seen)
     case 'object': {
       if (seen.has(type.object)) return false
       seen.add(type.object)
-      return [...type.object.fields.values()].some((field) => field.default !== undefined || leadsToDefault(field.type, seen))
+      return [...type.object.fields.values()].some((field) => field.default !== undefined || containsDefault(field.type, seen))
     }
     default:
       return false

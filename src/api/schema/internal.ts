@@ -1,12 +1,10 @@
 /**
- * Objects as Kubernetes holds them inside: its internal structs printed as JSON, every field by its Go name in Go's order
- * and empty ones too. Errors that forbid a change show the difference of two such texts.
+ * Converts objects to the JSON form of Kubernetes' internal structs, with all fields, even empty ones, under their Go names and in Go's
+ * order. Errors about forbidden updates show a diff of two such objects (validation/unified-diff.ts).
  *
- * Notation of the table (src/api/generated/internal-types.ts): a struct a line, `Name field...`, a field `GoName[=json]:type`
- * or `+type` for an embedded struct. Types: s string, i integer, b boolean, y bytes, q quantity, x int or string, t time,
- * l LabelSelector, m ObjectMeta, r any JSON, *T pointer, [T slice, {T map, otherwise a struct of the table.
- *
- * Next: validation/unified-diff.ts.
+ * The table in src/api/generated/internal-types.ts has one struct per line, `Name field...`. A field is `GoName[=json]:type`, or `+type`
+ * for an embedded struct. The types are s string, i integer, b boolean, y bytes, q quantity, x int or string, t time, l LabelSelector, m
+ * ObjectMeta, r any JSON, *T pointer, [T slice and {T map. Any other name is a struct in the table.
  */
 import { internalTypes } from '../generated/internal-types.js'
 import { selectorValue } from '../validation/checks.js'
@@ -28,7 +26,7 @@ const structs = new Map(
 )
 const parsed = new Map<string, readonly InternalField[]>()
 
-/** A value of the published API as the internal struct of this name, ready to be printed. Throws for a struct that is not in the table. */
+/** Converts a versioned value to the named internal struct. Throws if the struct is not in the table. */
 export function internalForm(struct: string, value: object): unknown {
   return structForm(struct, value as Fields)
 }
@@ -43,7 +41,7 @@ function structForm(struct: string, value: Fields): Record<string, unknown> {
   return form
 }
 
-/** Inside, what a Pod shares with its node is part of its security context, which is always there. */
+/** The internal PodSpec keeps the host namespace fields in its security context, which is always present. */
 function withNodeSharing(spec: Fields): Fields {
   const { hostNetwork, hostPID, hostIPC, shareProcessNamespace, hostUsers } = spec
   const context = spec['securityContext'] as Fields | undefined
@@ -77,7 +75,7 @@ function scalarForm(type: string, value: unknown): unknown {
   return zeros[type] ?? null
 }
 
-/** metav1.ObjectMeta is not internal: published names, empty fields left out. */
+/** metav1.ObjectMeta has no internal form, so it keeps its JSON names and omits empty fields. */
 function metaForm(meta: Fields = {}): Record<string, unknown> {
   const names = ['name', 'generateName', 'namespace', 'uid', 'resourceVersion', 'generation', 'labels', 'annotations', 'ownerReferences']
   return Object.fromEntries([...names, 'finalizers'].flatMap((name) => (meta[name] === undefined ? [] : [[name, sortedMap(meta[name])]])))
@@ -96,12 +94,12 @@ function fieldsOf(struct: string): readonly InternalField[] {
   const fields = texts.map((text): InternalField => {
     if (text.startsWith('+')) return { name: '', json: '', type: text.slice(1) }
     const [left = '', type = ''] = text.split(':')
-    const [name = '', json = published(name)] = left.split('=')
+    const [name = '', json = jsonNameOf(name)] = left.split('=')
     return { name, json, type }
   })
   parsed.set(struct, fields)
   return fields
 }
 
-/** What the published API calls a field: the leading capitals made small, but for the one that begins a word. */
-const published = (name: string): string => name.replace(/^[A-Z]+(?=[A-Z][a-z])|^[A-Z]+$|^[A-Z]/, (start) => start.toLowerCase())
+/** Derives a field's JSON name by lower-casing its leading capitals, except one that starts the next word. */
+const jsonNameOf = (name: string): string => name.replace(/^[A-Z]+(?=[A-Z][a-z])|^[A-Z]+$|^[A-Z]/, (start) => start.toLowerCase())

@@ -1,8 +1,8 @@
 /**
- * Reads the tables of src/api/generated: every type of the published API, one a line. A table is text, so that loading
- * it costs nothing; an object's line is parsed when its fields are first asked for.
+ * Reads the schema tables in src/api/generated, which have one line for each type of the published API. The tables are plain text, so they
+ * are cheap to load. A type's line is parsed on first access to its fields.
  *
- * Notation. The first line is `package group/version`; each other `Name[;flag...] field...` with the flags
+ * Notation. The first line is `package group/version`; each other line is `Name[;flag...] field...` with the flags
  *   k  a kind of the package's group-version    kGROUP/VERSION/KIND  a kind of another    g  a kind of every group-version
  *   a  an atomic map    e  an object without fields    uDISCRIMINATOR:FIELD=VALUE,...  a union
  * and fields `name[!][+][*]:type[@numbers][~list or map type][^patch][=default]`:
@@ -11,8 +11,6 @@
  *     r v h j o p w the opaque forms, [T list, {T map, %Name%T a type with a name in Go, &T one wrapped in a message,
  *     otherwise a definition of this package, or package/Name
  *   ~a ~s ~m:keys  list types    ~m:atomic ~m:granular  map types    ^strategies:key    = the zero value, ="x" another
- *
- * Next: registry.ts, codec/json.ts.
  */
 import { defined } from '../../base/assert.js'
 import type { FieldSchema, ObjectSchema, OpaqueForm, TypeSchema, UnionSchema } from './types.js'
@@ -49,24 +47,24 @@ interface Package {
   readonly name: string
   readonly group: string
   readonly version: string
-  /** The last part of the Go package's path, which Go's texts put before a type's name. */
+  /** The last element of the Go package path, which qualifies type names in Go's error messages. */
   readonly goPackage: string
 }
 
-/** All definitions of some tables, by name and by kind. A value: two clusters in one process may hold two. */
+/** The definitions of a set of tables, by name and by kind. Each cluster in a process can have its own instance. */
 export class SchemaTable {
   readonly #objects = new Map<string, TableObject>()
   readonly #kinds = new Map<string, TableObject>()
 
-  /** `groupVersions` is what the flag g stands for: 'group/version' separated by spaces. */
+  /** `groupVersions` is the space-separated list of 'group/version' that the flag g expands to. */
   constructor(tables: readonly string[], groupVersions: string) {
-    const everywhere = groupVersions.split(' ').map((text) => gvkOf(`${text}/`))
+    const allGroupVersions = groupVersions.split(' ').map((text) => gvkOf(`${text}/`))
     for (const table of tables) {
       const [head = '', ...lines] = table.trimEnd().split('\n')
       const [name = '', gv = ''] = head.split(' ')
       const { group, version } = gvkOf(`${gv}/`)
       const pkg: Package = { name, group, version, goPackage: name.slice(name.lastIndexOf('.') + 1) }
-      for (const line of lines) this.#add(new TableObject(line, pkg, everywhere, (definition) => this.object(definition)))
+      for (const line of lines) this.#add(new TableObject(line, pkg, allGroupVersions, (definition) => this.object(definition)))
     }
   }
 
@@ -75,22 +73,22 @@ export class SchemaTable {
     for (const gvk of object.groupVersionKinds) this.#kinds.set(keyOf(gvk), object)
   }
 
-  /** All definitions' names, in the order of the tables. */
+  /** Returns the names of all definitions, in table order. */
   names(): Iterable<string> {
     return this.#objects.keys()
   }
 
-  /** The definition of this name: 'io.k8s.api.core.v1.Pod'. */
+  /** Looks up a definition by name, such as 'io.k8s.api.core.v1.Pod'. */
   find(name: string): ObjectSchema | undefined {
     return this.#objects.get(name)
   }
 
-  /** As find(), for a name that must be there. */
+  /** Like find(), but throws if the definition is missing. */
   object(name: string): ObjectSchema {
     return defined(this.#objects.get(name), `the tables define ${name}`)
   }
 
-  /** The schema of a kind, whether it is a resource, a list, a review or options. */
+  /** Looks up the schema of any kind, including lists, reviews and options. */
   findKind(gvk: Gvk): ObjectSchema | undefined {
     return this.#kinds.get(keyOf(gvk))
   }
@@ -103,7 +101,7 @@ function gvkOf(text: string): Gvk {
   return { group, version, kind }
 }
 
-/** An object type that parses its line when its fields are first wanted. */
+/** An object type that parses its line on first access to its fields. */
 class TableObject implements ObjectSchema {
   readonly name: string
   readonly mapType: 'granular' | 'atomic'
@@ -115,7 +113,7 @@ class TableObject implements ObjectSchema {
   readonly #lookup: (name: string) => ObjectSchema
   #fields: ReadonlyMap<string, FieldSchema> | undefined
 
-  constructor(line: string, pkg: Package, everywhere: readonly Gvk[], lookup: (name: string) => ObjectSchema) {
+  constructor(line: string, pkg: Package, allGroupVersions: readonly Gvk[], lookup: (name: string) => ObjectSchema) {
     const space = line.indexOf(' ')
     const [short = '', ...flags] = (space < 0 ? line : line.slice(0, space)).split(';')
     this.#body = space < 0 ? '' : line.slice(space + 1)
@@ -126,7 +124,7 @@ class TableObject implements ObjectSchema {
     this.mapType = flags.includes('a') ? 'atomic' : 'granular'
     this.unions = flags.filter((flag) => flag.startsWith('u')).map(unionOf)
     this.groupVersionKinds = flags.flatMap((flag) => {
-      if (flag === 'g') return everywhere.map((gv) => ({ ...gv, kind: short }))
+      if (flag === 'g') return allGroupVersions.map((gv) => ({ ...gv, kind: short }))
       if (flag === 'k') return [{ group: pkg.group, version: pkg.version, kind: short }]
       return flag.startsWith('k') ? [gvkOf(flag.slice(1))] : []
     })

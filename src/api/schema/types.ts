@@ -1,11 +1,11 @@
 /**
- * A type of the API as data: what Kubernetes' published schema says of it, in the form that decoding, defaulting,
- * structural validation, strategic merge, server-side apply, protobuf, OpenAPI and `explain` all read. Built-in kinds
- * get theirs from src/api/generated (see table.ts), a CustomResourceDefinition gets its own at run time (src/api/custom).
+ * The internal representation of API schemas. Decoding, defaulting, structural validation, strategic merge, server-side apply, protobuf,
+ * OpenAPI and `explain` all read it. Schemas of built-in kinds come from src/api/generated (see table.ts), and those of CRDs are built at
+ * run time (src/api/custom).
  */
 import type { JSONSchemaProps } from '../types/apiextensions-v1.js'
 
-/** Forms of `any` that the published API has a definition for; the name is that definition's last part. */
+/** The free-form types that have their own OpenAPI definition, named by its last component. */
 export type OpaqueForm =
   | 'RawExtension'
   | 'FieldsV1'
@@ -15,12 +15,12 @@ export type OpaqueForm =
   | 'JSONSchemaPropsOrBool'
   | 'JSONSchemaPropsOrStringArray'
 
-/** What Go calls the type where it has a name of its own, as error texts print it: `v1.ResourceList`. */
+/** The name of a named Go type, as error messages print it, such as `v1.ResourceList`. */
 interface GoNamed {
   readonly goName?: string
 }
 
-/** A type that is not an object with named fields. */
+/** The type of a field, list item or map value. */
 export type TypeSchema =
   | ({
       readonly type: 'string'
@@ -30,23 +30,23 @@ export type TypeSchema =
   | ({ readonly type: 'integer'; readonly format: 'int32' | 'int64' } & GoNamed)
   | ({ readonly type: 'number' } & GoNamed)
   | ({ readonly type: 'boolean' } & GoNamed)
-  /** Any JSON (RawExtension, JSON, FieldsV1, an embedded object): kept as it is. */
+  /** Arbitrary JSON (RawExtension, JSON, FieldsV1 or an embedded object), which is kept unchanged. */
   | {
       readonly type: 'any'
       readonly form?: OpaqueForm
-      /** What the JSONSchemaPropsOr... forms may hold. */
+      /** The schema inside the JSONSchemaPropsOr... unions. */
       readonly object?: ObjectSchema
     }
-  /** `mapType` is the field's own word where it differs from the object's. */
+  /** `mapType` is set if the field overrides the object's own map type. */
   | { readonly type: 'object'; readonly object: ObjectSchema; readonly mapType?: 'granular' | 'atomic' }
   | ({
       readonly type: 'list'
       readonly items: TypeSchema
       readonly listType: 'atomic' | 'set' | 'map'
       readonly mapKeys: readonly string[]
-      /** The document does not say listType; 'atomic' is what that means. */
+      /** The published schema has no listType, so the default 'atomic' applies. */
       readonly unstated?: true
-      /** In protobuf a message of its own around the list. */
+      /** In protobuf, the list is wrapped in a message of its own. */
       readonly wrapped?: true
     } & GoNamed)
   | ({ readonly type: 'map'; readonly values: TypeSchema; readonly mapType: 'granular' | 'atomic'; readonly unstated?: true } & GoNamed)
@@ -57,16 +57,16 @@ export interface FieldSchema {
   readonly required: boolean
   /** The published default, when it is not the zero value. */
   readonly default?: unknown
-  /** The document gives the zero value as the default. */
+  /** The published default is the zero value. */
   readonly zeroDefault?: true
   /** x-kubernetes-patch-strategy, split at the comma. */
   readonly patchStrategy: readonly ('merge' | 'replace' | 'retainKeys')[]
   readonly patchMergeKey?: string
-  /** Go holds a pointer: the zero value is kept. Otherwise it is as good as absent. */
+  /** The Go field is a pointer, so its zero value is kept. Otherwise a zero value is the same as absent. */
   readonly pointer?: true
-  /** Go writes the field even when it holds nothing: as its zero value or null. */
+  /** The Go field has no omitempty, so it is written as its zero value or null when unset. */
   readonly always?: true
-  /** Field numbers in protobuf, from the message through those it inlines. */
+  /** The protobuf field number, preceded by those of the inlined messages that contain the field. */
   readonly protobuf?: readonly number[]
 }
 
@@ -76,27 +76,27 @@ export interface UnionSchema {
   readonly fields: Readonly<Record<string, string>>
 }
 
-/** How objects of a custom resource are read and written, in one version of it: see src/api/custom/read.ts. */
+/** The schemas that decode and encode one version of a custom resource. See src/api/custom/read.ts. */
 export interface CustomForm {
-  /** As the definition has it; {x-kubernetes-preserve-unknown-fields: true} where it has none. */
+  /** The CRD's schema, or {x-kubernetes-preserve-unknown-fields: true} if it has none. */
   readonly structural: JSONSchemaProps
-  /** ObjectMeta's. */
+  /** The schema of ObjectMeta. */
   readonly metadata: ObjectSchema
 }
 
 export interface ObjectSchema {
   /** The definition's name: 'io.k8s.api.core.v1.Container'. */
   readonly name: string
-  /** In the order in which Go's type lists them, which is the order of the wire. */
+  /** In Go's declaration order, which is also the encoding order. */
   readonly fields: ReadonlyMap<string, FieldSchema>
   readonly mapType: 'granular' | 'atomic'
-  /** For the kinds that stand for themselves. */
+  /** Empty unless the type is a top-level kind. */
   readonly groupVersionKinds: readonly { readonly group: string; readonly version: string; readonly kind: string }[]
-  /** As Go's error texts print it: 'v1.Container'. */
+  /** The name in Go's error messages, such as 'v1.Container'. */
   readonly goType?: string
   readonly unions?: readonly UnionSchema[]
-  /** Keys that no field names are kept as they are (x-kubernetes-preserve-unknown-fields). */
+  /** Unknown fields are kept (x-kubernetes-preserve-unknown-fields). */
   readonly preserveUnknown?: true
-  /** Of a custom resource: its objects are read and written by the definition's own schema (src/api/custom). */
+  /** Set for custom resources, which are decoded and encoded with the CRD's own schema (src/api/custom). */
   readonly custom?: CustomForm
 }

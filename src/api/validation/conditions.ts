@@ -1,6 +1,6 @@
-/** Conditions as newer kinds have them (metav1.Condition): complete, well-formed, each type once (ValidateConditions). */
+/** Validates a list of metav1.Condition: required fields, formats and unique types (ValidateConditions). */
 import type { Condition } from '../types/meta-v1.js'
-import { each, judged, oneOf, qualifiedName } from './checks.js'
+import { each, oneOf, qualifiedName, validateString } from './checks.js'
 import { duplicate, type FieldError, type FieldPath, invalid, required, tooLong } from './field-path.js'
 import { byteLength, regexError } from './names.js'
 
@@ -22,7 +22,7 @@ const isReason = (reason: string): string[] =>
         ),
       ]
 
-export function conditions(list: readonly Condition[] | undefined, path: FieldPath): FieldError[] {
+export function validateConditions(list: readonly Condition[] | undefined, path: FieldPath): FieldError[] {
   const types = new Set<string>()
   return each(list, path, ({ type, status, observedGeneration, lastTransitionTime, reason = '', message = '' }, at) => {
     const errors: FieldError[] = []
@@ -34,7 +34,7 @@ export function conditions(list: readonly Condition[] | undefined, path: FieldPa
     if (!lastTransitionTime) errors.push(required(at.child('lastTransitionTime')))
     if (reason === '') errors.push(required(at.child('reason')))
     else {
-      errors.push(...judged(reason, at.child('reason'), isReason))
+      errors.push(...validateString(reason, at.child('reason'), isReason))
       if (byteLength(reason) > reasonBytesMax) errors.push(tooLong(at.child('reason'), reasonBytesMax))
     }
     return byteLength(message) > messageBytesMax ? [...errors, tooLong(at.child('message'), messageBytesMax)] : errors

@@ -1,11 +1,11 @@
-/** Names under a domain: `example.com/path`. */
+/** Validates domain-prefixed names such as `example.com/path`. */
 import { entriesOf } from './checks.js'
 import { type FieldError, type FieldPath, invalid, required, tooLong } from './field-path.js'
 import { byteLength, isDns1123Subdomain, isHttpPath, isQualifiedName } from './names.js'
 import { annotationsBytesMax } from './object-meta.js'
 
 /** IsDomainPrefixedPath. */
-export function domainPrefixedPath(value: string, path: FieldPath): FieldError[] {
+export function validateDomainPrefixedPath(value: string, path: FieldPath): FieldError[] {
   if (value === '') return [required(path)]
   const slash = value.indexOf('/')
   if (slash < 0 || slash === 0 || slash === value.length - 1)
@@ -17,16 +17,18 @@ export function domainPrefixedPath(value: string, path: FieldPath): FieldError[]
   ]
 }
 
-/** Annotations that a Pod's author hands on to a signer: every key under a domain, their size that of other annotations. */
-export function userAnnotations(annotations: Readonly<Record<string, string>> | undefined, path: FieldPath): FieldError[] {
+/**
+ * Validates the annotations that a Pod passes to a signer. Keys must be domain-prefixed, and the usual size limit for annotations applies.
+ */
+export function validateUserAnnotations(annotations: Readonly<Record<string, string>> | undefined, path: FieldPath): FieldError[] {
   const entries = entriesOf(annotations)
   const size = entries.reduce((sum, [key, value]) => sum + byteLength(key) + byteLength(value), 0)
-  const errors = entries.flatMap(([key]) => domainPrefixedKey(key.toLowerCase(), path))
+  const errors = entries.flatMap(([key]) => validateDomainPrefixedKey(key.toLowerCase(), path))
   return size > annotationsBytesMax ? [...errors, tooLong(path, annotationsBytesMax)] : errors
 }
 
 /** IsDomainPrefixedKey. */
-function domainPrefixedKey(key: string, path: FieldPath): FieldError[] {
+function validateDomainPrefixedKey(key: string, path: FieldPath): FieldError[] {
   if (key === '') return [required(path)]
   const errors = isQualifiedName(key).map((text) => invalid(path, key, text))
   if (errors.length > 0 || key.includes('/')) return errors

@@ -1,10 +1,10 @@
 /**
- * Errors about fields, in the words of k8s.io/apimachinery/pkg/util/validation/field, and the 422 made of them.
+ * Field paths and field errors, with the messages of k8s.io/apimachinery/pkg/util/validation/field, and the 422 response that reports them.
  */
 import { ApiError } from '../meta/status.js'
 import { goJson, quoted } from './go-text.js'
 
-/** Where in an object: `spec.containers[0].ports[1].name`, `metadata.labels[a/b]`. Immutable. */
+/** An immutable path in an object, such as `spec.containers[0].ports[1].name` or `metadata.labels[a/b]`. */
 export class FieldPath {
   readonly text: string
   constructor(text: string) {
@@ -24,7 +24,7 @@ export class FieldPath {
   }
 }
 
-/** A path of one or more names. */
+/** Builds a path from field names. */
 export function field(...names: readonly string[]): FieldPath {
   return new FieldPath(names.join('.'))
 }
@@ -41,14 +41,14 @@ export type FieldErrorReason =
   | 'InternalError'
   | 'FieldValueTypeInvalid'
 
-/** One thing wrong with one field. `detail` is the text after the path: `Invalid value: "x": must be ...`. */
+/** A validation error. `detail` is the text after the path: `Invalid value: "x": must be ...`. */
 export interface FieldError {
   readonly reason: FieldErrorReason
   readonly field: string
   readonly detail: string
 }
 
-/** A value as upstream's errors show it: scalars as Go prints them, all else as JSON. */
+/** Formats a value as upstream's errors do: scalars as in Go, and everything else as JSON. */
 const quote = (value: unknown): string => {
   if (value === undefined || value === null) return 'null'
   if (typeof value === 'string') return quoted(value)
@@ -57,14 +57,15 @@ const quote = (value: unknown): string => {
 }
 const error = (reason: FieldErrorReason, path: FieldPath, detail: string): FieldError => ({ reason, field: path.text, detail })
 
-export const required = (path: FieldPath, why = ''): FieldError =>
-  error('FieldValueRequired', path, why ? `Required value: ${why}` : 'Required value')
-export const invalid = (path: FieldPath, value: unknown, why: string): FieldError =>
-  error('FieldValueInvalid', path, `Invalid value: ${quote(value)}${why ? `: ${why}` : ''}`)
-/** As invalid(), of a value that is not shown. */
-export const invalidUnshown = (path: FieldPath, why: string): FieldError => error('FieldValueInvalid', path, `Invalid value: ${why}`)
-export const typeInvalid = (path: FieldPath, value: unknown, why: string): FieldError =>
-  error('FieldValueTypeInvalid', path, `Invalid value: ${quote(value)}: ${why}`)
+export const required = (path: FieldPath, message = ''): FieldError =>
+  error('FieldValueRequired', path, message ? `Required value: ${message}` : 'Required value')
+export const invalid = (path: FieldPath, value: unknown, message: string): FieldError =>
+  error('FieldValueInvalid', path, `Invalid value: ${quote(value)}${message ? `: ${message}` : ''}`)
+/** Like invalid(), but the message omits the value. */
+export const invalidWithoutValue = (path: FieldPath, message: string): FieldError =>
+  error('FieldValueInvalid', path, `Invalid value: ${message}`)
+export const typeInvalid = (path: FieldPath, value: unknown, message: string): FieldError =>
+  error('FieldValueTypeInvalid', path, `Invalid value: ${quote(value)}: ${message}`)
 export const notSupported = (path: FieldPath, value: unknown, supported: readonly string[]): FieldError =>
   error(
     'FieldValueNotSupported',
@@ -75,21 +76,21 @@ export const duplicate = (path: FieldPath, value: unknown): FieldError =>
   error('FieldValueDuplicate', path, `Duplicate value: ${quote(value)}`)
 export const notFoundValue = (path: FieldPath, value: unknown): FieldError =>
   error('FieldValueNotFound', path, `Not found: ${quote(value)}`)
-export const forbiddenField = (path: FieldPath, why = ''): FieldError =>
-  error('FieldValueForbidden', path, why ? `Forbidden: ${why}` : 'Forbidden')
-export const internalError = (path: FieldPath, why: string): FieldError => error('InternalError', path, `Internal error: ${why}`)
+export const forbiddenField = (path: FieldPath, message = ''): FieldError =>
+  error('FieldValueForbidden', path, message ? `Forbidden: ${message}` : 'Forbidden')
+export const internalError = (path: FieldPath, message: string): FieldError => error('InternalError', path, `Internal error: ${message}`)
 export const tooLong = (path: FieldPath, bytesMax: number | bigint): FieldError =>
   error('FieldValueTooLong', path, `Too long: may not be more than ${bytesMax} ${bytesMax === 1 ? 'byte' : 'bytes'}`)
 export const tooMany = (path: FieldPath, actual: number, max: number | bigint): FieldError =>
   error('FieldValueTooMany', path, `Too many: ${actual}: must have at most ${max} ${max === 1 ? 'item' : 'items'}`)
 
-/** The 422 for an object with these errors (at least one), as apierrors.NewInvalid. */
+/** Builds the 422 error for an invalid object (apierrors.NewInvalid). `errors` must not be empty. */
 export function invalidObject(
   { group: servedIn, kind: kindName }: { readonly group: string; readonly kind: string },
   name: string,
   errors: readonly FieldError[],
 ): ApiError {
-  // Upstream knows the Events of both groups as those of the core.
+  // Upstream reports the Events of both groups under the core group.
   const kind = { group: servedIn === 'events.k8s.io' ? '' : servedIn, kind: kindName }
   const texts = [...new Set(errors.map(({ field: at, detail }) => `${at}: ${detail}`))]
   const list = texts.length === 1 ? (texts[0] as string) : `[${texts.join(', ')}]`

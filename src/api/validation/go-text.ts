@@ -1,4 +1,4 @@
-/** Values as Go writes them where JavaScript's JSON differs: `%q` of strings, and encoding/json, which is safe within HTML. */
+/** Formats values as Go does where that differs from JSON.stringify: `%q` for strings, and encoding/json with its HTML escaping. */
 import { exactJson } from '../codec/exact-json.js'
 
 const named: Readonly<Record<string, string>> = {
@@ -13,9 +13,9 @@ const named: Readonly<Record<string, string>> = {
   '\r': '\\r',
 }
 
-/** A string as `%q` writes it: what cannot be printed is escaped. */
+/** Quotes a string as `%q` does, escaping non-printable characters. */
 export function quoted(text: string): string {
-  // Almost every string is a plain name.
+  // Fast path for plain ASCII.
   if (/^[ !#-[\]-~]*$/.test(text)) return `"${text}"`
   let out = ''
   for (const character of text) out += named[character] ?? (isPrinted(character) ? character : escaped(character.codePointAt(0) ?? 0))
@@ -30,7 +30,7 @@ function escaped(code: number): string {
   return code <= 0xffff ? `\\u${hex.padStart(4, '0')}` : `\\U${hex.padStart(8, '0')}`
 }
 
-/** Compact JSON; `indent` for json.MarshalIndent. */
+/** Returns compact JSON or, with `indent`, the output of json.MarshalIndent. */
 export function goJson(value: unknown, indent?: number): string {
   return (exactJson(value, indent) ?? 'null').replace(
     /[<>&\u2028\u2029]/g,

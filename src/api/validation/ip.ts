@@ -1,25 +1,26 @@
 /**
- * IP addresses and CIDRs: parsing, printing, and what is wrong with one, in the words of
- * k8s.io/apimachinery/pkg/util/validation/ip.go. Fields older than strict parsing keep what was there with leading zeros,
- * IPv4 inside IPv6 or bits beyond the prefix, with a warning; nothing new may have them (KEP-4858).
+ * Parses, formats and validates IP addresses and CIDRs, with the messages of k8s.io/apimachinery/pkg/util/validation/ip.go.
+ *
+ * Leading zeros, IPv4-mapped IPv6 addresses and bits beyond the prefix are rejected in new values. Legacy fields, which predate strict
+ * parsing, may keep such values with a warning (KEP-4858).
  */
 import { type FieldError, type FieldPath, invalid } from './field-path.js'
 
-/** An address as bytes in network order: 4 of them, or 16. An IPv4 address written inside IPv6 has family 4 and `mapped`. */
+/** An address as 4 or 16 bytes in network order. An IPv4-mapped IPv6 address has family 4 and `mapped` set. */
 export interface IpAddress {
   readonly family: 4 | 6
   readonly bytes: readonly number[]
   readonly mapped: boolean
 }
 
-/** A network: its base address (bits beyond the prefix cleared), the address as written, and the prefix's bits. */
+/** A parsed CIDR: the address as written, the base address (with the host bits cleared) and the prefix length. */
 export interface Cidr {
   readonly address: IpAddress
   readonly base: IpAddress
   readonly prefixBits: number
 }
 
-/** The address in `text`; undefined when it is none. Leading zeros in IPv4 are read as decimal, as upstream does. */
+/** Returns undefined for an invalid address. As upstream, it reads IPv4 octets with leading zeros as decimal. */
 export function parseIp(text: string): IpAddress | undefined {
   if (!text.includes(':')) {
     const bytes = parseIpv4(text)
@@ -64,7 +65,7 @@ function parseGroups(text: string, last: boolean): number[] | undefined {
   return bytes
 }
 
-/** The address in its canonical form (RFC 5952 for IPv6). */
+/** Formats an address canonically (RFC 5952 for IPv6). */
 export function formatIp({ family, bytes }: Pick<IpAddress, 'family' | 'bytes'>): string {
   if (family === 4) return bytes.join('.')
   const groups = Array.from({ length: 8 }, (_, i) => ((bytes[2 * i] ?? 0) << 8) | (bytes[2 * i + 1] ?? 0))
@@ -79,7 +80,7 @@ export function formatIp({ family, bytes }: Pick<IpAddress, 'family' | 'bytes'>)
   return `${hex.slice(0, best.start).join(':')}::${hex.slice(best.start + best.length).join(':')}`
 }
 
-/** The network in `text`; undefined when it is none. */
+/** Returns undefined for an invalid CIDR. */
 export function parseCidr(text: string): Cidr | undefined {
   const slash = text.indexOf('/')
   if (slash < 0) return undefined
@@ -90,12 +91,12 @@ export function parseCidr(text: string): Cidr | undefined {
   if (written > (text.slice(0, slash).includes(':') ? 128 : 32)) return undefined
   if (!address.mapped) return { address, base: maskIp(address, written), prefixBits: written }
   if (written >= 96) return { address, base: maskIp(address, written - 96), prefixBits: written - 96 }
-  // IPv4 written in IPv6 with a prefix that ends before it: a network of IPv6.
+  // An IPv4-mapped address with a prefix shorter than 96 bits denotes an IPv6 network.
   const whole: IpAddress = { family: 6, bytes: [...Array<number>(10).fill(0), 255, 255, ...address.bytes], mapped: false }
   return { address, base: maskIp(whole, written), prefixBits: written }
 }
 
-/** The address with all bits after the first `prefixBits` cleared. */
+/** Clears all bits after the first `prefixBits`. */
 export function maskIp(address: IpAddress, prefixBits: number): IpAddress {
   const bytes = address.bytes.map((byte, i) => {
     const bits = Math.min(8, Math.max(0, prefixBits - 8 * i))
@@ -104,21 +105,20 @@ export function maskIp(address: IpAddress, prefixBits: number): IpAddress {
   return { ...address, bytes }
 }
 
-/** Whether the network holds the address. */
 export function cidrContains(cidr: Cidr, address: IpAddress): boolean {
   if (cidr.base.family !== address.family) return false
   const masked = maskIp(address, cidr.prefixBits)
   return masked.bytes.every((byte, i) => byte === cidr.base.bytes[i])
 }
 
-/** The network in its canonical form. */
+/** Formats a CIDR canonically. */
 export function formatCidr({ base, prefixBits }: Cidr): string {
   return `${formatIp(base)}/${prefixBits}`
 }
 
 const leadingZeros = (text: string): boolean => /(^|[.:])0[0-9]+(\.|$)/.test(text.includes('.') ? text : '')
 
-/** What is wrong with an address in a field older than strict parsing; `validOld` are values accepted because they were there. */
+/** Validates an address in a legacy field. The values in `validOld`, from the old object, are always accepted. */
 export function validateLegacyIp(path: FieldPath, value: string, validOld: readonly string[] = []): FieldError[] {
   if (validOld.includes(value)) return []
   const address = parseIp(value)
@@ -127,7 +127,7 @@ export function validateLegacyIp(path: FieldPath, value: string, validOld: reado
   return address.mapped ? [invalid(path, value, 'must not be an IPv4-mapped IPv6 address')] : []
 }
 
-/** What is wrong with an address in a new field: it must be canonical. */
+/** Validates an address in a newer field, which must be canonical. */
 export function validateIp(path: FieldPath, value: string): FieldError[] {
   const errors = validateLegacyIp(path, value)
   const address = parseIp(value)
@@ -136,7 +136,7 @@ export function validateIp(path: FieldPath, value: string): FieldError[] {
   return value === canonical ? [] : [invalid(path, value, `must be in canonical form (${JSON.stringify(canonical)})`)]
 }
 
-/** What is wrong with a network in a field older than strict parsing. */
+/** Validates a CIDR in a legacy field. */
 export function validateLegacyCidr(path: FieldPath, value: string, validOld: readonly string[] = []): FieldError[] {
   if (validOld.includes(value)) return []
   const cidr = parseCidr(value)
@@ -148,7 +148,7 @@ export function validateLegacyCidr(path: FieldPath, value: string, validOld: rea
   return extra ? [invalid(path, value, 'must not have bits set beyond the prefix length')] : []
 }
 
-/** What is wrong with a network in a new field: it must be canonical. */
+/** Validates a CIDR in a newer field, which must be canonical. */
 export function validateCidr(path: FieldPath, value: string): FieldError[] {
   const errors = validateLegacyCidr(path, value)
   const cidr = parseCidr(value)
@@ -157,7 +157,7 @@ export function validateCidr(path: FieldPath, value: string): FieldError[] {
   return value === canonical ? [] : [invalid(path, value, `must be in canonical form (${JSON.stringify(canonical)})`)]
 }
 
-/** What is wrong with the address of a network interface: one with the prefix of its network, canonical. */
+/** Validates a network interface's address: a canonical address with a prefix length, which may have host bits. */
 export function validateInterfaceAddress(path: FieldPath, value: string): FieldError[] {
   const cidr = parseCidr(value)
   if (cidr === undefined) return [invalid(path, value, 'must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)')]
@@ -165,7 +165,7 @@ export function validateInterfaceAddress(path: FieldPath, value: string): FieldE
   return value === canonical ? [] : [invalid(path, value, `must be in canonical form (${JSON.stringify(canonical)})`)]
 }
 
-/** Warnings for an address that a legacy field keeps although it is not in a good form. */
+/** Warns about a non-canonical address in a legacy field. */
 export function warningsForIp(path: FieldPath, value: string): string[] {
   const address = parseIp(value)
   if (address === undefined) return []
@@ -176,7 +176,7 @@ export function warningsForIp(path: FieldPath, value: string): string[] {
   return [`${path}: IPv6 address ${quoted} should be in RFC 5952 canonical format (${canonical})`]
 }
 
-/** Warnings for a network that a legacy field keeps although it is not in a good form. */
+/** Warns about a non-canonical or ambiguous CIDR in a legacy field. */
 export function warningsForCidr(path: FieldPath, value: string): string[] {
   const cidr = parseCidr(value)
   if (cidr === undefined) return []

@@ -1,13 +1,14 @@
 /**
- * The rules for names, labels and keys: what is wrong with a string, in the words of k8s.io/apimachinery/pkg/util/validation
- * and pkg/api/validate/content. Every judge gives the list of complaints, empty for a good value; the caller says where
- * the value stood (field-path.ts). Addresses have a file of their own, ip.ts; metadata as a whole is object-meta.ts.
+ * Rules for names, labels and keys, with the messages of k8s.io/apimachinery/pkg/util/validation and pkg/api/validate/content. As upstream,
+ * each is*() function returns a list of messages, which is empty for a valid value. The caller adds the field path (field-path.ts).
+ *
+ * IP addresses are validated in ip.ts, and whole metadata in object-meta.ts.
  */
 
-/** The complaints about one string. */
-export type Judge = (value: string) => string[]
+/** Returns the error messages for a string. */
+export type StringRule = (value: string) => string[]
 
-/** The length of a string in UTF-8, as Go counts it. */
+/** Returns a string's length in UTF-8 bytes, like Go's len(). */
 export function byteLength(text: string): number {
   let length = 0
   for (let i = 0; i < text.length; i++) {
@@ -22,22 +23,19 @@ export function byteLength(text: string): number {
   return length
 }
 
-/** `must be no more than N characters`. */
-export const maxLengthError = (max: number): string => `must be no more than ${max} characters`
-/** `must be no more than N bytes`: the newer words, which label keys and values use. */
-export const maxBytesError = (max: number): string => `must be no more than ${max} bytes`
-/** `must be between A and B, inclusive`. */
+const maxLengthError = (max: number): string => `must be no more than ${max} characters`
+/** The newer wording, which label keys and values use. */
+const maxBytesError = (max: number): string => `must be no more than ${max} bytes`
 export const inclusiveRangeError = (low: number, high: number): string => `must be between ${low} and ${high}, inclusive`
-/** `must be non-empty`. */
 export const emptyError = 'must be non-empty'
 
-/** `<what> (e.g. 'a',  or 'b', regex used for validation is '<pattern>')`: upstream's commas. */
+/** Builds `<what> (e.g. 'a',  or 'b', regex used for validation is '<pattern>')`. The odd punctuation is upstream's. */
 export function regexError(what: string, pattern: string, ...examples: readonly string[]): string {
   if (examples.length === 0) return `${what} (regex used for validation is '${pattern}')`
   return `${what} (e.g. ${examples.map((example) => `'${example}', `).join(' or ')}regex used for validation is '${pattern}')`
 }
 
-const whole = (pattern: string): RegExp => new RegExp(`^(?:${pattern})$`)
+const anchored = (pattern: string): RegExp => new RegExp(`^(?:${pattern})$`)
 
 const dns1123LabelFormat = '[a-z0-9]([-a-z0-9]*[a-z0-9])?'
 const dns1123SubdomainFormat = `${dns1123LabelFormat}(\\.${dns1123LabelFormat})*`
@@ -48,29 +46,27 @@ const wildcardFormat = `\\*\\.${dns1123SubdomainFormat}`
 const labelKeyFormat = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]'
 const labelValueFormat = `(${labelKeyFormat})?`
 const cIdentifierFormat = '[A-Za-z_][A-Za-z0-9_]*'
-const envVarFormat = '[-._a-zA-Z][-._a-zA-Z0-9]*'
 const configMapKeyFormat = '[-._a-zA-Z0-9]+'
 const percentFormat = '[0-9]+%'
 const httpHeaderFormat = '[-A-Za-z0-9]+'
 const httpPathFormat = "[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+"
 
-const dns1123Label = whole(dns1123LabelFormat)
-const dns1123Subdomain = whole(dns1123SubdomainFormat)
-const underscoreSubdomain = whole(underscoreSubdomainFormat)
-const dns1035Label = whole(dns1035LabelFormat)
-const wildcard = whole(wildcardFormat)
-const labelKey = whole(labelKeyFormat)
-const labelValue = whole(labelValueFormat)
-const cIdentifier = whole(cIdentifierFormat)
-const envVar = whole(envVarFormat)
-const configMapKey = whole(configMapKeyFormat)
-const percent = whole(percentFormat)
-const httpHeader = whole(httpHeaderFormat)
-const httpPath = whole(httpPathFormat)
+const dns1123Label = anchored(dns1123LabelFormat)
+const dns1123Subdomain = anchored(dns1123SubdomainFormat)
+const underscoreSubdomain = anchored(underscoreSubdomainFormat)
+const dns1035Label = anchored(dns1035LabelFormat)
+const wildcard = anchored(wildcardFormat)
+const labelKey = anchored(labelKeyFormat)
+const labelValue = anchored(labelValueFormat)
+const cIdentifier = anchored(cIdentifierFormat)
+const configMapKey = anchored(configMapKeyFormat)
+const percent = anchored(percentFormat)
+const httpHeader = anchored(httpHeaderFormat)
+const httpPath = anchored(httpPathFormat)
 
 const alphanumericRule = "must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character"
 
-/** A DNS label of RFC 1123: at most 63 characters, lower case, no dots. */
+/** An RFC 1123 label: at most 63 characters, lower case, no dots. */
 export function isDns1123Label(value: string): string[] {
   const errors = byteLength(value) > 63 ? [maxLengthError(63)] : []
   if (dns1123Label.test(value)) return errors
@@ -80,7 +76,7 @@ export function isDns1123Label(value: string): string[] {
   return [...errors, regexError(rule, dns1123LabelFormat, 'my-name', '123-abc')]
 }
 
-/** A DNS subdomain of RFC 1123: at most 253 characters, labels joined by dots. */
+/** An RFC 1123 subdomain: at most 253 characters, labels joined by dots. */
 export function isDns1123Subdomain(value: string): string[] {
   const errors = byteLength(value) > 253 ? [maxLengthError(253)] : []
   if (dns1123Subdomain.test(value)) return errors
@@ -89,18 +85,19 @@ export function isDns1123Subdomain(value: string): string[] {
   return [...errors, regexError(rule, dns1123SubdomainFormat, 'example.com')]
 }
 
-/** As isDns1123Label(), in the words of rules that are declared on types (k8s-short-name). */
-export const isShortName: Judge = (value) => isDns1123Label(value).map((text) => (text === maxLengthError(63) ? maxBytesError(63) : text))
+/** Like isDns1123Label(), with the messages of declarative validation (k8s-short-name). */
+export const isShortName: StringRule = (value) =>
+  isDns1123Label(value).map((text) => (text === maxLengthError(63) ? maxBytesError(63) : text))
 
 const tooManyBytes = (value: string): string[] => (byteLength(value) > 253 ? [maxBytesError(253)] : [])
 
-/** As isDns1123Subdomain(), in the words of rules that are declared on types (k8s-long-name). */
-export const isLongName: Judge = (value) => [
+/** Like isDns1123Subdomain(), with the messages of declarative validation (k8s-long-name). */
+export const isLongName: StringRule = (value) => [
   ...tooManyBytes(value),
   ...isDns1123Subdomain(value).filter((text) => text !== maxLengthError(253)),
 ]
 
-/** As isLongName(), with capitals too (k8s-long-name-caseless). */
+/** Like isLongName(), but case-insensitive (k8s-long-name-caseless). */
 export function isLongNameOfAnyCase(value: string): string[] {
   if (dns1123Subdomain.test(value.toLowerCase())) return tooManyBytes(value)
   const rule =
@@ -108,7 +105,7 @@ export function isLongNameOfAnyCase(value: string): string[] {
   return [...tooManyBytes(value), regexError(rule, dns1123SubdomainFormat, 'Example.com')]
 }
 
-/** As isDns1123Subdomain(), with underscores (search paths of a pod's DNS configuration). */
+/** Like isDns1123Subdomain(), but allows underscores. Used for a Pod's DNS search paths. */
 export function isDns1123SubdomainWithUnderscore(value: string): string[] {
   const errors = byteLength(value) > 253 ? [maxLengthError(253)] : []
   if (underscoreSubdomain.test(value)) return errors
@@ -117,7 +114,7 @@ export function isDns1123SubdomainWithUnderscore(value: string): string[] {
   return [...errors, regexError(rule, underscoreSubdomainFormat, 'example.com')]
 }
 
-/** `*.` and a DNS subdomain (hosts of an Ingress). */
+/** `*.` followed by a DNS subdomain. Used for Ingress hosts. */
 export function isWildcardDns1123Subdomain(value: string): string[] {
   const errors = byteLength(value) > 253 ? [maxLengthError(253)] : []
   if (wildcard.test(value)) return errors
@@ -126,7 +123,7 @@ export function isWildcardDns1123Subdomain(value: string): string[] {
   return [...errors, regexError(rule, wildcardFormat, '*.example.com')]
 }
 
-/** A DNS label of RFC 1035: as RFC 1123's, but a letter first (Services before 1.36, generated port names). */
+/** An RFC 1035 label: an RFC 1123 label that starts with a letter (Service names before 1.36, generated port names). */
 export function isDns1035Label(value: string): string[] {
   const errors = byteLength(value) > 63 ? [maxLengthError(63)] : []
   if (dns1035Label.test(value)) return errors
@@ -135,12 +132,12 @@ export function isDns1035Label(value: string): string[] {
   return [...errors, regexError(rule, dns1035LabelFormat, 'my-name', 'abc-123')]
 }
 
-/** A label key, annotation key, finalizer, condition type: `[prefix/]name`. */
+/** `[prefix/]name`, the form of label keys, annotation keys, finalizers and condition types. */
 export function isQualifiedName(value: string): string[] {
   const errors: string[] = []
   const parts = value.split('/')
-  const complaint = regexError(alphanumericRule, labelKeyFormat, 'MyName', 'my.name', '123-abc')
-  if (parts.length > 2) return [`a valid label key ${complaint} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`]
+  const message = regexError(alphanumericRule, labelKeyFormat, 'MyName', 'my.name', '123-abc')
+  if (parts.length > 2) return [`a valid label key ${message} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`]
   const name = parts[parts.length - 1] ?? ''
   if (parts.length === 2) {
     const prefix = parts[0] ?? ''
@@ -149,7 +146,7 @@ export function isQualifiedName(value: string): string[] {
   }
   if (name === '') errors.push(`name part ${emptyError}`)
   else if (byteLength(name) > 63) errors.push(`name part ${maxBytesError(63)}`)
-  if (!labelKey.test(name)) errors.push(`name part ${complaint}`)
+  if (!labelKey.test(name)) errors.push(`name part ${message}`)
   return errors
 }
 
@@ -165,7 +162,7 @@ function isPrefix(prefix: string): string[] {
   ]
 }
 
-/** The value of a label: empty, or at most 63 characters. */
+/** A label value: empty, or at most 63 characters. */
 export function isLabelValue(value: string): string[] {
   const errors = byteLength(value) > 63 ? [maxBytesError(63)] : []
   if (labelValue.test(value)) return errors
@@ -175,7 +172,6 @@ export function isLabelValue(value: string): string[] {
   ]
 }
 
-/** A name in C. */
 export function isCIdentifier(value: string): string[] {
   if (cIdentifier.test(value)) return []
   const rule = "a valid C identifier must start with alphabetic character or '_', followed by a string of alphanumeric characters or '_'"
@@ -188,7 +184,7 @@ function changesDirectory(value: string): string[] {
   return value.startsWith('..') ? ["must not start with '..'"] : []
 }
 
-/** A key of a ConfigMap's or Secret's data: the name of a file. */
+/** A ConfigMap or Secret key, which must be usable as a file name. */
 export function isConfigMapKey(value: string): string[] {
   const errors = byteLength(value) > 253 ? [maxLengthError(253)] : []
   if (!configMapKey.test(value)) {
@@ -198,15 +194,7 @@ export function isConfigMapKey(value: string): string[] {
   return [...errors, ...changesDirectory(value)]
 }
 
-/** The name of an environment variable by the rule before 1.34. */
-export function isEnvVarName(value: string): string[] {
-  const rule =
-    "a valid environment variable name must consist of alphabetic characters, digits, '_', '-', or '.', and must not start with a digit"
-  const errors = envVar.test(value) ? [] : [regexError(rule, envVarFormat, 'my.env-name', 'MY_ENV.NAME', 'MyEnvName1')]
-  return [...errors, ...changesDirectory(value)]
-}
-
-/** The name of an environment variable: any printable ASCII but '='. */
+/** An environment variable name: any printable ASCII except '='. */
 export function isRelaxedEnvVarName(value: string): string[] {
   if (value === '') return [`environment variable name ${emptyError}`]
   return /^[ -<>-~]+$/.test(value)
@@ -214,7 +202,7 @@ export function isRelaxedEnvVarName(value: string): string[] {
     : ["a valid environment variable name must consist only of printable ASCII characters other than '='"]
 }
 
-/** The name of a port (an IANA service name). */
+/** A port name (an IANA service name). */
 export function isPortName(value: string): string[] {
   const errors = byteLength(value) > 15 ? [maxLengthError(15)] : []
   if (!/^[-a-z0-9]+$/.test(value)) errors.push('must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)')
@@ -224,53 +212,46 @@ export function isPortName(value: string): string[] {
   return errors
 }
 
-/** The number of a port. */
 export function isPortNumber(port: number): string[] {
   return isInRange(port, 1, 65535)
 }
 
-/** A number between two others. */
+/** Both bounds are inclusive. */
 export function isInRange(value: number | bigint, low: number, high: number): string[] {
   return value >= low && value <= high ? [] : [inclusiveRangeError(low, high)]
 }
 
-/** A user's or group's number. */
-export function isUserId(id: number): string[] {
-  return isInRange(id, 0, 2147483647)
-}
-
-/** `25%`. */
+/** A percentage such as `25%`. */
 export function isPercent(value: string): string[] {
   const rule = "a valid percent string must be a numeric string followed by an ending '%'"
   return percent.test(value) ? [] : [regexError(rule, percentFormat, '1%', '93%')]
 }
 
-/** The name of an HTTP header. */
 export function isHttpHeaderName(value: string): string[] {
   const rule = "a valid HTTP header must consist of alphanumeric characters or '-'"
   return httpHeader.test(value) ? [] : [regexError(rule, httpHeaderFormat, 'X-Header-Name')]
 }
 
-/** The path after the domain of a domain-prefixed path (`acme.io/<path>`). */
+/** The part of a domain-prefixed path after the domain (`acme.io/<path>`). */
 export function isHttpPath(value: string): string[] {
   return httpPath.test(value) ? [] : [regexError('Invalid path', httpPathFormat)]
 }
 
-/** A name that can stand in a URL or in the store as it is (RBAC's names). */
+/** A name that is safe in a URL path and a storage key, such as an RBAC name. */
 export function isPathSegmentName(value: string): string[] {
   if (value === '.' || value === '..') return [`may not be '${value}'`]
   return isPathSegmentPrefix(value)
 }
 
-/** The start of such a name. */
-export function isPathSegmentPrefix(value: string): string[] {
+/** A prefix of a path segment name. */
+function isPathSegmentPrefix(value: string): string[] {
   return ['/', '%'].filter((part) => value.includes(part)).map((part) => `may not contain '${part}'`)
 }
 
-/** How the name of an object is judged; `prefix` when it is a generateName, to which letters will be added. */
+/** Validates an object's name. `prefix` is true for a generateName, which gets a random suffix. */
 export type NameRule = (name: string, prefix: boolean) => string[]
 
-/** The name rules of Strategy.nameRule. */
+/** The rules that Strategy.nameRule can name. */
 export const nameRules: Readonly<Record<'dns-subdomain' | 'dns-label' | 'dns-1035-label' | 'path-segment', NameRule>> = {
   'dns-subdomain': (name, prefix) => isDns1123Subdomain(prefix ? maskTrailingDash(name) : name),
   'dns-label': (name, prefix) => isDns1123Label(prefix ? maskTrailingDash(name) : name),
@@ -278,7 +259,7 @@ export const nameRules: Readonly<Record<'dns-subdomain' | 'dns-label' | 'dns-103
   'path-segment': (name, prefix) => (prefix ? isPathSegmentPrefix(name) : isPathSegmentName(name)),
 }
 
-/** A generateName may end in a dash. Upstream swallows the character before it as well; so do we. */
+/** A generateName may end in a dash. As upstream, this also replaces the character before the dash. */
 function maskTrailingDash(name: string): string {
   return name.length > 1 && name.endsWith('-') ? `${name.slice(0, -2)}a` : name
 }

@@ -1,7 +1,6 @@
 /**
- * What may stand in metadata: the checks of k8s.io/apimachinery/pkg/api/validation/objectmeta.go and
- * apis/meta/v1/validation, in their order and words. What the server fills in before (uid, creationTimestamp, generated
- * names) is not done here.
+ * Validates ObjectMeta, with the order and messages of k8s.io/apimachinery/pkg/api/validation/objectmeta.go and apis/meta/v1/validation.
+ * The API server fills in uid, creationTimestamp and a generated name beforehand.
  */
 import { exactJson } from '../codec/exact-json.js'
 import type { ManagedFieldsEntry, ObjectMeta, OwnerReference } from '../meta/object.js'
@@ -9,15 +8,14 @@ import { parseApiVersion } from '../meta/object.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, required, tooLong } from './field-path.js'
 import { byteLength, isDns1123Label, isLabelValue, isQualifiedName, type NameRule, nameRules } from './names.js'
 
-/** Bytes that all keys and values of annotations may have together. */
+/** The limit on the total size of all annotation keys and values. */
 export const annotationsBytesMax = 262144
-/** The text of an update of what may not change. */
 export const fieldImmutable = 'field is immutable'
 const managerLengthMax = 128
 const subresourceLengthMax = 256
 const metadata = field('metadata')
 
-/** The keys and values of labels, both said against the map itself, as upstream does. */
+/** As upstream, errors in keys and values are reported on the map itself. */
 export function validateLabels(labels: Readonly<Record<string, string>> | undefined, path: FieldPath): FieldError[] {
   const errors: FieldError[] = []
   for (const [key, value] of Object.entries(labels ?? {})) {
@@ -27,7 +25,7 @@ export function validateLabels(labels: Readonly<Record<string, string>> | undefi
   return errors
 }
 
-/** The keys of annotations, and their size together. */
+/** Validates the keys and the total size. */
 export function validateAnnotations(annotations: Readonly<Record<string, string>> | undefined, path: FieldPath): FieldError[] {
   const errors: FieldError[] = []
   let size = 0
@@ -39,8 +37,8 @@ export function validateAnnotations(annotations: Readonly<Record<string, string>
   return errors
 }
 
-/** Owners: each complete, none an Event, at most one of them the controller. */
-export function validateOwnerReferences(owners: readonly OwnerReference[] | undefined, path: FieldPath): FieldError[] {
+/** Each reference must be complete and not an Event. At most one may be the controller. */
+function validateOwnerReferences(owners: readonly OwnerReference[] | undefined, path: FieldPath): FieldError[] {
   const errors: FieldError[] = []
   let controller: string | undefined
   for (const owner of owners ?? []) {
@@ -49,8 +47,8 @@ export function validateOwnerReferences(owners: readonly OwnerReference[] | unde
     const name = `${owner.kind}/${owner.name}`
     if (controller === undefined) controller = name
     else {
-      const why = `Only one reference can have Controller set to true. Found "true" in references for ${controller} and ${name}`
-      errors.push(invalid(path, (owners ?? []).map(inFieldOrder), why))
+      const message = `Only one reference can have Controller set to true. Found "true" in references for ${controller} and ${name}`
+      errors.push(invalid(path, (owners ?? []).map(inFieldOrder), message))
     }
   }
   return errors
@@ -69,7 +67,7 @@ function validateOwnerReference(owner: OwnerReference, path: FieldPath): FieldEr
   return errors
 }
 
-/** An owner as Go prints it. */
+/** Returns the reference with its fields in Go's order, for error messages. */
 function inFieldOrder(owner: OwnerReference): OwnerReference {
   const { apiVersion, kind, name, uid, controller, blockOwnerDeletion } = owner
   return {
@@ -82,8 +80,8 @@ function inFieldOrder(owner: OwnerReference): OwnerReference {
   }
 }
 
-/** Finalizers are qualified names; `orphan` and `foregroundDeletion` exclude each other. */
-export function validateFinalizers(finalizers: readonly string[] | undefined, path: FieldPath): FieldError[] {
+/** Finalizers must be qualified names. `orphan` and `foregroundDeletion` are mutually exclusive. */
+function validateFinalizers(finalizers: readonly string[] | undefined, path: FieldPath): FieldError[] {
   const list = finalizers ?? []
   const errors = list.flatMap((finalizer) => isQualifiedName(finalizer).map((text) => invalid(path, finalizer, text)))
   if (list.includes('orphan') && list.includes('foregroundDeletion'))
@@ -91,7 +89,7 @@ export function validateFinalizers(finalizers: readonly string[] | undefined, pa
   return errors
 }
 
-/** The name of a field manager: at most 128 bytes, all printable. */
+/** A field manager's name has at most 128 bytes, all printable. */
 export function validateFieldManager(manager: string, path: FieldPath): FieldError[] {
   const errors = byteLength(manager) > managerLengthMax ? [tooLong(path, managerLengthMax)] : []
   let position = 0
@@ -105,8 +103,7 @@ export function validateFieldManager(manager: string, path: FieldPath): FieldErr
   return errors
 }
 
-/** The records of who manages which fields. */
-export function validateManagedFields(entries: readonly ManagedFieldsEntry[] | undefined, path: FieldPath): FieldError[] {
+function validateManagedFields(entries: readonly ManagedFieldsEntry[] | undefined, path: FieldPath): FieldError[] {
   return (entries ?? []).flatMap((entry, i) => {
     const at = path.index(i)
     const errors: FieldError[] = []
@@ -120,22 +117,22 @@ export function validateManagedFields(entries: readonly ManagedFieldsEntry[] | u
   })
 }
 
-/** How metadata of one kind is judged. */
-export interface ObjectMetaRules {
+/** The kind-specific inputs of metadata validation. */
+export interface ObjectMetaOptions {
   readonly namespaced: boolean
-  /** Strategy.nameRule or a rule of the kind's own; default 'dns-subdomain'. */
+  /** A standard rule's name, or a custom rule. Default: 'dns-subdomain'. */
   readonly nameRule?: keyof typeof nameRules | NameRule | undefined
 }
 
-/** What is wrong with the metadata of an object about to be created; its name has been generated already. */
-export function validateObjectMeta(meta: Readonly<ObjectMeta>, rules: ObjectMetaRules, path: FieldPath = metadata): FieldError[] {
-  const rule = typeof rules.nameRule === 'function' ? rules.nameRule : nameRules[rules.nameRule ?? 'dns-subdomain']
+/** Validates the metadata of a new object, after its name has been generated. */
+export function validateObjectMeta(meta: Readonly<ObjectMeta>, options: ObjectMetaOptions, path: FieldPath = metadata): FieldError[] {
+  const rule = typeof options.nameRule === 'function' ? options.nameRule : nameRules[options.nameRule ?? 'dns-subdomain']
   const errors: FieldError[] = []
   const generateName = meta.generateName ?? ''
   if (generateName !== '') errors.push(...rule(generateName, true).map((text) => invalid(path.child('generateName'), generateName, text)))
   if (!meta.name) errors.push(required(path.child('name'), 'name or generateName is required'))
   else errors.push(...rule(meta.name, false).map((text) => invalid(path.child('name'), meta.name, text)))
-  errors.push(...validateNamespace(meta.namespace ?? '', rules.namespaced, path.child('namespace')))
+  errors.push(...validateNamespace(meta.namespace ?? '', options.namespaced, path.child('namespace')))
   if ((meta.generation ?? 0) < 0) errors.push(invalid(path.child('generation'), meta.generation, 'must be greater than or equal to 0'))
   return [
     ...errors,
@@ -153,12 +150,12 @@ function validateNamespace(namespace: string, namespaced: boolean, path: FieldPa
   return isDns1123Label(namespace).map((text) => invalid(path, namespace, text))
 }
 
-/** invalid(`field is immutable`) unless both are the same plain data. */
-export function validateImmutable(value: unknown, old: unknown, path: FieldPath): FieldError[] {
+/** Returns a "field is immutable" error unless both values have the same JSON. */
+function validateImmutable(value: unknown, old: unknown, path: FieldPath): FieldError[] {
   return exactJson(value ?? null) === exactJson(old ?? null) ? [] : [invalid(path, value, fieldImmutable)]
 }
 
-/** What is wrong with a change of metadata. */
+/** Validates a change of metadata. */
 export function validateObjectMetaUpdate(meta: Readonly<ObjectMeta>, old: Readonly<ObjectMeta>, path: FieldPath = metadata): FieldError[] {
   const errors: FieldError[] = []
   if (old.deletionTimestamp) errors.push(...validateNoNewFinalizers(meta.finalizers, old.finalizers, path.child('finalizers')))
@@ -179,8 +176,8 @@ export function validateObjectMetaUpdate(meta: Readonly<ObjectMeta>, old: Readon
   ]
 }
 
-/** An object that is being deleted gets no new finalizers. */
-export function validateNoNewFinalizers(
+/** No finalizer may be added to an object that is being deleted. */
+function validateNoNewFinalizers(
   finalizers: readonly string[] | undefined,
   old: readonly string[] | undefined,
   path: FieldPath,

@@ -1,23 +1,26 @@
-/** Paths of files inside volumes and images: relative, and not leading out (validateLocalDescendingPath and its kin). */
+/**
+ * Validates file paths in volumes and images, which must be relative and must not escape with '..' (validateLocalDescendingPath and related
+ * functions).
+ */
 import { type FieldError, type FieldPath, invalid } from './field-path.js'
 
 export const isAbsolute = (path: string): boolean => path.startsWith('/')
 
-export const noBacksteps = (path: string, at: FieldPath): FieldError[] =>
+export const validateNoBacksteps = (path: string, at: FieldPath): FieldError[] =>
   path.split('/').includes('..') ? [invalid(at, path, "must not contain '..'")] : []
 
-export const localPath = (path: string, at: FieldPath): FieldError[] => [
+export const validateLocalPath = (path: string, at: FieldPath): FieldError[] => [
   ...(isAbsolute(path) ? [invalid(at, path, 'must be a relative path')] : []),
-  ...noBacksteps(path, at),
+  ...validateNoBacksteps(path, at),
 ]
 
-/** As localPath(), and no name that atomic writers of volumes keep for themselves. */
-export const unreservedPath = (path: string, at: FieldPath): FieldError[] => [
-  ...localPath(path, at),
+/** Also rejects names starting with '..', which the kubelet's atomic writer reserves. */
+export const validateUnreservedPath = (path: string, at: FieldPath): FieldError[] => [
+  ...validateLocalPath(path, at),
   ...(path.startsWith('..') && !path.startsWith('../') ? [invalid(at, path, "must not start with '..'")] : []),
 ]
 
-/** path.Clean() of Go. */
+/** Go's path.Clean. */
 export function cleanPath(path: string): string {
   const parts: string[] = []
   for (const part of path.split('/')) {

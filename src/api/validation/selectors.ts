@@ -1,4 +1,4 @@
-/** Selectors of workloads: what they select, and whether their templates are among it. */
+/** Validates a workload's selector, and that it matches the Pod template. */
 
 import { SelectorError } from '../meta/fields.js'
 import { type LabelQuery, labelSelectorQuery, matchesLabels, validateLabelSelector } from '../meta/labels.js'
@@ -7,7 +7,7 @@ import type { PodTemplateSpec } from '../types/core-v1.js'
 import { mapValue, selectorValue } from './checks.js'
 import { type FieldError, type FieldPath, invalid, required } from './field-path.js'
 
-/** The query of a selector; undefined when it makes none. */
+/** Converts a selector to a query. Returns undefined if it is invalid. */
 export function queryOf(selector: LabelSelector | undefined): LabelQuery | undefined {
   try {
     return labelSelectorQuery(selector)
@@ -20,8 +20,8 @@ export function queryOf(selector: LabelSelector | undefined): LabelQuery | undef
 export const isEmptySelector = (selector: LabelSelector): boolean =>
   Object.keys(selector.matchLabels ?? {}).length + (selector.matchExpressions?.length ?? 0) === 0
 
-/** A selector that must be there and select something. */
-export function workloadSelector(selector: LabelSelector | undefined, path: FieldPath, emptyText: string): FieldError[] {
+/** Requires a valid, non-empty selector. */
+export function validateWorkloadSelector(selector: LabelSelector | undefined, path: FieldPath, emptyText: string): FieldError[] {
   if (!selector) return [required(path)]
   return [
     ...validateLabelSelector(selector, path),
@@ -29,8 +29,8 @@ export function workloadSelector(selector: LabelSelector | undefined, path: Fiel
   ]
 }
 
-/** The template must be among what the selector selects; `path` is the template's. */
-export function templateMatches(query: LabelQuery, template: PodTemplateSpec | undefined, path: FieldPath): FieldError[] {
+/** The selector must match the template's labels. `path` is the path of the template. */
+export function validateTemplateMatches(query: LabelQuery, template: PodTemplateSpec | undefined, path: FieldPath): FieldError[] {
   const labels = template?.metadata?.labels
   if (matchesLabels(query, labels)) return []
   return [invalid(path.child('metadata', 'labels'), mapValue(labels) ?? null, '`selector` does not match template `labels`')]

@@ -1,19 +1,19 @@
-/** Semantic versions as github.com/blang/semver reads and orders them: of components, and in CEL. */
+/** Parses and compares semantic versions as github.com/blang/semver does, for LeaseCandidates and CEL. */
 import { quoted } from './go-text.js'
 
-/** `1.2.3-rc.1`: its numbers and what stands behind them; build metadata has no order and is not kept. */
+/** A version such as `1.2.3-rc.1`. Build metadata does not affect the order and is dropped. */
 export interface Version {
   readonly numbers: readonly bigint[]
   readonly preRelease: readonly (bigint | string)[]
 }
 
-function wrongNumber(name: string, digits: string): string | undefined {
+function numberError(name: string, digits: string): string | undefined {
   if (!/^[0-9]*$/.test(digits)) return `Invalid character(s) found in ${name.toLowerCase()} number ${quoted(digits)}`
   if (/^0./.test(digits)) return `${name} number must not contain leading zeroes ${quoted(digits)}`
   return digits === '' ? 'strconv.ParseUint: parsing "": invalid syntax' : undefined
 }
 
-/** A version as github.com/blang/semver reads it, or its words for why it is none. */
+/** Returns the version, or blang/semver's error message. */
 export function parseSemver(text: string): Version | string {
   if (text === '') return 'Version string empty'
   const [, major, minor, rest] = /^([^.]*)\.([^.]*)\.(.*)$/s.exec(text) ?? []
@@ -22,8 +22,8 @@ export function parseSemver(text: string): Version | string {
   const beforeBuild = plus < 0 ? rest : rest.slice(0, plus)
   const dash = beforeBuild.indexOf('-')
   const patch = dash < 0 ? beforeBuild : beforeBuild.slice(0, dash)
-  const wrong = wrongNumber('Major', major) ?? wrongNumber('Minor', minor) ?? wrongNumber('Patch', patch)
-  if (wrong !== undefined) return wrong
+  const message = numberError('Major', major) ?? numberError('Minor', minor) ?? numberError('Patch', patch)
+  if (message !== undefined) return message
   const preRelease = dash < 0 ? [] : beforeBuild.slice(dash + 1).split('.')
   for (const part of preRelease) {
     if (part === '') return 'Prerelease is empty'
@@ -37,7 +37,7 @@ export function parseSemver(text: string): Version | string {
   return { numbers: [major, minor, patch].map(BigInt), preRelease: preRelease.map((part) => (/^[0-9]+$/.test(part) ? BigInt(part) : part)) }
 }
 
-/** Which version is the older one: negative for `a`. */
+/** Returns a negative number if `a` is older than `b`, zero if they are equal, and otherwise a positive number. */
 export function compareSemver(a: Version, b: Version): number {
   for (const [i, number] of a.numbers.entries()) if (number !== b.numbers[i]) return number < (b.numbers[i] ?? 0n) ? -1 : 1
   if (a.preRelease.length === 0 || b.preRelease.length === 0) return Math.sign(b.preRelease.length - a.preRelease.length)

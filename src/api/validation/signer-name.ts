@@ -1,12 +1,12 @@
-/** Names of signers and of the bundles that trust them: `example.com/name`, `example.com:name:bundle`. */
+/** Validates signer names (`example.com/name`) and ClusterTrustBundle names (`example.com:name:bundle`). */
 import { type FieldError, type FieldPath, invalid, required, tooLong } from './field-path.js'
-import { byteLength, isDns1123Label, isDns1123Subdomain, type Judge, nameRules } from './names.js'
+import { byteLength, isDns1123Label, isDns1123Subdomain, nameRules, type StringRule } from './names.js'
 
 const domainBytesMax = 253
 const pathBytesMax = 253 + 63 + 1
 
-/** `domain/path`, the domain of at least two labels (ValidateSignerName). */
-export function signerName(name: string, path: FieldPath): FieldError[] {
+/** Requires `domain/path`, with a domain of at least two labels (ValidateSignerName). */
+export function validateSignerName(name: string, path: FieldPath): FieldError[] {
   if (name === '') return [required(path)]
   const [domain, rest, ...more] = name.split('/')
   if (domain === undefined || rest === undefined || more.length > 0)
@@ -14,25 +14,25 @@ export function signerName(name: string, path: FieldPath): FieldError[] {
   const labels = domain.split('.')
   return [
     ...(byteLength(domain) > domainBytesMax ? [tooLong(path, domainBytesMax)] : []),
-    ...firstWrong(labels, isDns1123Label).map((text) => invalid(path, domain, text)),
+    ...firstLabelErrors(labels, isDns1123Label).map((text) => invalid(path, domain, text)),
     ...(labels.length < 2 ? [invalid(path, domain, 'should be a domain with at least two segments separated by dots')] : []),
-    ...firstWrong(rest.split('.'), isDns1123Subdomain).map((text) => invalid(path, rest, text)),
+    ...firstLabelErrors(rest.split('.'), isDns1123Subdomain).map((text) => invalid(path, rest, text)),
     ...(byteLength(name) > domainBytesMax + pathBytesMax + 1 ? [tooLong(path, domainBytesMax + pathBytesMax + 1)] : []),
   ]
 }
 
-function firstWrong(labels: readonly string[], judge: Judge): string[] {
+function firstLabelErrors(labels: readonly string[], rule: StringRule): string[] {
   for (const label of labels) {
-    const texts = judge(label)
+    const texts = rule(label)
     if (texts.length > 0) return texts.map((text) => `validating label ${JSON.stringify(label)}: ${text}`)
   }
   return []
 }
 
-/** Signers under kubernetes.io keep Kubernetes' own rules. */
+/** Whether the signer is under kubernetes.io, where stricter limits apply. */
 export const isKubernetesSigner = (name: string): boolean => /(^|\.)kubernetes\.io$/.test(name.split('/')[0] ?? '')
 
-/** The name of a ClusterTrustBundle, which tells its signer unless it has none. `generated`: it is a generateName. */
+/** A bundle with a signer must have the signer's name as a prefix. `generated` is true for a generateName. */
 export function isClusterTrustBundleName(name: string, signer: string, generated = false): string[] {
   const rule = nameRules['dns-subdomain']
   if (signer === '')
@@ -42,5 +42,5 @@ export function isClusterTrustBundleName(name: string, signer: string, generated
   return rule(name.slice(prefix.length), generated)
 }
 
-/** The signer that a bundle's name tells; '' for none. */
+/** Extracts the signer from a bundle's name. Returns '' if there is none. */
 export const signerOfBundle = (name: string): string => name.slice(0, Math.max(0, name.lastIndexOf(':'))).replaceAll(':', '/')

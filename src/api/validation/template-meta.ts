@@ -1,4 +1,4 @@
-/** The metadata of what will be made of a template: labels and annotations, nothing else (ValidateTemplateObjectMeta). */
+/** Validates the metadata of a claim template, which may have only labels and annotations (ValidateTemplateObjectMeta). */
 import type { ObjectMeta } from '../meta/object.js'
 import { same } from './checks.js'
 import { type FieldError, type FieldPath, forbiddenField } from './field-path.js'
@@ -20,11 +20,11 @@ const others: readonly (keyof ObjectMeta)[] = [
   'managedFields',
 ]
 
-export const templateMeta = (meta: Partial<ObjectMeta> = {}, path: FieldPath): FieldError[] => [
+export const validateTemplateMeta = (meta: Partial<ObjectMeta> = {}, path: FieldPath): FieldError[] => [
   ...validateAnnotations(meta.annotations, path.child('annotations')),
   ...validateLabels(meta.labels, path.child('labels')),
   ...others
     .filter((name) => !same(meta[name], undefined) && meta[name] !== '')
-    // Upstream spells one name otherwise.
+    // Upstream's error path spells this field "uID".
     .map((name) => forbiddenField(path.child(name === 'uid' ? 'uID' : name), 'cannot be set')),
 ]

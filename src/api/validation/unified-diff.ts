@@ -1,29 +1,29 @@
 /**
- * The difference of two values as a unified diff of their JSON: the tail of errors that forbid a change
- * (k8s.io/apimachinery/pkg/util/diff). Lines are matched as upstream's library does, by the longest common block and then
- * the same on either side of it (Ratcliff and Obershelp), so that the text is the same line for line.
+ * Produces the unified diff of two values' JSON that ends an error about a forbidden change (k8s.io/apimachinery/pkg/util/diff). To give
+ * identical text, it matches lines as upstream's library does: it finds the longest common block, then recurses on both sides (Ratcliff and
+ * Obershelp).
  */
 import { goJson } from './go-text.js'
 
 const contextLines = 3
-/** Sequences from this length on ignore lines that are more than one in a hundred, when they look for blocks. */
+/** In inputs of at least this many lines, the block search ignores lines that make up more than 1% of the input. */
 const popularFrom = 200
 
-/** Lines [a, a+size) of the old are lines [b, b+size) of the new. */
+/** A match: old lines [a, a+size) equal new lines [b, b+size). */
 interface Block {
   readonly a: number
   readonly b: number
   readonly size: number
 }
 
-/** A stretch of the old and what it is in the new. */
+/** A range of old lines and the corresponding range of new lines. */
 interface Change {
   readonly equal: boolean
   readonly a: readonly [from: number, to: number]
   readonly b: readonly [from: number, to: number]
 }
 
-/** '' when the texts are equal. Time is proportional to the product of the lengths at worst. */
+/** Returns '' if the values are equal. The worst-case time is proportional to the product of their line counts. */
 export function unifiedDiff(old: unknown, now: unknown): string {
   const [a, b] = [linesOf(old), linesOf(now)]
   const changes = changesOf(a, b)
@@ -33,7 +33,6 @@ export function unifiedDiff(old: unknown, now: unknown): string {
     .join('\n')}\n`
 }
 
-/** Indented JSON as Go writes it. */
 const linesOf = (value: unknown): string[] => goJson(value, 1).split('\n')
 
 function textOf(hunk: readonly Change[], a: readonly string[], b: readonly string[]): string {
@@ -52,7 +51,7 @@ function rangeText(from: number, to: number): string {
   return `${length === 0 ? from : from + 1},${length}`
 }
 
-/** Changes with a few lines around them; those near each other together. */
+/** Groups changes into hunks with context lines. Nearby changes share a hunk. */
 function hunksOf(changes: readonly Change[]): Change[][] {
   const hunks: Change[][] = []
   let hunk: Change[] = []
@@ -88,12 +87,12 @@ function changesOf(a: readonly string[], b: readonly string[]): Change[] {
   return changes
 }
 
-/** The blocks that both have, in order; those that touch are one. */
+/** Returns the matching blocks in order, merging adjacent ones. */
 function blocksOf(a: readonly string[], b: readonly string[]): Block[] {
-  const places = placesOf(b)
+  const lineIndexes = indexLines(b)
   const found: Block[] = []
   const search = (aFrom: number, aTo: number, bFrom: number, bTo: number): void => {
-    const block = longestBlock(a, b, places, [aFrom, aTo, bFrom, bTo])
+    const block = longestBlock(a, b, lineIndexes, [aFrom, aTo, bFrom, bTo])
     if (block.size === 0) return
     if (aFrom < block.a && bFrom < block.b) search(aFrom, block.a, bFrom, block.b)
     const last = found.at(-1)
@@ -106,31 +105,31 @@ function blocksOf(a: readonly string[], b: readonly string[]): Block[] {
   return found
 }
 
-/** Where each line is, but for lines that are everywhere. */
-function placesOf(lines: readonly string[]): ReadonlyMap<string, readonly number[]> {
-  const places = new Map<string, number[]>()
+/** Maps each line to its indexes, leaving out very frequent lines. */
+function indexLines(lines: readonly string[]): ReadonlyMap<string, readonly number[]> {
+  const lineIndexes = new Map<string, number[]>()
   for (const [i, line] of lines.entries()) {
-    const at = places.get(line)
+    const at = lineIndexes.get(line)
     if (at) at.push(i)
-    else places.set(line, [i])
+    else lineIndexes.set(line, [i])
   }
   const most = Math.floor(lines.length / 100) + 1
-  if (lines.length >= popularFrom) for (const [line, at] of places) if (at.length > most) places.delete(line)
-  return places
+  if (lines.length >= popularFrom) for (const [line, at] of lineIndexes) if (at.length > most) lineIndexes.delete(line)
+  return lineIndexes
 }
 
-/** The longest block within bounds, of those the first in the old, of those the first in the new. */
+/** Finds the longest match within the bounds. Ties go to the earliest in the old text, then to the earliest in the new. */
 function longestBlock(
   a: readonly string[],
   b: readonly string[],
-  places: ReadonlyMap<string, readonly number[]>,
+  lineIndexes: ReadonlyMap<string, readonly number[]>,
   [aFrom, aTo, bFrom, bTo]: readonly [number, number, number, number],
 ): Block {
   let best: Block = { a: aFrom, b: bFrom, size: 0 }
   let lengths = new Map<number, number>()
   for (let i = aFrom; i < aTo; i++) {
     const next = new Map<number, number>()
-    for (const j of places.get(a[i] ?? '') ?? []) {
+    for (const j of lineIndexes.get(a[i] ?? '') ?? []) {
       if (j < bFrom) continue
       if (j >= bTo) break
       const size = (lengths.get(j - 1) ?? 0) + 1

@@ -1,28 +1,28 @@
 /**
- * Where a webhook is called: by URL or as a Service (apiserver's pkg/util/webhook/validation.go). Users: admission webhooks
- * and the conversion of custom resources.
+ * Validates a webhook's clientConfig, a URL or a Service (apiserver's pkg/util/webhook/validation.go), for admission webhooks and CRD
+ * conversion webhooks.
  */
 import type { ServiceReference, WebhookClientConfig } from '../types/admissionregistration-v1.js'
-import { demanded } from './checks.js'
+import { requiredString } from './checks.js'
 import { type FieldError, type FieldPath, invalid, required } from './field-path.js'
 import { isDns1123Subdomain, isPortNumber } from './names.js'
 
 const urlForm = '; desired format: https://host[/path]'
 
-/** Exactly one of URL and Service; `configPath` is blamed when there is not one, the fields are below it. */
-export function webhookClient(
+/** Requires exactly one of url and service, and otherwise reports an error at `configPath`. */
+export function validateWebhookClient(
   { url, service }: Partial<WebhookClientConfig>,
   configPath: FieldPath,
   missing = 'exactly one of url or service is required',
 ): FieldError[] {
   const [hasUrl, hasService] = [url !== undefined, service !== undefined]
   if (hasUrl === hasService) return [required(configPath, missing)]
-  if (url !== undefined) return webhookUrl(url, configPath.child('url'))
-  return service ? webhookService(service, configPath.child('service')) : []
+  if (url !== undefined) return validateWebhookUrl(url, configPath.child('url'))
+  return service ? validateWebhookService(service, configPath.child('service')) : []
 }
 
-/** ValidateWebhookURL: https, a host, and nothing beyond the path. */
-export function webhookUrl(url: string, path: FieldPath): FieldError[] {
+/** The URL must use https, have a host, and have no user, query or fragment (ValidateWebhookURL). */
+function validateWebhookUrl(url: string, path: FieldPath): FieldError[] {
   const bad = urlError(url)
   if (bad) return [required(path, `url must be a valid URL: parse ${JSON.stringify(url)}: ${bad}${urlForm}`)]
   const { scheme, host, user, query, fragment } = partsOf(url)
@@ -35,9 +35,9 @@ export function webhookUrl(url: string, path: FieldPath): FieldError[] {
   return errors
 }
 
-/** Why Go's net/url does not read it. */
+/** Returns the error of Go's net/url for an invalid URL. */
 function urlError(url: string): string | undefined {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern detects control characters
   if (/[\x00-\x1f\x7f]/.test(url)) return 'net/url: invalid control character in URL'
   if (url.startsWith(':')) return 'missing protocol scheme'
   const colon = /^[^/?#]*:/.test(url)
@@ -56,7 +56,7 @@ interface UrlParts {
   readonly fragment: string
 }
 
-/** As net/url.Parse divides it; the scheme is in lower case. */
+/** Splits a URL as net/url.Parse does, with the scheme in lower case. */
 function partsOf(url: string): UrlParts {
   const [, scheme = '', user, host = '', , query = '', fragment = ''] =
     /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(?:\/\/(?:([^/?#]*)@)?([^/?#]*))?([^?#]*)(?:\?([^#]*))?(?:#(.*))?$/s.exec(url) ?? []
@@ -64,20 +64,20 @@ function partsOf(url: string): UrlParts {
 }
 
 /**
- * ValidateWebhookService as its callers call it: name and namespace are given in the wrong order, so that each is told of
- * when the other is missing.
+ * Upstream's callers pass name and namespace to ValidateWebhookService in the wrong order, so a missing name is reported as a missing
+ * namespace, and vice versa.
  */
-export function webhookService({ name, namespace, path: urlPath, port }: ServiceReference, path: FieldPath): FieldError[] {
+function validateWebhookService({ name, namespace, path: urlPath, port }: ServiceReference, path: FieldPath): FieldError[] {
   const portErrors = isPortNumber(port ?? 0)
   return [
     ...(namespace ? [] : [required(path.child('name'))]),
     ...(name ? [] : [required(path.child('namespace'))]),
     ...(portErrors.length > 0 ? [invalid(path.child('port'), port ?? 0, `port is not valid: ${portErrors.join(',')}`)] : []),
-    ...servicePath(urlPath ?? '', path.child('path')),
+    ...validateServicePath(urlPath ?? '', path.child('path')),
   ]
 }
 
-function servicePath(urlPath: string, path: FieldPath): FieldError[] {
+function validateServicePath(urlPath: string, path: FieldPath): FieldError[] {
   if (urlPath === '' || urlPath === '/') return []
   if (urlPath === '//') return [invalid(path, urlPath, 'segment[0] may not be empty')]
   const steps = urlPath.slice(1).replace(/\/$/, '').split('/')
@@ -90,9 +90,9 @@ function servicePath(urlPath: string, path: FieldPath): FieldError[] {
   ]
 }
 
-/** IsFullyQualifiedName: a domain of three segments at least. */
-export function fullyQualifiedName(name: string | undefined, path: FieldPath): FieldError[] {
-  const errors = demanded(name, path, isDns1123Subdomain)
+/** Requires a domain of at least three segments (IsFullyQualifiedName). */
+export function validateFullyQualifiedName(name: string | undefined, path: FieldPath): FieldError[] {
+  const errors = requiredString(name, path, isDns1123Subdomain)
   if (errors.length > 0 || (name ?? '').split('.').length >= 3) return errors
   return [invalid(path, name, 'should be a domain with at least three segments separated by dots')]
 }

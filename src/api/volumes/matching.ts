@@ -1,26 +1,26 @@
 /**
- * Which PersistentVolume a claim gets (k8s.io/component-helpers/storage/volume/pv_helpers.go): for who binds them and for
- * the scheduler, which looks for one that a node can reach.
+ * Matches a claim to a PersistentVolume (k8s.io/component-helpers/storage/volume/pv_helpers.go). Used by the PersistentVolume controller,
+ * and by the scheduler to find a volume that a node can reach.
  */
 import { labelSelectorQuery, matchesLabels } from '../meta/labels.js'
 import { Quantity } from '../meta/quantity.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../types/core-v1.js'
 
-/** Older than the fields: they count where they are still set. */
+/** The annotation predates storageClassName and takes precedence over it. */
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
 export const boundByControllerAnnotation = 'pv.kubernetes.io/bound-by-controller'
 export const selectedNodeAnnotation = 'volume.kubernetes.io/selected-node'
 
-/** The name of the claim's StorageClass; '': none. */
+/** Returns the name of the claim's StorageClass, or '' if it has none. */
 export function classOfClaim({ metadata, spec }: PersistentVolumeClaim): string {
   return metadata.annotations?.[classAnnotation] ?? spec?.storageClassName ?? ''
 }
 
-export function classOfVolume({ metadata, spec }: PersistentVolume): string {
+function classOfVolume({ metadata, spec }: PersistentVolume): string {
   return metadata.annotations?.[classAnnotation] ?? spec?.storageClassName ?? ''
 }
 
-/** Whether the volume is the claim's, or kept for it by name. */
+/** Whether the volume is bound or pre-bound to the claim. */
 export function isVolumeOfClaim({ spec }: PersistentVolume, { metadata }: PersistentVolumeClaim): boolean {
   const { name, namespace, uid } = spec?.claimRef ?? {}
   return name === metadata.name && namespace === metadata.namespace && (!uid || uid === metadata.uid)
@@ -34,8 +34,8 @@ export function hasModeMismatch(volume: PersistentVolume, claim: PersistentVolum
   return modeOf(volume) !== modeOf(claim)
 }
 
-/** Why a volume that was asked for by name cannot be the claim's; undefined when it can. */
-export function volumeFault(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
+/** Returns the reason why the volume that a claim names cannot be bound to it, or undefined if it can. */
+export function volumeMismatchReason(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
   if (volume.metadata.deletionTimestamp) return `the volume is marked for deletion ${JSON.stringify(volume.metadata.name)}`
   if (capacityOf(volume).cmp(requestOf(claim)) < 0) return 'requested PV is too small'
   if (classOfVolume(volume) !== classOfClaim(claim)) return 'storageClassName does not match'
@@ -47,14 +47,17 @@ export function volumeFault(volume: PersistentVolume, claim: PersistentVolumeCla
 export interface VolumeSearch {
   readonly claim: PersistentVolumeClaim
   readonly volumes: readonly PersistentVolume[]
-  /** Only volumes that are kept for the claim: the others wait for its first Pod. */
-  readonly keptOnly?: boolean
-  /** Whether the node in question can reach the volume. */
+  /** Considers only volumes that are pre-bound to the claim. Other volumes wait for the claim's first consumer. */
+  readonly preBoundOnly?: boolean
+  /** Whether the candidate node can reach the volume. */
   readonly isReachable?: (volume: PersistentVolume) => boolean
 }
 
-/** The volume kept for the claim, else the smallest that will do, with as few access modes as may be; undefined: none. */
-export function findVolume({ claim, volumes, keptOnly = false, isReachable = () => true }: VolumeSearch): PersistentVolume | undefined {
+/**
+ * Returns the volume that is pre-bound to the claim, or else the matching volume with the fewest access modes and then the smallest
+ * capacity.
+ */
+export function findVolume({ claim, volumes, preBoundOnly = false, isReachable = () => true }: VolumeSearch): PersistentVolume | undefined {
   const request = requestOf(claim)
   const query = claim.spec?.selector && labelSelectorQuery(claim.spec.selector)
   const fits = volumes.filter(
@@ -66,9 +69,9 @@ export function findVolume({ claim, volumes, keptOnly = false, isReachable = () 
       sameAttributes(volume, claim) &&
       capacityOf(volume).cmp(request) >= 0,
   )
-  const kept = fits.find(({ spec }) => spec?.claimRef)
-  if (kept) return isReachable(kept) ? kept : undefined
-  if (keptOnly) return undefined
+  const preBound = fits.find(({ spec }) => spec?.claimRef)
+  if (preBound) return isReachable(preBound) ? preBound : undefined
+  if (preBoundOnly) return undefined
   const free = fits.filter(
     (volume) =>
       volume.status?.phase === 'Available' &&

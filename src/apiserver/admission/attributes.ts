@@ -1,13 +1,13 @@
 /**
- * What admission judges: one write (admission.k8s.io AdmissionRequest's subject). Plugins that mutate change `object` in
- * place; what must be true together with the write they add to the companions of its transaction.
+ * The admission attributes of one request (admission.k8s.io AdmissionRequest). Mutating plugins change `object` in place. A plugin adds to
+ * `companions` anything that must be atomic with the write.
  */
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Compare, Operation } from '../../store/protocol.js'
 import type { Annotate, ApiCall, User } from '../pipeline/request.js'
 
-/** The options of a write as its client gave them. */
+/** The request's options object. */
 export interface OperationOptions {
   readonly kind: 'CreateOptions' | 'UpdateOptions' | 'DeleteOptions'
   readonly apiVersion: 'meta.k8s.io/v1'
@@ -21,9 +21,9 @@ export interface Attributes {
   readonly namespace: string
   /** '' for a create with generateName. */
   readonly name: string
-  /** The object as it is to be, owned by the request; of the subresource's own kind for binding, eviction and token. Undefined for deletes. */
+  /** The new object, which the request owns. For binding, eviction and token it is of the subresource's kind. Undefined for a delete. */
   readonly object: KubeObject | undefined
-  /** The object as it is. Shared: never to be changed. */
+  /** The existing object. It is shared and must not be mutated. */
   readonly old: KubeObject | undefined
   readonly user: User
   readonly dryRun: boolean
@@ -33,12 +33,12 @@ export interface Attributes {
   readonly options?: () => OperationOptions
   /** Adds an annotation to the request's audit event. */
   readonly annotate?: Annotate | undefined
-  /** Aborted when nobody waits for the request any more. */
+  /** Its signal is aborted when the client disconnects or the deadline passes. */
   readonly caller?: Pick<ApiCall, 'signal' | 'waits'>
-  /** Whether the server writes this of its own accord while it carries another request out, which was judged: webhooks and policies are not asked. */
-  readonly ownWrite?: boolean
-  /** Whether it is one of the objects of a deletecollection. */
+  /** True if this write implements another request that has already passed admission. Webhooks and policies skip it. */
+  readonly isInternal?: boolean
+  /** True for each object of a deletecollection. */
   readonly ofCollection?: boolean
-  /** Compares and operations of the store's transaction; when a compare fails the whole request is judged again. */
+  /** Additions to the write's store transaction. If a compare fails, the whole request is retried, including admission. */
   readonly companions: { readonly compare: Compare[]; readonly operations: Operation[] }
 }

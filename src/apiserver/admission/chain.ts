@@ -1,11 +1,11 @@
 /**
- * Admission: every plugin in upstream's order, first those that change, later those that judge. The order is fixed here
- * and nowhere else (kubeapiserver/options/plugins.go).
+ * The admission chain: a mutating phase followed by a validating phase. This file alone defines the order of the plugins, which is
+ * upstream's (kubeapiserver/options/plugins.go).
  */
 
 import type { Kind } from '../../api/kind.js'
 import type { PodSecurityConfiguration } from '../../api/pod-security/policy.js'
-import { whenAnswered } from '../authz/unanswered.js'
+import { retryWhenResolved } from '../authz/pending-decision.js'
 import type { TolerationSeconds } from '../protocol.js'
 import type { Attributes } from './attributes.js'
 import { certificateApproval, certificateRequester, certificateSigning, certificateSubjectRestriction } from './certificates.js'
@@ -14,7 +14,7 @@ import { limitRanger } from './limit-ranger.js'
 import type { TimePlugins } from './metrics.js'
 import { namespaceLifecycle } from './namespace-lifecycle.js'
 import { nodeRestriction } from './node-restriction.js'
-import type { AdmissionPlugin, AdmissionWorld, Round } from './plugin.js'
+import type { AdmissionContext, AdmissionPlugin, Round } from './plugin.js'
 import { podCertificateSigner } from './pod-certificates.js'
 import { podGroupProtection, podGroupWorkloadExists } from './pod-groups.js'
 import { podResize } from './pod-resize.js'
@@ -29,24 +29,24 @@ import { defaultStorageClass, persistentVolumeClaimResize, storageObjectInUsePro
 import { clusterTrustBundleAttest } from './trust-bundles.js'
 
 export interface AdmissionChain {
-  /** Lets every plugin change the object. Throws what the first that refuses throws. */
+  /** Runs the mutating phase. Throws the first rejection. */
   admit(attributes: Attributes): Promise<void>
-  /** Whether somebody outside may be asked: who is to be told of the newest state, and only once. */
-  asksOutside(kind: Kind): boolean
-  /** Lets those judge who have a say in requests that store nothing. */
-  judgeUnstored(attributes: Attributes): Promise<void>
-  /** Lets every plugin judge the finished object. */
+  /** Whether admission of this kind may call a webhook. An update then starts from the latest state, to call it only once. */
+  callsWebhooks(kind: Kind): boolean
+  /** Runs both phases for a request that stores nothing, with only the plugins that handle such requests. */
+  admitUnstored(attributes: Attributes): Promise<void>
+  /** Runs the validating phase. */
   validate(attributes: Attributes): Promise<void>
 }
 
 export interface AdmissionOptions {
-  /** Names of plugins to do without. */
+  /** The names of disabled plugins. */
   readonly off?: readonly string[] | undefined
   readonly podSecurity?: PodSecurityConfiguration | undefined
   readonly tolerationSeconds?: TolerationSeconds | undefined
 }
 
-/** Before webhooks and policies. */
+/** The plugins that run before policies and webhooks. */
 const early = ({ podSecurity, tolerationSeconds }: AdmissionOptions): readonly AdmissionPlugin[] => [
   namespaceLifecycle,
   limitRanger,
@@ -72,15 +72,15 @@ const early = ({ podSecurity, tolerationSeconds }: AdmissionOptions): readonly A
   podGroupWorkloadExists,
   podResize,
 ]
-/** After the webhooks, so that what they changed is charged. */
+/** Quota runs after the webhooks, so that it charges for their mutations. */
 const late: readonly AdmissionPlugin[] = [resourceQuota]
 
-/** The names of the plugins that are always there, in order. */
+/** The names of the built-in plugins, in order. */
 export const pluginNames: readonly string[] = [...early({}), ...late].map(({ name }) => name)
 
-/** `dynamic`: webhooks and admission policies, in their order. */
+/** `dynamic` holds the admission policy and webhook plugins, in order. */
 export function createAdmissionChain(
-  world: AdmissionWorld,
+  context: AdmissionContext,
   timePlugins: TimePlugins,
   dynamic: readonly AdmissionPlugin[] = [],
   options: AdmissionOptions = {},
@@ -101,24 +101,24 @@ export function createAdmissionChain(
       const memory = new Map<string, unknown>()
       const run = (number: 0 | 1): Promise<void> => {
         const round: Round = { number, memory, again: () => void (again = true) }
-        return mutating.inTurn(operation, ({ admit }) => whenAnswered(() => admit?.(attributes, world, round)))
+        return mutating.inTurn(operation, ({ admit }) => retryWhenResolved(() => admit?.(attributes, context, round)))
       }
       return mutating.whole(operation, async () => {
         await run(0)
         if (again) await run(1)
       })
     },
-    asksOutside: (kind) => plugins.some(({ asksOutside }) => asksOutside?.(world, kind)),
-    async judgeUnstored(attributes) {
+    callsWebhooks: (kind) => plugins.some(({ callsWebhooks }) => callsWebhooks?.(context, kind)),
+    async admitUnstored(attributes) {
       const round: Round = { number: 0, memory: new Map(), again: () => {} }
-      const judges = plugins.filter(({ judgesUnstored }) => judgesUnstored)
-      for (const { admit } of judges) await admit?.(attributes, world, round)
-      for (const { validate } of judges) await validate?.(attributes, world)
+      const applicable = plugins.filter(({ handlesUnstored }) => handlesUnstored)
+      for (const { admit } of applicable) await admit?.(attributes, context, round)
+      for (const { validate } of applicable) await validate?.(attributes, context)
     },
     validate(attributes) {
       const { operation } = attributes
       return validating.whole(operation, () =>
-        validating.inTurn(operation, ({ validate }) => whenAnswered(() => validate?.(attributes, world))),
+        validating.inTurn(operation, ({ validate }) => retryWhenResolved(() => validate?.(attributes, context))),
       )
     },
   }

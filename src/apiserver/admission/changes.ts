@@ -1,4 +1,4 @@
-/** Changes that webhooks and policies make to an object, and who is to see the object again for them. */
+/** Applies the mutations of webhooks and policies, and tracks which of them need reinvocation. */
 
 import { decodeObject } from '../../api/codec/body.js'
 import { toWire } from '../../api/codec/encode.js'
@@ -13,7 +13,7 @@ import type { ExpressionPorts, View } from './expressions.js'
 import type { Round } from './plugin.js'
 import { bodyKind } from './webhook/subject.js'
 
-/** What one plugin remembers from one round to the next: who wants to see the object again when somebody changes it later. */
+/** A plugin's state across admission rounds: the hooks with reinvocationPolicy IfNeeded that saw the object before a later mutation. */
 export class Reinvocation {
   readonly #round: Round
   readonly #due = new Set<string>()
@@ -40,7 +40,7 @@ export class Reinvocation {
     return this.#round.number === 0 || this.#due.has(id)
   }
 
-  /** It has seen the object and wants to see it again. */
+  /** Records that a hook with reinvocationPolicy IfNeeded has seen the object. */
   saw(id: string): void {
     this.#seen.add(id)
   }
@@ -61,8 +61,8 @@ export class Reinvocation {
 }
 
 /**
- * Takes over what `change` makes of the object as the view shows it, in JSON, with its defaults. Whether that changed
- * anything. Throws ApiError, and whatever else `change` throws.
+ * Applies `change` to the JSON of the object in the view's version, defaults the result and stores it in the attributes. Returns whether
+ * the object changed. Throws ApiError, or whatever `change` throws.
  */
 export async function changeObject(
   { attributes, kind, object }: View,
@@ -86,12 +86,12 @@ export async function changeObject(
   return true
 }
 
-/** Why a patch does not apply, or what its outcome cannot be read for; without the words that a request's body gets. */
+/** Extracts why a patch failed or its result is malformed, without the prefix that errors in a request body have. */
 function reasonIn({ message, cause }: ApiError): string {
   return cause instanceof Error ? cause.message : message.replace(/^.*? in version "[^"]*" cannot be handled as a \w+: /, '')
 }
 
-/** The object belongs to the request: what holds it keeps it. */
+/** Replaces the contents in place, because callers hold references to the object. */
 function replace(object: KubeObject, by: KubeObject): void {
   for (const name of Object.keys(object)) delete object[name]
   putAll(object, by)

@@ -1,4 +1,4 @@
-/** DefaultIngressClass: an ingress that names no class gets the cluster's (plugin/pkg/admission/network/defaultingressclass). */
+/** DefaultIngressClass: assigns the default IngressClass to an Ingress without one (plugin/pkg/admission/network/defaultingressclass). */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Ingress } from '../../api/types/networking-v1.js'
 import { isAbout } from './forbidden-by.js'
@@ -10,11 +10,11 @@ const classAnnotation = 'kubernetes.io/ingress.class'
 
 export const defaultIngressClass: AdmissionPlugin = {
   name: 'DefaultIngressClass',
-  admit(attributes, world) {
+  admit(attributes, context) {
     if (attributes.operation !== 'CREATE' || !isAbout(attributes, 'networking.k8s.io', 'ingresses')) return
     const ingress = attributes.object as Ingress & KubeObject
     if (ingress.spec?.ingressClassName !== undefined || ingress.metadata.annotations?.[classAnnotation] !== undefined) return
-    const found = world.lookup.list(classes).filter(({ metadata }) => metadata.annotations?.[defaultAnnotation] === 'true')
+    const found = context.lookup.list(classes).filter(({ metadata }) => metadata.annotations?.[defaultAnnotation] === 'true')
     const newest = [...found].sort(
       (a, b) =>
         compare(b.metadata.creationTimestamp ?? '', a.metadata.creationTimestamp ?? '') || compare(a.metadata.name, b.metadata.name),

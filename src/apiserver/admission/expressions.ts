@@ -1,5 +1,5 @@
-/** What expressions of webhooks and policies see of a request, and whom its authorizer asks (src/api/cel/admission.ts). */
-import { condition, type Subject } from '../../api/cel/admission.js'
+/** Builds the CEL variables for webhook match conditions and admission policies, including `authorizer` (src/api/cel/admission.ts). */
+import { type AdmissionInput, condition } from '../../api/cel/admission.js'
 import type { Decide } from '../../api/cel/functions/authorizer.js'
 import { toWire } from '../../api/codec/encode.js'
 import type { Kind } from '../../api/kind.js'
@@ -18,11 +18,11 @@ import { isOwnBody } from './webhook/subject.js'
 export interface ExpressionPorts {
   readonly registry: Registry
   readonly decide: Authorizer['authorize'] | undefined
-  /** A copy of the object in the version of another kind over the same storage. Throws ApiError. */
+  /** Returns a copy of the object, converted to another version of the same resource. Throws ApiError. */
   readonly convert: (object: KubeObject, from: Kind, to: Kind) => Promise<KubeObject>
 }
 
-/** A request in the version in which expressions are to see it. */
+/** A request with its objects converted to the version that a webhook or policy matched. */
 export interface View {
   readonly attributes: Attributes
   readonly kind: Kind
@@ -34,27 +34,27 @@ export function subjectOf(
   { attributes, kind, object, old }: View,
   { registry, decide }: ExpressionPorts,
   namespace?: KubeObject | undefined,
-): Subject {
+): AdmissionInput {
   const { object: shown, oldObject, uid: _none, ...request } = requestOf({ attributes, kind, uid: '', object, old }, registry)
-  const { kind: asked, subresource, namespace: within, name, user } = attributes
+  const { kind: requestKind, subresource, namespace: within, name, user } = attributes
   return {
     object: shown,
     oldObject,
     request,
     namespace: namespace && wireOf(namespace, registry),
-    ...(decide ? { decide: deciding(decide, user) } : {}),
-    resource: { group: asked.group, resource: asked.plural, subresource, namespace: within, name },
+    ...(decide ? { decide: celAuthorizer(decide, user) } : {}),
+    resource: { group: requestKind.group, resource: requestKind.plural, subresource, namespace: within, name },
   }
 }
 
-/** An object as JSON shows it. */
+/** Returns the object in its JSON form. */
 export function wireOf(object: KubeObject, registry: Registry): unknown {
   const [version = '', group = ''] = (object.apiVersion ?? '').split('/').reverse()
   const schema = registry.schemaOf({ group, version, kind: object.kind ?? '' })
   return schema ? { kind: object.kind, apiVersion: object.apiVersion, ...toWire(object, schema) } : object
 }
 
-const deciding =
+const celAuthorizer =
   (decide: Authorizer['authorize'], user: User): Decide =>
   ({ asker, verb, path, group = '', resource, subresource = '', namespace = '', name = '', fieldSelector }) =>
     decide({
@@ -77,7 +77,7 @@ export const createConditionEvaluator =
       subjectOf(view, ports),
     )
 
-/** The request in the version of another kind over the same storage. */
+/** Converts the request's objects to the version of `kind`. */
 export async function viewOf(attributes: Attributes, kind: Kind, { convert }: Pick<ExpressionPorts, 'convert'>): Promise<View> {
   const view = async (object: KubeObject | undefined): Promise<KubeObject | undefined> =>
     object && kind !== attributes.kind && isOwnBody(kind, attributes.subresource) ? convert(object, attributes.kind, kind) : object
@@ -86,7 +86,7 @@ export async function viewOf(attributes: Attributes, kind: Kind, { convert }: Pi
 
 const namespaces = { group: '', resource: 'namespaces' }
 
-/** The namespace that the request is in; undefined for what is in none, a Namespace itself among it. */
+/** Returns the request's Namespace object, or undefined for a cluster-scoped request, including one for a Namespace. */
 export async function namespaceFor({ kind, namespace }: Attributes, lookup: Lookup): Promise<KubeObject | undefined> {
   if (namespace === '' || (kind.group === '' && kind.plural === 'namespaces')) return undefined
   const known = lookup.get(namespaces, '', namespace)

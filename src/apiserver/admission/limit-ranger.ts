@@ -1,4 +1,7 @@
-/** LimitRanger: a namespace's default requests and limits, and its bounds for containers, pods and claims (plugin/pkg/admission/limitranger). */
+/**
+ * LimitRanger: applies a namespace's default requests and limits, and enforces its bounds on containers, Pods and claims
+ * (plugin/pkg/admission/limitranger).
+ */
 
 import type { KubeObject } from '../../api/meta/object.js'
 import { Quantity } from '../../api/meta/quantity.js'
@@ -7,23 +10,23 @@ import type { Container, LimitRange, LimitRangeItem, PersistentVolumeClaim, Pod 
 import { getOwn } from '../../base/records.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy, isAbout } from './forbidden-by.js'
-import type { AdmissionPlugin, AdmissionWorld } from './plugin.js'
+import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
 
 const ranges = { group: '', resource: 'limitranges' }
 const annotation = 'kubernetes.io/limit-ranger'
 
 export const limitRanger: AdmissionPlugin = {
   name: 'LimitRanger',
-  admit(attributes, world) {
+  admit(attributes, context) {
     if (!setsPodResources(attributes)) return
-    for (const item of itemsOf(attributes, world)) if (item.type === 'Container') setDefaults(attributes.object as Pod & KubeObject, item)
+    for (const item of itemsOf(attributes, context)) if (item.type === 'Container') setDefaults(attributes.object as Pod & KubeObject, item)
   },
-  validate(attributes, world) {
+  validate(attributes, context) {
     const { operation, object } = attributes
     if (operation !== 'CREATE' && operation !== 'UPDATE') return
     const isPod = setsPodResources(attributes)
     if (!isPod && !isAbout(attributes, '', 'persistentvolumeclaims')) return
-    for (const items of perRange(attributes, world)) {
+    for (const items of perRange(attributes, context)) {
       const errors = items.flatMap((item) =>
         isPod ? podErrors(object as Pod & KubeObject, item) : claimErrors(object as PersistentVolumeClaim & KubeObject, item),
       )
@@ -37,14 +40,14 @@ function setsPodResources({ kind, operation, subresource }: Attributes): boolean
   return kind.group === '' && kind.plural === 'pods' && (subresource === 'resize' || (subresource === '' && operation === 'CREATE'))
 }
 
-function perRange({ namespace }: Attributes, world: AdmissionWorld): LimitRangeItem[][] {
-  return world.lookup
-    .list(ranges, namespace)
+function perRange({ namespace }: Attributes, context: AdmissionContext): LimitRangeItem[][] {
+  return context.lookup
+    .list<LimitRange>(ranges, namespace)
     .filter(({ metadata }) => !metadata.deletionTimestamp)
-    .map((range) => (range as unknown as LimitRange).spec?.limits ?? [])
+    .map(({ spec }) => spec?.limits ?? [])
 }
-function itemsOf(attributes: Attributes, world: AdmissionWorld): LimitRangeItem[] {
-  return perRange(attributes, world).flat()
+function itemsOf(attributes: Attributes, context: AdmissionContext): LimitRangeItem[] {
+  return perRange(attributes, context).flat()
 }
 
 function setDefaults(pod: Pod & KubeObject, item: LimitRangeItem): void {
@@ -98,43 +101,43 @@ function errorsOf(measured: Measured, { type, min = {}, max = {}, maxLimitReques
   ]
 }
 
-function minErrors({ requests, limits }: Measured, words: string, name: string, bound: string): string[] {
+function minErrors({ requests, limits }: Measured, label: string, name: string, bound: string): string[] {
   const least = Quantity.parse(bound)
   const [request, limit] = [requests.get(name), limits.get(name)]
-  if (!request) return [`${words} ${least}.  No request is specified`]
-  if (request.cmp(least) < 0) return [`${words} ${least}, but request is ${request}`]
-  return limit && limit.cmp(least) < 0 ? [`${words} ${least}, but limit is ${limit}`] : []
+  if (!request) return [`${label} ${least}.  No request is specified`]
+  if (request.cmp(least) < 0) return [`${label} ${least}, but request is ${request}`]
+  return limit && limit.cmp(least) < 0 ? [`${label} ${least}, but limit is ${limit}`] : []
 }
 
-function maxErrors({ requests, limits }: Measured, words: string, name: string, bound: string): string[] {
+function maxErrors({ requests, limits }: Measured, label: string, name: string, bound: string): string[] {
   const most = Quantity.parse(bound)
   const [request, limit] = [requests.get(name), limits.get(name)]
-  if (!limit) return [`${words} ${most}.  No limit is specified`]
-  if (limit.cmp(most) > 0) return [`${words} ${most}, but limit is ${limit}`]
-  return request && request.cmp(most) > 0 ? [`${words} ${most}, but request is ${request}`] : []
+  if (!limit) return [`${label} ${most}.  No limit is specified`]
+  if (limit.cmp(most) > 0) return [`${label} ${most}, but limit is ${limit}`]
+  return request && request.cmp(most) > 0 ? [`${label} ${most}, but request is ${request}`] : []
 }
 
-function ratioErrors({ requests, limits }: Measured, words: string, name: string, bound: string): string[] {
+function ratioErrors({ requests, limits }: Measured, label: string, name: string, bound: string): string[] {
   const most = Quantity.parse(bound)
   const [request, limit] = [requests.get(name), limits.get(name)]
-  if (!request || request.isZero()) return [`${words} ${most}, but no request is specified or request is 0`]
-  if (!limit || limit.isZero()) return [`${words} ${most}, but no limit is specified or limit is 0`]
+  if (!request || request.isZero()) return [`${label} ${most}, but no request is specified or request is 0`]
+  if (!limit || limit.isZero()) return [`${label} ${most}, but no limit is specified or limit is 0`]
   const ratio = limit.toNumber() / request.toNumber()
-  return ratio > most.toNumber() ? [`${words} ${most}, but provided ratio is ${ratio.toFixed(6)}`] : []
+  return ratio > most.toNumber() ? [`${label} ${most}, but provided ratio is ${ratio.toFixed(6)}`] : []
 }
 
 function claimErrors({ spec }: PersistentVolumeClaim, { type, min = {}, max = {} }: LimitRangeItem): string[] {
   if (type !== 'PersistentVolumeClaim') return []
   const requests = new Map(Object.entries(spec?.resources?.requests ?? {}).map(([name, amount]) => [name, Quantity.parse(amount)]))
-  const judge = (name: string, bound: string, words: 'minimum' | 'maximum'): string[] => {
+  const check = (name: string, bound: string, label: 'minimum' | 'maximum'): string[] => {
     const limit = Quantity.parse(bound)
     const request = requests.get(name)
-    const text = `${words} ${name} usage per ${type} is ${limit}`
+    const text = `${label} ${name} usage per ${type} is ${limit}`
     if (!request) return [`${text}.  No request is specified`]
-    return (words === 'minimum' ? request.cmp(limit) < 0 : request.cmp(limit) > 0) ? [`${text}, but request is ${request}`] : []
+    return (label === 'minimum' ? request.cmp(limit) < 0 : request.cmp(limit) > 0) ? [`${text}, but request is ${request}`] : []
   }
   return [
-    ...Object.entries(min).flatMap(([name, bound]) => judge(name, bound, 'minimum')),
-    ...Object.entries(max).flatMap(([name, bound]) => judge(name, bound, 'maximum')),
+    ...Object.entries(min).flatMap(([name, bound]) => check(name, bound, 'minimum')),
+    ...Object.entries(max).flatMap(([name, bound]) => check(name, bound, 'maximum')),
   ]
 }

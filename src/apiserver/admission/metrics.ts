@@ -1,17 +1,17 @@
-/** How long admission takes, by plugin and as a whole, under kube-apiserver's names (apiserver/pkg/admission/metrics). */
+/** Admission latency metrics, per plugin and per step, with kube-apiserver's names (apiserver/pkg/admission/metrics). */
 import type { Clock } from '../../base/clock.js'
-import type { Histogram, Metrics } from '../../telemetry/metrics.js'
+import type { Histogram, Metrics } from '../../base/metrics.js'
 import type { Attributes } from './attributes.js'
 
 type Operation = Attributes['operation']
 type Type = 'admit' | 'validate'
 type Series = Pick<Histogram, 'observe'>
 
-/** The plugins of one step of admission. */
-export interface TimedPlugins<P> {
-  /** Runs one after another. `part` gives a promise only where there is something to wait for. */
+/** The plugins of one admission step: admit or validate. */
+interface TimedPlugins<P> {
+  /** Runs `part` for each plugin in turn and times it. `part` returns a promise only if it has to wait. */
   inTurn(operation: Operation, part: (plugin: P) => Promise<void> | void): Promise<void>
-  /** Runs the whole step, which may take several turns. */
+  /** Times the whole step, which may have several rounds. */
   whole(operation: Operation, run: () => Promise<void>): Promise<void>
 }
 
@@ -34,7 +34,7 @@ export function createAdmissionTimer({ clock, metrics }: { readonly clock: Clock
   return (type, plugins) => {
     const seriesOf = (plugin: { readonly name: string }, operation: Operation, isRejected: boolean): Series =>
       single.series({ name: plugin.name, type, operation, rejected: String(isRejected) })
-    /** Of what is let through, by the plugins' places: there are dozens for every write, so they are put into words once. */
+    /** The series for admitted requests, by plugin index. They are cached because every write observes dozens of them. */
     const admitted: Partial<Record<Operation, (Series | undefined)[]>> = {}
     const passed: Partial<Record<Operation, Series>> = {}
     const stepOf = (operation: Operation, isRejected: boolean): Series => steps.series({ type, operation, rejected: String(isRejected) })
@@ -45,8 +45,8 @@ export function createAdmissionTimer({ clock, metrics }: { readonly clock: Clock
         for (let i = 0; i < plugins.length; i++) {
           const plugin = plugins[i] as (typeof plugins)[number]
           try {
-            const under = part(plugin)
-            if (under) await under
+            const pending = part(plugin)
+            if (pending) await pending
           } catch (error) {
             seriesOf(plugin, operation, true).observe((clock.monotonic() - since) / 1000)
             throw error

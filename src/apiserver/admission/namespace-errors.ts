@@ -1,8 +1,8 @@
-/** The 403 for a create in a namespace that is being deleted; clients look for its cause. */
+/** The 403 for a create in a terminating namespace. Clients check for its NamespaceTerminating cause. */
 import type { Kind } from '../../api/kind.js'
 import { type ApiError, forbidden } from '../../api/meta/status.js'
 
-export function conflictOfNamespace({ group, plural }: Kind, namespace: string, name: string): ApiError {
+export function namespaceTerminating({ group, plural }: Kind, namespace: string, name: string): ApiError {
   return forbidden(
     { group, resource: plural },
     name,

@@ -1,17 +1,17 @@
-/** For whom a node may have tokens: those whom the Pod's volumes name, and whom it may ask for by RBAC (KEP-4935). */
+/** Restricts the token audiences that a node can request to those in the Pod's volumes and those that RBAC grants it (KEP-4935). */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../api/types/core-v1.js'
 import type { CSIDriver } from '../../api/types/storage-v1.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import type { Attributes } from './attributes.js'
-import type { AdmissionWorld } from './plugin.js'
+import type { AdmissionContext } from './plugin.js'
 
-/** Why the token is refused; undefined when it is not. */
+/** Returns the reason for rejection, or undefined if the audience is allowed. */
 export function refusedAudience(
   { user, namespace, name }: Attributes,
   audiences: readonly string[],
   pod: Pod & KubeObject,
-  { lookup, authorize }: AdmissionWorld,
+  { lookup, authorize }: AdmissionContext,
 ): string | undefined {
   if (audiences.length > 1) return 'node may only request 0 or 1 audiences'
   const [audience = ''] = audiences
@@ -28,14 +28,12 @@ function namesAudience(volume: Volume, pod: Pod & KubeObject, audience: string, 
   const claim = volume.persistentVolumeClaim?.claimName ?? (volume.ephemeral ? `${pod.metadata.name}-${volume.name}` : undefined)
   const driver = volume.csi?.driver ?? (claim ? driverOfClaim(lookup, pod.metadata.namespace ?? '', claim) : undefined)
   if (driver === undefined) return false
-  const found = lookup.get({ group: 'storage.k8s.io', resource: 'csidrivers' }, '', driver) as (CSIDriver & KubeObject) | undefined
+  const found = lookup.get<CSIDriver & KubeObject>({ group: 'storage.k8s.io', resource: 'csidrivers' }, '', driver)
   return found?.spec?.tokenRequests?.some((request) => (request.audience ?? '') === audience) ?? false
 }
 
 function driverOfClaim(lookup: Lookup, namespace: string, name: string): string | undefined {
-  const claim = lookup.get({ group: '', resource: 'persistentvolumeclaims' }, namespace, name) as
-    | (PersistentVolumeClaim & KubeObject)
-    | undefined
+  const claim = lookup.get<PersistentVolumeClaim & KubeObject>({ group: '', resource: 'persistentvolumeclaims' }, namespace, name)
   const volume = claim?.spec?.volumeName
   const found = volume ? lookup.get({ group: '', resource: 'persistentvolumes' }, '', volume) : undefined
   return (found as (PersistentVolume & KubeObject) | undefined)?.spec?.csi?.driver

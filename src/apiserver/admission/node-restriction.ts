@@ -1,6 +1,6 @@
 /**
- * NodeRestriction: a kubelet writes its own node, its own Pods' status, its own lease and certificates, and no more
- * (plugin/pkg/admission/noderestriction). What it may read is authz/node-authorizer.ts's.
+ * NodeRestriction: limits a kubelet's writes to its own objects, such as its Node, its Pods' status, its Lease and its certificates
+ * (plugin/pkg/admission/noderestriction). authz/node-authorizer.ts limits its reads.
  */
 
 import type { KubeObject } from '../../api/meta/object.js'
@@ -16,8 +16,8 @@ import type { Attributes } from './attributes.js'
 import { subjectOf } from './certificates.js'
 import { forbiddenBy } from './forbidden-by.js'
 import { refusedAudience } from './node-audience.js'
-import type { AdmissionPlugin, AdmissionWorld } from './plugin.js'
-import { judgePodCertificate } from './pod-certificates.js'
+import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
+import { admitPodCertificateRequest } from './pod-certificates.js'
 
 const pods = { group: '', resource: 'pods' }
 const nodes = { group: '', resource: 'nodes' }
@@ -27,45 +27,45 @@ const quote = (text: string): string => JSON.stringify(text)
 
 export const nodeRestriction: AdmissionPlugin = {
   name: 'NodeRestriction',
-  admit(attributes, world) {
+  admit(attributes, context) {
     const { user, kind } = attributes
     const node = nodeOf(user)
     if (node === undefined) return
     if (node === '') throw forbiddenBy(attributes, `could not determine node from user ${quote(user.name)}`)
-    const refusal = judges[`${kind.group}/${kind.plural}`]?.(attributes, node, world)
+    const refusal = checks[`${kind.group}/${kind.plural}`]?.(attributes, node, context)
     if (refusal !== undefined) throw forbiddenBy(attributes, refusal)
   },
 }
 
-/** Why the write is refused; undefined when it is not. */
-type Judge = (attributes: Attributes, node: string, world: AdmissionWorld) => string | undefined
+/** Returns the reason for rejection, or undefined if the write is allowed. */
+type Check = (attributes: Attributes, node: string, context: AdmissionContext) => string | undefined
 
-const judges: Readonly<Record<string, Judge>> = {
-  '/pods': judgePod,
-  '/nodes': judgeNode,
-  '/serviceaccounts': judgeToken,
-  '/persistentvolumeclaims': judgeClaim,
-  'coordination.k8s.io/leases': judgeLease,
-  'storage.k8s.io/csinodes': judgeCsiNode,
-  'resource.k8s.io/resourceslices': judgeResourceSlice,
-  'certificates.k8s.io/certificatesigningrequests': judgeCertificate,
-  'certificates.k8s.io/podcertificaterequests': judgePodCertificate,
+const checks: Readonly<Record<string, Check>> = {
+  '/pods': admitPod,
+  '/nodes': admitNode,
+  '/serviceaccounts': admitToken,
+  '/persistentvolumeclaims': admitClaim,
+  'coordination.k8s.io/leases': admitLease,
+  'storage.k8s.io/csinodes': admitCsiNode,
+  'resource.k8s.io/resourceslices': admitResourceSlice,
+  'certificates.k8s.io/certificatesigningrequests': admitCsr,
+  'certificates.k8s.io/podcertificaterequests': admitPodCertificateRequest,
 }
 
-function judgePod(attributes: Attributes, node: string, world: AdmissionWorld): string | undefined {
+function admitPod(attributes: Attributes, node: string, context: AdmissionContext): string | undefined {
   const { operation, subresource } = attributes
   switch (`${operation} ${subresource}`) {
     case 'CREATE ':
-      return judgeMirror(attributes.object as Pod & KubeObject, node, world)
+      return admitMirrorPod(attributes.object as Pod & KubeObject, node, context)
     case 'DELETE ':
       if (attributes.name === '') return undefined
-      return podOf(attributes, world).spec?.nodeName === node
+      return podOf(attributes, context).spec?.nodeName === node
         ? undefined
         : `node ${quote(node)} can only delete pods with spec.nodeName set to itself`
     case 'UPDATE status':
-      return judgeStatus(attributes.object as Pod & KubeObject, attributes.old as Pod & KubeObject, node)
+      return admitPodStatus(attributes.object as Pod & KubeObject, attributes.old as Pod & KubeObject, node)
     case 'CREATE eviction':
-      return podOf(attributes, world).spec?.nodeName === node
+      return podOf(attributes, context).spec?.nodeName === node
         ? undefined
         : `node ${node} can only evict pods with spec.nodeName set to itself`
     default:
@@ -75,14 +75,14 @@ function judgePod(attributes: Attributes, node: string, world: AdmissionWorld): 
   }
 }
 
-/** The Pod that is written. Throws the 404 when there is none. */
-function podOf({ old, namespace, name }: Attributes, { lookup }: AdmissionWorld): Pod & KubeObject {
+/** Returns the existing Pod. Throws 404 if there is none. */
+function podOf({ old, namespace, name }: Attributes, { lookup }: AdmissionContext): Pod & KubeObject {
   const found = old ?? lookup.get(pods, namespace, name)
   if (!found) throw notFound(pods, name)
   return found as Pod & KubeObject
 }
 
-function judgeStatus(pod: Pod & KubeObject, old: Pod & KubeObject, node: string): string | undefined {
+function admitPodStatus(pod: Pod & KubeObject, old: Pod & KubeObject, node: string): string | undefined {
   if (old.spec?.nodeName !== node) return `node ${quote(node)} can only update pod status for pods with spec.nodeName set to itself`
   if (!same(old.metadata.labels, pod.metadata.labels)) return `node ${quote(node)} cannot update labels through pod status`
   const claims = ({ status }: Pod): unknown =>
@@ -93,7 +93,7 @@ function judgeStatus(pod: Pod & KubeObject, old: Pod & KubeObject, node: string)
     : `node ${quote(node)} cannot update extended resource claim status`
 }
 
-function judgeMirror(pod: Pod & KubeObject, node: string, { lookup }: AdmissionWorld): string | undefined {
+function admitMirrorPod(pod: Pod & KubeObject, node: string, { lookup }: AdmissionContext): string | undefined {
   const { metadata, spec } = pod
   const can = `node ${quote(node)} can only create pods with`
   if (metadata.annotations?.[mirrorAnnotation] === undefined)
@@ -107,12 +107,12 @@ function judgeMirror(pod: Pod & KubeObject, node: string, { lookup }: AdmissionW
   const uid = lookup.get(nodes, '', node)?.metadata.uid
   if (uid === undefined) throw notFound(nodes, node)
   if (owner.uid !== uid) return `node ${node} UID mismatch: expected ${owner.uid} got ${uid}`
-  const named = namedByMirror(pod)
+  const named = apiObjectReference(pod)
   return named === undefined ? undefined : `node ${quote(node)} can not create pods that reference ${named}`
 }
 
-/** What a static Pod names of the API, which it must not (podutil.HasAPIObjectReference). */
-function namedByMirror({ metadata, spec }: Pod & KubeObject): string | undefined {
+/** Returns a kind of API object that the Pod references. Static Pods must not reference any (podutil.HasAPIObjectReference). */
+function apiObjectReference({ metadata, spec }: Pod & KubeObject): string | undefined {
   const { [mirrorAnnotation]: _mirror, ...annotations } = metadata.annotations ?? {}
   const named = referencesOf(
     { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, annotations }, spec } as Pod & KubeObject,
@@ -134,7 +134,7 @@ function namedByMirror({ metadata, spec }: Pod & KubeObject): string | undefined
   return undefined
 }
 
-function judgeNode({ operation, name, object, old }: Attributes, node: string): string | undefined {
+function admitNode({ operation, name, object, old }: Attributes, node: string): string | undefined {
   const requested = name || object?.metadata.name || ''
   if (requested !== node) return `node ${quote(node)} is not allowed to modify node ${quote(requested)}`
   const [now, before] = [object, old] as [(Node & KubeObject) | undefined, (Node & KubeObject) | undefined]
@@ -172,7 +172,7 @@ const kubeletLabels: ReadonlySet<string> = new Set([
   'topology.kubernetes.io/zone',
 ])
 
-/** Labels below kubernetes.io and k8s.io that a kubelet may not set on itself (KEP-279). */
+/** Whether this is a kubernetes.io or k8s.io label that a kubelet may not set on its Node (KEP-279). */
 function isForbiddenLabel(label: string): boolean {
   const slash = label.indexOf('/')
   const domain = slash < 0 ? '' : label.slice(0, slash)
@@ -181,21 +181,21 @@ function isForbiddenLabel(label: string): boolean {
   return /(^|\.)(kubernetes|k8s)\.io$/.test(domain)
 }
 
-function judgeToken(attributes: Attributes, node: string, world: AdmissionWorld): string | undefined {
+function admitToken(attributes: Attributes, node: string, context: AdmissionContext): string | undefined {
   const { operation, subresource, namespace, object } = attributes
   if (operation !== 'CREATE' || subresource !== 'token') return undefined
-  const { boundObjectRef: reference, audiences } = (object as unknown as TokenRequest).spec ?? {}
+  const { boundObjectRef: reference, audiences } = (object as TokenRequest).spec ?? {}
   if (reference?.apiVersion !== 'v1' || reference.kind !== 'Pod' || !reference.name) return 'node requested token not bound to a pod'
   if (!reference.uid) return 'node requested token with a pod binding without a uid'
-  const pod = world.lookup.get(pods, namespace, reference.name) as (Pod & KubeObject) | undefined
+  const pod = context.lookup.get<Pod & KubeObject>(pods, namespace, reference.name)
   if (!pod) throw notFound(pods, reference.name)
   if (pod.metadata.uid !== reference.uid)
     return `the UID in the bound object reference (${reference.uid}) does not match the UID in record. The object might have been deleted and then recreated`
   if (pod.spec?.nodeName !== node) return 'node requested token bound to a pod scheduled on a different node'
-  return refusedAudience(attributes, audiences ?? [], pod, world)
+  return refusedAudience(attributes, audiences ?? [], pod, context)
 }
 
-function judgeClaim({ operation, subresource, object, old }: Attributes, node: string): string | undefined {
+function admitClaim({ operation, subresource, object, old }: Attributes, node: string): string | undefined {
   if (subresource !== 'status') return 'may only update PVC status'
   if (operation !== 'UPDATE') return `unexpected operation ${quote(operation)}`
   const [is, was] = [withoutProgress(object), withoutProgress(old)]
@@ -204,7 +204,7 @@ function judgeClaim({ operation, subresource, object, old }: Attributes, node: s
     : `node ${quote(node)} is not allowed to update fields other than status.quantity and status.conditions: ${unifiedDiff(was, is)}`
 }
 
-/** A claim without what a node tells of it: how far it has grown. */
+/** Strips the fields in which a node reports the progress of a volume resize. */
 function withoutProgress(object: KubeObject | undefined): unknown {
   const { metadata, status = {}, ...rest } = object as PersistentVolumeClaim & KubeObject
   const { resourceVersion: _revision, managedFields: _managers, ...meta } = metadata
@@ -212,18 +212,18 @@ function withoutProgress(object: KubeObject | undefined): unknown {
   return { ...rest, metadata: meta, status: kept }
 }
 
-function judgeLease({ operation, namespace, name, object }: Attributes, node: string): string | undefined {
+function admitLease({ operation, namespace, name, object }: Attributes, node: string): string | undefined {
   if (namespace !== leaseNamespace) return `can only access leases in the ${quote(leaseNamespace)} system namespace`
   const requested = operation === 'CREATE' ? object?.metadata.name : name
   return requested === node ? undefined : 'can only access node lease with the same name as the requesting node'
 }
 
-function judgeCsiNode({ operation, name, object }: Attributes, node: string): string | undefined {
+function admitCsiNode({ operation, name, object }: Attributes, node: string): string | undefined {
   const requested = operation === 'CREATE' ? object?.metadata.name : name
   return requested === node ? undefined : 'can only access CSINode with the same name as the requesting node'
 }
 
-function judgeResourceSlice({ operation, object, old }: Attributes, node: string): string | undefined {
+function admitResourceSlice({ operation, object, old }: Attributes, node: string): string | undefined {
   if (operation !== 'CREATE' && operation !== 'DELETE') return undefined
   const owner = ((operation === 'CREATE' ? object : old)?.spec as { nodeName?: string } | undefined)?.nodeName
   return owner === node ? undefined : `can only ${operation.toLowerCase()} ResourceSlice with the same NodeName as the requesting node`
@@ -231,7 +231,7 @@ function judgeResourceSlice({ operation, object, old }: Attributes, node: string
 
 const nodeSigners = ['kubernetes.io/kubelet-serving', 'kubernetes.io/kube-apiserver-client-kubelet']
 
-function judgeCertificate(attributes: Attributes, node: string): string | undefined {
+function admitCsr(attributes: Attributes, node: string): string | undefined {
   const { operation, subresource, object } = attributes
   if (operation !== 'CREATE' || subresource !== '') return undefined
   const { signerName = '', request = '' } = (object?.spec ?? {}) as { signerName?: string; request?: string }

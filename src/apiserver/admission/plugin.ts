@@ -1,22 +1,25 @@
-/** The form of an admission plugin, and what it may know of the cluster. */
+/** The admission plugin interface, and the dependencies that plugins receive. */
 
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { GroupResource } from '../../api/meta/status.js'
 import type { Ids } from '../../base/ids.js'
-import type { AccessQuestion } from '../resource/options.js'
+import type { AccessCheck } from '../resource/options.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import type { Attributes } from './attributes.js'
 
-export interface AdmissionWorld {
+export interface AdmissionContext {
   readonly lookup: Lookup
   readonly ids: Ids
   /** Milliseconds since the epoch. */
   readonly now: () => number
-  readonly authorize: (question: AccessQuestion) => boolean
-  /** Feature gates that are on though they are off by default. */
+  readonly authorize: (check: AccessCheck) => boolean
+  /** Feature gates enabled beyond the defaults. */
   readonly gatesOn: readonly string[]
-  /** How an object of the watch cache is written back within another write's transaction: its key, its new value and the revision that it must still have. */
+  /**
+   * Prepares a cached object for a write within another write's transaction. Returns its key, its encoded value and the revision to
+   * compare.
+   */
   readonly rewrite: (
     resource: GroupResource,
     object: KubeObject,
@@ -24,27 +27,27 @@ export interface AdmissionWorld {
 }
 
 /**
- * One request's way through the plugins that change it. What webhooks and policies change can concern those that came
- * before them; then there is one more round (apiserver/pkg/admission/reinvocation.go).
+ * One pass through the mutating plugins. A webhook's or policy's mutation may matter to earlier plugins, so it triggers a second pass
+ * (apiserver/pkg/admission/reinvocation.go).
  */
 export interface Round {
-  /** 0, then 1 if there is another. */
+  /** 0 for the first pass, 1 for the reinvocation. */
   readonly number: 0 | 1
-  /** Asks for the other round. */
+  /** Requests the second pass. */
   again(): void
-  /** What a plugin remembers from the first round to the second, by its name. */
+  /** State that plugins carry from the first pass to the second, by plugin name. */
   readonly memory: Map<string, unknown>
 }
 
-/** Both throw an ApiError for what is not admitted. */
+/** admit() and validate() reject a request by throwing an ApiError. */
 export interface AdmissionPlugin {
   readonly name: string
-  /** May change the object; runs before defaults of the strategy and validation. */
-  readonly admit?: (attributes: Attributes, world: AdmissionWorld, round: Round) => Promise<void> | void
-  /** Whether it may ask somebody outside about this kind, who is to be told of the newest state and only once. */
-  readonly asksOutside?: (world: AdmissionWorld, kind: Kind) => boolean
-  /** Whether it has a say in requests that store nothing as well: questions and connections. */
-  readonly judgesUnstored?: true
-  /** Only judges; runs on the finished object. */
-  readonly validate?: (attributes: Attributes, world: AdmissionWorld) => Promise<void> | void
+  /** The mutating phase. It runs before the strategy prepares and validates the object. */
+  readonly admit?: (attributes: Attributes, context: AdmissionContext, round: Round) => Promise<void> | void
+  /** Whether the plugin may call a webhook for this kind. See AdmissionChain. */
+  readonly callsWebhooks?: (context: AdmissionContext, kind: Kind) => boolean
+  /** Whether the plugin also handles requests that store nothing: reviews and connect requests. */
+  readonly handlesUnstored?: true
+  /** The validating phase. It sees the final object and must not change it. */
+  readonly validate?: (attributes: Attributes, context: AdmissionContext) => Promise<void> | void
 }

@@ -1,6 +1,6 @@
 /**
- * PodCertificateRequests: a kubelet asks in the name of Pods that run on its own node alone, and who answers needs the right to
- * sign (plugin/pkg/admission/noderestriction; registry/certificates/podcertificaterequest).
+ * Admission for PodCertificateRequests. A kubelet may create them only for Pods on its own node, and updating the status requires `sign` on
+ * the signer (plugin/pkg/admission/noderestriction; registry/certificates/podcertificaterequest).
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
@@ -10,37 +10,37 @@ import { same } from '../../api/validation/checks.js'
 import { field, forbiddenField, invalidObject } from '../../api/validation/field-path.js'
 import type { Attributes } from './attributes.js'
 import { maySign } from './certificates.js'
-import type { AdmissionPlugin, AdmissionWorld } from './plugin.js'
+import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
 
 const mirrorAnnotation = 'kubernetes.io/config.mirror'
 const quote = (text: string | undefined): string => JSON.stringify(text ?? '')
 
-/** Not a plugin upstream: there the strategy asks the authorizer. */
+/** Upstream makes this authorization check in the strategy. */
 export const podCertificateSigner: AdmissionPlugin = {
   name: 'PodCertificateSigner',
-  validate(attributes, world) {
+  validate(attributes, context) {
     const { kind, operation, subresource, name, user } = attributes
     if (operation !== 'UPDATE' || subresource !== 'status' || kind.kind !== 'PodCertificateRequest') return
     const [now, old] = [attributes.object, attributes.old] as (PodCertificateRequest | undefined)[]
     const signer = old?.spec.signerName ?? ''
-    if (same(now?.status, old?.status) || maySign(attributes, world, 'sign', signer)) return
+    if (same(now?.status, old?.status) || maySign(attributes, context, 'sign', signer)) return
     const why = `User ${quote(user.name)} is not permitted to "sign" for signer ${quote(signer)}`
     throw invalidObject(kind, name, [forbiddenField(field('spec', 'signerName'), why)])
   },
 }
 
-/** Why a node may not ask; undefined when it may. Throws the 500 for what may be otherwise when the node asks again. */
-export function judgePodCertificate(attributes: Attributes, node: string, { lookup }: AdmissionWorld): string | undefined {
+/** Returns the reason for rejection, or undefined. Throws 500 for a mismatch that may be a stale cache, so that the kubelet retries. */
+export function admitPodCertificateRequest(attributes: Attributes, node: string, { lookup }: AdmissionContext): string | undefined {
   const { operation, subresource, namespace, object } = attributes
   if (operation !== 'CREATE') return `unexpected operation ${operation}`
   if (subresource !== '') return `unexpected subresource ${subresource}`
-  const { spec } = object as unknown as PodCertificateRequest
+  const { spec } = object as PodCertificateRequest & KubeObject
   if (spec.nodeName !== node)
     return `PodCertificateRequest.Spec.NodeName=${quote(spec.nodeName)}, which is not the requesting node ${quote(node)}`
   const podName = quote(`${namespace}/${spec.podName}`)
   const account = quote(`${namespace}/${spec.serviceAccountName}`)
-  const find = (what: string, resource: string, place: string, name: string, shown: string): KubeObject => {
-    const found = lookup.get({ group: '', resource }, place, name)
+  const find = (what: string, resource: string, inNamespace: string, name: string, shown: string): KubeObject => {
+    const found = lookup.get({ group: '', resource }, inNamespace, name)
     if (found) return found
     throw retriable(
       `while retrieving ${what} ${shown} named in the PodCertificateRequest: ${resource.slice(0, -1)} ${quote(name)} not found`,

@@ -1,7 +1,8 @@
 /**
- * PodGroups: PodGroupProtection keeps them while Pods are in them, PodGroupWorkloadExists wants the template that they name
- * (plugin/pkg/admission/scheduling/podgroupprotection, plugin/pkg/admission/podgroup).
+ * PodGroupProtection adds a finalizer that keeps a PodGroup while it has Pods. PodGroupWorkloadExists checks that the referenced Workload
+ * template exists (plugin/pkg/admission/scheduling/podgroupprotection, plugin/pkg/admission/podgroup).
  */
+import type { KubeObject } from '../../api/meta/object.js'
 import type { PodGroup, Workload } from '../../api/types/scheduling-v1alpha2.js'
 import { forbiddenBy, isAbout } from './forbidden-by.js'
 import type { AdmissionPlugin } from './plugin.js'
@@ -24,10 +25,10 @@ export const podGroupWorkloadExists: AdmissionPlugin = {
   async validate(attributes, { lookup }) {
     const { operation, namespace, object } = attributes
     if (operation !== 'CREATE' || !isAbout(attributes, group, 'podgroups')) return
-    const reference = (object as unknown as PodGroup).spec.podGroupTemplateRef?.workload
+    const reference = (object as PodGroup & KubeObject).spec.podGroupTemplateRef?.workload
     if (!reference) return
     const { workloadName: name, podGroupTemplateName: template } = reference
-    const find = () => lookup.get({ group, resource: 'workloads' }, namespace, name) as unknown as Workload | undefined
+    const find = () => lookup.get<Workload>({ group, resource: 'workloads' }, namespace, name)
     if (!find()) await lookup.refresh()
     const workload = find()
     const refuse = (why: string) => forbiddenBy(attributes, `PodGroup rejected: ${why}`)

@@ -1,4 +1,4 @@
-/** PodResizeValidator: what a running pod is resized to must fit on its node (plugin/pkg/admission/podresize). */
+/** PodResizeValidator: a resized Pod must still fit its node's allocatable resources (plugin/pkg/admission/podresize). */
 
 import { Quantity } from '../../api/meta/quantity.js'
 import { forbidden } from '../../api/meta/status.js'
@@ -12,14 +12,14 @@ const nodes = { group: '', resource: 'nodes' }
 
 export const podResize: AdmissionPlugin = {
   name: 'PodResizeValidator',
-  validate(attributes, world) {
+  validate(attributes, context) {
     const { kind, subresource, object, old } = attributes
     if (subresource !== 'resize' || kind.group !== '' || kind.plural !== 'pods' || !object) return
     const pod = object as Pod
     const name = pod.spec?.nodeName
-    // A generation that stays means that nothing is resized.
+    // An unchanged generation means that nothing was resized.
     if (!name || old?.metadata.generation === object.metadata.generation) return
-    const node = world.lookup.get(nodes, '', name) as Node | undefined
+    const node = context.lookup.get<Node>(nodes, '', name)
     if (!node) throw forbiddenBy(attributes, `node ${JSON.stringify(name)} not found`)
     const system = node.metadata?.labels?.['kubernetes.io/os'] ?? 'linux'
     if (system !== 'linux')

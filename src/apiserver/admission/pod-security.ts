@@ -1,6 +1,6 @@
 /**
- * PodSecurity: Pods keep to the level that their namespace's labels enforce, and what breaks the level that is warned of
- * is warned of, for templates of Pods too (plugin/pkg/admission/security/podsecurity). Next: api/pod-security/policy.ts.
+ * PodSecurity: rejects Pods that violate their namespace's `enforce` level. Pods and Pod templates that violate its `warn` or `audit` level
+ * get a warning or an audit annotation (plugin/pkg/admission/security/podsecurity). The checks are in api/pod-security/policy.ts.
  */
 import type { KubeObject, ObjectMeta } from '../../api/meta/object.js'
 import { controllerOf } from '../../api/meta/owner-references.js'
@@ -22,77 +22,87 @@ import type { Container, Pod, PodSpec } from '../../api/types/core-v1.js'
 import { invalidObject } from '../../api/validation/field-path.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy } from './forbidden-by.js'
-import type { AdmissionPlugin, AdmissionWorld } from './plugin.js'
+import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
 
 const namespaces = { group: '', resource: 'namespaces' }
 const pods = { group: '', resource: 'pods' }
-/** Pods of a namespace that are looked at when its level changes. */
+/** The maximum number of existing Pods to check when a namespace's level changes. */
 const podsMax = 3000
 
-/** The plugin. Names and users that are exempt are let through unseen. */
+/** Exempt namespaces, users and runtime classes are not checked. */
 export function createPodSecurity({ defaults = privilegedPolicy, exemptions = {} }: PodSecurityConfiguration = {}): AdmissionPlugin {
   const { namespaces: exemptNamespaces = [], usernames = [], runtimeClasses = [] } = exemptions
-  const isExempt = ({ namespace, user }: Attributes): boolean => exemptNamespaces.includes(namespace) || usernames.includes(user.name)
   const isExemptPod = ({ runtimeClassName }: PodSpec): boolean =>
     runtimeClassName !== undefined && runtimeClasses.includes(runtimeClassName)
 
-  async function policyOf({ namespace }: Attributes, world: AdmissionWorld): Promise<Policy> {
-    if (!world.lookup.get(namespaces, '', namespace)) await world.lookup.refresh()
-    return policyOfLabels(world.lookup.get(namespaces, '', namespace)?.metadata.labels, defaults).policy
+  function exemptionOf({ namespace, user }: Attributes, spec: PodSpec): string | undefined {
+    if (exemptNamespaces.includes(namespace)) return 'namespace'
+    if (usernames.includes(user.name)) return 'user'
+    return isExemptPod(spec) ? 'runtimeClass' : undefined
   }
 
-  /** Refuses a Pod, warns of anything. */
-  async function judge(attributes: Attributes, world: AdmissionWorld, subject: Subject, enforced: boolean): Promise<void> {
-    if (isExempt(attributes) || isExemptPod(subject.spec)) return
-    const policy = await policyOf(attributes, world)
-    const wrong = (mode: Mode): string => violationsText(violations(policy[mode], subject))
-    const refused = enforced ? wrong('enforce') : ''
+  async function policyOf({ namespace }: Attributes, context: AdmissionContext): Promise<Policy> {
+    if (!context.lookup.get(namespaces, '', namespace)) await context.lookup.refresh()
+    return policyOfLabels(context.lookup.get(namespaces, '', namespace)?.metadata.labels, defaults).policy
+  }
+
+  /** `enforced` is true for a Pod. A template is never rejected. */
+  async function evaluate(attributes: Attributes, context: AdmissionContext, subject: Subject, enforced: boolean): Promise<void> {
+    const annotate = (key: string, value: string): void => attributes.annotate?.(`pod-security.kubernetes.io/${key}`, value)
+    const exemption = exemptionOf(attributes, subject.spec)
+    if (exemption) return annotate('exempt', exemption)
+    const policy = await policyOf(attributes, context)
+    const violationsIn = (mode: Mode): string => violationsText(violations(policy[mode], subject))
+    if (enforced) annotate('enforce-policy', standardText(policy.enforce))
+    const audited = attributes.annotate ? violationsIn('audit') : ''
+    if (audited !== '') annotate('audit-violations', `would violate PodSecurity "${standardText(policy.audit)}": ${audited}`)
+    const refused = enforced ? violationsIn('enforce') : ''
     if (refused !== '') throw forbiddenBy(attributes, `violates PodSecurity "${standardText(policy.enforce)}": ${refused}`)
-    const warned = wrong('warn')
+    const warned = violationsIn('warn')
     if (warned !== '') attributes.warn(`would violate PodSecurity "${standardText(policy.warn)}": ${warned}`)
   }
 
-  function judgeNamespace(attributes: Attributes, world: AdmissionWorld): void {
+  function validateNamespace(attributes: Attributes, context: AdmissionContext): void {
     const { kind, object, old, warn } = attributes
     const name = object?.metadata.name ?? ''
     const { policy, errors } = policyOfLabels(object?.metadata.labels, defaults)
     const before = old && policyOfLabels(old.metadata.labels, defaults)
     if (errors.length > 0 && JSON.stringify(errors) !== JSON.stringify(before?.errors)) throw invalidObject(kind, name, errors)
-    if (before && !asksForMore(policy.enforce, before.policy.enforce)) return
+    if (before && !mayBeStricter(policy.enforce, before.policy.enforce)) return
     if (exemptNamespaces.includes(name)) {
-      const said = labelledText(object, policy)
-      if (said !== '') warn(`namespace ${JSON.stringify(name)} is exempt from Pod Security, and the policy (${said}) will be ignored`)
+      const levels = labelledText(object, policy)
+      if (levels !== '') warn(`namespace ${JSON.stringify(name)} is exempt from Pod Security, and the policy (${levels}) will be ignored`)
     } else if (before) {
-      const there = world.lookup.list(pods, name).filter((pod) => !isExemptPod((pod as Pod).spec ?? { containers: [] }))
-      for (const text of violationsOfPods(name, policy.enforce, there as readonly (Pod & KubeObject)[])) warn(text)
+      const existing = context.lookup.list(pods, name).filter((pod) => !isExemptPod((pod as Pod).spec ?? { containers: [] }))
+      for (const text of violationsOfPods(name, policy.enforce, existing as readonly (Pod & KubeObject)[])) warn(text)
     }
   }
 
   return {
     name: 'PodSecurity',
-    validate(attributes, world) {
+    validate(attributes, context) {
       const { operation, kind, subresource, object, old } = attributes
       if ((operation !== 'CREATE' && operation !== 'UPDATE') || !object) return undefined
       const resource = `${kind.group}/${kind.plural}`
-      if (resource === '/namespaces') return subresource === '' ? judgeNamespace(attributes, world) : undefined
+      if (resource === '/namespaces') return subresource === '' ? validateNamespace(attributes, context) : undefined
       if (resource === '/pods') {
         if (ignoredSubresources.has(subresource) || (old && !isSignificant(object, old))) return undefined
-        return judge(attributes, world, subjectOf(object), true)
+        return evaluate(attributes, context, subjectOf(object), true)
       }
       const template = subresource === '' ? podTemplateIn(kind)?.(object) : undefined
-      return template ? judge(attributes, world, subjectOf(template), false) : undefined
+      return template ? evaluate(attributes, context, subjectOf(template), false) : undefined
     },
   }
 }
 
-/** What changes nothing that is judged. */
+/** Subresources that cannot change any checked field. */
 const ignoredSubresources: ReadonlySet<string> = new Set(['exec', 'attach', 'binding', 'eviction', 'log', 'portforward', 'proxy', 'status'])
 
 function subjectOf({ metadata, spec }: { metadata?: unknown; spec?: unknown }): Subject {
   return { metadata: (metadata as ObjectMeta | undefined) ?? {}, spec: (spec as PodSpec | undefined) ?? { containers: [] } }
 }
 
-/** Whether an update of a Pod brings containers or images. */
+/** Whether a Pod update adds containers or changes images. */
 function isSignificant(object: KubeObject, before: KubeObject): boolean {
   const [now, old] = [subjectOf(object).spec, subjectOf(before).spec]
   const differ = (is: readonly Container[] = [], was: readonly Container[] = []): boolean =>
@@ -105,25 +115,25 @@ function isSignificant(object: KubeObject, before: KubeObject): boolean {
   )
 }
 
-/** Whether Pods that were good may not be so now. */
-function asksForMore(now: Standard, before: Standard): boolean {
+/** Whether the new standard may reject Pods that the old one allowed. */
+function mayBeStricter(now: Standard, before: Standard): boolean {
   if (now.level === 'privileged' || (now.level === before.level && now.version === before.version)) return false
   return now.version !== before.version || compareLevels(now.level, before.level) > 0
 }
 
-/** What the labels of a namespace ask for beyond nothing: `enforce=baseline:latest, warn=...`. */
+/** Formats the non-privileged levels that a namespace's labels set: `enforce=baseline:latest, warn=...`. */
 function labelledText(object: KubeObject | undefined, policy: Policy): string {
   const labels = object?.metadata.labels ?? {}
-  const isSaid = (mode: Mode): boolean =>
+  const isLabelled = (mode: Mode): boolean =>
     policy[mode].level !== 'privileged' &&
     (`pod-security.kubernetes.io/${mode}` in labels || `pod-security.kubernetes.io/${mode}-version` in labels)
   return (['enforce', 'audit', 'warn'] as const)
-    .filter(isSaid)
+    .filter(isLabelled)
     .map((mode) => `${mode}=${standardText(policy[mode])}`)
     .join(', ')
 }
 
-/** Warnings of Pods that are there already: what is wrong, once, with the name of the first that it is wrong with. */
+/** Returns warnings about existing Pods: one per distinct set of violations, naming the first Pod that has it. */
 function violationsOfPods(namespace: string, standard: Standard, all: readonly (Pod & KubeObject)[]): string[] {
   const checked = oneOfEachController(all).slice(0, podsMax)
   const found = new Map<string, string[]>()
@@ -149,7 +159,7 @@ function violationsOfPods(namespace: string, standard: Standard, all: readonly (
   ]
 }
 
-/** The Pods with one of each controller first: its others are like it. */
+/** Moves one Pod of each controller to the front, because its siblings are likely identical. */
 function oneOfEachController(all: readonly (Pod & KubeObject)[]): (Pod & KubeObject)[] {
   const seen = new Set<string>()
   const [first, others]: [(Pod & KubeObject)[], (Pod & KubeObject)[]] = [[], []]

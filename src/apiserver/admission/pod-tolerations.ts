@@ -1,6 +1,6 @@
 /**
- * DefaultTolerationSeconds and TaintNodesByCondition: pods stay a while on a node that is not ready or cannot be reached
- * unless they say otherwise; a new node takes no pods before it is ready.
+ * DefaultTolerationSeconds gives Pods default tolerations for not-ready and unreachable nodes. TaintNodesByCondition taints a new Node as
+ * not ready, so that no Pod is scheduled to it too early.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Node, Pod, Toleration } from '../../api/types/core-v1.js'

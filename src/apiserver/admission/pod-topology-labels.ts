@@ -1,4 +1,4 @@
-/** PodTopologyLabels: a Pod bound to a node has the labels of its zone and region (plugin/pkg/admission/podtopologylabels, KEP-4742). */
+/** PodTopologyLabels: copies the node's zone and region labels to a bound Pod (plugin/pkg/admission/podtopologylabels, KEP-4742). */
 import type { Pod } from '../../api/types/core-v1.js'
 import type { AdmissionPlugin } from './plugin.js'
 
@@ -7,10 +7,10 @@ const topologyLabels = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/r
 
 export const podTopologyLabels: AdmissionPlugin = {
   name: 'PodTopologyLabels',
-  admit({ kind, subresource, object, operation }, world) {
+  admit({ kind, subresource, object, operation }, context) {
     if (kind.group !== '' || kind.plural !== 'pods' || !object || operation === 'DELETE') return
     const node = subresource === 'binding' ? targetOf(object) : subresource === '' ? (object as Pod).spec?.nodeName : undefined
-    const labels = node ? world.lookup.get(nodes, '', node)?.metadata.labels : undefined
+    const labels = node ? context.lookup.get(nodes, '', node)?.metadata.labels : undefined
     for (const name of topologyLabels) {
       const value = labels?.[name]
       if (value !== undefined) object.metadata.labels = { ...object.metadata.labels, [name]: value }

@@ -1,18 +1,18 @@
-/** Priority: the number of a pod, or of a group of pods, comes from its class, never from the client (plugin/pkg/admission/priority). */
+/** Priority: sets the priority of a Pod or PodGroup from its PriorityClass, and rejects any other value (plugin/pkg/admission/priority). */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Pod, PodSpec } from '../../api/types/core-v1.js'
 import type { PriorityClass } from '../../api/types/scheduling-v1.js'
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy, isAbout } from './forbidden-by.js'
-import type { AdmissionPlugin, AdmissionWorld } from './plugin.js'
+import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
 
 const classes = { group: 'scheduling.k8s.io', resource: 'priorityclasses' }
 
 export const priority: AdmissionPlugin = {
   name: 'Priority',
-  async admit(attributes, world) {
-    if (isAbout(attributes, 'scheduling.k8s.io', 'podgroups')) return admitPodGroup(attributes, world)
+  async admit(attributes, context) {
+    if (isAbout(attributes, 'scheduling.k8s.io', 'podgroups')) return admitPodGroup(attributes, context)
     if (!isAbout(attributes, '', 'pods')) return
     const { spec } = (attributes.object as (Pod & KubeObject) | undefined) ?? {}
     if (!spec) return
@@ -22,20 +22,20 @@ export const priority: AdmissionPlugin = {
       spec.preemptionPolicy ??= old?.preemptionPolicy
       if (spec.priority === undefined) delete spec.priority
       if (spec.preemptionPolicy === undefined) delete spec.preemptionPolicy
-    } else if (attributes.operation === 'CREATE') await admitPod(attributes, spec, world)
+    } else if (attributes.operation === 'CREATE') await admitPod(attributes, spec, context)
   },
-  validate(attributes, world) {
+  validate(attributes, context) {
     if (!isAbout(attributes, 'scheduling.k8s.io', 'priorityclasses') || !attributes.object) return
     if (attributes.operation !== 'CREATE' && attributes.operation !== 'UPDATE') return
-    const { globalDefault, metadata } = attributes.object as unknown as PriorityClass & KubeObject
-    const other = globalDefault ? defaultClass(world) : undefined
+    const { globalDefault, metadata } = attributes.object as PriorityClass
+    const other = globalDefault ? defaultClass(context) : undefined
     if (other && other.metadata.name !== metadata.name)
       throw forbiddenBy(attributes, `PriorityClass ${other.metadata.name} is already marked as default. Only one default can exist`)
   },
 }
 
-async function admitPod(attributes: Attributes, spec: PodSpec, world: AdmissionWorld): Promise<void> {
-  const { found, value } = await establish(attributes, spec, world)
+async function admitPod(attributes: Attributes, spec: PodSpec, context: AdmissionContext): Promise<void> {
+  const { found, value } = await resolveClass(attributes, spec, context)
   if (spec.priority !== undefined && spec.priority !== value)
     throw forbiddenBy(
       attributes,
@@ -51,10 +51,10 @@ async function admitPod(attributes: Attributes, spec: PodSpec, world: AdmissionW
   spec.preemptionPolicy = policy
 }
 
-async function admitPodGroup(attributes: Attributes, world: AdmissionWorld): Promise<void> {
-  const { spec } = (attributes.object as unknown as PodGroup | undefined) ?? {}
-  if (!spec || attributes.operation !== 'CREATE' || !world.gatesOn.includes('WorkloadAwarePreemption')) return
-  const { value } = await establish(attributes, spec, world)
+async function admitPodGroup(attributes: Attributes, context: AdmissionContext): Promise<void> {
+  const { spec } = (attributes.object as (PodGroup & KubeObject) | undefined) ?? {}
+  if (!spec || attributes.operation !== 'CREATE' || !context.gatesOn.includes('WorkloadAwarePreemption')) return
+  const { value } = await resolveClass(attributes, spec, context)
   if (spec.priority !== undefined && spec.priority !== value)
     throw forbiddenBy(
       attributes,
@@ -63,29 +63,29 @@ async function admitPodGroup(attributes: Attributes, world: AdmissionWorld): Pro
   spec.priority = value
 }
 
-/** Finds the class that is named, or the default one, which is named then. */
-async function establish(
+/** Resolves the named PriorityClass. If none is named, uses the default class and writes its name into the spec. */
+async function resolveClass(
   attributes: Attributes,
   spec: { priorityClassName?: string | undefined },
-  world: AdmissionWorld,
+  context: AdmissionContext,
 ): Promise<{ readonly found: PriorityClass | undefined; readonly value: number }> {
-  const found = spec.priorityClassName ? await classOf(attributes, spec.priorityClassName, world) : defaultClass(world)
+  const found = spec.priorityClassName ? await classOf(attributes, spec.priorityClassName, context) : defaultClass(context)
   if (found) spec.priorityClassName = found.metadata.name
   return { found, value: found?.value ?? 0 }
 }
 
-async function classOf(attributes: Attributes, name: string, world: AdmissionWorld): Promise<PriorityClass & KubeObject> {
-  let found = world.lookup.get(classes, '', name)
+async function classOf(attributes: Attributes, name: string, context: AdmissionContext): Promise<PriorityClass> {
+  let found = context.lookup.get<PriorityClass>(classes, '', name)
   if (!found) {
-    await world.lookup.refresh()
-    found = world.lookup.get(classes, '', name)
+    await context.lookup.refresh()
+    found = context.lookup.get<PriorityClass>(classes, '', name)
   }
   if (!found) throw forbiddenBy(attributes, `no PriorityClass with name ${name} was found`)
-  return found as unknown as PriorityClass & KubeObject
+  return found
 }
 
-/** Of several default classes, which is a race's outcome, the one with the lowest value. */
-function defaultClass(world: AdmissionWorld): (PriorityClass & KubeObject) | undefined {
-  const all = world.lookup.list(classes) as readonly (KubeObject & PriorityClass)[]
+/** A race can leave several default classes. The one with the lowest value wins. */
+function defaultClass(context: AdmissionContext): PriorityClass | undefined {
+  const all = context.lookup.list<PriorityClass>(classes)
   return all.filter((one) => one.globalDefault).sort((a, b) => (a.value ?? 0) - (b.value ?? 0))[0]
 }

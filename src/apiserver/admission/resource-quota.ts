@@ -1,7 +1,7 @@
 /**
- * ResourceQuota: what a write adds is charged to the namespace's quotas in the write's own transaction, so that no two
- * writes share the last free place, and none is charged that did not happen. Refunds are the quota controller's
- * (apiserver/pkg/admission/plugin/resourcequota).
+ * ResourceQuota: charges a write's added usage to the namespace's quotas (apiserver/pkg/admission/plugin/resourcequota). The quota update
+ * is part of the write's transaction, so concurrent writes cannot overshoot a limit and a failed write is never charged. The quota
+ * controller releases usage.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { Quantity } from '../../api/meta/quantity.js'
@@ -10,24 +10,25 @@ import { isInScopes, missingForQuota, quotaUsage } from '../../api/quota/usage.j
 import type { Pod, ResourceQuota as Quota } from '../../api/types/core-v1.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy } from './forbidden-by.js'
-import type { AdmissionPlugin, AdmissionWorld } from './plugin.js'
+import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
 
 const quotas = { group: '', resource: 'resourcequotas' }
 
 export const resourceQuota: AdmissionPlugin = {
   name: 'ResourceQuota',
-  validate(attributes, world) {
+  validate(attributes, context) {
     const { operation, kind, subresource, namespace, object, old } = attributes
     if (!kind.namespaced || !object || (operation !== 'CREATE' && operation !== 'UPDATE')) return
     const isClaimStatus = subresource === 'status' && kind.group === '' && kind.plural === 'persistentvolumeclaims'
     if (subresource !== '' && subresource !== 'resize' && !isClaimStatus) return
     if (kind.group === '' && kind.plural === 'resourcequotas' && operation === 'UPDATE') return
-    const found = world.lookup.list(quotas, namespace) as readonly (KubeObject & Quota)[]
+    const found = context.lookup.list<KubeObject & Quota>(quotas, namespace)
     if (found.length === 0) return
     const usage = quotaUsage(kind, object)
     const before = old && quotaUsage(kind, old)
     // An object that an update moves into a quota's scope is new to that quota.
-    for (const quota of found) charge(attributes, world, quota, deltaOf(usage, before && isInScopes(quota, kind, old) ? before : new Map()))
+    for (const quota of found)
+      charge(attributes, context, quota, deltaOf(usage, before && isInScopes(quota, kind, old) ? before : new Map()))
   },
 }
 
@@ -40,11 +41,11 @@ function deltaOf(now: Amounts, before: Amounts): Amounts {
   return delta
 }
 
-function charge(attributes: Attributes, world: AdmissionWorld, quota: KubeObject & Quota, delta: Amounts): void {
+function charge(attributes: Attributes, context: AdmissionContext, quota: KubeObject & Quota, delta: Amounts): void {
   const { kind, object, operation } = attributes
   if (!object || !isInScopes(quota, kind, object)) return
   const { name } = quota.metadata
-  // A quota holds from when its controller has seen it: what its spec says is not looked at here.
+  // Only status.hard is enforced, so a quota takes effect once its controller has processed it.
   const hard = quota.status?.hard ?? {}
   const limited = Object.keys(hard)
   if (operation === 'CREATE' && kind.group === '' && kind.plural === 'pods') {
@@ -69,7 +70,7 @@ function charge(attributes: Attributes, world: AdmissionWorld, quota: KubeObject
     )
   }
   const changed = { ...used, ...Object.fromEntries([...next].map(([resource, amount]) => [resource, String(amount)])) }
-  const { key, value, revision } = world.rewrite(quotas, { ...quota, status: { ...quota.status, used: changed } })
+  const { key, value, revision } = context.rewrite(quotas, { ...quota, status: { ...quota.status, used: changed } })
   attributes.companions.compare.push({ key, target: 'modRevision', is: '=', value: revision })
   attributes.companions.operations.push({ type: 'put', key, value: value() })
 }

@@ -1,4 +1,6 @@
-/** RuntimeClass: a pod's class must be there; its overhead and scheduling become the pod's (plugin/pkg/admission/runtimeclass). */
+/**
+ * RuntimeClass: checks that a Pod's class exists, and applies its overhead and scheduling constraints (plugin/pkg/admission/runtimeclass).
+ */
 
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Pod, PodSpec } from '../../api/types/core-v1.js'
@@ -7,16 +9,16 @@ import { getOwn } from '../../base/records.js'
 import { sameData } from '../resource/equal.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy, isAbout } from './forbidden-by.js'
-import type { AdmissionPlugin, AdmissionWorld } from './plugin.js'
+import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
 
 const classes = { group: 'node.k8s.io', resource: 'runtimeclasses' }
 
 export const runtimeClass: AdmissionPlugin = {
   name: 'RuntimeClass',
-  async admit(attributes, world) {
+  async admit(attributes, context) {
     if (attributes.operation !== 'CREATE' || !isAbout(attributes, '', 'pods')) return
     const { spec } = attributes.object as Pod & KubeObject
-    const found = spec?.runtimeClassName ? await classOf(attributes, spec.runtimeClassName, world) : undefined
+    const found = spec?.runtimeClassName ? await classOf(attributes, spec.runtimeClassName, context) : undefined
     if (!spec || !found) return
     const overhead = found.overhead?.podFixed
     if (overhead) {
@@ -26,25 +28,23 @@ export const runtimeClass: AdmissionPlugin = {
     }
     if (found.scheduling) schedule(attributes, spec, found.scheduling)
   },
-  validate(attributes, world) {
+  validate(attributes, context) {
     if (attributes.operation !== 'CREATE' || !isAbout(attributes, '', 'pods')) return
     const { spec } = attributes.object as Pod & KubeObject
-    const found = spec?.runtimeClassName
-      ? (world.lookup.get(classes, '', spec.runtimeClassName) as unknown as RuntimeClass | undefined)
-      : undefined
+    const found = spec?.runtimeClassName ? context.lookup.get<RuntimeClass>(classes, '', spec.runtimeClassName) : undefined
     if (spec?.overhead && Object.keys(spec.overhead).length > 0 && !found?.overhead)
       throw forbiddenBy(attributes, 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead')
   },
 }
 
-async function classOf(attributes: Attributes, name: string, world: AdmissionWorld): Promise<RuntimeClass> {
-  let found = world.lookup.get(classes, '', name)
+async function classOf(attributes: Attributes, name: string, context: AdmissionContext): Promise<RuntimeClass> {
+  let found = context.lookup.get<RuntimeClass>(classes, '', name)
   if (!found) {
-    await world.lookup.refresh()
-    found = world.lookup.get(classes, '', name)
+    await context.lookup.refresh()
+    found = context.lookup.get<RuntimeClass>(classes, '', name)
   }
   if (!found) throw forbiddenBy(attributes, `pod rejected: RuntimeClass ${JSON.stringify(name)} not found`)
-  return found as unknown as RuntimeClass
+  return found
 }
 
 function schedule(

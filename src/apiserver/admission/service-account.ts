@@ -1,23 +1,23 @@
 /**
- * ServiceAccount: every pod runs as one; its token, the cluster's CA and its namespace are mounted where clients look for
- * them (plugin/pkg/admission/serviceaccount).
+ * ServiceAccount: assigns a Pod its service account, and mounts the token, the cluster CA and the namespace at the standard path
+ * (plugin/pkg/admission/serviceaccount).
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Container, Pod, PodSpec, ServiceAccount, Volume } from '../../api/types/core-v1.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy, isAbout } from './forbidden-by.js'
-import type { AdmissionPlugin, AdmissionWorld } from './plugin.js'
+import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
 
 const accounts = { group: '', resource: 'serviceaccounts' }
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount'
 const volumePrefix = 'kube-api-access-'
-/** Slightly more than an hour, by which the token issuer knows tokens made for this volume. */
+/** The token issuer recognizes this exact lifetime and extends it (authn/token-issuer.ts). */
 const tokenSeconds = 3607
 const mirrorAnnotation = 'kubernetes.io/config.mirror'
 
 export const serviceAccount: AdmissionPlugin = {
   name: 'ServiceAccount',
-  admit(attributes, world) {
+  admit(attributes, context) {
     if (attributes.operation !== 'CREATE' || !isAbout(attributes, '', 'pods')) return
     const pod = attributes.object as Pod & KubeObject
     const { spec } = pod
@@ -25,30 +25,30 @@ export const serviceAccount: AdmissionPlugin = {
     if (pod.metadata.annotations?.[mirrorAnnotation] !== undefined) return refuseMirror(attributes, spec)
     spec.serviceAccountName ||= spec.serviceAccount || 'default'
     spec.serviceAccount = spec.serviceAccountName
-    return admitPod(attributes, spec, world)
+    return admitPod(attributes, spec, context)
   },
-  validate(attributes, world) {
+  validate(attributes, context) {
     if (attributes.operation !== 'CREATE' || !isAbout(attributes, '', 'pods')) return
     const { spec, metadata } = attributes.object as Pod & KubeObject
     if (
       spec &&
       metadata.annotations?.[mirrorAnnotation] === undefined &&
-      !world.lookup.get(accounts, attributes.namespace, spec.serviceAccountName ?? '')
+      !context.lookup.get(accounts, attributes.namespace, spec.serviceAccountName ?? '')
     )
       throw noAccount(attributes, spec.serviceAccountName ?? '')
   },
 }
 
-async function admitPod(attributes: Attributes, spec: PodSpec, world: AdmissionWorld): Promise<void> {
+async function admitPod(attributes: Attributes, spec: PodSpec, context: AdmissionContext): Promise<void> {
   const name = spec.serviceAccountName ?? ''
-  let account = world.lookup.get(accounts, attributes.namespace, name)
+  let account = context.lookup.get<ServiceAccount>(accounts, attributes.namespace, name)
   if (!account) {
-    await world.lookup.refresh()
-    account = world.lookup.get(accounts, attributes.namespace, name)
+    await context.lookup.refresh()
+    account = context.lookup.get<ServiceAccount>(accounts, attributes.namespace, name)
   }
   if (!account) throw noAccount(attributes, name)
-  const { automountServiceAccountToken, imagePullSecrets } = account as unknown as ServiceAccount
-  if (spec.automountServiceAccountToken ?? automountServiceAccountToken ?? true) mountToken(spec, world)
+  const { automountServiceAccountToken, imagePullSecrets } = account
+  if (spec.automountServiceAccountToken ?? automountServiceAccountToken ?? true) mountToken(spec, context)
   if (!spec.imagePullSecrets?.length && imagePullSecrets?.length) spec.imagePullSecrets = structuredClone(imagePullSecrets)
 }
 
@@ -59,7 +59,7 @@ function noAccount(attributes: Attributes, name: string): Error {
   )
 }
 
-/** A pod that mirrors a node's static pod has no identity of its own. */
+/** A mirror Pod has no service account. */
 function refuseMirror(attributes: Attributes, { serviceAccountName, volumes = [] }: PodSpec): void {
   if (serviceAccountName) throw forbiddenBy(attributes, 'a mirror pod may not reference service accounts')
   if (volumes.some(({ secret }) => secret)) throw forbiddenBy(attributes, 'a mirror pod may not reference secrets')
@@ -67,9 +67,9 @@ function refuseMirror(attributes: Attributes, { serviceAccountName, volumes = []
     throw forbiddenBy(attributes, 'a mirror pod may not use ServiceAccountToken volume projections')
 }
 
-function mountToken(spec: PodSpec, world: AdmissionWorld): void {
+function mountToken(spec: PodSpec, context: AdmissionContext): void {
   const existing = spec.volumes?.find(({ name }) => name.startsWith(volumePrefix))
-  const name = existing?.name ?? `${volumePrefix}${world.ids.suffix()}`
+  const name = existing?.name ?? `${volumePrefix}${context.ids.suffix()}`
   let used = false
   const mount = (container: Container): void => {
     if (container.volumeMounts?.some((one) => one.mountPath === mountPath)) return

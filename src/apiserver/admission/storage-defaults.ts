@@ -1,13 +1,13 @@
 /**
- * Three small plugins about storage: DefaultStorageClass gives a claim the cluster's class, StorageObjectInUseProtection
- * keeps claims and volumes while they are in use, PersistentVolumeClaimResize lets only those grow that can.
+ * Three storage plugins. DefaultStorageClass assigns the default class to a claim. StorageObjectInUseProtection adds the finalizers that
+ * protect objects in use. PersistentVolumeClaimResize allows expansion only if the class supports it.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import type { PersistentVolumeClaim } from '../../api/types/core-v1.js'
 import type { StorageClass } from '../../api/types/storage-v1.js'
 import { forbiddenBy, isAbout } from './forbidden-by.js'
-import type { AdmissionPlugin, AdmissionWorld } from './plugin.js'
+import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
 
 const classes = { group: 'storage.k8s.io', resource: 'storageclasses' }
 const betaClassAnnotation = 'volume.beta.kubernetes.io/storage-class'
@@ -15,23 +15,23 @@ const defaultAnnotations = ['storageclass.kubernetes.io/is-default-class', 'stor
 
 export const defaultStorageClass: AdmissionPlugin = {
   name: 'DefaultStorageClass',
-  admit(attributes, world) {
+  admit(attributes, context) {
     if (attributes.operation !== 'CREATE' || !isAbout(attributes, '', 'persistentvolumeclaims')) return
     const { metadata, spec } = attributes.object as PersistentVolumeClaim & KubeObject
     if (!spec || spec.storageClassName !== undefined || metadata.annotations?.[betaClassAnnotation] !== undefined) return
-    const found = defaultClass(world)
+    const found = defaultClass(context)
     if (found) spec.storageClassName = found.metadata.name
   },
 }
 
-/** Of several default classes the newest, then the first by name. */
-function defaultClass(world: AdmissionWorld): KubeObject | undefined {
+/** If several classes are marked as default, the newest wins, and then the first by name. */
+function defaultClass(context: AdmissionContext): KubeObject | undefined {
   const isDefault = ({ metadata }: KubeObject): boolean => defaultAnnotations.some((name) => metadata.annotations?.[name] === 'true')
   const newestFirst = (a: KubeObject, b: KubeObject): number => {
     const [x, y] = [a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? '']
     return x === y ? (a.metadata.name < b.metadata.name ? -1 : 1) : x > y ? -1 : 1
   }
-  return world.lookup.list(classes).filter(isDefault).sort(newestFirst)[0]
+  return context.lookup.list(classes).filter(isDefault).sort(newestFirst)[0]
 }
 
 const protection: Readonly<Record<string, string>> = {
@@ -51,14 +51,14 @@ export const storageObjectInUseProtection: AdmissionPlugin = {
 
 export const persistentVolumeClaimResize: AdmissionPlugin = {
   name: 'PersistentVolumeClaimResize',
-  validate(attributes, world) {
+  validate(attributes, context) {
     if (attributes.operation !== 'UPDATE' || !isAbout(attributes, '', 'persistentvolumeclaims')) return
     const [now, old] = [attributes.object, attributes.old].map((claim) => (claim as PersistentVolumeClaim | undefined)?.spec)
     const [size, before] = [now, old].map((spec) => spec?.resources?.requests?.storage)
     if (size === undefined || before === undefined || Quantity.parse(size).cmp(Quantity.parse(before)) <= 0) return
     const phase = (attributes.old as PersistentVolumeClaim | undefined)?.status?.phase
     if (phase !== 'Bound') throw forbiddenBy(attributes, 'Only bound persistent volume claims can be expanded')
-    const found = world.lookup.get(classes, '', old?.storageClassName ?? '') as (KubeObject & StorageClass) | undefined
+    const found = context.lookup.get<KubeObject & StorageClass>(classes, '', old?.storageClassName ?? '')
     if (!found?.allowVolumeExpansion)
       throw forbiddenBy(
         attributes,

@@ -1,6 +1,6 @@
 /**
- * Admission of requests that store nothing: questions (reviews) and connections to pods and services. The server's own
- * plugins have nothing to say of them; webhooks and policies may (apiserver/pkg/endpoints/handlers ConnectResource).
+ * Admission for requests that store nothing: reviews and connect requests. Only webhooks and policies run for them
+ * (apiserver/pkg/endpoints/handlers ConnectResource).
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
@@ -8,19 +8,19 @@ import { requestAttributes } from '../resource/request-attributes.js'
 import type { Attributes } from './attributes.js'
 import type { AdmissionChain } from './chain.js'
 
-/** Both throw what refuses the request. */
+/** Both methods throw if the request is rejected. */
 export interface UnstoredAdmission {
   review(call: ApiCall, target: ResourceTarget, object: KubeObject): Promise<void>
-  /** A GET or POST that takes the connection over, or is handed on. */
+  /** For exec, attach, portforward and proxy. */
   connect(call: ApiCall, target: ResourceTarget): Promise<void>
 }
 
 export function unstoredAdmission(admission: AdmissionChain): UnstoredAdmission {
-  const judge = (attributes: Attributes): Promise<void> => admission.judgeUnstored(attributes)
+  const admit = (attributes: Attributes): Promise<void> => admission.admitUnstored(attributes)
   const common = { old: undefined, subresource: '', name: '' }
   return {
     review: (call, { kind, namespace }, object) =>
-      judge({
+      admit({
         ...common,
         operation: 'CREATE',
         kind,
@@ -33,7 +33,7 @@ export function unstoredAdmission(admission: AdmissionChain): UnstoredAdmission 
       const { kind, namespace, name, subresource } = target
       const { options: _none, ...request } = requestAttributes(call, 'CreateOptions')
       const object = connectOptions(call, target)
-      return judge({
+      return admit({
         ...common,
         operation: 'CONNECT',
         kind,
@@ -48,7 +48,7 @@ export function unstoredAdmission(admission: AdmissionChain): UnstoredAdmission 
   }
 }
 
-/** What a connection asks for in its query, as core/v1 PodExecOptions and its like. */
+/** Builds the options object of a connect request, such as core/v1 PodExecOptions, from its query. */
 function connectOptions({ query }: ApiCall, { kind, subresource, rest }: ResourceTarget): KubeObject {
   const flag = (name: string): object => (['true', '1', ''].includes(query.get(name) ?? 'false') ? { [name]: true } : {})
   const container = query.get('container')

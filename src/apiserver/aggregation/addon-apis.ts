@@ -1,12 +1,13 @@
 /**
  * Serves the APIs of add-on actors. They have no APIService object: Helm would refuse to install a chart that contains one of the
- * same name, and it would outlive the add-on. An APIService or CRD for the same group-version takes precedence while it exists.
+ * same name, and it would outlive the add-on. An APIService or CRD for the same group-version takes precedence while it exists,
+ * unless the APIService's pods are simulated.
  */
 import { methodNotAllowed, serviceUnavailable } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import { joinBytes } from '../../base/bytes.js'
 import { messageOf } from '../../base/errors.js'
-import type { Incoming, Reply } from '../../http/listener.js'
+import type { HttpRequest, HttpResponse } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
 import { whenActive } from '../../kernel/on-demand.js'
 import { noSuchResource, type RequestInfo } from '../pipeline/router.js'
@@ -26,8 +27,8 @@ const timeoutMs = 30_000
 /** The priorities in metrics-server's APIService. */
 const priorities = { groupPriority: 100, versionPriority: 100 }
 
-const pathOf = ({ group, version }: AddonApi): string => `/apis/${group}/${version}`
-const json = (status: number, body: string | Uint8Array): Reply => ({
+const pathOf = ({ group, version }: Pick<AddonApi, 'group' | 'version'>): string => `/apis/${group}/${version}`
+const json = (status: number, body: string | Uint8Array): HttpResponse => ({
   type: 'whole',
   status,
   headers: { 'content-type': 'application/json' },
@@ -52,11 +53,12 @@ export class AddonApis {
           discovery: { version, resources: discovered(resources), freshness: 'Current' },
         }),
       )
-    return [...extensions.all(), ...own]
+    const isOwn = ({ server }: DiscoveredServer) => own.some((one) => pathOf(one.server) === pathOf(server))
+    return [...extensions.all().filter((one) => !isOwn(one)), ...own]
   }
 
   /** Undefined if the request is not for an add-on. */
-  serve(info: RequestInfo, query: URLSearchParams, incoming: Incoming): Promise<Reply> | undefined {
+  serve(info: RequestInfo, query: URLSearchParams, incoming: HttpRequest): Promise<HttpResponse> | undefined {
     const api = this.#options.addonApis?.find((one) =>
       info.type === 'resource' ? info.group === one.group && info.version === one.version : info.path.replace(/\/$/, '') === pathOf(one),
     )
@@ -64,10 +66,10 @@ export class AddonApis {
   }
 
   #isReplaced(api: AddonApi): boolean {
-    return this.#options.extensions.at(pathOf(api)) !== undefined || this.#options.registry.serves(api)
+    return this.#options.extensions.at(pathOf(api))?.simulated === false || this.#options.registry.serves(api)
   }
 
-  async #respond(api: AddonApi, info: RequestInfo, query: URLSearchParams, { headers, signal }: Incoming): Promise<Reply> {
+  async #respond(api: AddonApi, info: RequestInfo, query: URLSearchParams, { headers, signal }: HttpRequest): Promise<HttpResponse> {
     const { group, version, resources } = api
     const { verb, resource, namespace } = info
     if (verb !== 'get' && verb !== 'list') throw methodNotAllowed(info, verb)
@@ -85,7 +87,7 @@ export class AddonApis {
     })
   }
 
-  async #read({ actor }: AddonApi, cancelled: AbortSignal, request: AddonApiRequest): Promise<Reply> {
+  async #read({ actor }: AddonApi, cancelled: AbortSignal, request: AddonApiRequest): Promise<HttpResponse> {
     const { context } = this.#options
     const late = new AbortController()
     const timer = context.clock.after(timeoutMs, () => late.abort(new Error(`no response within ${timeoutMs / 1000} s`)))

@@ -1,4 +1,4 @@
-/** What extension servers authenticate by, as upstream's ClusterAuthenticationInfo is written. */
+/** The authentication settings published for extension servers, in the format of upstream's ClusterAuthenticationInfo. */
 import type { FrontProxySettings } from '../authn/protocol.js'
 import type { ApiServerSettings } from '../protocol.js'
 
@@ -17,7 +17,7 @@ export function authenticationConfig(clientCa: string, frontProxy: FrontProxySet
   }
 }
 
-/** How this server speaks for others when nobody says otherwise: kubeadm's settings. */
+/** The default front-proxy settings, which are kubeadm's. */
 export function frontProxyOf(client: ApiServerSettings['proxyClient']): FrontProxySettings | undefined {
   if (client?.ca === undefined) return undefined
   return {

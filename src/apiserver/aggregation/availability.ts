@@ -1,15 +1,16 @@
 /**
- * Whether an extension server can be had: its Service, a port, an endpoint, and an answer at the path that every such
- * server must have (kube-aggregator's pkg/controllers/status/remote).
+ * Computes an APIService's Available condition. The Service, its port and a ready endpoint must exist, and the server must respond on its
+ * discovery path (kube-aggregator's pkg/controllers/status/remote).
  */
 import type { Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import { messageOf } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
 import { serviceAddress, slicesOf } from '../egress/service-address.js'
+import { isSimulatedService } from '../egress/simulated-service.js'
 import { type NetworkAddress, type Outbound, reasonOf } from '../ports/outbound.js'
 import type { Lookup } from '../watch-cache/lookup.js'
-import { type ExtensionServer, userHeaders } from './extension-server.js'
+import { type ExtensionServer, simulatedReason, userHeaders } from './extension-server.js'
 
 export interface Availability {
   readonly status: 'True' | 'False'
@@ -23,26 +24,28 @@ export interface AvailabilityPorts {
   readonly outbound: Outbound | undefined
 }
 
-/** Asked at once, because each may find another endpoint; one that answers is enough. */
+/** The probes run in parallel, because each may pick a different endpoint. One success is enough. */
 const attempts = 5
 const timeoutMs = 5_000
-/** Who may see everything. */
+/** The identity that the probes use. */
 const aggregator = { name: 'system:kube-aggregator', groups: ['system:masters'] }
 
 export async function availabilityOf(server: ExtensionServer, ports: AvailabilityPorts): Promise<Availability> {
   const missing = missingOf(server, ports.lookup)
   if (missing) return { status: 'False', ...missing }
+  if (isSimulatedService(ports.lookup, server.service))
+    return { status: 'True', reason: simulatedReason, message: 'the pods of the service are simulated, so the API has no resources' }
   try {
-    await Promise.any(Array.from({ length: attempts }, () => visit(server, ports)))
+    await Promise.any(Array.from({ length: attempts }, () => probe(server, ports)))
     return { status: 'True', reason: 'Passed', message: 'all checks passed' }
   } catch (error) {
     return { status: 'False', reason: 'FailedDiscoveryCheck', message: messageOf((error as AggregateError).errors.at(-1)) }
   }
 }
 
-/** What is not there that must be, before anybody is asked. */
+/** Checks the Service and its EndpointSlices. Returns the reason if something is missing. */
 function missingOf({ service: { namespace, name, port } }: ExtensionServer, lookup: Lookup): Omit<Availability, 'status'> | undefined {
-  const service = lookup.get({ group: '', resource: 'services' }, namespace, name) as Service | undefined
+  const service = lookup.get<Service>({ group: '', resource: 'services' }, namespace, name)
   const named = `service/${name} in "${namespace}"`
   if (!service) return { reason: 'ServiceNotFound', message: `${named} is not present` }
   if ((service.spec?.type ?? 'ClusterIP') !== 'ClusterIP') return undefined
@@ -61,7 +64,7 @@ function isReady({ endpoints = [], ports = [] }: EndpointSlice, portName: string
   )
 }
 
-async function visit(server: ExtensionServer, { lookup, random, outbound }: AvailabilityPorts): Promise<void> {
+async function probe(server: ExtensionServer, { lookup, random, outbound }: AvailabilityPorts): Promise<void> {
   const at = serviceAddress(lookup, random, server.service)
   const path = `/apis/${server.group}/${server.version}`
   const url = `https://${hostOf(at)}${path}`
@@ -77,7 +80,7 @@ async function visit(server: ExtensionServer, { lookup, random, outbound }: Avai
   if (status < 200 || status >= 300) throw failed(`bad status from ${url}: ${status}`)
 }
 
-/** As a URL has it. */
+/** Formats an address as a URL's host:port. */
 export function hostOf({ host, port }: NetworkAddress): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`
 }

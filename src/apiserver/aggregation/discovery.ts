@@ -1,6 +1,6 @@
 /**
- * What extension servers serve, in the discovery documents of this one: their groups among its own by priority, and their
- * resources as they were last heard of (kube-aggregator's pkg/apiserver/handler_apis.go and handler_discovery.go).
+ * Fetches the discovery documents of extension servers and merges them into this server's, ordered by priority (kube-aggregator's
+ * pkg/apiserver/handler_apis.go and handler_discovery.go).
  */
 import type {
   ApiGroup,
@@ -18,7 +18,7 @@ import type { Lookup } from '../watch-cache/lookup.js'
 import { type ExtensionServer, userHeaders } from './extension-server.js'
 import { groupPriorityOf } from './local-services.js'
 
-/** An extension server with what it was found to serve. */
+/** An extension server and its last known discovery document. */
 export interface DiscoveredServer {
   readonly server: Pick<ExtensionServer, 'group' | 'version' | 'groupPriority' | 'versionPriority'>
   readonly discovery: ApiVersionDiscovery
@@ -34,7 +34,10 @@ export interface DiscoveryPorts {
   readonly outbound: Outbound
 }
 
-/** Gets JSON of an extension server, as the aggregator itself; undefined for what there is not. Rejects with code 'OutboundFailed' and ApiError. */
+/**
+ * Returns a function that GETs JSON from an extension server as the aggregator. It resolves to undefined for any status but 200, and
+ * rejects with an ApiError or the code 'OutboundFailed'.
+ */
 export function getterOf({ endpoint, service }: ExtensionServer, { lookup, random, outbound }: DiscoveryPorts) {
   return async (path: string): Promise<unknown> => {
     const at = serviceAddress(lookup, random, service)
@@ -44,7 +47,7 @@ export function getterOf({ endpoint, service }: ExtensionServer, { lookup, rando
   }
 }
 
-/** Asks a server what it serves, in either form that it may know. Rejects when it does not tell. */
+/** Fetches a server's aggregated discovery, or else its legacy discovery. Rejects if a request fails. */
 export async function discover({ group, version }: ExtensionServer, get: (path: string) => Promise<unknown>): Promise<ApiVersionDiscovery> {
   const all = (await get('/apis')) as Partial<ApiGroupDiscoveryList> | undefined
   if (all?.kind === 'APIGroupDiscoveryList') {
@@ -55,7 +58,7 @@ export async function discover({ group, version }: ExtensionServer, get: (path: 
   return { version, resources: discovered(resources), freshness: 'Current' }
 }
 
-/** The resources of an APIResourceList as the aggregated form has them: subresources within their own. */
+/** Converts an APIResourceList to the aggregated form, which nests subresources under their resource. */
 export function discovered(resources: readonly ApiResource[]): unknown[] {
   const kindOf = ({ group = '', version = '', kind }: ApiResource): unknown => ({ group, version, kind })
   return resources
@@ -84,7 +87,7 @@ export function discovered(resources: readonly ApiResource[]): unknown[] {
     })
 }
 
-/** The groups of /apis together with those of extension servers. */
+/** Merges the extension servers' groups into the list for /apis. */
 export function withGroups(own: readonly ApiGroup[], others: readonly DiscoveredServer[]): ApiGroup[] {
   return merged(own, others, {
     nameOf: ({ name }) => name,
@@ -96,7 +99,7 @@ export function withGroups(own: readonly ApiGroup[], others: readonly Discovered
   })
 }
 
-/** The items of the aggregated document together with those of extension servers. */
+/** Merges the extension servers' groups into the aggregated discovery document. */
 export function withDiscovery(own: readonly ApiGroupDiscovery[], others: readonly DiscoveredServer[]): ApiGroupDiscovery[] {
   return merged(own, others, {
     nameOf: ({ metadata }) => metadata.name ?? '',
@@ -108,7 +111,7 @@ export function withDiscovery(own: readonly ApiGroupDiscovery[], others: readonl
 interface Form<T> {
   readonly nameOf: (group: T) => string
   readonly make: (server: DiscoveredServer['server'], versions: readonly ApiVersionDiscovery[]) => T
-  /** The group with the versions of one that others serve. */
+  /** Adds an extension server's versions to an existing group. */
   readonly add: (group: T, made: T) => T
 }
 

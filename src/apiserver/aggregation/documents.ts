@@ -1,4 +1,6 @@
-/** The OpenAPI documents of an extension server, as far as they are about what it is asked for (kube-aggregator's pkg/controllers/openapi, openapiv3). */
+/**
+ * Fetches an extension server's OpenAPI documents, restricted to its group-version (kube-aggregator's pkg/controllers/openapi, openapiv3).
+ */
 import type { OtherDocuments } from '../../api/openapi/compile.js'
 import type { ExtensionServer } from './extension-server.js'
 
@@ -13,7 +15,7 @@ interface Swagger {
 
 const encoder = new TextEncoder()
 
-/** `get` gives the JSON at a path; undefined for what there is not. Rejects as it does. */
+/** `get` returns the JSON at a path, or undefined if there is none. Its errors propagate. */
 export async function documentsOf(
   { group, version }: Pick<ExtensionServer, 'group' | 'version'>,
   get: (path: string) => Promise<unknown>,
@@ -21,11 +23,11 @@ export async function documentsOf(
   const own = `apis/${group}/${version}`
   const { paths = {} } = ((await get('/openapi/v3')) ?? {}) as Index
   const url = paths[own]?.serverRelativeURL
-  const third = url === undefined ? undefined : await get(url)
-  const second = ((await get('/openapi/v2')) ?? {}) as Swagger
-  const about = Object.entries(second.paths ?? {}).filter(([path]) => path.startsWith(`/${own}/`))
+  const v3 = url === undefined ? undefined : await get(url)
+  const v2 = ((await get('/openapi/v2')) ?? {}) as Swagger
+  const about = Object.entries(v2.paths ?? {}).filter(([path]) => path.startsWith(`/${own}/`))
   return {
-    v3: third === undefined ? [] : [[own, encoder.encode(JSON.stringify(third))]],
-    ...(about.length > 0 ? { v2: { paths: Object.fromEntries(about), definitions: second.definitions ?? {} } } : {}),
+    v3: v3 === undefined ? [] : [[own, encoder.encode(JSON.stringify(v3))]],
+    ...(about.length > 0 ? { v2: { paths: Object.fromEntries(about), definitions: v2.definitions ?? {} } } : {}),
   }
 }

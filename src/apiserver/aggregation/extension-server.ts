@@ -1,4 +1,4 @@
-/** An extension server as its APIService describes it: what it serves, and how it is reached. */
+/** An extension API server, as described by its APIService. */
 import type { APIService } from '../../api/types/apiregistration-v1.js'
 import { textOfBase64 } from '../../base/bytes.js'
 import type { RemoteEndpoint } from '../authn/protocol.js'
@@ -6,31 +6,36 @@ import type { ServicePort } from '../egress/service-address.js'
 import type { User } from '../pipeline/request.js'
 import type { HeaderValues } from '../ports/outbound.js'
 
-/** By which extension servers know this one; both PEM. They are told who vouches for it by a ConfigMap. */
+/** The client certificate and key (PEM) presented to extension servers. They read its CA from a ConfigMap (authentication-config.ts). */
 export interface ProxyClient {
   readonly certificate: string
   readonly key: string
 }
 
 export interface ExtensionServer {
-  /** Of its APIService. */
+  /** The APIService's name. */
   readonly name: string
   readonly group: string
   readonly version: string
   readonly service: ServicePort
   readonly endpoint: RemoteEndpoint
   readonly available: boolean
+  /** Its pods are simulated, so it is available without being called. */
+  readonly simulated: boolean
   readonly groupPriority: number
   readonly versionPriority: number
 }
 
 const httpsPort = 443
+/** The reason in the Available condition of a server whose pods are simulated. */
+export const simulatedReason = 'Simulated'
 
-/** Undefined for an APIService of what is served here. */
+/** Returns undefined for a local APIService. */
 export function extensionServerOf(object: APIService, client: ProxyClient | undefined): ExtensionServer | undefined {
   const { metadata, spec, status } = object
   if (!spec?.service) return undefined
   const { name = '', namespace = '', port = httpsPort } = spec.service
+  const available = status?.conditions?.find(({ type, status: is }) => type === 'Available' && is === 'True')
   return {
     name: metadata.name ?? '',
     group: spec.group ?? '',
@@ -43,13 +48,14 @@ export function extensionServerOf(object: APIService, client: ProxyClient | unde
       ...(spec.insecureSkipTLSVerify ? { insecure: true } : {}),
       ...client,
     },
-    available: status?.conditions?.some(({ type, status: is }) => type === 'Available' && is === 'True') ?? false,
+    available: available !== undefined,
+    simulated: available?.reason === simulatedReason,
     groupPriority: spec.groupPriorityMinimum,
     versionPriority: spec.versionPriority,
   }
 }
 
-/** The headers that say who asks (client-go transport SetAuthProxyHeaders). */
+/** The headers that pass the user's identity to an extension server (client-go transport SetAuthProxyHeaders). */
 export function userHeaders({ name, uid, groups, extra = {} }: User): HeaderValues {
   const headers: Record<string, string | readonly string[]> = { 'x-remote-user': name }
   if (uid) headers['x-remote-uid'] = uid
@@ -58,7 +64,7 @@ export function userHeaders({ name, uid, groups, extra = {} }: User): HeaderValu
   return headers
 }
 
-/** Keys in lower case, percent-encoded where a header's name could not have them. */
+/** Lower-cases a key and percent-encodes the characters that a header name cannot contain. */
 function escaped(key: string): string {
   const bytes = new TextEncoder().encode(key.toLowerCase())
   return Array.from(bytes, (byte) => {

@@ -1,4 +1,4 @@
-/** The extension servers that there are now, by what they serve; a request asks for its own without a search. */
+/** The registered extension servers, indexed by group-version, with their cached discovery and OpenAPI documents. */
 import type { ApiVersionDiscovery } from '../../api/discovery/documents.js'
 import type { OtherDocuments } from '../../api/openapi/compile.js'
 import type { APIService } from '../../api/types/apiregistration-v1.js'
@@ -18,23 +18,23 @@ export class ExtensionServers {
     this.#client = client
   }
 
-  /** Called when the watch cache is filled. */
+  /** Starts tracking APIServices. Call it after the watch cache has synced. */
   follow(lookup: Lookup): void {
-    for (const object of lookup.list(apiServices)) this.#take(object as unknown as APIService)
+    for (const object of lookup.list<APIService>(apiServices)) this.#take(object)
     lookup.subscribe(apiServices, ({ type, object }) => {
       if (type === 'DELETED') this.#drop(keyOf((object as APIService).spec))
-      else this.#take(object as unknown as APIService)
+      else this.#take(object as APIService)
     })
   }
 
-  /** Who serves this path; undefined for what this server has itself. */
+  /** Returns the extension server for a path, or undefined if the path is served locally. */
   at(path: string): ExtensionServer | undefined {
     if (this.#servers.size === 0 || !path.startsWith('/apis/')) return undefined
     const [, , group = '', version = ''] = path.split('/', 4)
     return this.#servers.get(`${group}/${version}`)
   }
 
-  /** What a server was found to serve; undefined when it does not tell. Whether that is news. */
+  /** Records a server's discovery, or marks it stale if `discovery` is undefined. Returns whether a new document differs from the last. */
   discovered({ group, version }: ExtensionServer, discovery: ApiVersionDiscovery | undefined): boolean {
     const key = `${group}/${version}`
     const isNew = discovery !== undefined && JSON.stringify(discovery) !== JSON.stringify(this.#discoveries.get(key))
@@ -46,7 +46,7 @@ export class ExtensionServers {
     this.#documents.set(`${group}/${version}`, documents)
   }
 
-  /** OpenAPI of all of them. */
+  /** The OpenAPI documents of all extension servers. */
   documents(): readonly OtherDocuments[] {
     return [...this.#documents.values()]
   }
@@ -69,7 +69,7 @@ export class ExtensionServers {
     const server = extensionServerOf(object, this.#client)
     const known = this.#servers.get(key)
     if (!server) return this.#drop(key)
-    // The same endpoint keeps its connections.
+    // Connections are pooled by the endpoint object, so keep it if it is unchanged.
     const same = known && JSON.stringify(known.endpoint) === JSON.stringify(server.endpoint)
     this.#servers.set(key, same ? { ...server, endpoint: known.endpoint } : server)
   }

@@ -1,6 +1,6 @@
 /**
- * The APIServices of what this server serves itself: one for each group-version, there from the start or as long as a
- * CustomResourceDefinition has it (kubernetes pkg/controlplane/apiserver/aggregator.go, crdregistration).
+ * Builds the local APIServices: one for each built-in group-version and one for each served CRD version (kubernetes
+ * pkg/controlplane/apiserver/aggregator.go, crdregistration).
  */
 
 import { apiVersionOf } from '../../api/meta/object.js'
@@ -8,12 +8,12 @@ import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.
 import { getOwn } from '../../base/records.js'
 import type { BootstrapObject } from '../resource/options.js'
 
-/** Says that the object is the server's: made on its start only, or kept as it should be ('true'). */
+/** Marks an APIService that the server manages: 'onstart' only at startup, 'true' continuously. */
 export const automanaged = 'kube-aggregator.kubernetes.io/automanaged'
-/** Its own group has no APIService: it could not be got at to be mended. */
+/** This group has no APIService, because a broken one would block its own repair. */
 const ownGroup = 'apiregistration.k8s.io'
 
-/** groupPriorityMinimum by group; what is not here is the custom resources'. */
+/** groupPriorityMinimum by group. Other groups get customGroupPriority. */
 const groupPriorities: Readonly<Record<string, number>> = {
   '': 18_000,
   [ownGroup]: 20_000,
@@ -41,7 +41,7 @@ const groupPriorities: Readonly<Record<string, number>> = {
 }
 const customGroupPriority = 1000
 const customVersionPriority = 100
-/** versionPriority where it is not the usual one. */
+/** versionPriority, where it differs from versionPriorityUsual. */
 const versionPriorities: Readonly<Record<string, number>> = {
   v1: 1,
   'autoscaling/v2': 30,
@@ -63,7 +63,7 @@ const versionPriorities: Readonly<Record<string, number>> = {
 }
 const versionPriorityUsual = 15
 
-/** Where a group that the server has itself stands among the others. */
+/** The discovery priority of a locally served group. */
 export function groupPriorityOf(group: string): number {
   return getOwn(groupPriorities, group) ?? customGroupPriority
 }
@@ -73,7 +73,7 @@ interface GroupVersion {
   readonly version: string
 }
 
-/** The objects for built-in group-versions. `now` in the API's form. */
+/** The APIServices of built-in group-versions. `now` is an RFC 3339 timestamp. */
 export function builtinServices(groupVersions: readonly GroupVersion[], now: string): BootstrapObject[] {
   return groupVersions
     .filter(({ group }) => group !== ownGroup)
@@ -82,7 +82,7 @@ export function builtinServices(groupVersions: readonly GroupVersion[], now: str
     )
 }
 
-/** The objects for what the definitions serve. */
+/** The APIServices of the versions that the CRDs serve. */
 export function customServices(definitions: readonly CustomResourceDefinition[], now: string): BootstrapObject[] {
   const found = new Map<string, GroupVersion>()
   for (const { spec } of definitions)

@@ -1,10 +1,10 @@
 /**
- * Hands requests on to extension servers, with who asks in headers that they believe because of this server's certificate
- * (kube-aggregator's pkg/apiserver/handler_proxy.go).
+ * Proxies requests to extension servers. The user's identity goes in X-Remote-* headers, which the extension server trusts because of this
+ * server's client certificate (kube-aggregator's pkg/apiserver/handler_proxy.go).
  */
 
 import type { Random } from '../../base/random.js'
-import type { Incoming, Reply } from '../../http/listener.js'
+import type { HttpRequest, HttpResponse } from '../../http/listener.js'
 import { splice } from '../../http/upgrade.js'
 import { serviceAddress } from '../egress/service-address.js'
 import type { User } from '../pipeline/request.js'
@@ -20,8 +20,8 @@ export interface ProxyOptions {
   readonly forwarding: Forwarding | undefined
 }
 
-/** Of one connection only, or meant for this server. */
-const ownHeaders: ReadonlySet<string> = new Set([
+/** Headers that are not forwarded: hop-by-hop headers and those addressed to this server. */
+const unforwardedHeaders: ReadonlySet<string> = new Set([
   'authorization',
   'connection',
   'host',
@@ -36,19 +36,20 @@ const ownHeaders: ReadonlySet<string> = new Set([
 ])
 
 export interface ForwardedCall {
-  readonly incoming: Incoming
+  readonly incoming: HttpRequest
   readonly user: User
   readonly auditId: string
 }
 
-/** Always an answer: 503 when the server cannot be had. */
+/** Never rejects. Responds with 503 if the server is unavailable. */
 export async function forwardTo(
   server: ExtensionServer,
   call: ForwardedCall,
   { lookup, random, forwarding }: ProxyOptions,
-): Promise<Reply> {
+): Promise<HttpResponse> {
   const { incoming } = call
   if (!server.available) return plain(503, 'service unavailable')
+  if (server.simulated) return simulatedResponse(server, incoming.url)
   let at: NetworkAddress
   try {
     at = serviceAddress(lookup, random, server.service)
@@ -60,21 +61,29 @@ export async function forwardTo(
     const { method, url: target, signal } = incoming
     const hasBody = method !== 'GET' && method !== 'HEAD' && !incoming.upgrade
     const body = hasBody ? { body: incoming.bodyStream() } : {}
-    const answer = await forwarding.forward(server.endpoint, { method, target, at, signal, headers: headersOf(call, at), ...body })
-    const { connection, status } = answer
-    if (connection) return { type: 'raw', headers: mutable(answer.headers), run: (client) => splice(client, connection) }
+    const response = await forwarding.forward(server.endpoint, { method, target, at, signal, headers: headersOf(call, at), ...body })
+    const { connection, status } = response
+    if (connection) return { type: 'raw', headers: mutable(response.headers), run: (client) => splice(client, connection) }
     if (status >= 300 && status < 400 && status !== 304)
       return plain(502, 'the backend attempted to redirect this request, which is not permitted', '')
-    return { type: 'stream', status, headers: keptOf(answer.headers), chunks: answer.body }
+    return { type: 'stream', status, headers: forwardable(response.headers), chunks: response.body }
   } catch (error) {
     return plain(503, `error trying to reach service: ${reasonOf(error)}`)
   }
 }
 
+function simulatedResponse({ group, version }: ExtensionServer, url: string): HttpResponse {
+  const groupVersion = `${group}/${version}`
+  if (url.replace(/\/?(\?.*)?$/, '') !== `/apis/${groupVersion}`)
+    return plain(503, `${groupVersion} has no resources, because the pods that serve it are simulated`)
+  const body = JSON.stringify({ kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources: [] })
+  return { type: 'whole', status: 200, headers: { 'content-type': 'application/json' }, body }
+}
+
 function headersOf({ incoming, user, auditId }: ForwardedCall, at: NetworkAddress): HeaderValues {
   const headers: Record<string, string | readonly string[]> = {}
   for (const name of Object.keys(incoming.headers)) {
-    if (ownHeaders.has(name) || name.startsWith(':') || name.startsWith('impersonate-') || name.startsWith('x-remote-')) continue
+    if (unforwardedHeaders.has(name) || name.startsWith(':') || name.startsWith('impersonate-') || name.startsWith('x-remote-')) continue
     headers[name] = incoming.headers[name] as string
   }
   const client = incoming.remote.replace(/:\d+$/, '').replace(/^::ffff:/, '')
@@ -94,12 +103,12 @@ function headersOf({ incoming, user, auditId }: ForwardedCall, at: NetworkAddres
 
 const mutable = (headers: HeaderValues): Record<string, string | readonly string[]> => ({ ...headers })
 
-function keptOf(headers: HeaderValues): Record<string, string | readonly string[]> {
-  return Object.fromEntries(Object.entries(headers).filter(([name]) => !ownHeaders.has(name)))
+function forwardable(headers: HeaderValues): Record<string, string | readonly string[]> {
+  return Object.fromEntries(Object.entries(headers).filter(([name]) => !unforwardedHeaders.has(name)))
 }
 
-/** As net/http writes errors. */
-function plain(status: number, text: string, end = '\n'): Reply {
+/** A plain-text error in the format of Go's net/http. */
+function plain(status: number, text: string, end = '\n'): HttpResponse {
   return {
     type: 'whole',
     status,

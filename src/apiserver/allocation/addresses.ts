@@ -1,7 +1,7 @@
 /**
- * Ranges of service addresses. Addresses are counted from the range's base; the base itself and, in IPv4, the last one are
- * never given. Dynamic picks come from the upper part of the range first, so that addresses chosen by hand in the lower
- * part seldom collide with them (KEP-3070).
+ * Service IP ranges. An address is identified by its offset from the range's base. The base and, in IPv4, the broadcast address are never
+ * allocated. Dynamic allocation prefers the upper band of the range, so that it rarely collides with static addresses in the lower band
+ * (KEP-3070).
  */
 import { type Cidr, cidrContains, formatIp, parseCidr, parseIp } from '../../api/validation/ip.js'
 
@@ -9,16 +9,16 @@ export interface AddressRange {
   readonly cidr: Cidr
   readonly text: string
   readonly family: 'IPv4' | 'IPv6'
-  /** Addresses that can be given: 1 to `last`. */
+  /** The allocatable offsets are 1 to `last`. */
   readonly last: number
-  /** Below it is the part for addresses chosen by hand. */
+  /** The first offset of the dynamic band. */
   readonly dynamicFrom: number
 }
 
-/** Ranges larger than this are used in their first part only, as upstream does with IPv6. */
+/** Only the first 2^20 addresses of a larger range are used, as upstream does for IPv6. */
 const hostBitsMax = 20
 
-/** Undefined for a text that is no CIDR. */
+/** Returns undefined if the text is not a CIDR. */
 export function addressRange(text: string): AddressRange | undefined {
   const cidr = parseCidr(text)
   if (!cidr) return undefined
@@ -34,10 +34,10 @@ export function addressRange(text: string): AddressRange | undefined {
   }
 }
 
-/** The address at a place of the range. */
-export function addressAt({ cidr }: AddressRange, place: number): string {
+/** Returns the address at an offset in the range. */
+export function addressAt({ cidr }: AddressRange, offset: number): string {
   const bytes = [...cidr.base.bytes]
-  let rest = place
+  let rest = offset
   for (let i = bytes.length - 1; i >= 0 && rest > 0; i--) {
     rest += bytes[i] ?? 0
     bytes[i] = rest & 255
@@ -46,27 +46,27 @@ export function addressAt({ cidr }: AddressRange, place: number): string {
   return formatIp({ family: cidr.base.family, bytes })
 }
 
-/** Whether the range can give this address. */
-export function givesAddress({ cidr }: AddressRange, text: string): boolean {
+/** Whether the address is allocatable in this range. */
+export function isAllocatable({ cidr }: AddressRange, text: string): boolean {
   const address = parseIp(text)
   return address !== undefined && cidrContains(cidr, address) && formatIp(address) !== formatIp(cidr.base)
 }
 
-/** A free place: at random in the dynamic part, then wherever there is one; undefined when all are taken. */
-export function pickPlace(
+/** Picks a free offset: a random one in the dynamic band, or else the highest one below it. Returns undefined if the range is full. */
+export function pickOffset(
   first: number,
   last: number,
   dynamicFrom: number,
   random: { below(bound: number): number },
-  taken: (place: number) => boolean,
+  taken: (offset: number) => boolean,
 ): number | undefined {
   const from = Math.min(Math.max(dynamicFrom, first), last)
   const size = last - from + 1
   const start = random.below(size)
   for (let i = 0; i < size; i++) {
-    const place = from + ((start + i) % size)
-    if (!taken(place)) return place
+    const offset = from + ((start + i) % size)
+    if (!taken(offset)) return offset
   }
-  for (let place = from - 1; place >= first; place--) if (!taken(place)) return place
+  for (let offset = from - 1; offset >= first; offset--) if (!taken(offset)) return offset
   return undefined
 }

@@ -1,22 +1,21 @@
 /**
- * What a Service gets from the server: cluster addresses and node ports. Each is a key of the store that is written in
- * the Service's own transaction, so that two Services never hold the same and none is lost in a crash. Next:
- * service-allocation.ts.
+ * The interface for allocating cluster IPs and node ports, implemented in service-allocation.ts. Each allocation is a store key written in
+ * the Service's own transaction, so two Services never share one and a crash leaks none.
  */
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Companions } from '../resource/commit.js'
 
-/** What an object takes and gives back with a write. */
+/** The compares and operations that allocate and free resources for one write. */
 export interface Claim extends Companions {
-  /** Forgets what was picked for this attempt; called when it is over, however it went. */
+  /** Drops this attempt's in-memory reservations. Call it when the attempt ends, whether or not it succeeded. */
   readonly release: () => void
 }
 
 export interface Allocation {
   /**
-   * Fills allocated fields in (in place) and tells what the transaction must hold. `old` is undefined for a create,
-   * `object` for a delete. A dry run takes nothing. Undefined when the kind has nothing to allocate. Throws ApiError 422 or 500 when nothing is left.
+   * Fills in the object's allocated fields and returns the additions to its transaction, or undefined if the kind needs none. `old` is
+   * undefined for a create, and `object` for a delete. A dry run reserves nothing. Throws ApiError 422, or 500 if a range is full.
    */
   claim(kind: Kind, object: KubeObject | undefined, old: KubeObject | undefined, dryRun?: boolean): Claim | undefined
 }

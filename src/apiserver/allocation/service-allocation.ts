@@ -1,7 +1,7 @@
 /**
- * Cluster addresses and node ports of Services. An address is an IPAddress object named after it, a node port a key below
- * /registry/ranges/servicenodeports/: both are made in the Service's own transaction on the condition that they are not
- * there, and go with it. So uniqueness is the store's, and there is nothing to repair after a crash.
+ * Allocates the cluster IPs and node ports of Services. An address is recorded as an IPAddress object, and a node port as a key under
+ * /registry/ranges/servicenodeports/. Both are created in the Service's transaction, on condition that they do not exist, and are deleted
+ * with the Service. The store thus enforces uniqueness, and no repair loop is needed after a crash.
  */
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
@@ -15,7 +15,7 @@ import type { Compare, Operation } from '../../store/protocol.js'
 import { keyOf, type StorageOf } from '../resource/keys.js'
 import { storedText } from '../resource/wire-form.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
-import { type AddressRange, addressAt, addressRange, givesAddress, pickPlace } from './addresses.js'
+import { type AddressRange, addressAt, addressRange, isAllocatable, pickOffset } from './addresses.js'
 import type { Allocation, Claim } from './allocation.js'
 import { chooseFamilies, type Family, keepsFamilies } from './service-families.js'
 import {
@@ -30,15 +30,15 @@ import {
   specOf,
 } from './service-fields.js'
 
-/** Where node ports are kept. */
-export const nodePortStorage: StorageOf = { storage: 'ranges/servicenodeports', namespaced: false }
+/** The storage prefix of node port allocations. */
+const nodePortStorage: StorageOf = { storage: 'ranges/servicenodeports', namespaced: false }
 
 export interface ServiceAllocationOptions {
   readonly context: Pick<Context, 'random' | 'ids' | 'clock'>
   readonly watchCache: WatchCache
-  /** The kind IPAddress. */
+  /** The IPAddress kind. */
   readonly addresses: Kind
-  /** The kind ServiceCIDR: ranges beside the configured ones. */
+  /** The ServiceCIDR kind, whose objects add to the configured ranges. */
   readonly ranges: Kind
   readonly serviceCidrs: readonly string[]
   readonly nodePorts: { readonly first: number; readonly last: number }
@@ -57,7 +57,7 @@ export function createServiceAllocation(options: ServiceAllocationOptions): Allo
   }
 }
 
-/** What is picked by requests under way. */
+/** Addresses and ports reserved by requests in flight. */
 interface Pending {
   readonly addresses: Set<string>
   readonly ports: Set<number>
@@ -65,7 +65,7 @@ interface Pending {
 
 class ServiceClaim {
   readonly #options: ServiceAllocationOptions
-  /** Undefined in a dry run, which neither sees nor takes what others are about to take. */
+  /** Undefined in a dry run, which neither sees nor makes reservations. */
   readonly #pending: Pending | undefined
   readonly #kind: Kind
   readonly #object: KubeObject | undefined
@@ -113,7 +113,7 @@ class ServiceClaim {
       this.#operations.push({ type: 'delete', key: portKey(port) })
   }
 
-  /** Completes the spec and gives what it then holds. */
+  /** Completes the spec and returns the addresses and ports that it then uses. */
   #fill(object: KubeObject, held: { addresses: readonly string[]; ports: readonly number[] }): { addresses: string[]; ports: number[] } {
     const service = specOf(object)
     const old = this.#old
@@ -127,7 +127,7 @@ class ServiceClaim {
     return holdingsOf(service)
   }
 
-  /** A Service that has its address keeps it, and a change is for validation to refuse; a second one may come. */
+  /** An existing address is kept, and validation rejects any change to it. A dual-stack upgrade may add a second one. */
   #needsAddresses(service: ServiceSpec): boolean {
     const old = this.#old
     if (!needsClusterIp(service)) return false
@@ -167,7 +167,7 @@ class ServiceClaim {
     const ranges = this.#ranges()
     const at = spec.child('clusterIPs')
     if (!/^[0-9a-fA-F.:]+$/.test(address)) return
-    if (!ranges.some((range) => givesAddress(range, address))) {
+    if (!ranges.some((range) => isAllocatable(range, address))) {
       const valid = ranges.map(({ text }) => text).join(',')
       this.#refuse(
         at,
@@ -181,8 +181,8 @@ class ServiceClaim {
 
   #pickAddress(family: string): string {
     for (const range of this.#ranges().filter((one) => one.family === family)) {
-      const place = pickPlace(2, range.last, range.dynamicFrom, this.#options.context.random, (at) => this.#isTaken(addressAt(range, at)))
-      if (place !== undefined) return this.#hold(addressAt(range, place))
+      const offset = pickOffset(2, range.last, range.dynamicFrom, this.#options.context.random, (at) => this.#isTaken(addressAt(range, at)))
+      if (offset !== undefined) return this.#hold(addressAt(range, offset))
     }
     throw internalError('failed to allocate a serviceIP: range is full')
   }
@@ -214,7 +214,7 @@ class ServiceClaim {
     }
   }
 
-  /** In a new Service one port under two protocols has one number. */
+  /** In a new Service, ports with the same number and different protocols share a node port. */
   #twinOf(port: ServicePort, ports: readonly ServicePort[]): number | undefined {
     if (this.#old) return undefined
     return ports.find((one) => one !== port && one.port === port.port && one.nodePort)?.nodePort
@@ -237,7 +237,7 @@ class ServiceClaim {
     this.#holdPort(port)
   }
 
-  /** Why a node port that is asked for cannot be had. A dry run does not look at the range. */
+  /** Returns why a requested node port is unavailable. A dry run skips the range check. */
   #refusalOf(port: number): string | undefined {
     const { first, last } = this.#options.nodePorts
     if (this.#pending && (port < first || port > last))
@@ -249,7 +249,7 @@ class ServiceClaim {
     const { first, last } = this.#options.nodePorts
     const size = last - first + 1
     const dynamicFrom = first + Math.min(Math.max(16, Math.floor(size / 32)), 128)
-    const port = pickPlace(first, last, dynamicFrom, this.#options.context.random, (one) => this.#isPortTaken(one))
+    const port = pickOffset(first, last, dynamicFrom, this.#options.context.random, (one) => this.#isPortTaken(one))
     if (port === undefined) throw internalError(`${failure}: range is full`)
     return this.#holdPort(port)
   }
@@ -300,7 +300,7 @@ function portKey(port: number): string {
   return keyOf(nodePortStorage, '', String(port))
 }
 
-/** The IPAddress of an address that a Service holds. `now` in milliseconds since the epoch. */
+/** Builds the IPAddress object for a Service's address. `now` is in milliseconds since the epoch. */
 export function addressObject(
   { group, version, kind }: Kind,
   {

@@ -1,6 +1,6 @@
-/** Which address families a Service has: from what it says, what it had, and what the cluster has (initIPFamilyFields). */
+/** Determines a Service's IP families from its spec, its previous spec and the cluster's families (initIPFamilyFields). */
 import type { ServiceSpec } from '../../api/types/core-v1.js'
-import { clusterIps } from '../../api/validation/core/service-addresses.js'
+import { validateClusterIpFields } from '../../api/validation/core/service-addresses.js'
 import { type FieldError, field, invalid } from '../../api/validation/field-path.js'
 import { isExternalName, sameList } from './service-fields.js'
 
@@ -9,7 +9,7 @@ export type Family = 'IPv4' | 'IPv6'
 const spec = field('spec')
 const policyAt = spec.child('ipFamilyPolicy')
 
-/** Whether a Service that takes what there is stays as it is, however many families the cluster has by now. */
+/** Whether an unchanged PreferDualStack Service keeps its families, even if the cluster's have changed. */
 export function keepsFamilies(service: ServiceSpec, old: ServiceSpec | undefined): boolean {
   const preferred = (policy: string | undefined): boolean => policy === undefined || policy === 'PreferDualStack'
   if (!old || service.ipFamilyPolicy === undefined || !preferred(service.ipFamilyPolicy) || !preferred(old.ipFamilyPolicy)) return false
@@ -17,14 +17,14 @@ export function keepsFamilies(service: ServiceSpec, old: ServiceSpec | undefined
   return sameList(service.clusterIPs, old.clusterIPs) && sameList(service.ipFamilies, old.ipFamilies)
 }
 
-/** Fills in the policy and the families; gives what is wrong with them. `available`: the cluster's, the default first. */
+/** Fills in ipFamilyPolicy and ipFamilies, and returns any errors. `available` lists the cluster's families, primary first. */
 export function chooseFamilies(service: ServiceSpec, old: ServiceSpec | undefined, available: readonly Family[]): FieldError[] {
   if (isExternalName(service) || keepsFamilies(service, old)) return []
   const bare = service.clusterIP === 'None' && Object.keys(service.selector ?? {}).length === 0
   service.ipFamilyPolicy ??= old?.ipFamilyPolicy ?? (bare ? 'RequireDualStack' : 'SingleStack')
-  const unfit = clusterIps(service, old)
-  if (unfit.length > 0) return unfit
-  const errors = [...(old ? reduced(service, old) : []), ...tooMany(service), ...inferred(service, available)]
+  const invalidIps = validateClusterIpFields(service, old)
+  if (invalidIps.length > 0) return invalidIps
+  const errors = [...(old ? downgrade(service, old) : []), ...tooMany(service), ...inferFamilies(service, available)]
   if (errors.length > 0) return errors
   const single = service.ipFamilyPolicy === 'SingleStack'
   const [primary = 'IPv4'] = available
@@ -49,8 +49,8 @@ export function chooseFamilies(service: ServiceSpec, old: ServiceSpec | undefine
 
 const other = (family: string | undefined): Family => (family === 'IPv4' ? 'IPv6' : 'IPv4')
 
-/** One stack is enough said to lose the second address; without that, what is left out is an error. */
-function reduced(service: ServiceSpec, old: ServiceSpec): FieldError[] {
+/** Handles a dual-stack downgrade. SingleStack drops the secondary address. Removing it under any other policy is an error. */
+function downgrade(service: ServiceSpec, old: ServiceSpec): FieldError[] {
   const [ips, families] = [service.clusterIPs ?? [], service.ipFamilies ?? []]
   const [oldIps, oldFamilies] = [old.clusterIPs ?? [], old.ipFamilies ?? []]
   if (service.ipFamilyPolicy === 'SingleStack') {
@@ -72,8 +72,8 @@ function tooMany({ ipFamilyPolicy: policy, clusterIPs: ips = [], ipFamilies: fam
   return [...(ips.length === 2 ? [refused('cluster IPs')] : []), ...(families.length === 2 ? [refused('IP families')] : [])]
 }
 
-/** Addresses that are given tell their families. */
-function inferred(service: ServiceSpec, available: readonly Family[]): FieldError[] {
+/** Infers missing families from the given cluster IPs. */
+function inferFamilies(service: ServiceSpec, available: readonly Family[]): FieldError[] {
   const errors: FieldError[] = []
   const families = [...(service.ipFamilies ?? [])]
   for (const [i, ip] of (service.clusterIPs ?? []).entries()) {

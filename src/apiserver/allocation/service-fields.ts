@@ -1,15 +1,15 @@
-/** The fields of a Service that allocation reads and fills. */
+/** Helpers for the Service fields that allocation reads and sets. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { needsNodePorts } from '../../api/meta/service-ports.js'
 import type { ServiceSpec } from '../../api/types/core-v1.js'
 
-/** The spec of a Service, to be changed in place; made when there is none. */
+/** Returns the Service's mutable spec, creating it if it is missing. */
 export function specOf(object: KubeObject): ServiceSpec {
   object.spec ??= {}
   return object.spec as ServiceSpec
 }
 
-export const headless = 'None'
+const headless = 'None'
 
 export function isHeadless({ clusterIP, clusterIPs }: ServiceSpec): boolean {
   return clusterIP === headless || clusterIPs?.[0] === headless
@@ -20,7 +20,7 @@ export function isExternalName({ type }: ServiceSpec): boolean {
 export function needsClusterIp(spec: ServiceSpec): boolean {
   return !isExternalName(spec) && !isHeadless(spec)
 }
-/** Services whose node ports stay when they have some. */
+/** Whether the Service's type can have node ports. */
 export function mayHaveNodePorts({ type }: ServiceSpec): boolean {
   return type === 'NodePort' || type === 'LoadBalancer'
 }
@@ -37,8 +37,8 @@ export function holdingsOf(spec: ServiceSpec): { addresses: string[]; ports: num
 }
 
 /**
- * What a client left out of an update is as it was (patchAllocatedValues): clients send back Services that they wrote
- * before the server filled them in.
+ * Copies allocated values that an update omits from the old spec (patchAllocatedValues). Clients often resend their original manifest,
+ * which lacks the values that the server filled in.
  */
 export function carryOver(spec: ServiceSpec, old: ServiceSpec): void {
   if (!isExternalName(old) && !isExternalName(spec)) {
@@ -50,7 +50,7 @@ export function carryOver(spec: ServiceSpec, old: ServiceSpec): void {
     spec.healthCheckNodePort = old.healthCheckNodePort
 }
 
-/** A port without a node port keeps that of the port of its name, when no other port has it by now. */
+/** A port without a nodePort inherits that of the old port with the same name, unless another port now uses it. */
 function carryPorts(spec: ServiceSpec, old: ServiceSpec): void {
   const [is, was] = [spec, old].map(({ ports = [] }) => ports.flatMap(({ nodePort }) => nodePort || []))
   const used = was?.filter((port) => is?.includes(port))
@@ -61,7 +61,7 @@ function carryPorts(spec: ServiceSpec, old: ServiceSpec): void {
   }
 }
 
-/** Brings the one address and the list of addresses in line, for clients that know only one of the fields (normalizeClusterIPs). */
+/** Synchronizes clusterIP and clusterIPs, for clients that know only one of the fields (normalizeClusterIPs). */
 export function alignAddresses(spec: ServiceSpec, old: ServiceSpec | undefined): void {
   if (!old) {
     if (spec.clusterIP && !spec.clusterIPs?.length) spec.clusterIPs = [spec.clusterIP]

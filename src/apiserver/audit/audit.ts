@@ -1,34 +1,32 @@
 /**
- * Auditing (apiserver/pkg/audit): a policy says how much of which request is recorded, a trail gathers it along the
- * pipeline, backends take the events. A server that was not told to audit has none of this.
- *
- * Read next: policy.ts, trail.ts, backend.ts.
+ * Audit logging (apiserver/pkg/audit). The policy (policy.ts) sets each request's audit level, an AuditContext (context.ts) collects its
+ * data along the handler chain, and the backends (backend.ts) write the events. None of this is created unless auditing is enabled.
  */
 import type { Registry } from '../../api/registry.js'
 import { CodedError } from '../../base/errors.js'
-import type { Incoming } from '../../http/listener.js'
+import type { HttpRequest } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
 import type { User } from '../pipeline/request.js'
 import type { RequestInfo } from '../pipeline/router.js'
 import type { Outbound } from '../ports/outbound.js'
 import { type AuditBackend, type AuditSink, createBackend } from './backend.js'
+import { AuditContext } from './context.js'
 import type { AuditEvent } from './event.js'
 import { type AuditLog, logSink, type OpenAuditLog } from './log.js'
-import { judge } from './policy.js'
+import { evaluatePolicy } from './policy.js'
 import type { AuditBatching, AuditSettings, AuditStage } from './protocol.js'
-import { Trail } from './trail.js'
 import { truncating } from './truncate.js'
 import { webhookSink } from './webhook.js'
 
 export interface Audit {
-  /** Undefined when the policy wants nothing of the request. */
+  /** Returns undefined if the request's audit level is None. */
   begin(request: {
-    readonly incoming: Incoming
+    readonly incoming: HttpRequest
     readonly info: RequestInfo
     readonly auditId: string
     readonly user: User | undefined
-  }): Trail | undefined
-  /** Hands on what waits. */
+  }): AuditContext | undefined
+  /** Flushes buffered events and closes the log. */
   close(): Promise<void>
 }
 
@@ -37,7 +35,7 @@ export interface AuditPorts {
   readonly outbound?: Outbound
 }
 
-/** Rejects with a CodedError 'AuditLogFailed' when the log cannot be written, 'NoSuchPort' on a stage that has no such thing. */
+/** Rejects with the code 'AuditLogFailed' if the log cannot be opened, or 'NoSuchPort' in the simulator. */
 export async function createAudit(context: Context, settings: AuditSettings, registry: Registry, ports: AuditPorts): Promise<Audit> {
   const { clock, log, metrics } = context
   const events = metrics.counter('apiserver_audit_event_total', 'Counter of audit events generated and sent to the audit backend.')
@@ -67,10 +65,10 @@ export async function createAudit(context: Context, settings: AuditSettings, reg
 
   return {
     begin({ incoming, info, auditId, user }) {
-      const verdict = judge(settings.policy, info, user)
+      const verdict = evaluatePolicy(settings.policy, info, user)
       requests.add(1, { level: verdict.level })
       if (verdict.level === 'None') return undefined
-      return new Trail({ verdict, clock, registry, incoming, info, auditId, user, record })
+      return new AuditContext({ verdict, clock, registry, incoming, info, auditId, user, record })
     },
     async close() {
       for (const backend of backends) await backend.flush().catch(() => {})
@@ -79,7 +77,7 @@ export async function createAudit(context: Context, settings: AuditSettings, reg
   }
 }
 
-/** Only a request that has not begun can still be refused for want of its record. */
+/** An audit failure can fail a request only at the RequestReceived stage, before the request has any effect. */
 function strictOf({ mode }: AuditBackend, stage: AuditStage, taken: Promise<void> | undefined): Promise<void>[] {
   if (!taken) return []
   return [mode === 'blocking-strict' && stage === 'RequestReceived' ? taken : taken.catch(() => {})]

@@ -1,6 +1,6 @@
 /**
- * Where events go: a sink that takes some at once, behind a buffer of bounded size. In mode 'batch' nobody waits, and what
- * the buffer cannot hold is dropped and counted; in mode 'blocking' a request waits until its event has been taken.
+ * An audit backend: a bounded buffer in front of a sink. In mode 'batch', requests do not wait, and events that overflow the buffer are
+ * dropped and counted. In the blocking modes, a request waits until its event is written.
  */
 import type { Clock, Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
@@ -8,14 +8,14 @@ import type { Logger } from '../../base/log.js'
 import type { AuditEvent } from './event.js'
 import type { AuditBatching } from './protocol.js'
 
-/** Takes events in order; rejects when they could not be taken, and need not be asked again. */
+/** Writes events in order. The sink does its own retries, so a rejection is final. */
 export type AuditSink = (events: readonly AuditEvent[]) => Promise<void>
 
 export interface AuditBackend {
   readonly mode: AuditBatching['mode']
-  /** Rejects in mode 'blocking-strict' alone. */
+  /** Rejects only in mode 'blocking-strict'. */
   record(event: AuditEvent): Promise<void> | undefined
-  /** Hands on what waits. */
+  /** Writes all buffered events. */
   flush(): Promise<void>
 }
 
@@ -24,17 +24,17 @@ export interface BackendOptions {
   readonly sink: AuditSink
   readonly clock: Clock
   readonly log: Logger
-  /** Told of events that are lost. */
+  /** Called with the number of dropped events. */
   readonly lost: (count: number) => void
 }
 
 export function createBackend({ batching, sink, clock, log, lost }: BackendOptions): AuditBackend {
   const { mode, bufferEvents, batchEventsMax, batchWaitMs } = batching
-  const waiting: AuditEvent[] = []
+  const buffer: AuditEvent[] = []
   let timer: Timer | undefined
   let work: Promise<void> = Promise.resolve()
 
-  async function hand(events: readonly AuditEvent[]): Promise<void> {
+  async function deliver(events: readonly AuditEvent[]): Promise<void> {
     try {
       await sink(events)
     } catch (error) {
@@ -44,13 +44,13 @@ export function createBackend({ batching, sink, clock, log, lost }: BackendOptio
     }
   }
 
-  /** One batch after another, so that events stay in order. */
+  /** Batches are sent one at a time to keep the events in order. */
   function send(): Promise<void> {
     timer?.cancel()
     timer = undefined
-    const batch = waiting.splice(0, batchEventsMax)
+    const batch = buffer.splice(0, batchEventsMax)
     if (batch.length === 0) return work
-    work = work.then(() => hand(batch))
+    work = work.then(() => deliver(batch))
     return work
   }
 
@@ -58,21 +58,21 @@ export function createBackend({ batching, sink, clock, log, lost }: BackendOptio
     mode,
     record(event) {
       if (mode !== 'batch') {
-        const done = work.then(() => hand([event]))
+        const done = work.then(() => deliver([event]))
         work = done.catch(() => {})
         return done
       }
-      if (waiting.length >= bufferEvents) {
+      if (buffer.length >= bufferEvents) {
         lost(1)
         return undefined
       }
-      waiting.push(event)
-      if (waiting.length >= batchEventsMax) void send()
+      buffer.push(event)
+      if (buffer.length >= batchEventsMax) void send()
       else timer ??= clock.after(batchWaitMs, () => void send())
       return undefined
     },
     async flush() {
-      while (waiting.length > 0) await send()
+      while (buffer.length > 0) await send()
       await work
     },
   }

@@ -1,4 +1,4 @@
-/** An audit.k8s.io/v1 Event, as it is written and sent. */
+/** The audit.k8s.io/v1 Event type. */
 import type { AuditLevel, AuditStage } from './protocol.js'
 
 export interface AuditUser {

@@ -1,4 +1,4 @@
-/** How much of a request is recorded: the first rule of the policy that fits decides (apiserver/pkg/audit/policy/checker.go). */
+/** Evaluates the audit policy for a request. The first matching rule wins (apiserver/pkg/audit/policy/checker.go). */
 import type { User } from '../pipeline/request.js'
 import type { RequestInfo } from '../pipeline/router.js'
 import type { AuditGroupResources, AuditLevel, AuditPolicy, AuditRule, AuditStage } from './protocol.js'
@@ -9,9 +9,9 @@ export interface AuditVerdict {
   readonly omitManagedFields: boolean
 }
 
-/** Without a rule that fits nothing is recorded. `user` is absent for a request whose credentials nobody knew. */
-export function judge(policy: AuditPolicy, info: RequestInfo, user: User | undefined): AuditVerdict {
-  const rule = policy.rules.find((one) => fits(one, info, user))
+/** The level is None if no rule matches. `user` is undefined if authentication failed. */
+export function evaluatePolicy(policy: AuditPolicy, info: RequestInfo, user: User | undefined): AuditVerdict {
+  const rule = policy.rules.find((one) => matchesRule(one, info, user))
   return {
     level: rule?.level ?? 'None',
     omitStages: new Set([...policy.omitStages, ...(rule?.omitStages ?? [])]),
@@ -19,17 +19,17 @@ export function judge(policy: AuditPolicy, info: RequestInfo, user: User | undef
   }
 }
 
-function fits(rule: AuditRule, info: RequestInfo, user: User | undefined): boolean {
+function matchesRule(rule: AuditRule, info: RequestInfo, user: User | undefined): boolean {
   const { users = [], userGroups = [], verbs = [], namespaces = [], resources = [], nonResourceURLs = [] } = rule
   if (users.length > 0 && !(user && users.includes(user.name))) return false
   if (userGroups.length > 0 && !user?.groups.some((group) => userGroups.includes(group))) return false
   if (verbs.length > 0 && !verbs.includes(info.verb)) return false
-  if (namespaces.length > 0 || resources.length > 0) return fitsResource(namespaces, resources, info)
-  if (nonResourceURLs.length > 0) return info.type === 'path' && nonResourceURLs.some((url) => fitsPath(url, info.path))
+  if (namespaces.length > 0 || resources.length > 0) return matchesResource(namespaces, resources, info)
+  if (nonResourceURLs.length > 0) return info.type === 'path' && nonResourceURLs.some((url) => matchesPath(url, info.path))
   return true
 }
 
-function fitsResource(namespaces: readonly string[], resources: readonly AuditGroupResources[], info: RequestInfo): boolean {
+function matchesResource(namespaces: readonly string[], resources: readonly AuditGroupResources[], info: RequestInfo): boolean {
   if (info.type !== 'resource' || (namespaces.length > 0 && !namespaces.includes(info.namespace))) return false
   if (resources.length === 0) return true
   const { resource, subresource, name } = info
@@ -42,7 +42,7 @@ function fitsResource(namespaces: readonly string[], resources: readonly AuditGr
   })
 }
 
-function fitsPath(url: string, path: string): boolean {
+function matchesPath(url: string, path: string): boolean {
   if (url === '*' || url === path) return true
   return url.endsWith('*') && path.startsWith(url.slice(0, -1))
 }

@@ -1,4 +1,4 @@
-/** What an API server is told of auditing: the policy (audit.k8s.io/v1 Policy) and where events go. Plain data. */
+/** Audit settings as plain data: the audit.k8s.io/v1 Policy and the backends. */
 import type { RemoteEndpoint } from '../authn/protocol.js'
 
 export type AuditLevel = 'None' | 'Metadata' | 'Request' | 'RequestResponse'
@@ -18,7 +18,7 @@ export interface AuditRule {
   readonly userGroups?: readonly string[]
   readonly verbs?: readonly string[]
   readonly resources?: readonly AuditGroupResources[]
-  /** '' stands for what is in no namespace. */
+  /** '' matches cluster-scoped resources. */
   readonly namespaces?: readonly string[]
   /** '/metrics', '/healthz*'. */
   readonly nonResourceURLs?: readonly string[]
@@ -32,15 +32,15 @@ export interface AuditPolicy {
   readonly omitManagedFields: boolean
 }
 
-/** How events are gathered before they are handed on. */
+/** The buffering settings of a backend. */
 export interface AuditBatching {
   /** Whether requests wait for their events; 'blocking-strict' fails a request whose first event cannot be recorded. */
   readonly mode: 'batch' | 'blocking' | 'blocking-strict'
-  /** Events that may wait; more are dropped and counted. */
+  /** The buffer's capacity. Further events are dropped and counted. */
   readonly bufferEvents: number
   readonly batchEventsMax: number
   readonly batchWaitMs: number
-  /** Absent: events are written whole. */
+  /** If absent, events are not truncated. */
   readonly truncation?: AuditTruncation
 }
 
@@ -50,13 +50,13 @@ export interface AuditTruncation {
 }
 
 export interface AuditLogSettings extends AuditBatching {
-  /** '-': standard output. */
+  /** '-' means standard output. */
   readonly path: string
-  /** 0: never rotated. */
+  /** 0 disables rotation. */
   readonly maxMegabytes: number
-  /** 0: all are kept. */
+  /** 0 keeps all backups. */
   readonly maxBackups: number
-  /** 0: for ever. */
+  /** 0 keeps backups regardless of age. */
   readonly maxDays: number
   readonly compress: boolean
 }

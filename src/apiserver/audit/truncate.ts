@@ -1,6 +1,6 @@
 /**
- * Events that are too large lose the request's and the response's objects, and go altogether when that does not help; batches
- * are handed on in parts (apiserver/plugin/pkg/audit/truncate).
+ * Enforces size limits on audit events (apiserver/plugin/pkg/audit/truncate). An oversized event loses its request and response objects,
+ * and is dropped if it is still too large. An oversized batch is split.
  */
 import { exactJson } from '../../api/codec/exact-json.js'
 import type { AuditSink } from './backend.js'
@@ -11,7 +11,7 @@ const annotation = { 'audit.k8s.io/truncated': 'true' }
 const encoder = new TextEncoder()
 const sizeOf = (event: AuditEvent): number => encoder.encode(exactJson(event)).length
 
-/** The same sink, with bounds. `lost` is told of every event that is too large even so. */
+/** Wraps a sink with the limits. `lost` is called for each dropped event. */
 export function truncating(sink: AuditSink, bounds: AuditTruncation | undefined, lost: (count: number) => void): AuditSink {
   if (!bounds) return sink
   const { eventBytesMax, batchBytesMax } = bounds

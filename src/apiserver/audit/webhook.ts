@@ -1,4 +1,7 @@
-/** Sends events to a server as an audit.k8s.io/v1 EventList (apiserver/plugin/pkg/audit/webhook); one that refuses is asked again. */
+/**
+ * Sends audit events to a webhook as an audit.k8s.io/v1 EventList (apiserver/plugin/pkg/audit/webhook). Network errors, 429 and 5xx are
+ * retried with backoff.
+ */
 import { exactJson } from '../../api/codec/exact-json.js'
 import type { Clock } from '../../base/clock.js'
 import { sleep } from '../../base/clock.js'
@@ -19,7 +22,7 @@ export function webhookSink({ endpoint, initialBackoffMs }: AuditWebhookSettings
       try {
         const { status } = await outbound.request(endpoint, { method: 'POST', body, timeoutMs })
         if (status >= 200 && status < 300) return
-        last = `it answers ${status}`
+        last = `it responded with status ${status}`
         if (status < 500 && status !== 429) break
       } catch (error) {
         last = messageOf(error)

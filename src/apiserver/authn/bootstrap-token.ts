@@ -1,6 +1,6 @@
 /**
- * Bootstrap tokens (`abcdef.0123456789abcdef`): what a node joins with before it has a certificate. They are Secrets of
- * kube-system (plugin/pkg/auth/authenticator/token/bootstrap).
+ * Authenticates bootstrap tokens (`abcdef.0123456789abcdef`), which a joining node uses until it has a certificate. Each is backed by a
+ * Secret in kube-system (plugin/pkg/auth/authenticator/token/bootstrap).
  */
 import type { Clock } from '../../base/clock.js'
 import type { User } from '../pipeline/request.js'
@@ -10,7 +10,7 @@ import type { Lookup } from '../watch-cache/lookup.js'
 const tokenForm = /^([a-z0-9]{6})\.([a-z0-9]{16})$/
 const extraGroupForm = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/
 
-/** The user of a bootstrap token; undefined when it is none or does not count. */
+/** Returns undefined unless `token` is a valid bootstrap token. */
 export function userOfBootstrapToken(
   token: string,
   { clock, crypto, lookup }: { clock: Clock; crypto: Crypto; lookup: Lookup },

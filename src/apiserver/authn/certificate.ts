@@ -1,4 +1,4 @@
-/** x509: the subject of a client certificate is a user: CN its name, O its groups (authentication/request/x509). */
+/** Maps a client certificate to a user: CN is the name and O the groups (authentication/request/x509). */
 
 import type { ClientCertificate } from '../../http/listener.js'
 import type { User } from '../pipeline/request.js'
@@ -6,9 +6,12 @@ import { authenticated, credentialIdKey } from './user.js'
 
 const users = new WeakMap<ClientCertificate, User>()
 
-/** The user of a certificate; undefined when it names none. One object per certificate, so that it can be a key. */
+/**
+ * Returns undefined for a certificate without a CN, or one that only the front-proxy CA signed. The result is cached per certificate, so
+ * callers can use it as a map key.
+ */
 export function userOfCertificate(certificate: ClientCertificate): User | undefined {
-  if (certificate.commonName === '' || certificate.vouchedFor === 'proxy') return undefined
+  if (certificate.commonName === '' || certificate.signedFor === 'proxy') return undefined
   let user = users.get(certificate)
   if (!user) {
     const extra = { [credentialIdKey]: [`X509SHA256=${certificate.fingerprint}`] }

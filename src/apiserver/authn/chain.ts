@@ -1,13 +1,13 @@
 /**
- * Who is asking: the first authenticator that knows the credentials answers. A front proxy's headers, certificate, then
- * bearer token (static, bootstrap, service account, OpenID, webhook), then anonymous. Credentials that nobody knows are a
- * 401, never anonymous.
+ * The authenticator chain. It tries front-proxy headers, the client certificate, and then the bearer token (static, bootstrap, service
+ * account, OIDC, webhook). The first match wins. A request without credentials is anonymous. A request with invalid credentials gets a 401
+ * and is never treated as anonymous.
  */
 
 import { unauthorized } from '../../api/meta/status.js'
 import type { Clock } from '../../base/clock.js'
+import type { Metrics } from '../../base/metrics.js'
 import type { ClientCertificate } from '../../http/listener.js'
-import type { Metrics } from '../../telemetry/metrics.js'
 import type { User } from '../pipeline/request.js'
 import type { Claims, Crypto } from '../ports/crypto.js'
 import type { Lookup } from '../watch-cache/lookup.js'
@@ -22,7 +22,7 @@ import { anonymousUser, authenticated } from './user.js'
 
 export type { StaticToken } from './protocol.js'
 
-/** Judges tokens of one more kind. A string is why one does not count; undefined means that it is no such token. */
+/** Authenticates one type of token. Returns a string if the token is invalid, and undefined if it is of another type. */
 export type TokenAuthenticator = (token: string, audiences: readonly string[]) => Promise<TokenVerdict | string | undefined>
 
 export interface AuthenticatorOptions {
@@ -32,23 +32,23 @@ export interface AuthenticatorOptions {
   readonly lookup: Lookup
   readonly secretTokens: SecretTokens
   readonly staticTokens: readonly StaticToken[]
-  /** The iss of service-account tokens. */
+  /** The `iss` claim of service account tokens. */
   readonly issuer: string
-  /** Other issuers whose tokens the keys may have signed. */
+  /** Earlier issuers whose tokens are still accepted. */
   readonly formerIssuers?: readonly string[]
-  /** Whether bootstrap tokens count; default true. */
+  /** Whether to accept bootstrap tokens. Default: true. */
   readonly bootstrapTokens?: boolean
-  /** Asked in order about tokens that nobody else knows. */
+  /** Tried in order when no built-in authenticator accepts a token. */
   readonly others?: readonly TokenAuthenticator[]
   readonly frontProxy?: FrontProxySettings | undefined
-  /** Audiences that the API server answers to. */
+  /** The API server's own audiences (--api-audiences). */
   readonly audiences: readonly string[]
-  /** Whether, or for which paths, requests without credentials are let in. */
+  /** Whether anonymous requests are allowed, or the paths on which they are. */
   readonly anonymous: boolean | readonly string[]
 }
 
 interface Credentials {
-  /** With its query. */
+  /** Includes the query. */
   readonly url: string
   readonly certificate?: ClientCertificate | 'untrusted' | undefined
   readonly headers: Readonly<Record<string, string>>
@@ -56,20 +56,20 @@ interface Credentials {
 }
 
 export interface Authenticator {
-  /** Throws ApiError 401. A promise only when a token must be looked into, so that the usual case costs nothing. */
+  /** Throws ApiError 401. Returns a promise only for a bearer token, so that certificate requests stay synchronous. */
   authenticate(credentials: Credentials): User | Promise<User>
-  /** For TokenReview: the user of a token for these audiences (empty: the server's own), or why there is none. */
+  /** Implements TokenReview. Returns the token's user or an error message. Empty `audiences` means the server's own. */
   review(token: string, audiences: readonly string[]): Promise<TokenVerdict | string>
 }
 
-/** Signatures that were found good; a signature does not go bad, so only its claims are judged again. */
+/** The size of the cache of verified signatures. Claims are still checked on every request. */
 const verifiedTokensMax = 1024
-/** In seconds: nothing, half an hour, 1, 2, 6 and 12 hours, 1, 2, 4, 7, 30, 90, 180 and 360 days. */
-const lifetimes = [0, 0.5, 1, 2, 6, 12, 24, 48, 96, 168, 720, 2160, 4320, 8640].map((hours) => hours * 3600)
+/** Histogram buckets in seconds: 0, 30 minutes, 1, 2, 6 and 12 hours, and 1, 2, 4, 7, 30, 90, 180 and 360 days. */
+const lifetimeBuckets = [0, 0.5, 1, 2, 6, 12, 24, 48, 96, 168, 720, 2160, 4320, 8640].map((hours) => hours * 3600)
 const bearerProtocol = 'base64url.bearer.authorization.k8s.io.'
 
 export function createAuthenticator(options: AuthenticatorOptions): Authenticator {
-  const crypto = rememberVerified(options.crypto)
+  const crypto = withSignatureCache(options.crypto)
   const serviceAccounts = {
     clock: options.clock,
     crypto,
@@ -82,7 +82,7 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticato
     .histogram(
       'apiserver_client_certificate_expiration_seconds',
       'Distribution of the remaining lifetime on the certificate used to authenticate a request.',
-      lifetimes,
+      lifetimeBuckets,
     )
     .series({})
 
@@ -95,13 +95,13 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticato
     if (known) return shared.length > 0 ? { user: authenticated(known), audiences: shared } : 'invalid bearer token'
     const verdict = await authenticateServiceAccount(token, audiences, serviceAccounts)
     if (verdict && typeof verdict !== 'string') return { user: authenticated(verdict.user), audiences: verdict.audiences }
-    let why = verdict
-    for (const judge of others) {
-      const other = await judge(token, audiences)
+    let failure = verdict
+    for (const authenticateToken of others) {
+      const other = await authenticateToken(token, audiences)
       if (other && typeof other !== 'string') return { user: authenticated(other.user), audiences: other.audiences }
-      why = other ?? why
+      failure = other ?? failure
     }
-    return why ?? 'invalid bearer token'
+    return failure ?? 'invalid bearer token'
   }
 
   async function userOfToken(token: string): Promise<User> {
@@ -114,8 +114,8 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticato
     review,
     authenticate(credentials) {
       const { certificate, headers } = credentials
-      const spokenFor = frontProxy && userOfFrontProxy(credentials, frontProxy)
-      if (spokenFor) return authenticated(spokenFor)
+      const proxiedUser = frontProxy && userOfFrontProxy(credentials, frontProxy)
+      if (proxiedUser) return authenticated(proxiedUser)
       const user = certificate && certificate !== 'untrusted' ? userOfCertificate(certificate) : undefined
       if (user) {
         certificateSeconds.observe(((certificate as ClientCertificate).expiresAt - options.clock.now()) / 1000)
@@ -133,7 +133,7 @@ function mayBeAnonymous(url: string, allowed: AuthenticatorOptions['anonymous'])
   return typeof allowed === 'boolean' ? allowed : allowed.includes(url.split('?', 1)[0] ?? '')
 }
 
-/** The token of an Authorization header, or of the subprotocol that browsers, which cannot set headers, carry it in. */
+/** Reads the token from the Authorization header, or from the WebSocket subprotocol, which browsers use because they cannot set headers. */
 function bearerToken(headers: Readonly<Record<string, string>>): string | undefined {
   const { authorization } = headers
   if (authorization !== undefined) {
@@ -154,7 +154,7 @@ function bearerToken(headers: Readonly<Record<string, string>>): string | undefi
   }
 }
 
-function rememberVerified(crypto: Crypto): Crypto {
+function withSignatureCache(crypto: Crypto): Crypto {
   const verified = new Map<string, Claims>()
   return {
     ...crypto,

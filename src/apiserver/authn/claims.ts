@@ -1,10 +1,10 @@
 /**
- * Claims of a good signature become a user, by a configuration's mappings and rules, in upstream's order and words
- * (plugin/pkg/authenticator/token/oidc). Expressions are compiled once.
+ * Maps the claims of a verified JWT to a user, applying the configured mappings and validation rules. The order of the checks and the error
+ * texts follow plugin/pkg/authenticator/token/oidc. CEL expressions are compiled once.
  */
 
-import { type AuthenticationExpression, authenticationExpression, evaluate, textsOf } from '../../api/cel/authentication.js'
-import { Fault } from '../../api/cel/values.js'
+import { type AuthenticationExpression, authenticationExpression, evaluate, stringsOf } from '../../api/cel/authentication.js'
+import { CelError } from '../../api/cel/values.js'
 import { assert } from '../../base/assert.js'
 import { getOwn, put } from '../../base/records.js'
 import type { User } from '../pipeline/request.js'
@@ -12,11 +12,10 @@ import type { Claims } from '../ports/crypto.js'
 import type { ClaimValidationRule, JwtAuthenticator, PrefixedClaimOrExpression } from './protocol.js'
 import { credentialIdKey } from './user.js'
 
-/** The user, or why there is none. `now`: seconds since the epoch. */
+/** Returns the user or an error message. `now` is in seconds since the epoch. */
 export type UserOfClaims = (claims: Claims, now: number) => User | string
 
-/** Why claims are no user. */
-class Unfit extends Error {}
+class InvalidClaims extends Error {}
 
 export function userOfClaims({
   issuer,
@@ -49,7 +48,7 @@ export function userOfClaims({
     try {
       return userOf(claims, now)
     } catch (error) {
-      if (error instanceof Unfit) return `oidc: ${error.message}`
+      if (error instanceof InvalidClaims) return `oidc: ${error.message}`
       throw error
     }
   }
@@ -61,16 +60,16 @@ function compiled(text: string, over: AuthenticationExpression['over'], isCondit
   return expression
 }
 
-/** Times and audience; the signature and the issuer are known to be good. */
+/** Checks the audience, `exp` and `nbf`. The caller has verified the signature and the issuer. */
 function checkToken(claims: Claims, wanted: readonly string[], now: number): void {
   const audiences = typeof claims.aud === 'string' ? [claims.aud] : Array.isArray(claims.aud) ? (claims.aud as unknown[]) : []
   if (!audiences.some((one) => wanted.includes(one as string)))
-    throw new Unfit(
+    throw new InvalidClaims(
       `verify token: oidc: expected audience ${wanted.length === 1 ? `"${wanted[0]}"` : `in ${goList(wanted)}`} got ${goList(audiences)}`,
     )
-  if (typeof claims.exp !== 'number' || claims.exp <= now) throw new Unfit('verify token: oidc: token is expired')
+  if (typeof claims.exp !== 'number' || claims.exp <= now) throw new InvalidClaims('verify token: oidc: token is expired')
   if (typeof claims.nbf === 'number' && claims.nbf > now + 300)
-    throw new Unfit('verify token: oidc: current time before the nbf (not before) time')
+    throw new InvalidClaims('verify token: oidc: current time before the nbf (not before) time')
 }
 
 const goList = (texts: readonly unknown[]): string => `[${texts.map((one) => JSON.stringify(one)).join(' ')}]`
@@ -80,10 +79,10 @@ function textMapping(what: 'username' | 'uid', { claim, expression, prefix = '' 
     const program = compiled(expression, 'claims')
     return (claims) => {
       const value = evaluate(program, claims)
-      const failed = (why: string) => new Unfit(`error evaluating ${what} claim expression: ${why}`)
-      if (value instanceof Fault) throw failed(value.message)
+      const failed = (why: string) => new InvalidClaims(`error evaluating ${what} claim expression: ${why}`)
+      if (value instanceof CelError) throw failed(value.message)
       if (typeof value !== 'string') throw failed(`${what} claim expression must return a string`)
-      if (value === '' && what === 'username') throw new Unfit('empty username via CEL expression is not allowed')
+      if (value === '' && what === 'username') throw new InvalidClaims('empty username via CEL expression is not allowed')
       return value
     }
   }
@@ -91,9 +90,10 @@ function textMapping(what: 'username' | 'uid', { claim, expression, prefix = '' 
   return (claims) => {
     const value = textClaim(claims, claim, what === 'username' ? 'username claims' : 'uid claim')
     if (what === 'username') {
-      if (value === '') throw new Unfit(`parse username claims "${claim}": the claim is empty`)
-      // An address is a name unless the issuer says that it is not verified.
-      if (claim === 'email' && claims.email_verified !== undefined && claims.email_verified !== true) throw new Unfit('email not verified')
+      if (value === '') throw new InvalidClaims(`parse username claims "${claim}": the claim is empty`)
+      // An email address is accepted as the username if email_verified is true or absent.
+      if (claim === 'email' && claims.email_verified !== undefined && claims.email_verified !== true)
+        throw new InvalidClaims('email not verified')
     }
     return `${prefix}${value}`
   }
@@ -101,8 +101,8 @@ function textMapping(what: 'username' | 'uid', { claim, expression, prefix = '' 
 
 function textClaim(claims: Claims, name: string, as: string): string {
   const value = getOwn(claims, name)
-  if (value === undefined) throw new Unfit(`parse ${as} "${name}": claim not present`)
-  if (typeof value !== 'string') throw new Unfit(`parse ${as} "${name}": it is no text`)
+  if (value === undefined) throw new InvalidClaims(`parse ${as} "${name}": claim not present`)
+  if (typeof value !== 'string') throw new InvalidClaims(`parse ${as} "${name}": it is not a string`)
   return value
 }
 
@@ -116,7 +116,7 @@ function groupsMapping({ claim, expression, prefix = '' }: PrefixedClaimOrExpres
     const value = getOwn(claims, claim) ?? []
     const groups = typeof value === 'string' ? [value] : value
     if (!Array.isArray(groups) || !groups.every((one) => typeof one === 'string'))
-      throw new Unfit(`parse groups claim "${claim}": it is neither a text nor a list of texts`)
+      throw new InvalidClaims(`parse groups claim "${claim}": it is neither a string nor a list of strings`)
     return groups.map((group) => `${prefix}${group}`)
   }
 }
@@ -136,16 +136,16 @@ function extraOf(
 
 function texts(expression: AuthenticationExpression, claims: Claims, failing: string): readonly string[] {
   const value = evaluate(expression, claims)
-  if (value instanceof Fault) throw new Unfit(`${failing}: ${value.message}`)
-  const found = textsOf(value)
-  if (!found) throw new Unfit(`${failing}: expression must return a string or a list of strings`)
+  if (value instanceof CelError) throw new InvalidClaims(`${failing}: ${value.message}`)
+  const found = stringsOf(value)
+  if (!found) throw new InvalidClaims(`${failing}: expression must return a string or a list of strings`)
   return found
 }
 
 function checkRequired(claims: Claims, { claim = '', requiredValue = '' }: ClaimValidationRule): void {
-  if (getOwn(claims, claim) === undefined) throw new Unfit(`required claim ${claim} not present in ID token`)
+  if (getOwn(claims, claim) === undefined) throw new InvalidClaims(`required claim ${claim} not present in ID token`)
   if (getOwn(claims, claim) !== requiredValue)
-    throw new Unfit(`required claim ${claim} value does not match. Got = ${String(getOwn(claims, claim))}, want = ${requiredValue}`)
+    throw new InvalidClaims(`required claim ${claim} value does not match. Got = ${String(getOwn(claims, claim))}, want = ${requiredValue}`)
 }
 
 function condition(
@@ -157,7 +157,7 @@ function condition(
   return (about) => {
     const value = evaluate(program, about)
     if (value === true) return
-    const why = value instanceof Fault ? value.message : `validation expression '${expression}' failed: ${message}`
-    throw new Unfit(`error evaluating ${what}: ${why}`)
+    const why = value instanceof CelError ? value.message : `validation expression '${expression}' failed: ${message}`
+    throw new InvalidClaims(`error evaluating ${what}: ${why}`)
   }
 }

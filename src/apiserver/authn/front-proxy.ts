@@ -1,6 +1,6 @@
 /**
- * A proxy in front of the server has found out who asks, and says so in headers. It is believed when its own certificate is
- * vouched for by the CA of front proxies and bears an allowed name (authentication/request/headerrequest).
+ * Authenticates users from the request headers of a front proxy. The headers are trusted only if the front-proxy CA signed the proxy's
+ * client certificate and its name is allowed (authentication/request/headerrequest).
  */
 
 import { getOwn, put } from '../../base/records.js'
@@ -8,17 +8,17 @@ import type { ClientCertificate } from '../../http/listener.js'
 import type { User } from '../pipeline/request.js'
 import type { FrontProxySettings } from './protocol.js'
 
-export interface Spoken {
+export interface ProxiedRequest {
   readonly certificate?: ClientCertificate | 'untrusted' | undefined
   readonly headers: Readonly<Record<string, string>>
   values(name: string): readonly string[]
 }
 
-/** The user that a trusted proxy names; undefined for a request that does not come through one, or names nobody. */
-export function userOfFrontProxy(spoken: Spoken, settings: FrontProxySettings): User | undefined {
-  const { certificate, headers } = spoken
-  const values = (name: string): readonly string[] => spoken.values(name)
-  if (!certificate || certificate === 'untrusted' || certificate.vouchedFor === undefined) return undefined
+/** Returns undefined if the request is not from a trusted proxy or has no username header. */
+export function userOfFrontProxy(request: ProxiedRequest, settings: FrontProxySettings): User | undefined {
+  const { certificate, headers } = request
+  const values = (name: string): readonly string[] => request.values(name)
+  if (!certificate || certificate === 'untrusted' || certificate.signedFor === undefined) return undefined
   if (settings.allowedNames.length > 0 && !settings.allowedNames.includes(certificate.commonName)) return undefined
   const first = (names: readonly string[]): string => names.map((name) => headers[name]?.trim() ?? '').find((value) => value !== '') ?? ''
   const name = first(settings.usernameHeaders)
@@ -30,8 +30,8 @@ export function userOfFrontProxy(spoken: Spoken, settings: FrontProxySettings): 
 }
 
 function extraOf(
-  headers: Spoken['headers'],
-  values: Spoken['values'],
+  headers: ProxiedRequest['headers'],
+  values: ProxiedRequest['values'],
   prefixes: readonly string[],
 ): Record<string, readonly string[]> | undefined {
   let extra: Record<string, readonly string[]> | undefined
@@ -45,7 +45,7 @@ function extraOf(
   return extra
 }
 
-/** Keys are percent-encoded where a header's name could not have them. */
+/** Keys are percent-encoded, because header names cannot hold every character. */
 function unescaped(key: string): string {
   try {
     return decodeURIComponent(key)

@@ -1,14 +1,14 @@
-/** What authenticators of tokens share: the issuer that a JWT names, and what they answer. */
+/** Types and helpers shared by the token authenticators. */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { User } from '../pipeline/request.js'
 
 export interface TokenVerdict {
   readonly user: User
-  /** Audiences that both the token and the caller name. */
+  /** The intersection of the token's audiences and the requested ones. */
   readonly audiences: readonly string[]
 }
 
-/** The iss in the payload, unverified: it says whose business a token is. Undefined for what is no JWT. */
+/** Returns the unverified `iss` claim, which selects the authenticator. Returns undefined if the token is not a JWT. */
 export function issuerOf(token: string): string | undefined {
   const parts = token.split('.')
   if (parts.length !== 3) return undefined
@@ -21,10 +21,10 @@ export function issuerOf(token: string): string | undefined {
   }
 }
 
-/** Milliseconds for which a deleted object's tokens go on working, so that a pod can shut down in order. */
+/** Tokens bound to a terminating object stay valid this long past its deletionTimestamp, so that a Pod can shut down cleanly. */
 const deletionLeewayMs = 60_000
 
-/** Whether this very object is there, or was until a minute ago. */
+/** Whether the object exists with this UID, and is not past its deletionTimestamp by more than the leeway. */
 export function isLive(object: KubeObject | undefined, uid: string, now: number): boolean {
   if (!object || object.metadata.uid !== uid) return false
   const { deletionTimestamp } = object.metadata

@@ -1,6 +1,6 @@
 /**
- * Service-account tokens of the old form: kept in a Secret, without end or audience (pkg/serviceaccount/legacy.go). New ones
- * are not made in this form, but those of an earlier cluster count as long as their Secret holds them.
+ * Authenticates legacy service account tokens, which are stored in a Secret and have no expiry or audience (pkg/serviceaccount/legacy.go).
+ * Troupe does not issue them, but accepts one from an earlier cluster while its Secret holds it.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Clock } from '../../base/clock.js'
@@ -23,7 +23,7 @@ export interface LegacyOptions {
   readonly secretTokens: SecretTokens
 }
 
-/** A string is why the token does not count. */
+/** Returns an error message if the token is invalid. */
 export async function authenticateLegacyToken(
   token: string,
   audiences: readonly string[],

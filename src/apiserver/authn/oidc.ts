@@ -1,7 +1,7 @@
 /**
- * ID tokens of an OpenID issuer (OpenID Connect Core 1.0 §2, Discovery 1.0; plugin/pkg/authenticator/token/oidc). The
- * issuer's keys are fetched when the first token comes, and again when one names a key that is not known. Claims that are
- * kept elsewhere (distributed claims) are not fetched. What claims mean is claims.ts's.
+ * Authenticates OIDC ID tokens (OpenID Connect Core 1.0 §2, Discovery 1.0; plugin/pkg/authenticator/token/oidc). The issuer's keys are
+ * fetched for the first token, and again when a signature does not verify. Distributed claims are not supported. claims.ts maps the claims
+ * to a user.
  */
 import type { Clock } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
@@ -14,7 +14,7 @@ import { issuerOf } from './jwt.js'
 import type { JwtAuthenticator, RemoteEndpoint } from './protocol.js'
 
 const timeoutMs = 10_000
-/** Keys are not asked for more often than this, whatever tokens name. */
+/** The minimum interval between key fetches, so that bad tokens cannot flood the issuer. */
 const refreshMsMin = 1_000
 
 export interface OidcOptions {
@@ -30,15 +30,15 @@ export function createOidc({ settings, clock, log, crypto, outbound }: OidcOptio
   const discovery = discoveryURL || `${issuerUrl.replace(/\/$/, '')}/.well-known/openid-configuration`
   const userOf = userOfClaims(settings)
   let keys: readonly JsonWebKey[] = []
-  let askedAt = Number.NEGATIVE_INFINITY
-  let asking: Promise<void> | undefined
+  let fetchedAt = Number.NEGATIVE_INFINITY
+  let fetching: Promise<void> | undefined
   const endpoints = new Map<string, RemoteEndpoint>()
 
   async function get(url: string): Promise<Readonly<Record<string, unknown>>> {
     let endpoint = endpoints.get(url)
     if (!endpoint) endpoints.set(url, (endpoint = { url, ...(ca ? { ca } : {}) }))
     const { status, body } = await outbound.request(endpoint, { method: 'GET', timeoutMs })
-    if (status !== 200) throw new Error(`${url} answers ${status}`)
+    if (status !== 200) throw new Error(`${url} responded with status ${status}`)
     return JSON.parse(body) as Record<string, unknown>
   }
 
@@ -46,22 +46,22 @@ export function createOidc({ settings, clock, log, crypto, outbound }: OidcOptio
     const { issuer, jwks_uri } = await get(discovery)
     if (issuer !== issuerUrl)
       throw new Error(`oidc: issuer did not match the issuer returned by provider, expected "${issuerUrl}" got ${JSON.stringify(issuer)}`)
-    if (typeof jwks_uri !== 'string') throw new Error('the provider names no jwks_uri')
+    if (typeof jwks_uri !== 'string') throw new Error('the discovery document has no jwks_uri')
     const { keys: found } = await get(jwks_uri)
     keys = Array.isArray(found) ? (found as JsonWebKey[]) : []
   }
 
-  /** Callers at the same time share one round. */
+  /** Concurrent callers share one fetch. */
   function refresh(): Promise<void> {
-    if (asking) return asking
-    if (clock.monotonic() - askedAt < refreshMsMin) return Promise.resolve()
-    asking = fetchKeys()
+    if (fetching) return fetching
+    if (clock.monotonic() - fetchedAt < refreshMsMin) return Promise.resolve()
+    fetching = fetchKeys()
       .catch((error: unknown) => log.warn("The OpenID issuer's keys could not be fetched", { issuer: issuerUrl, error: messageOf(error) }))
       .finally(() => {
-        askedAt = clock.monotonic()
-        asking = undefined
+        fetchedAt = clock.monotonic()
+        fetching = undefined
       })
-    return asking
+    return fetching
   }
 
   const verify = async (token: string): Promise<Claims | undefined> => crypto.verifyWith?.(token, keys, settings.signingAlgorithms)

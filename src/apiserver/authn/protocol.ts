@@ -1,31 +1,30 @@
-/** What an API server is told of credentials besides certificates: plain data, made from kube-apiserver's flags. */
+/** Authenticator settings, as plain data built from kube-apiserver's flags. */
 import type { User } from '../pipeline/request.js'
 
-/** A token known from the start, as kube-apiserver's --token-auth-file has them. */
+/** An entry of --token-auth-file. */
 export interface StaticToken {
   readonly token: string
   readonly user: User
 }
 
-/** A server to be asked: what a kubeconfig says of it. */
+/** A remote server's address and credentials, as read from a kubeconfig. */
 export interface RemoteEndpoint {
-  /** https, with path. */
+  /** An https URL, including the path. */
   readonly url: string
-  /** PEM of the CAs that vouch for it; absent: the machine's. */
+  /** The CA bundle (PEM) that verifies the server. Default: the system's CAs. */
   readonly ca?: string
-  /** PEM of the client's own certificate and key. */
+  /** The client certificate and key (PEM). */
   readonly certificate?: string
   readonly key?: string
   readonly token?: string
-  /** The name its certificate must bear, when it is not the URL's. */
+  /** The name to verify in the server's certificate. Default: the URL's host. */
   readonly serverName?: string
-  /** Whether its certificate is not looked at. */
+  /** Skips verification of the server's certificate. */
   readonly insecure?: boolean
 }
 
 /**
- * Whose ID tokens are users, and which: a `jwt` of an apiserver.config.k8s.io/v1 AuthenticationConfiguration, by its field
- * names, from --authentication-config or the --oidc-* flags. It has been checked.
+ * A validated `jwt` entry of an apiserver.config.k8s.io/v1 AuthenticationConfiguration, from --authentication-config or the --oidc-* flags.
  */
 export interface JwtAuthenticator {
   readonly issuer: JwtIssuer
@@ -37,24 +36,24 @@ export interface JwtAuthenticator {
     readonly extra?: readonly { readonly key: string; readonly valueExpression: string }[]
   }
   readonly userValidationRules?: readonly { readonly expression: string; readonly message?: string }[]
-  /** Signatures that are taken; not in the configuration. */
+  /** The accepted JWS algorithms. Not a field of the configuration file. */
   readonly signingAlgorithms: readonly string[]
 }
 
 export interface JwtIssuer {
-  /** https, as the tokens' iss has it. */
+  /** An https URL that must equal the tokens' `iss` claim. */
   readonly url: string
-  /** Where its discovery document is, when that is not under `url`. */
+  /** Overrides the location of the discovery document. */
   readonly discoveryURL?: string
-  /** PEM; absent: the machine's CAs. */
+  /** PEM. Default: the system's CAs. */
   readonly certificateAuthority?: string
-  /** One of them must be the token's. */
+  /** A token must have at least one of these audiences. */
   readonly audiences: readonly string[]
-  /** 'MatchAny', the only policy there is, must be said where there are several. */
+  /** Must be 'MatchAny', the only policy, if there are several audiences. */
   readonly audienceMatchPolicy?: string
 }
 
-/** One of `claim` and `expression`. A claim has a prefix, which may be ''. */
+/** Exactly one of `claim` and `expression` is set. `claim` comes with a prefix, which may be ''. */
 export interface PrefixedClaimOrExpression extends ClaimOrExpression {
   readonly prefix?: string
 }
@@ -63,7 +62,7 @@ export interface ClaimOrExpression {
   readonly expression?: string
 }
 
-/** One of `claim`, which must have the value, and `expression`, which must be true. */
+/** Either `claim` must equal `requiredValue`, or `expression` must be true. */
 export interface ClaimValidationRule {
   readonly claim?: string
   readonly requiredValue?: string
@@ -71,18 +70,18 @@ export interface ClaimValidationRule {
   readonly message?: string
 }
 
-/** --authentication-token-webhook-*: who is asked about bearer tokens that nobody here knows. */
+/** --authentication-token-webhook-*: the webhook for bearer tokens that no other authenticator accepts. */
 export interface TokenWebhookSettings {
   readonly endpoint: RemoteEndpoint
-  /** Milliseconds that an answer is remembered. */
+  /** The TTL of cached responses. */
   readonly cacheMs: number
 }
 
-/** --requestheader-*: proxies in front of the server that say who asks. Header names are in lower case. */
+/** --requestheader-*: authentication by a front proxy. Header names are lower-case. */
 export interface FrontProxySettings {
-  /** PEM of the CAs that vouch for the proxies. */
+  /** The CA bundle (PEM) that verifies the proxies' client certificates. */
   readonly ca: string
-  /** Common names of proxies; empty: any that the CA vouches for. */
+  /** The allowed common names. If empty, any certificate signed by the CA is allowed. */
   readonly allowedNames: readonly string[]
   readonly usernameHeaders: readonly string[]
   readonly uidHeaders: readonly string[]

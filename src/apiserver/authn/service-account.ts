@@ -1,6 +1,6 @@
 /**
- * Reads the tokens that token-issuer.ts makes: signature, times, issuer, audience, and that the service account and what
- * the token is bound to still live under the same uid (pkg/serviceaccount/claims.go, KEP-1205).
+ * Validates the tokens from token-issuer.ts: signature, validity period, issuer and audience. The service account and any bound object must
+ * still exist with the same UID (pkg/serviceaccount/claims.go, KEP-1205).
  */
 
 import type { Clock } from '../../base/clock.js'
@@ -16,12 +16,12 @@ export interface ServiceAccountOptions {
   readonly clock: Clock
   readonly crypto: Crypto
   readonly lookup: Lookup
-  /** Whose tokens count. */
+  /** The accepted `iss` values. */
   readonly issuers: readonly string[]
   readonly secretTokens: SecretTokens
 }
 
-/** What is bound to a token, in the claim 'kubernetes.io'. */
+/** An object reference in the 'kubernetes.io' claim. */
 interface Reference {
   readonly name: string
   readonly uid: string
@@ -35,7 +35,7 @@ interface PrivateClaims {
   readonly node: Reference | undefined
 }
 
-/** Judges a service-account token for these audiences. A string is why it does not count; undefined means that it is no such token. */
+/** Returns an error message if the token is invalid, and undefined if it is not a service account token. */
 export async function authenticateServiceAccount(
   token: string,
   audiences: readonly string[],

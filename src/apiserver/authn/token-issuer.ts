@@ -1,20 +1,20 @@
 /**
- * Issues service-account tokens: what the TokenRequest subresource answers and kubelets mount. The claims are those of
- * pkg/serviceaccount/claims.go; service-account.ts reads them again.
+ * Issues service account tokens for the TokenRequest subresource. The claims follow pkg/serviceaccount/claims.go. service-account.ts
+ * validates them.
  */
 import type { Clock } from '../../base/clock.js'
 import type { Ids } from '../../base/ids.js'
 import type { Crypto } from '../ports/crypto.js'
 import type { TokenClaims } from '../resource/resources.js'
 
-/** Makes a token; `expirationMs` (since the epoch) is what status.expirationTimestamp says. */
+/** Signs a token. `expirationMs`, since the epoch, becomes status.expirationTimestamp. */
 export type SignToken = (claims: TokenClaims) => Promise<{ readonly token: string; readonly expirationMs: number }>
 
-/** A kubelet asks for 3607 s and gets a year, so that clients that never reread their token live on (KEP-1205). */
+/** A kubelet's request for 3607 s is extended to a year, so that clients that never reload their token keep working (KEP-1205). */
 const warnOnlyExpirationSeconds = 3607
 const extendedExpirationSeconds = 365 * 24 * 3600
 
-/** `issuer` is the iss claim; `audience` is what the API server itself accepts and what a request without audiences gets. */
+/** `issuer` is the `iss` claim. `audience` is the API server's own, and the default for a request without audiences. */
 export function createTokenIssuer(options: {
   clock: Clock
   ids: Ids

@@ -1,18 +1,18 @@
 /**
- * Asks another server about bearer tokens (authentication.k8s.io/v1 TokenReview; apiserver/plugin/pkg/authenticator/token/
- * webhook). Answers are remembered for a while, by a hash of the token; what is no answer is tried again and not remembered.
+ * Authenticates bearer tokens by sending an authentication.k8s.io/v1 TokenReview to a webhook
+ * (apiserver/plugin/pkg/authenticator/token/webhook). Responses are cached by a hash of the token. Failed calls are retried and not cached.
  */
 import type { Clock } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { Logger } from '../../base/log.js'
-import { askReview } from '../egress/review-endpoint.js'
+import { postReview } from '../egress/review-endpoint.js'
 import type { Crypto } from '../ports/crypto.js'
 import type { Outbound } from '../ports/outbound.js'
 import type { TokenAuthenticator } from './chain.js'
 import type { TokenVerdict } from './jwt.js'
 import type { TokenWebhookSettings } from './protocol.js'
 
-const rememberedMax = 4096
+const maxCacheEntries = 4096
 const timeoutMs = 30_000
 
 export interface TokenWebhookOptions {
@@ -38,16 +38,16 @@ interface Review {
 }
 
 export function createTokenWebhook({ settings, clock, log, crypto, outbound }: TokenWebhookOptions): TokenAuthenticator {
-  const remembered = new Map<string, { readonly until: number; readonly verdict: TokenVerdict | string | undefined }>()
+  const cache = new Map<string, { readonly until: number; readonly verdict: TokenVerdict | string | undefined }>()
 
-  async function ask(token: string, audiences: readonly string[]): Promise<Review | undefined> {
+  async function callWebhook(token: string, audiences: readonly string[]): Promise<Review | undefined> {
     const review = {
       apiVersion: 'authentication.k8s.io/v1',
       kind: 'TokenReview',
       metadata: { creationTimestamp: null },
       spec: { token, audiences },
     }
-    return askReview<Review>(review, { endpoint: settings.endpoint, timeoutMs, clock, outbound }).catch((error: unknown) => {
+    return postReview<Review>(review, { endpoint: settings.endpoint, timeoutMs, clock, outbound }).catch((error: unknown) => {
       log.warn('Token webhook failed', { error: messageOf(error) })
       return undefined
     })
@@ -56,26 +56,26 @@ export function createTokenWebhook({ settings, clock, log, crypto, outbound }: T
   return async (token, audiences) => {
     const key = crypto.sha512(JSON.stringify([token, audiences]))
     const now = clock.monotonic()
-    const known = remembered.get(key)
-    if (known && known.until > now) return known.verdict
-    remembered.delete(key)
-    const review = await ask(token, audiences)
+    const cached = cache.get(key)
+    if (cached && cached.until > now) return cached.verdict
+    cache.delete(key)
+    const review = await callWebhook(token, audiences)
     if (!review) return 'the token webhook did not respond'
     const verdict = verdictOf(review, audiences)
     if (settings.cacheMs > 0) {
-      if (remembered.size >= rememberedMax) remembered.delete(remembered.keys().next().value as string)
-      remembered.set(key, { until: now + settings.cacheMs, verdict })
+      if (cache.size >= maxCacheEntries) cache.delete(cache.keys().next().value as string)
+      cache.set(key, { until: now + settings.cacheMs, verdict })
     }
     return verdict
   }
 }
 
-function verdictOf({ status }: Review, asked: readonly string[]): TokenVerdict | string | undefined {
+function verdictOf({ status }: Review, requested: readonly string[]): TokenVerdict | string | undefined {
   if (status?.error) return status.error
   if (!status?.authenticated || !status.user) return undefined
   const { username = '', uid, groups = [], extra } = status.user
-  // A webhook that knows no audiences speaks for those it was asked for.
-  const audiences = status.audiences?.length ? asked.filter((one) => status.audiences?.includes(one)) : asked
-  if (asked.length > 0 && audiences.length === 0) return 'the token webhook knows the token for other audiences'
+  // A response without audiences is valid for all the requested ones.
+  const audiences = status.audiences?.length ? requested.filter((one) => status.audiences?.includes(one)) : requested
+  if (requested.length > 0 && audiences.length === 0) return 'the token webhook accepts the token only for other audiences'
   return { user: { name: username, ...(uid ? { uid } : {}), groups, ...(extra ? { extra } : {}) }, audiences }
 }

@@ -1,4 +1,4 @@
-/** Users and the groups that the API server itself knows (apiserver/pkg/authentication/user). */
+/** Well-known users and groups (apiserver/pkg/authentication/user). */
 import type { User } from '../pipeline/request.js'
 
 export const authenticatedGroup = 'system:authenticated'
@@ -6,16 +6,16 @@ export const unauthenticatedGroup = 'system:unauthenticated'
 export const mastersGroup = 'system:masters'
 export const anonymousUser: User = { name: 'system:anonymous', groups: [unauthenticatedGroup] }
 
-/** Extra key under which a user's credential is named. */
+/** The `extra` key that identifies the credential used. */
 export const credentialIdKey = 'authentication.kubernetes.io/credential-id'
 
-/** The user, in system:authenticated, unless it is one of the two groups that everybody is in already. */
+/** Adds the group system:authenticated, unless the user already has it or system:unauthenticated. */
 export function authenticated(user: User): User {
   if (user.groups.includes(authenticatedGroup) || user.groups.includes(unauthenticatedGroup)) return user
   return { ...user, groups: [...user.groups, authenticatedGroup] }
 }
 
-/** Namespace and name of a service account's user name; undefined for any other user. */
+/** Parses a service account's username. Returns undefined for any other user. */
 export function splitServiceAccount(userName: string): { namespace: string; name: string } | undefined {
   const parts = userName.split(':')
   const [system, kind, namespace, name] = parts
@@ -27,7 +27,7 @@ export function serviceAccountUserName(namespace: string, name: string): string 
   return `system:serviceaccount:${namespace}:${name}`
 }
 
-/** Groups every service account is in, without system:authenticated. */
+/** The groups of a namespace's service accounts, apart from system:authenticated. */
 export function serviceAccountGroups(namespace: string): string[] {
   return ['system:serviceaccounts', `system:serviceaccounts:${namespace}`]
 }

@@ -1,4 +1,4 @@
-/** A question to an authorizer as the spec of a SubjectAccessReview (apiserver/plugin/pkg/authorizer/webhook). */
+/** Converts authorizer attributes to a SubjectAccessReview spec (apiserver/plugin/pkg/authorizer/webhook). */
 import { parseFieldSelector } from '../../api/meta/fields.js'
 import { parseLabelSelector } from '../../api/meta/labels.js'
 import type { SubjectAccessReviewSpec } from '../../api/types/authorization-v1.js'
@@ -32,8 +32,8 @@ export function reviewSpecOf({ user, verb, resource, path = '', ...selectors }: 
 
 const part = <T>(name: string, requirements: readonly T[]): object => (requirements.length > 0 ? { [name]: { requirements } } : {})
 
-/** A selector that makes no sense is refused later, in its own words; nobody is asked about it. */
-function readOrNone<T>(read: () => readonly T[]): readonly T[] {
+/** A malformed selector is left out of the review. The request handler rejects it later with its own error. */
+function parseOrEmpty<T>(read: () => readonly T[]): readonly T[] {
   try {
     return read()
   } catch {
@@ -42,7 +42,7 @@ function readOrNone<T>(read: () => readonly T[]): readonly T[] {
 }
 
 function fieldRequirements(text = ''): readonly FieldSelectorRequirement[] {
-  return readOrNone(() => parseFieldSelector(text)).map(({ field, value, equal }) => ({
+  return parseOrEmpty(() => parseFieldSelector(text)).map(({ field, value, equal }) => ({
     key: field,
     operator: equal ? 'In' : 'NotIn',
     values: [value],
@@ -59,9 +59,9 @@ const operators: Readonly<Record<string, string>> = {
   '!': 'DoesNotExist',
 }
 
-/** Comparisons of numbers cannot be said, and are left out: what is asked about is more than what is wanted. */
+/** A review cannot express numeric comparisons. Dropping them widens the selector, so the review covers more than the request. */
 function labelRequirements(text = ''): readonly LabelSelectorRequirement[] {
-  return readOrNone(() => parseLabelSelector(text)).flatMap(({ key, operator, values }) => {
+  return parseOrEmpty(() => parseLabelSelector(text)).flatMap(({ key, operator, values }) => {
     const known = operators[operator]
     return known ? [{ key, operator: known, ...(values.length > 0 ? { values: [...values] } : {}) }] : []
   })

@@ -1,4 +1,4 @@
-/** The selectors of a SubjectAccessReview: may this user list what has this field (KEP-4601; pkg/apis/authorization/validation). */
+/** Validates and formats the field and label selectors of a SubjectAccessReview (KEP-4601; pkg/apis/authorization/validation). */
 
 import { type FieldTerm, formatFieldSelector, parseFieldSelector } from '../../api/meta/fields.js'
 import { formatLabelQuery, type LabelOperator, type LabelRequirement, parseLabelSelector } from '../../api/meta/labels.js'
@@ -10,7 +10,7 @@ import { getOwn } from '../../base/records.js'
 
 type Attributes = FieldSelectorAttributes | LabelSelectorAttributes
 
-/** What is wrong with a field selector. Operators that are not known may be those of a newer version. */
+/** Validates a field selector. Unknown operators are accepted, because they may come from a newer Kubernetes version. */
 export function fieldSelectorErrors(selector: FieldSelectorAttributes | undefined, path: FieldPath): FieldError[] {
   return [
     ...formErrors(selector, path),
@@ -21,14 +21,14 @@ export function fieldSelectorErrors(selector: FieldSelectorAttributes | undefine
   ]
 }
 
-/** As fieldSelectorErrors(); keys and values must be those of labels. */
+/** Like fieldSelectorErrors(), and also requires valid label keys and values. */
 export function labelSelectorErrors(selector: LabelSelectorAttributes | undefined, path: FieldPath): FieldError[] {
   return [
     ...formErrors(selector, path),
     ...each(selector?.requirements, path.child('requirements'), ({ key, operator, values }, at) => [
       ...countErrors(operator, values, at),
       ...isQualifiedName(key).map((text) => invalid(at.child('key'), key, text)),
-      ...each(values, at.child('values'), (value, place) => isLabelValue(value).map((text) => invalid(place, value, text))),
+      ...each(values, at.child('values'), (value, valuePath) => isLabelValue(value).map((text) => invalid(valuePath, value, text))),
     ]),
   ]
 }
@@ -51,7 +51,7 @@ function countErrors(operator: string, values: readonly string[] | undefined, at
   return []
 }
 
-/** Selectors that were asked about only in part or not at all, because they make no sense or cannot be judged. */
+/** Returns a message for each selector that the review ignores, wholly or partly, because it is malformed or unsupported. */
 export function ignoredSelectors(
   attributes: { readonly fieldSelector?: FieldSelectorAttributes; readonly labelSelector?: LabelSelectorAttributes } | undefined,
 ): string[] {
@@ -68,13 +68,13 @@ function ignored<T extends Attributes>(
   parse: (text: string) => unknown,
   terms: (selector: T | undefined) => readonly unknown[],
 ): string[] {
-  const asked = selector?.requirements?.length ?? 0
-  const told = terms(selector).length
-  if (selector?.rawSelector ? canBeRead(parse, selector.rawSelector) : told === asked) return []
-  return [`spec.resourceAttributes.${name} ${told > 0 ? 'partially ' : ''}ignored due to parse error`]
+  const requested = selector?.requirements?.length ?? 0
+  const usable = terms(selector).length
+  if (selector?.rawSelector ? isParsable(parse, selector.rawSelector) : usable === requested) return []
+  return [`spec.resourceAttributes.${name} ${usable > 0 ? 'partially ' : ''}ignored due to parse error`]
 }
 
-function canBeRead(parse: (text: string) => unknown, text: string): boolean {
+function isParsable(parse: (text: string) => unknown, text: string): boolean {
   try {
     parse(text)
     return true
@@ -83,7 +83,7 @@ function canBeRead(parse: (text: string) => unknown, text: string): boolean {
   }
 }
 
-/** The selector as a query would have it; requirements that field selectors cannot say are left out, which asks for more. */
+/** Formats the selector as a query parameter. Requirements that a field selector cannot express are dropped, which widens it. */
 export function fieldSelectorText(selector: FieldSelectorAttributes | undefined): string {
   return selector?.rawSelector || formatFieldSelector(fieldTerms(selector))
 }
@@ -98,7 +98,7 @@ function fieldTerms(selector: FieldSelectorAttributes | undefined): FieldTerm[] 
 
 const operators: Readonly<Record<string, LabelOperator>> = { In: 'in', NotIn: 'notin', Exists: 'exists', DoesNotExist: '!' }
 
-/** As fieldSelectorText(). */
+/** Like fieldSelectorText(), for a label selector. */
 export function labelSelectorText(selector: LabelSelectorAttributes | undefined): string {
   return selector?.rawSelector || formatLabelQuery(labelTerms(selector))
 }

@@ -1,14 +1,14 @@
 /**
- * Authorization as a question: may this user do this. The answer is given by rbac.ts and whoever else is configured
- * (chain.ts); escalation.ts and the review kinds ask it too. Who has to ask somebody outside throws Unanswered (unanswered.ts).
+ * The Authorizer interface. rbac.ts and webhook.ts implement it, and chain.ts combines them. authorize() is synchronous: an authorizer that
+ * must wait for a webhook throws PendingDecision (pending-decision.ts).
  */
 import type { User } from '../pipeline/request.js'
 
-/** A request in the authorizer's terms (apiserver/pkg/authorization/authorizer Attributes). */
+/** The request to authorize (apiserver/pkg/authorization/authorizer Attributes). */
 export interface Attributes {
   readonly user: User
   readonly verb: string
-  /** Absent for a path that is no resource's. */
+  /** Absent for a non-resource request. */
   readonly resource?: {
     readonly group: string
     readonly version: string
@@ -17,20 +17,20 @@ export interface Attributes {
     readonly namespace: string
     readonly name: string
   }
-  /** Of a list, a watch or a deletion of a collection, as it came: `spec.nodeName=n1`. */
+  /** The raw selector of a list, watch or deletecollection request, such as `spec.nodeName=n1`. */
   readonly fieldSelector?: string
   readonly labelSelector?: string
-  /** Judged against nonResourceURLs when `resource` is absent. */
+  /** Matched against nonResourceURLs when `resource` is absent. */
   readonly path?: string
 }
 
 export interface Decision {
   readonly allowed: boolean
-  /** Set when nobody else is to be asked, rather than that there is no opinion. */
+  /** An explicit denial, which ends the chain. If neither `allowed` nor `denied` is set, the authorizer has no opinion. */
   readonly denied?: boolean
-  /** Why the question could not be judged. */
+  /** Set if the authorizer failed to evaluate the request. */
   readonly error?: string
-  /** Why, for SubjectAccessReview's status.reason; '' when nobody has an opinion. */
+  /** Becomes SubjectAccessReview's status.reason. May be empty. */
   readonly reason: string
 }
 
@@ -45,8 +45,8 @@ export interface PolicyRule {
 
 export interface Authorizer {
   authorize(attributes: Attributes): Decision
-  /** All rules that hold for a user in a namespace, cluster-wide ones first; '' for the cluster-wide ones alone. */
+  /** Returns the rules that apply to a user in a namespace, cluster-wide rules first. Namespace '' returns only those. */
   rulesFor(user: User, namespace: string): readonly PolicyRule[]
-  /** What keeps rulesFor() from telling everything. */
+  /** Reasons why the result of rulesFor() is incomplete. */
   readonly unresolved?: readonly string[]
 }

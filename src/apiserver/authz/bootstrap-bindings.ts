@@ -1,4 +1,4 @@
-/** Who holds the bootstrap roles from the start. Made by test/generators/rbac-bootstrap.mjs; do not edit. Notation: bootstrap-notation.ts. */
+/** The default RBAC bindings. Made by test/generators/rbac-bootstrap.mjs; do not edit. Notation: bootstrap-notation.ts. */
 import type { BindingSpec } from './bootstrap-notation.js'
 
 export const clusterRoleBindings: readonly BindingSpec[] = [

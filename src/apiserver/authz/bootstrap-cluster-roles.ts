@@ -1,4 +1,4 @@
-/** The cluster roles every cluster has. Made by test/generators/rbac-bootstrap.mjs; do not edit. Notation: bootstrap-notation.ts. */
+/** The default ClusterRoles. Made by test/generators/rbac-bootstrap.mjs; do not edit. Notation: bootstrap-notation.ts. */
 import { on, type RoleSpec, url } from './bootstrap-notation.js'
 
 export const clusterRoles: readonly RoleSpec[] = [

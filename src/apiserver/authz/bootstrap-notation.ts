@@ -1,4 +1,7 @@
-/** How the bootstrap roles are written down: a rule a line, lists joined with commas. bootstrap-policy.ts makes objects of it. */
+/**
+ * A compact notation for the bootstrap RBAC policy: one rule per line, with comma-separated lists. bootstrap-policy.ts expands it to
+ * objects.
+ */
 import type { PolicyRule } from './authorizer.js'
 
 export interface RoleSpec {
@@ -6,7 +9,7 @@ export interface RoleSpec {
   /** Absent for a ClusterRole. */
   readonly namespace?: string
   readonly labels?: Readonly<Record<string, string>>
-  /** Labels whose bearers' rules make up this role's; each must be "true". */
+  /** Labels that select the ClusterRoles to aggregate. Each must have the value "true". */
   readonly aggregates?: readonly string[]
   readonly rules: readonly PolicyRule[]
 }
@@ -14,19 +17,19 @@ export interface RoleSpec {
 export interface BindingSpec {
   readonly name: string
   readonly namespace?: string
-  /** Kind and name. */
+  /** "Kind name". */
   readonly role: string
-  /** Kind, namespace of a service account, name. */
+  /** "Kind name", or "ServiceAccount namespace name". */
   readonly subjects: readonly string[]
 }
 
-/** May do `verbs` on `resources` of `groups`; '' in groups is the core group. */
+/** A resource rule. The empty string in `groups` is the core group. */
 export function on(verbs: string, groups: string, resources: string, names?: string): PolicyRule {
   const rule = { apiGroups: groups.split(','), resources: resources.split(','), verbs: verbs.split(',') }
   return names === undefined ? rule : { ...rule, resourceNames: names.split(',') }
 }
 
-/** May do `verbs` (HTTP methods in lower case) on these paths. */
+/** A non-resource rule. `verbs` are lower-case HTTP methods. */
 export function url(verbs: string, paths: string): PolicyRule {
   return { nonResourceURLs: paths.split(','), verbs: verbs.split(',') }
 }

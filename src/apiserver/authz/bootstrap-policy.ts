@@ -1,38 +1,63 @@
 /**
- * The roles and bindings every cluster starts with, as objects that the server makes and keeps up to date (the annotation
- * rbac.authorization.kubernetes.io/autoupdate says that it may). The data are bootstrap-cluster-roles.ts and its siblings.
+ * Builds the default RBAC roles and bindings from bootstrap-cluster-roles.ts and its siblings. The server creates them and keeps them up to
+ * date, as the annotation rbac.authorization.kubernetes.io/autoupdate permits.
  */
+import type { ControllerAccount } from '../protocol.js'
 import type { BootstrapObject } from '../resource/resources.js'
 import { clusterRoleBindings, roleBindings } from './bootstrap-bindings.js'
 import { clusterRoles } from './bootstrap-cluster-roles.js'
 import { controllerRoles } from './bootstrap-controller-roles.js'
 import { namespaceRoles } from './bootstrap-namespace-roles.js'
 import type { BindingSpec, RoleSpec } from './bootstrap-notation.js'
-import { castBindings, castRoles, dnsBinding, dnsRole, networkPolicyBinding, networkPolicyRole } from './cast-policy.js'
-import { optionalPolicy } from './optional-policy.js'
+import {
+  componentBindings,
+  componentRoles,
+  dnsBinding,
+  dnsConfigBinding,
+  dnsConfigRole,
+  dnsRole,
+  networkPolicyBinding,
+  networkPolicyRole,
+} from './component-rbac.js'
+import { optionalPolicy, type PolicyPart } from './optional-policy.js'
 import { rbacGroup } from './policy.js'
 
 const apiVersion = `${rbacGroup}/v1`
 const annotations = { 'rbac.authorization.kubernetes.io/autoupdate': 'true' }
 const bootstrapLabels = { 'kubernetes.io/bootstrapping': 'rbac-defaults' }
 
-/** Roles before the bindings that name them. `on`: group-versions and feature gates that are on though they are off by default. */
-export function bootstrapPolicy(on: readonly string[] = []): BootstrapObject[] {
-  const parts = [...new Set(on.flatMap((name) => optionalPolicy[name] ?? []))]
-  const withMore = (role: RoleSpec): RoleSpec => {
-    const more = parts.flatMap(({ rules }) => rules?.[role.name] ?? [])
-    return more.length > 0 ? { ...role, rules: [...role.rules, ...more] } : role
+/** Returns the roles before their bindings. `enabled` lists the group-versions and feature gates enabled beyond the defaults. */
+export function bootstrapPolicy(enabled: readonly string[] = [], controllers: readonly ControllerAccount[] = []): BootstrapObject[] {
+  const parts = [
+    ...new Set(enabled.flatMap((name) => optionalPolicy[name] ?? [])),
+    ...controllers.map((one) => controllerPolicy(one, enabled)),
+  ]
+  const withExtraRules = (role: RoleSpec): RoleSpec => {
+    const extra = parts.flatMap(({ rules }) => rules?.[role.name] ?? [])
+    return extra.length > 0 ? { ...role, rules: [...role.rules, ...extra] } : role
   }
   const [roles, bindings] = [parts.flatMap((part) => part.roles ?? []), parts.flatMap((part) => part.bindings ?? [])]
   return [
-    ...[...clusterRoles, ...controllerRoles, ...castRoles, ...namespaceRoles, ...roles].map((role) => roleObject(withMore(role))),
-    ...[...clusterRoleBindings, ...castBindings, ...roleBindings, ...bindings].map(bindingObject),
+    ...[...clusterRoles, ...controllerRoles, ...componentRoles, ...namespaceRoles, ...roles].map((role) =>
+      roleObject(withExtraRules(role)),
+    ),
+    ...[...clusterRoleBindings, ...componentBindings, ...roleBindings, ...bindings].map(bindingObject),
   ]
 }
 
-/** What the cluster's DNS may do. */
+/** Returns the ClusterRole and binding of a controller that has its own rules. */
+function controllerPolicy({ name, serviceAccount = name, rules, requiresApi }: ControllerAccount, enabled: readonly string[]): PolicyPart {
+  if (!rules || (requiresApi && !requiresApi.some((api) => enabled.includes(api)))) return {}
+  const role = `system:controller:${serviceAccount}`
+  return {
+    roles: [{ name: role, rules }],
+    bindings: [{ name: role, role: `ClusterRole ${role}`, subjects: [`ServiceAccount kube-system ${serviceAccount}`] }],
+  }
+}
+
+/** The roles and bindings of the cluster DNS. */
 export function dnsPolicy(): BootstrapObject[] {
-  return [roleObject(dnsRole), bindingObject(dnsBinding)]
+  return [roleObject(dnsRole), bindingObject(dnsBinding), roleObject(dnsConfigRole), bindingObject(dnsConfigBinding)]
 }
 
 /** Lets the proxies read what they need to enforce NetworkPolicy. */

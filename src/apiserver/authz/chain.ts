@@ -1,6 +1,6 @@
 /**
- * Authorizers in the order of --authorization-mode: the first that says yes or no decides, and what the others had to say is
- * told when nobody does (apiserver/pkg/authorization/union). The system's masters are asked about by nobody.
+ * The union of the authorizers in --authorization-mode (apiserver/pkg/authorization/union). The first to allow or deny decides. If none has
+ * an opinion, their reasons and errors are joined. The group system:masters bypasses the chain.
  */
 import { mastersGroup } from '../authn/user.js'
 import type { Authorizer, Decision, PolicyRule } from './authorizer.js'
@@ -10,36 +10,36 @@ const everything: readonly PolicyRule[] = [
   { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
   { verbs: ['*'], nonResourceURLs: ['*'] },
 ]
-const allowing: Authorizer = { authorize: () => ({ allowed: true, reason: '' }), rulesFor: () => everything }
-const silent: Authorizer = { authorize: () => ({ allowed: false, reason: 'Everything is forbidden.' }), rulesFor: () => [] }
+const alwaysAllow: Authorizer = { authorize: () => ({ allowed: true, reason: '' }), rulesFor: () => everything }
+const alwaysDeny: Authorizer = { authorize: () => ({ allowed: false, reason: 'Everything is forbidden.' }), rulesFor: () => [] }
 
-/** `own` is Node and RBAC, which judge as one; they stand where the first of the two is named. */
+/** `builtIn` combines Node and RBAC. It takes the position of whichever of the two is listed first. */
 export function createAuthorizerChain(
-  own: Authorizer,
+  builtIn: Authorizer,
   settings: readonly AuthorizerSettings[] | undefined,
   webhook: (settings: AccessWebhookSettings) => Authorizer,
 ): Authorizer {
   const parts = (settings ?? [{ type: 'RBAC' as const }]).map((one) => {
     if (one.type === 'Webhook') return webhook(one)
-    return one.type === 'AlwaysAllow' ? allowing : one.type === 'AlwaysDeny' ? silent : own
+    return one.type === 'AlwaysAllow' ? alwaysAllow : one.type === 'AlwaysDeny' ? alwaysDeny : builtIn
   })
   const chain = [...new Set(parts)]
   const [first] = chain
-  if (chain.length === 1 && first === own) return own
+  if (chain.length === 1 && first === builtIn) return builtIn
   const unresolved = chain.flatMap((one) => one.unresolved ?? [])
   return {
     authorize(attributes) {
       if (attributes.user.groups.includes(mastersGroup)) return { allowed: true, reason: '' }
-      const silents: Decision[] = []
+      const undecided: Decision[] = []
       for (const one of chain) {
         const decision = one.authorize(attributes)
         if (decision.allowed || decision.denied) return decision
-        silents.push(decision)
+        undecided.push(decision)
       }
-      const told = (part: 'reason' | 'error'): string[] => silents.flatMap((one) => one[part] || [])
-      const errors = told('error')
+      const collect = (part: 'reason' | 'error'): string[] => undecided.flatMap((one) => one[part] || [])
+      const errors = collect('error')
       const error = errors.length > 1 ? `[${errors.join(', ')}]` : errors[0]
-      return { allowed: false, reason: told('reason').join('\n'), ...(error ? { error } : {}) }
+      return { allowed: false, reason: collect('reason').join('\n'), ...(error ? { error } : {}) }
     },
     rulesFor: (user, namespace) => chain.flatMap((one) => one.rulesFor(user, namespace)),
     ...(unresolved.length > 0 ? { unresolved } : {}),

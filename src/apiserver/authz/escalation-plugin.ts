@@ -1,8 +1,8 @@
-/** The escalation check where writes are judged: among the admission plugins that only look at the finished object. */
+/** Runs the RBAC escalation check as a validating admission plugin. */
 import type { AdmissionPlugin } from '../admission/plugin.js'
 import type { CheckEscalation } from './escalation.js'
 
-/** `check` is asked for late, because authorization is made after the half that admits. */
+/** `check` is a getter because the authorizer is constructed after the admission chain. */
 export function escalationPlugin(check: () => CheckEscalation): AdmissionPlugin {
   return {
     name: 'RBACEscalation',

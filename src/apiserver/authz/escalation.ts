@@ -1,9 +1,11 @@
 /**
- * Nobody grants what they do not hold: writes of roles and bindings are judged by the rules the writer has, unless the
- * verbs `escalate` and `bind` say otherwise (pkg/registry/rbac policybased storage, validation.ConfirmNoEscalation).
+ * Prevents privilege escalation. A user can write a role or binding only if they already hold the permissions that it grants, or have the
+ * verb `escalate` or `bind` (pkg/registry/rbac policybased storage, validation.ConfirmNoEscalation).
  */
+
 import type { KubeObject } from '../../api/meta/object.js'
 import { forbidden, type GroupResource, notFound } from '../../api/meta/status.js'
+import { same } from '../../api/validation/checks.js'
 import { mastersGroup } from '../authn/user.js'
 import type { User } from '../pipeline/request.js'
 import type { Lookup } from '../watch-cache/lookup.js'
@@ -11,18 +13,18 @@ import type { Authorizer, PolicyRule } from './authorizer.js'
 import { rbacGroup, rulesOfRole } from './policy.js'
 import { compactRule, compactRules, uncovered } from './rules.js'
 
-/** A write that may be one of a role or binding; any other passes. */
-export interface Write {
+/** A write to check. Writes to resources other than roles and bindings always pass. */
+interface Write {
   readonly user: User
   readonly resource: GroupResource
   readonly namespace: string
-  /** As it will be stored. */
+  /** The object to be stored. */
   readonly object: KubeObject
-  /** For an update: as it is stored. */
+  /** The stored object, for an update. */
   readonly old?: KubeObject
 }
 
-/** Throws ApiError 403 (or the 404 of a role that a binding names) when the write would grant what the user does not hold. */
+/** Throws ApiError 403 if the write grants permissions that the user lacks, or 404 if a binding refers to a missing role. */
 export type CheckEscalation = (write: Write) => void
 
 const fullAuthority: readonly PolicyRule[] = [
@@ -34,6 +36,7 @@ export function createEscalationCheck(authorizer: Authorizer, lookup: Lookup): C
   return (write) => {
     const { user, resource } = write
     if (resource.group !== rbacGroup || user.groups.includes(mastersGroup)) return
+    if (write.old && changesOnlyGcFields(write.object, write.old)) return
     if (resource.resource === 'roles' || resource.resource === 'clusterroles') checkRole(write, authorizer)
     else if (resource.resource === 'rolebindings' || resource.resource === 'clusterrolebindings') checkBinding(write, authorizer, lookup)
   }
@@ -41,7 +44,6 @@ export function createEscalationCheck(authorizer: Authorizer, lookup: Lookup): C
 
 function checkRole({ user, resource, namespace, object, old }: Write, authorizer: Authorizer): void {
   const name = object.metadata.name ?? ''
-  if (old && sameJson(old.rules ?? [], object.rules ?? []) && sameJson(old.aggregationRule, object.aggregationRule)) return
   if (allowed(authorizer, { user, verb: 'escalate', resource: resource.resource, namespace, name })) return
   const held = authorizer.rulesFor(user, namespace)
   const missing = missingText(user, held, (object.rules as PolicyRule[] | null | undefined) ?? [])
@@ -77,6 +79,11 @@ function missingText({ name, groups }: User, held: readonly PolicyRule[], wanted
   return `user ${JSON.stringify(name)} (groups=[${quoted}]) is attempting to grant RBAC permissions not currently held:\n${lines.join('\n')}`
 }
 
-function sameJson(a: unknown, b: unknown): boolean {
-  return JSON.stringify(a) === JSON.stringify(b)
+/**
+ * The garbage collector edits finalizers and owner references without holding a role's permissions (upstream's IsOnlyMutatingGCFields).
+ * Labels are not exempt, because they select a ClusterRole for aggregation.
+ */
+function changesOnlyGcFields(object: KubeObject, old: KubeObject): boolean {
+  const guarded = ({ metadata: { labels, annotations }, ...content }: KubeObject) => ({ content, labels, annotations })
+  return same(guarded(object), guarded(old))
 }

@@ -1,16 +1,16 @@
-/** The 403 of a request that is not allowed, in upstream's words (apiserver/pkg/endpoints/handlers/responsewriters). */
+/** Builds the 403 response for an unauthorized request, with upstream's text (apiserver/pkg/endpoints/handlers/responsewriters). */
 import { ApiError, forbidden } from '../../api/meta/status.js'
 import { PlainError } from '../pipeline/plain-error.js'
 import type { Attributes, Authorizer } from './authorizer.js'
 
-/** Throws ApiError 403 unless the authorizer allows it, PlainError when it could not judge. */
+/** Throws ApiError 403 if the request is not allowed, or PlainError if the authorizer failed. */
 export function authorizeOrForbid(authorizer: Authorizer, attributes: Attributes): void {
   const { allowed, reason, error } = authorizer.authorize(attributes)
   if (allowed) return
   throw error === undefined ? forbiddenRequest(attributes, reason) : new PlainError(error)
 }
 
-/** Its answer shows what the client has sent, which no browser may take for a page. */
+/** The message echoes client input, so the response must stop browsers from sniffing it as HTML. */
 export class ForbiddenRequest extends ApiError {}
 
 export function forbiddenRequest(attributes: Attributes, reason: string): ForbiddenRequest {

@@ -1,7 +1,6 @@
 /**
- * The node authorizer: a kubelet reads its own node and its own Pods, and of secrets, config maps, claims and the like
- * those that its Pods name (plugin/pkg/auth/authorizer/node, with AuthorizeNodeWithSelectors). What a node may write is
- * narrowed by the admission plugin NodeRestriction.
+ * The Node authorizer (plugin/pkg/auth/authorizer/node, with AuthorizeNodeWithSelectors). A kubelet may read its own Node, its own Pods,
+ * and the Secrets, ConfigMaps, claims and other objects that those Pods reference. The NodeRestriction admission plugin limits its writes.
  */
 import { parseFieldSelector, requiredFieldValue } from '../../api/meta/fields.js'
 import type { KubeObject } from '../../api/meta/object.js'
@@ -9,22 +8,21 @@ import type { User } from '../pipeline/request.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import type { Attributes, Decision, PolicyRule } from './authorizer.js'
 import { createNodeGraph, type NodeGraph } from './node-graph.js'
-import type { Named } from './pod-references.js'
+import type { ReferencedResource } from './pod-references.js'
 import { ruleAllows } from './rules.js'
 
 const userPrefix = 'system:node:'
 const leaseNamespace = 'kube-node-lease'
 
-/** The name of the node that a user is; undefined for who is none, '' for one without a name. */
+/** Returns the name of the node that the user represents: undefined if the user is not a node, '' if the name is missing. */
 export function nodeOf({ name, groups }: User): string | undefined {
   return name.startsWith(userPrefix) && groups.includes('system:nodes') ? name.slice(userPrefix.length) : undefined
 }
 
-/** Judges nodes; undefined for everybody else. `rules`: what all nodes may of what is not judged by name. */
+/** Returns undefined if the user is not a node. `rules` apply to the resources that have no check in this file. */
 export type NodeAuthorizer = (attributes: Attributes, rules: readonly PolicyRule[]) => Decision | undefined
 
-/** A request of a node, as the judges see it. */
-interface Asked {
+interface NodeRequest {
   readonly node: string
   readonly attributes: Attributes
   readonly verb: string
@@ -35,8 +33,8 @@ interface Asked {
   readonly lookup: Lookup
 }
 
-/** True, or why not ('' when there is nothing to say). */
-type Judge = (asked: Asked) => true | string
+/** Returns true to allow the request, or else the reason, which may be empty. */
+type Check = (request: NodeRequest) => true | string
 
 export function createNodeAuthorizer(lookup: Lookup): NodeAuthorizer {
   const graph = createNodeGraph(lookup)
@@ -45,52 +43,52 @@ export function createNodeAuthorizer(lookup: Lookup): NodeAuthorizer {
     if (node === undefined) return undefined
     if (node === '') return { allowed: false, reason: `unknown node for user ${JSON.stringify(attributes.user.name)}` }
     const { resource, verb } = attributes
-    const judge = resource && judges[`${resource.group}/${resource.resource}`]
-    if (!judge || !resource) return { allowed: rules.some((rule) => ruleAllows(rule, attributes)), reason: '' }
+    const check = resource && checks[`${resource.group}/${resource.resource}`]
+    if (!check || !resource) return { allowed: rules.some((rule) => ruleAllows(rule, attributes)), reason: '' }
     const { subresource, namespace, name } = resource
-    const verdict = judge({ node, attributes, verb, subresource, namespace, name, graph, lookup })
+    const verdict = check({ node, attributes, verb, subresource, namespace, name, graph, lookup })
     return verdict === true ? { allowed: true, reason: '' } : { allowed: false, reason: verdict }
   }
 }
 
-const unrelated = ({ node }: Asked): string => `no relationship found between node '${node}' and this object`
+const unrelated = ({ node }: NodeRequest): string => `no relationship found between node '${node}' and this object`
 
-/** By name, and only when a Pod of the node names it. */
-function named(kind: Named): Judge {
-  return (asked) => {
-    const { node, namespace, name, graph } = asked
+/** Allows a request for a named object that a Pod on the node references. */
+function referenced(kind: ReferencedResource): Check {
+  return (request) => {
+    const { node, namespace, name, graph } = request
     if (name === '') return 'No Object name found'
-    return graph.needs(node, kind, namespace, name) || unrelated(asked)
+    return graph.needs(node, kind, namespace, name) || unrelated(request)
   }
 }
 
-/** By name, and only when the object says that it is the node's. */
-function owned(resource: { readonly group: string; readonly resource: string }): Judge {
-  return (asked) => {
-    const { node, namespace, name, lookup } = asked
+/** Allows a request for a named object whose spec.nodeName is the node. */
+function owned(resource: { readonly group: string; readonly resource: string }): Check {
+  return (request) => {
+    const { node, namespace, name, lookup } = request
     if (name === '') return 'No Object name found'
     const spec = lookup.get(resource, namespace, name)?.spec as { nodeName?: string } | undefined
-    return spec?.nodeName === node || unrelated(asked)
+    return spec?.nodeName === node || unrelated(request)
   }
 }
 
-const reading =
-  (judge: Judge): Judge =>
-  (asked) => {
-    if (!['get', 'list', 'watch'].includes(asked.verb)) return 'can only read resources of this type'
-    if (asked.subresource !== '') return 'cannot read subresource'
-    return asked.namespace === '' ? 'can only read namespaced object of this type' : judge(asked)
+const readOnly =
+  (check: Check): Check =>
+  (request) => {
+    if (!['get', 'list', 'watch'].includes(request.verb)) return 'can only read resources of this type'
+    if (request.subresource !== '') return 'cannot read subresource'
+    return request.namespace === '' ? 'can only read namespaced object of this type' : check(request)
   }
 
-const getting =
-  (judge: Judge): Judge =>
-  (asked) => {
-    if (asked.verb !== 'get') return 'can only get individual resources of this type'
-    return asked.subresource === '' ? judge(asked) : 'cannot get subresource'
+const getOnly =
+  (check: Check): Check =>
+  (request) => {
+    if (request.verb !== 'get') return 'can only get individual resources of this type'
+    return request.subresource === '' ? check(request) : 'cannot get subresource'
   }
 
-/** Whether a list or watch is of what is the node's by this field. */
-function selectsNode({ attributes, node }: Asked, field: string): boolean {
+/** Whether the request's field selector requires `field` to equal the node's name. */
+function selectsNode({ attributes, node }: NodeRequest, field: string): boolean {
   if (!attributes.fieldSelector) return false
   try {
     return requiredFieldValue(parseFieldSelector(attributes.fieldSelector), field) === node
@@ -99,67 +97,69 @@ function selectsNode({ attributes, node }: Asked, field: string): boolean {
   }
 }
 
-const claim = named('persistentvolumeclaims')
-const claimJudge: Judge = (asked) => {
-  if (asked.subresource !== 'status') return getting(claim)(asked)
-  return asked.verb === 'update' || asked.verb === 'patch' ? claim(asked) : 'can only get/update/patch this type'
+const claim = referenced('persistentvolumeclaims')
+const checkClaim: Check = (request) => {
+  if (request.subresource !== 'status') return getOnly(claim)(request)
+  return request.verb === 'update' || request.verb === 'patch' ? claim(request) : 'can only get/update/patch this type'
 }
 
-/** A volume is needed when its claim is. */
-const volumeJudge: Judge = (asked) => {
-  const { lookup, name, graph, node } = asked
+/** A node may read a PersistentVolume if one of its Pods references the bound claim. */
+const checkVolume: Check = (request) => {
+  const { lookup, name, graph, node } = request
   if (name === '') return 'No Object name found'
-  const volume = lookup.get({ group: '', resource: 'persistentvolumes' }, '', name) as
-    | (KubeObject & { spec?: { claimRef?: { namespace?: string; name?: string } } })
-    | undefined
+  const volume = lookup.get<KubeObject & { spec?: { claimRef?: { namespace?: string; name?: string } } }>(
+    { group: '', resource: 'persistentvolumes' },
+    '',
+    name,
+  )
   const reference = volume?.spec?.claimRef
-  return graph.needs(node, 'persistentvolumeclaims', reference?.namespace ?? '', reference?.name ?? '') || unrelated(asked)
+  return graph.needs(node, 'persistentvolumeclaims', reference?.namespace ?? '', reference?.name ?? '') || unrelated(request)
 }
 
-const accountJudge: Judge = (asked) => {
-  const { verb, name, subresource } = asked
-  if (verb === 'get' && subresource === '') return reading(named('serviceaccounts'))(asked)
+const checkServiceAccount: Check = (request) => {
+  const { verb, name, subresource } = request
+  if (verb === 'get' && subresource === '') return readOnly(referenced('serviceaccounts'))(request)
   if (verb !== 'create' || name === '') return 'can only create tokens for individual service accounts'
   if (subresource !== 'token') return 'can only create token subresource of serviceaccount'
-  return named('serviceaccounts')(asked)
+  return referenced('serviceaccounts')(request)
 }
 
-const writing = ['get', 'create', 'update', 'patch', 'delete']
+const singleObjectVerbs = ['get', 'create', 'update', 'patch', 'delete']
 
-const leaseJudge: Judge = ({ verb, namespace, name, node }) => {
-  if (!writing.includes(verb)) return 'can only get, create, update, patch, or delete a node lease'
+const checkLease: Check = ({ verb, namespace, name, node }) => {
+  if (!singleObjectVerbs.includes(verb)) return 'can only get, create, update, patch, or delete a node lease'
   if (namespace !== leaseNamespace) return `can only access leases in the ${JSON.stringify(leaseNamespace)} system namespace`
   return verb === 'create' || name === node || 'can only access node lease with the same name as the requesting node'
 }
 
-const csiNodeJudge: Judge = ({ verb, subresource, name, node }) => {
-  if (!writing.includes(verb)) return 'can only get, create, update, patch, or delete a CSINode'
+const checkCsiNode: Check = ({ verb, subresource, name, node }) => {
+  if (!singleObjectVerbs.includes(verb)) return 'can only get, create, update, patch, or delete a CSINode'
   if (subresource !== '') return 'cannot authorize CSINode subresources'
   return verb === 'create' || name === node || 'can only access CSINode with the same name as the requesting node'
 }
 
 const slice = owned({ group: 'resource.k8s.io', resource: 'resourceslices' })
-const sliceJudge: Judge = (asked) => {
-  const { verb, subresource } = asked
+const checkResourceSlice: Check = (request) => {
+  const { verb, subresource } = request
   if (subresource !== '') return 'cannot authorize ResourceSlice subresources'
   if (verb === 'create') return true
-  if (writing.includes(verb)) return slice(asked)
+  if (singleObjectVerbs.includes(verb)) return slice(request)
   if (['watch', 'list', 'deletecollection'].includes(verb))
-    return selectsNode(asked, 'spec.nodeName') || 'can only list/watch/deletecollection resourceslices with nodeName field selector'
+    return selectsNode(request, 'spec.nodeName') || 'can only list/watch/deletecollection resourceslices with nodeName field selector'
   return 'only the following verbs are allowed for a ResourceSlice: get, watch, list, create, update, patch, delete, deletecollection'
 }
 
 const certificate = owned({ group: 'certificates.k8s.io', resource: 'podcertificaterequests' })
-const certificateJudge: Judge = (asked) => {
-  const { verb, subresource } = asked
+const checkPodCertificateRequest: Check = (request) => {
+  const { verb, subresource } = request
   if (subresource !== '') return 'nodes may not access the status subresource of PodCertificateRequests'
   if (verb === 'create') return true
-  if (verb === 'get') return certificate(asked)
+  if (verb === 'get') return certificate(request)
   if (verb !== 'list' && verb !== 'watch') return `nodes may not ${verb} podcertificaterequests`
-  return selectsNode(asked, 'spec.nodeName') || 'can only list/watch podcertificaterequests with nodeName field selector'
+  return selectsNode(request, 'spec.nodeName') || 'can only list/watch podcertificaterequests with nodeName field selector'
 }
 
-const nodeJudge: Judge = ({ verb, subresource, name, node }) => {
+const checkNode: Check = ({ verb, subresource, name, node }) => {
   if (subresource === 'status') return verb === 'update' || verb === 'patch' || ''
   if (subresource !== '') return ''
   if (['create', 'update', 'patch'].includes(verb)) return true
@@ -171,30 +171,30 @@ const nodeJudge: Judge = ({ verb, subresource, name, node }) => {
 }
 
 const pod = owned({ group: '', resource: 'pods' })
-const podJudge: Judge = (asked) => {
-  const { verb, subresource, name } = asked
+const checkPod: Check = (request) => {
+  const { verb, subresource, name } = request
   if (subresource === 'status') return verb === 'update' || verb === 'patch' || ''
   if (subresource === 'eviction') return verb === 'create' || ''
   if (subresource !== '') return ''
-  if (verb === 'get') return asked.graph.had(asked.node, asked.namespace, name) || pod(asked)
+  if (verb === 'get') return request.graph.had(request.node, request.namespace, name) || pod(request)
   if (verb === 'create' || verb === 'delete') return true
   if (verb !== 'list' && verb !== 'watch') return ''
-  if (selectsNode(asked, 'spec.nodeName')) return true
-  return name === '' ? 'can only list/watch pods with spec.nodeName field selector' : pod(asked)
+  if (selectsNode(request, 'spec.nodeName')) return true
+  return name === '' ? 'can only list/watch pods with spec.nodeName field selector' : pod(request)
 }
 
-const judges: Readonly<Record<string, Judge>> = {
-  '/secrets': reading(named('secrets')),
-  '/configmaps': reading(named('configmaps')),
-  '/persistentvolumeclaims': claimJudge,
-  '/persistentvolumes': getting(volumeJudge),
-  'resource.k8s.io/resourceclaims': getting(named('resourceclaims')),
-  'storage.k8s.io/volumeattachments': getting(owned({ group: 'storage.k8s.io', resource: 'volumeattachments' })),
-  '/serviceaccounts': accountJudge,
-  'coordination.k8s.io/leases': leaseJudge,
-  'storage.k8s.io/csinodes': csiNodeJudge,
-  'resource.k8s.io/resourceslices': sliceJudge,
-  'certificates.k8s.io/podcertificaterequests': certificateJudge,
-  '/nodes': nodeJudge,
-  '/pods': podJudge,
+const checks: Readonly<Record<string, Check>> = {
+  '/secrets': readOnly(referenced('secrets')),
+  '/configmaps': readOnly(referenced('configmaps')),
+  '/persistentvolumeclaims': checkClaim,
+  '/persistentvolumes': getOnly(checkVolume),
+  'resource.k8s.io/resourceclaims': getOnly(referenced('resourceclaims')),
+  'storage.k8s.io/volumeattachments': getOnly(owned({ group: 'storage.k8s.io', resource: 'volumeattachments' })),
+  '/serviceaccounts': checkServiceAccount,
+  'coordination.k8s.io/leases': checkLease,
+  'storage.k8s.io/csinodes': checkCsiNode,
+  'resource.k8s.io/resourceslices': checkResourceSlice,
+  'certificates.k8s.io/podcertificaterequests': checkPodCertificateRequest,
+  '/nodes': checkNode,
+  '/pods': checkPod,
 }

@@ -1,23 +1,23 @@
 /**
- * Which node needs which object: what the Pods bound to it name, and what their volumes name in turn. Kept up to date by
- * the changes of Pods and PersistentVolumes (plugin/pkg/auth/authorizer/node graph.go). Next: node-authorizer.ts.
+ * Tracks the objects that each node needs: those referenced by its Pods, and the Secrets referenced by their PersistentVolumes. Watch
+ * events of Pods and PersistentVolumes keep it current (plugin/pkg/auth/authorizer/node graph.go).
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { PersistentVolume, Pod } from '../../api/types/core-v1.js'
 import type { Change, Lookup } from '../watch-cache/lookup.js'
-import { type Named, referencesOf } from './pod-references.js'
+import { type ReferencedResource, referencesOf } from './pod-references.js'
 
 export interface NodeGraph {
-  /** Whether a Pod on the node names the object, itself or by a volume of its claims. */
-  needs(node: string, kind: Named, namespace: string, name: string): boolean
-  /** Whether a Pod of this name was bound to the node not long ago: its kubelet may ask what became of it. */
+  /** Whether a Pod on the node references the object, directly or through the volume bound to one of its claims. */
+  needs(node: string, kind: ReferencedResource, namespace: string, name: string): boolean
+  /** Whether a Pod with this name was recently bound to the node. The kubelet may still get it, to confirm that it is gone. */
   had(node: string, namespace: string, name: string): boolean
 }
 
-/** Pods that are remembered after they are gone. */
-const ghostsMax = 4096
+/** The number of removed Pods to remember. */
+const maxRemovedPods = 4096
 
-const keyOf = (kind: Named, namespace: string, name: string): string => `${kind}/${namespace}/${name}`
+const keyOf = (kind: ReferencedResource, namespace: string, name: string): string => `${kind}/${namespace}/${name}`
 
 export function createNodeGraph(lookup: Pick<Lookup, 'subscribe'>): NodeGraph {
   const graph = new Graph()
@@ -26,14 +26,14 @@ export function createNodeGraph(lookup: Pick<Lookup, 'subscribe'>): NodeGraph {
   return graph
 }
 
-/** A Pod that is bound, and what it names. */
-interface Known {
+/** A bound Pod and the keys of the objects that it references. */
+interface BoundPod {
   readonly node: string
   readonly version: string
   readonly keys: readonly string[]
 }
 
-/** What of a bound Pod may change that names objects: all else of its spec stays. */
+/** A fingerprint of the fields through which a bound Pod can gain references. The other references are immutable. */
 function versionOf({ metadata, spec, status }: Pod & KubeObject): string {
   const { resourceClaimStatuses: claims, extendedResourceClaimStatus: extended } = status ?? {}
   const own = `${metadata.uid ?? ''}/${spec?.ephemeralContainers?.length ?? 0}`
@@ -41,15 +41,15 @@ function versionOf({ metadata, spec, status }: Pod & KubeObject): string {
 }
 
 class Graph implements NodeGraph {
-  /** Of each object how many Pods of each node name it. */
+  /** Object key -> node name -> number of references from that node's Pods. */
   readonly #nodes = new Map<string, Map<string, number>>()
-  readonly #pods = new Map<string, Known>()
-  readonly #ghosts = new Set<string>()
-  /** Of each secret the claims whose volumes name it, and of each volume what it added. */
+  readonly #pods = new Map<string, BoundPod>()
+  readonly #removedPods = new Set<string>()
+  /** Secret key -> keys of the claims whose volumes reference it. #volumes records each volume's entries, to remove them later. */
   readonly #claims = new Map<string, Set<string>>()
   readonly #volumes = new Map<string, { readonly claim: string; readonly secrets: readonly string[] }>()
 
-  needs(node: string, kind: Named, namespace: string, name: string): boolean {
+  needs(node: string, kind: ReferencedResource, namespace: string, name: string): boolean {
     const key = keyOf(kind, namespace, name)
     if (this.#nodes.get(key)?.has(node)) return true
     for (const claim of this.#claims.get(key) ?? []) if (this.#nodes.get(claim)?.has(node)) return true
@@ -57,7 +57,7 @@ class Graph implements NodeGraph {
   }
 
   had(node: string, namespace: string, name: string): boolean {
-    return this.#ghosts.has(`${node}/${namespace}/${name}`)
+    return this.#removedPods.has(`${node}/${namespace}/${name}`)
   }
 
   onPod({ type, object }: Change): void {
@@ -68,12 +68,12 @@ class Graph implements NodeGraph {
     const node = pod.spec?.nodeName
     const version = versionOf(pod)
     if (known && type !== 'DELETED' && known.node === node && known.version === version) return
-    if (known) for (const key of known.keys) this.#forget(key, known.node)
+    if (known) for (const key of known.keys) this.#removeReference(key, known.node)
     this.#pods.delete(id)
-    if (known && (type === 'DELETED' || node !== known.node)) this.#remember(`${known.node}/${id}`)
+    if (known && (type === 'DELETED' || node !== known.node)) this.#recordRemoved(`${known.node}/${id}`)
     if (type === 'DELETED' || !node) return
     const keys = referencesOf(pod, (kind, named) => keyOf(kind, namespace, named))
-    for (const key of keys) this.#note(key, node)
+    for (const key of keys) this.#addReference(key, node)
     this.#pods.set(id, { node, version, keys })
   }
 
@@ -95,22 +95,22 @@ class Graph implements NodeGraph {
     this.#volumes.set(name, { claim, secrets })
   }
 
-  #remember(ghost: string): void {
-    this.#ghosts.delete(ghost)
-    this.#ghosts.add(ghost)
-    for (const oldest of this.#ghosts) {
-      if (this.#ghosts.size <= ghostsMax) break
-      this.#ghosts.delete(oldest)
+  #recordRemoved(removedPod: string): void {
+    this.#removedPods.delete(removedPod)
+    this.#removedPods.add(removedPod)
+    for (const oldest of this.#removedPods) {
+      if (this.#removedPods.size <= maxRemovedPods) break
+      this.#removedPods.delete(oldest)
     }
   }
 
-  #note(key: string, node: string): void {
+  #addReference(key: string, node: string): void {
     const nodes = this.#nodes.get(key) ?? new Map<string, number>()
     nodes.set(node, (nodes.get(node) ?? 0) + 1)
     this.#nodes.set(key, nodes)
   }
 
-  #forget(key: string, node: string): void {
+  #removeReference(key: string, node: string): void {
     const nodes = this.#nodes.get(key)
     const left = (nodes?.get(node) ?? 0) - 1
     if (left > 0) nodes?.set(node, left)
@@ -119,7 +119,7 @@ class Graph implements NodeGraph {
   }
 }
 
-/** The secrets of a volume that a kubelet must see; without a namespace of their own they are in the claim's. */
+/** Returns the keys of the volume's Secrets that a kubelet needs. The namespace defaults to the claim's. */
 function secretsOf({ spec = {} }: PersistentVolume, claimNamespace: string): string[] {
   const references: readonly ({ readonly name?: string | undefined; readonly namespace?: string | undefined } | undefined)[] = [
     spec.azureFile && { name: spec.azureFile.secretName, namespace: spec.azureFile.secretNamespace },

@@ -1,17 +1,16 @@
-/** The objects that a Pod names in its namespace (pkg/api/pod VisitPodSecretNames, VisitPodConfigmapNames). */
+/** Lists the objects that a Pod references in its namespace (pkg/api/pod VisitPodSecretNames, VisitPodConfigmapNames). */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Container, Pod, Volume } from '../../api/types/core-v1.js'
 
-/** Kinds of objects that Pods name. */
-export type Named = 'secrets' | 'configmaps' | 'persistentvolumeclaims' | 'serviceaccounts' | 'resourceclaims'
+export type ReferencedResource = 'secrets' | 'configmaps' | 'persistentvolumeclaims' | 'serviceaccounts' | 'resourceclaims'
 
-/** Is told of each object that is named; more than once of one that is named more than once. */
-type Visit = (kind: Named, name: string | undefined) => void
+/** Called once per reference, so an object may be visited several times. */
+type Visit = (kind: ReferencedResource, name: string | undefined) => void
 
 const mirrorAnnotation = 'kubernetes.io/config.mirror'
 
-/** What a Pod names, each as `make` has it; a mirror of a static Pod names nothing. */
-export function referencesOf<T>({ metadata, spec, status }: Pod & KubeObject, make: (kind: Named, name: string) => T): T[] {
+/** Maps each of the Pod's references with `make`. A mirror Pod has none. */
+export function referencesOf<T>({ metadata, spec, status }: Pod & KubeObject, make: (kind: ReferencedResource, name: string) => T): T[] {
   const found: T[] = []
   if (!spec || metadata.annotations?.[mirrorAnnotation] !== undefined) return found
   const visit: Visit = (kind, name) => {

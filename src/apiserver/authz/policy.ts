@@ -1,9 +1,8 @@
 /**
- * All roles and bindings as one index: from a subject to the grants that name it. It is built whole from the live objects
- * and thrown away when any of them has changed, so it has no state of its own to go wrong.
+ * Indexes all RBAC roles and bindings by subject. The index is built in one pass from the watch cache and discarded when any of those
+ * objects changes, so there are no incremental updates to get wrong.
  *
- * Aggregated cluster roles are put together here from their selectors, so they hold what they select even before, or
- * without, a controller that writes it into their rules.
+ * Aggregated ClusterRoles are resolved here from their selectors, so they work before, or without, the aggregation controller.
  */
 import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
 import type { KubeObject, LabelSelector } from '../../api/meta/object.js'
@@ -14,17 +13,17 @@ import type { PolicyRule } from './authorizer.js'
 
 export const rbacGroup = 'rbac.authorization.k8s.io'
 
-/** One binding's word for one subject. */
+/** The rules that one binding grants to one subject. */
 export interface Grant {
   readonly rules: readonly PolicyRule[]
-  /** As SubjectAccessReview gives the reason: `ClusterRoleBinding "x" of ClusterRole "y" to User "z"`. */
+  /** The reason that SubjectAccessReview reports: `ClusterRoleBinding "x" of ClusterRole "y" to User "z"`. */
   readonly describes: string
-  /** When the role it names is not there. */
+  /** Set if the binding's role does not exist. */
   readonly problem?: string
 }
 
 export interface Policy {
-  /** Grants for a user in a namespace: cluster-wide ones, then the namespace's ('' has none). */
+  /** Returns a user's cluster-wide grants, followed by those in `namespace` unless it is ''. */
   grantsFor(user: User, namespace: string): readonly Grant[]
 }
 
@@ -65,7 +64,7 @@ export function buildPolicy(lookup: Lookup): Policy {
   }
 }
 
-/** The rules of a role as it is named in a binding of `namespace` ('' for a ClusterRoleBinding); undefined when it is not there. */
+/** Resolves the roleRef of a binding in `namespace` ('' for a ClusterRoleBinding). Returns undefined if the role does not exist. */
 export function rulesOfRole(lookup: Lookup, { kind, name }: RoleRef, namespace: string): readonly PolicyRule[] | undefined {
   return readRoles(lookup).rulesOf({ kind, name }, namespace)
 }
@@ -79,18 +78,18 @@ function readRoles(lookup: Lookup): Roles {
   const byName = new Map(clusterRoles.map((role) => [role.metadata.name ?? '', role]))
   const rulesByName = new Map<string, readonly PolicyRule[]>()
 
-  function clusterRules(name: string, asking: ReadonlySet<string>): readonly PolicyRule[] | undefined {
+  function clusterRules(name: string, ancestors: ReadonlySet<string>): readonly PolicyRule[] | undefined {
     const known = rulesByName.get(name)
     const role = byName.get(name)
     if (known || !role) return known
     const selectors = (role.aggregationRule as { clusterRoleSelectors?: LabelSelector[] } | undefined)?.clusterRoleSelectors
-    if (!selectors) return remember(name, rulesIn(role))
-    const inner = new Set([...asking, name])
+    if (!selectors) return memoize(name, rulesIn(role))
+    const inner = new Set([...ancestors, name])
     const parts = clusterRoles.filter((one) => !inner.has(one.metadata.name ?? '') && selectors.some((selector) => selects(selector, one)))
     const rules = parts.flatMap((one) => clusterRules(one.metadata.name ?? '', inner) ?? [])
-    return asking.size === 0 ? remember(name, rules) : rules
+    return ancestors.size === 0 ? memoize(name, rules) : rules
   }
-  function remember(name: string, rules: readonly PolicyRule[]): readonly PolicyRule[] {
+  function memoize(name: string, rules: readonly PolicyRule[]): readonly PolicyRule[] {
     rulesByName.set(name, rules)
     return rules
   }

@@ -1,23 +1,23 @@
-/** Who is asked whether a request is allowed: plain data, made from kube-apiserver's flags. */
+/** Authorizer settings, as plain data built from kube-apiserver's flags. */
 import type { RemoteEndpoint } from '../authn/protocol.js'
 
-/** One of --authorization-mode's modes, with what it must know. */
+/** One mode of --authorization-mode. */
 export type AuthorizerSettings = { readonly type: 'Node' | 'RBAC' | 'AlwaysAllow' | 'AlwaysDeny' } | AccessWebhookSettings
 
-/** Another server that is asked by SubjectAccessReview. */
+/** A remote authorizer that receives SubjectAccessReviews. */
 export interface AccessWebhookSettings {
   readonly type: 'Webhook'
-  /** Tells it from others in logs. */
+  /** Identifies the webhook in logs. */
   readonly name: string
   readonly endpoint: RemoteEndpoint
-  /** Of the reviews that it gets. */
+  /** The API version of the SubjectAccessReviews. */
   readonly version: 'v1' | 'v1beta1'
   readonly timeoutMs: number
-  /** Milliseconds that a yes, and any other answer, is remembered. */
+  /** Cache TTLs for responses that allow the request, and for all other responses. */
   readonly authorizedMs: number
   readonly unauthorizedMs: number
-  /** What it comes to when there is no answer. */
+  /** The decision when the webhook fails. */
   readonly onError: 'NoOpinion' | 'Deny'
-  /** CEL over the review's spec, as `request`: it is asked when all hold. */
+  /** CEL match conditions, with the review's spec as `request`. The webhook is called only if all are true. */
   readonly conditions: readonly string[]
 }

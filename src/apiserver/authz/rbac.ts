@@ -1,6 +1,6 @@
 /**
- * The authorizer: members of system:masters may everything, nodes what node-authorizer.ts says, everybody what the roles
- * bound to them say. Decisions are made from the live objects in the cache.
+ * The built-in authorizer, which combines the Node and RBAC modes. It allows everything for system:masters, then tries node-authorizer.ts,
+ * then the user's role bindings. It reads the RBAC objects from the watch cache.
  */
 
 import { mastersGroup } from '../authn/user.js'
@@ -16,19 +16,19 @@ const everything: readonly PolicyRule[] = [
   { verbs: ['*'], nonResourceURLs: ['*'] },
 ]
 const rbacResources = ['roles', 'clusterroles', 'rolebindings', 'clusterrolebindings']
-/** Users whose grants are remembered until a role or binding changes. */
-const rememberedMax = 4096
+/** The size of the grant cache, which is cleared whenever a role or binding changes. */
+const maxCachedUsers = 4096
 
 export function createAuthorizer(lookup: Lookup): Authorizer {
   let policy: Policy | undefined
   let nodeRules: readonly PolicyRule[] = []
-  const judgeNode = createNodeAuthorizer(lookup)
-  const remembered = new Map<string, readonly Grant[]>()
-  const forget = (): void => {
+  const authorizeNode = createNodeAuthorizer(lookup)
+  const grantCache = new Map<string, readonly Grant[]>()
+  const invalidate = (): void => {
     policy = undefined
-    remembered.clear()
+    grantCache.clear()
   }
-  for (const resource of rbacResources) lookup.subscribe({ group: rbacGroup, resource }, forget)
+  for (const resource of rbacResources) lookup.subscribe({ group: rbacGroup, resource }, invalidate)
 
   function current(): Policy {
     if (policy) return policy
@@ -39,11 +39,11 @@ export function createAuthorizer(lookup: Lookup): Authorizer {
 
   function grantsFor(user: User, namespace: string): readonly Grant[] {
     const key = `${user.name}\n${namespace}\n${user.groups.join('\n')}`
-    const known = remembered.get(key)
+    const known = grantCache.get(key)
     if (known) return known
     const grants = current().grantsFor(user, namespace)
-    if (remembered.size >= rememberedMax) remembered.clear()
-    remembered.set(key, grants)
+    if (grantCache.size >= maxCachedUsers) grantCache.clear()
+    grantCache.set(key, grants)
     return grants
   }
 
@@ -52,11 +52,11 @@ export function createAuthorizer(lookup: Lookup): Authorizer {
       const { user, resource } = attributes
       if (user.groups.includes(mastersGroup)) return { allowed: true, reason: '' }
       const bound = grantsFor(user, resource?.namespace ?? '')
-      const asNode = judgeNode(attributes, nodeRules)
-      if (asNode?.allowed) return asNode
-      const decision = judge(bound, attributes)
-      if (decision.allowed || !asNode?.reason) return decision
-      return { allowed: false, reason: decision.reason === '' ? asNode.reason : `${asNode.reason}\n${decision.reason}` }
+      const nodeDecision = authorizeNode(attributes, nodeRules)
+      if (nodeDecision?.allowed) return nodeDecision
+      const decision = authorizeByGrants(bound, attributes)
+      if (decision.allowed || !nodeDecision?.reason) return decision
+      return { allowed: false, reason: decision.reason === '' ? nodeDecision.reason : `${nodeDecision.reason}\n${decision.reason}` }
     },
     rulesFor(user, namespace) {
       const granted = grantsFor(user, namespace).flatMap(({ rules }) => rules)
@@ -65,7 +65,7 @@ export function createAuthorizer(lookup: Lookup): Authorizer {
   }
 }
 
-function judge(grants: readonly Grant[], attributes: Attributes): Decision {
+function authorizeByGrants(grants: readonly Grant[], attributes: Attributes): Decision {
   const problems: string[] = []
   for (const { rules, describes, problem } of grants) {
     for (const rule of rules) if (ruleAllows(rule, attributes)) return { allowed: true, reason: `RBAC: allowed by ${describes}` }

@@ -1,6 +1,6 @@
 /**
- * Kinds that are questions: creating one gets it back with its status filled in, and nothing is stored. Who am I, whose
- * token is this, may this user, what may I.
+ * Handlers for the review kinds: TokenReview, SelfSubjectReview and the access and rules reviews. Creating one returns the object with its
+ * status filled in. Nothing is stored.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { badRequest } from '../../api/meta/status.js'
@@ -11,16 +11,16 @@ import { type FieldError, field, invalid, invalidObject } from '../../api/valida
 import type { Clock } from '../../base/clock.js'
 import type { UnstoredAdmission } from '../admission/unstored.js'
 import type { Authenticator } from '../authn/chain.js'
-import type { Answer, ApiCall, Handler, ResourceTarget, User } from '../pipeline/request.js'
+import type { ApiCall, Handler, HandlerResult, ResourceTarget, User } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
-import { placeInNamespace, wipeSystemFields } from '../resource/prepare.js'
+import { ensureNamespace, wipeSystemFields } from '../resource/prepare.js'
 import { trackWrite } from '../resource/tracking.js'
 import { parseWriteOptions } from '../resource/write-options.js'
 import { served } from '../response/served.js'
 import { fieldSelectorErrors, fieldSelectorText, ignoredSelectors, labelSelectorErrors, labelSelectorText } from './access-selectors.js'
 import type { Attributes, Authorizer } from './authorizer.js'
 import { nodeOf } from './node-authorizer.js'
-import { whenAnswered } from './unanswered.js'
+import { retryWhenResolved } from './pending-decision.js'
 
 export interface ReviewsOptions {
   readonly clock: Clock
@@ -32,7 +32,7 @@ export interface ReviewsOptions {
 
 type Review = (object: KubeObject, call: ApiCall, target: ResourceTarget) => Promise<object> | object
 
-/** The handler of a review kind; undefined for any other kind. */
+/** Returns a function that gives the handler of a review kind, or undefined for any other kind. */
 export function createReviews({
   clock,
   registry,
@@ -45,16 +45,16 @@ export function createReviews({
     async (call) => {
       const target = call.target as ResourceTarget
       const { fieldManager: manager, fieldValidation } = parseWriteOptions('CreateOptions', call)
-      const asked = readBody(call, { gvk: target.kind, schema: target.kind.schema }, registry, fieldValidation)
-      wipeSystemFields(asked)
-      placeInNamespace(asked, target)
-      const object = trackWrite({ registry, kind: target.kind, subresource: '', manager, now: clock.now() }, asked, undefined)
+      const requested = readBody(call, { gvk: target.kind, schema: target.kind.schema }, registry, fieldValidation)
+      wipeSystemFields(requested)
+      ensureNamespace(requested, target)
+      const object = trackWrite({ registry, kind: target.kind, subresource: '', manager, now: clock.now() }, requested, undefined)
       await admission.review(call, target, object)
       const { apiVersion, kind, metadata, spec } = object
-      const status = await whenAnswered(() => review(object, call, target))
-      const answer = answersAnew[kind]?.(clock.now()) ?? { metadata, ...(spec === undefined ? {} : { spec }) }
-      const reviewed = { kind, apiVersion, ...answer, status } as KubeObject
-      return { type: 'object', code: 201, served: served(reviewed) } satisfies Answer
+      const status = await retryWhenResolved(() => review(object, call, target))
+      const echoed = responseOverrides[kind]?.(clock.now()) ?? { metadata, ...(spec === undefined ? {} : { spec }) }
+      const reviewed = { kind, apiVersion, ...echoed, status } as KubeObject
+      return { type: 'object', code: 201, served: served(reviewed) } satisfies HandlerResult
     }
   const handlers: Readonly<Record<string, Handler>> = {
     TokenReview: handler((object) => reviewToken(object, authenticator)),
@@ -67,8 +67,8 @@ export function createReviews({
   return ({ kind }) => (kind.group === 'authentication.k8s.io' || kind.group === 'authorization.k8s.io' ? handlers[kind.kind] : undefined)
 }
 
-/** Kinds whose question does not come back with the answer, and what comes instead. */
-const answersAnew: Readonly<Record<string, (now: number) => { metadata: object; spec?: object }>> = {
+/** For these kinds the response does not echo the request's metadata and spec. It has these values instead. */
+const responseOverrides: Readonly<Record<string, (now: number) => { metadata: object; spec?: object }>> = {
   SelfSubjectReview: (now) => ({ metadata: { creationTimestamp: formatTime(now) } }),
   SelfSubjectRulesReview: () => ({ metadata: {}, spec: {} }),
 }
@@ -100,7 +100,7 @@ interface AccessSpec {
   readonly nonResourceAttributes?: { readonly path?: string; readonly verb?: string }
 }
 
-/** `self` is who asks about themselves; without it the spec names the user. */
+/** `self` is the requesting user of a SelfSubjectAccessReview. Otherwise the spec names the user. */
 function reviewAccess(object: KubeObject, { kind, namespace }: ResourceTarget, authorizer: Authorizer, self?: User): object {
   const spec = (object.spec ?? {}) as AccessSpec
   const errors = [
@@ -108,7 +108,7 @@ function reviewAccess(object: KubeObject, { kind, namespace }: ResourceTarget, a
     ...metadataErrors(object, kind.namespaced),
     ...(kind.namespaced ? localErrors(spec, namespace) : []),
   ]
-  // Upstream names no kind here.
+  // Upstream's error has an empty kind here.
   if (errors.length > 0) throw invalidObject({ group: kind.group, kind: '' }, '', errors)
   const user = self ?? {
     name: spec.user ?? '',
@@ -124,7 +124,7 @@ function reviewAccess(object: KubeObject, { kind, namespace }: ResourceTarget, a
 function accessErrors({ user, groups, resourceAttributes, nonResourceAttributes }: AccessSpec, self: boolean): FieldError[] {
   const errors: FieldError[] = []
   if (resourceAttributes && nonResourceAttributes)
-    errors.push(pathRefused(nonResourceAttributes, 'cannot be specified in combination with resourceAttributes'))
+    errors.push(invalidNonResourceAttributes(nonResourceAttributes, 'cannot be specified in combination with resourceAttributes'))
   if (!resourceAttributes && !nonResourceAttributes)
     errors.push(
       invalid(field('spec', 'resourceAttributes'), null, 'exactly one of nonResourceAttributes or resourceAttributes must be specified'),
@@ -139,25 +139,25 @@ function accessErrors({ user, groups, resourceAttributes, nonResourceAttributes 
   ]
 }
 
-/** A question has no metadata but what the server writes there. */
+/** A review's metadata must be empty, apart from the fields that the server sets. */
 function metadataErrors({ metadata }: KubeObject, namespaced: boolean): FieldError[] {
-  const { managedFields: _tracked, namespace: _place, ...own } = metadata
+  const { managedFields: _tracked, namespace: _namespace, ...own } = metadata
   if (Object.keys(own).length === 0) return []
   return [invalid(field('metadata'), metadata, namespaced ? 'must be empty except for namespace' : 'must be empty')]
 }
 
 function localErrors({ resourceAttributes, nonResourceAttributes }: AccessSpec, namespace: string): FieldError[] {
-  const asked = resourceAttributes?.namespace ?? ''
+  const requested = resourceAttributes?.namespace ?? ''
   return [
-    ...(resourceAttributes && asked !== namespace
-      ? [invalid(field('spec', 'resourceAttributes', 'namespace'), asked, 'must match metadata.namespace')]
+    ...(resourceAttributes && requested !== namespace
+      ? [invalid(field('spec', 'resourceAttributes', 'namespace'), requested, 'must match metadata.namespace')]
       : []),
-    ...(nonResourceAttributes ? [pathRefused(nonResourceAttributes, 'disallowed on this kind of request')] : []),
+    ...(nonResourceAttributes ? [invalidNonResourceAttributes(nonResourceAttributes, 'disallowed on this kind of request')] : []),
   ]
 }
 
 /** The value is shown as upstream's internal type, whose fields have no JSON names. */
-function pathRefused({ path = '', verb = '' }: NonNullable<AccessSpec['nonResourceAttributes']>, why: string): FieldError {
+function invalidNonResourceAttributes({ path = '', verb = '' }: NonNullable<AccessSpec['nonResourceAttributes']>, why: string): FieldError {
   return invalid(field('spec', 'nonResourceAttributes'), { Path: path, Verb: verb }, why)
 }
 

@@ -1,4 +1,4 @@
-/** Whether a rule covers a request, and whether rules cover a rule (component-helpers/auth/rbac). */
+/** Matches RBAC rules against requests and against other rules (component-helpers/auth/rbac). */
 import type { Attributes, PolicyRule } from './authorizer.js'
 
 const none: readonly string[] = []
@@ -13,12 +13,12 @@ export function ruleAllows(rule: PolicyRule, { verb, resource, path }: Attribute
   )
 }
 
-/** What of `wanted` the rules of `held` do not cover: an element for each verb, group, resource and name (rbac validation.Covers). */
+/** Returns the parts of `wanted` that `held` does not cover, as one rule per verb, group, resource and name (rbac validation.Covers). */
 export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): PolicyRule[] {
-  return wanted.flatMap(breakDown).filter((small) => !held.some((rule) => covers(rule, small)))
+  return wanted.flatMap(breakDown).filter((subrule) => !held.some((rule) => covers(rule, subrule)))
 }
 
-/** Rules about one resource each, with the verbs of those about the same one joined (rbac validation.CompactRules). */
+/** Merges the verbs of rules that apply to the same resource (rbac validation.CompactRules). */
 export function compactRules(rules: readonly PolicyRule[]): PolicyRule[] {
   const compact = new Map<string, PolicyRule>()
   for (const rule of rules) {
@@ -29,7 +29,7 @@ export function compactRules(rules: readonly PolicyRule[]): PolicyRule[] {
   return [...compact.values()]
 }
 
-/** A rule as the error of an escalation shows it (rbacv1helpers.CompactString). */
+/** Formats a rule for the escalation error (rbacv1helpers.CompactString). */
 export function compactRule({ verbs, apiGroups, resources, resourceNames, nonResourceURLs }: PolicyRule): string {
   const part = (label: string, values: readonly string[] | undefined): string[] =>
     values && values.length > 0 ? [`${label}:[${values.map((value) => JSON.stringify(value)).join(' ')}]`] : []
@@ -61,25 +61,25 @@ function pathMatches(allowed: readonly string[], path: string): boolean {
 }
 
 function breakDown(rule: PolicyRule): PolicyRule[] {
-  const small: PolicyRule[] = []
+  const subrule: PolicyRule[] = []
   for (const group of rule.apiGroups ?? none)
     for (const resource of rule.resources ?? none)
       for (const verb of rule.verbs) {
         const base = { apiGroups: [group], resources: [resource], verbs: [verb] }
-        if (!rule.resourceNames?.length) small.push(base)
-        else for (const name of rule.resourceNames) small.push({ ...base, resourceNames: [name] })
+        if (!rule.resourceNames?.length) subrule.push(base)
+        else for (const name of rule.resourceNames) subrule.push({ ...base, resourceNames: [name] })
       }
-  for (const url of rule.nonResourceURLs ?? none) for (const verb of rule.verbs) small.push({ nonResourceURLs: [url], verbs: [verb] })
-  return small
+  for (const url of rule.nonResourceURLs ?? none) for (const verb of rule.verbs) subrule.push({ nonResourceURLs: [url], verbs: [verb] })
+  return subrule
 }
 
-function covers(owner: PolicyRule, small: PolicyRule): boolean {
-  if (!small.verbs.every((verb) => matches(owner.verbs, verb))) return false
-  if (small.nonResourceURLs) return small.nonResourceURLs.every((url) => pathMatches(owner.nonResourceURLs ?? none, url))
+function covers(owner: PolicyRule, subrule: PolicyRule): boolean {
+  if (!subrule.verbs.every((verb) => matches(owner.verbs, verb))) return false
+  if (subrule.nonResourceURLs) return subrule.nonResourceURLs.every((url) => pathMatches(owner.nonResourceURLs ?? none, url))
   return (
-    (small.apiGroups ?? none).every((group) => matches(owner.apiGroups ?? none, group)) &&
-    (small.resources ?? none).every((resource) => resourceCovered(owner.resources ?? none, resource)) &&
-    (!owner.resourceNames?.length || small.resourceNames?.every((name) => owner.resourceNames?.includes(name)) === true)
+    (subrule.apiGroups ?? none).every((group) => matches(owner.apiGroups ?? none, group)) &&
+    (subrule.resources ?? none).every((resource) => resourceCovered(owner.resources ?? none, resource)) &&
+    (!owner.resourceNames?.length || subrule.resourceNames?.every((name) => owner.resourceNames?.includes(name)) === true)
   )
 }
 

@@ -1,9 +1,8 @@
 /**
- * What kube-apiserver makes by itself when it starts: the system's namespaces, the Service default/kubernetes with its
- * endpoints, the system's priority classes, the default address range, what extension servers authenticate by, and the
- * objects it is given (the bootstrap RBAC). All that is absent goes into the store in a few transactions, because a
- * cluster is to be up in a second; of what is there, the rules of bootstrap roles are brought up to date. The endpoints are
- * service-endpoints.ts's from then on.
+ * Creates the objects that kube-apiserver creates at startup: the system namespaces, the Service default/kubernetes and its endpoints, the
+ * system priority classes, the default ServiceCIDR, the extension-apiserver-authentication ConfigMap, and the configured extras such as the
+ * bootstrap RBAC policy. Missing objects are written in a few large transactions, so that a cluster starts in about a second. Existing
+ * bootstrap roles are reconciled. After startup, service-endpoints.ts maintains the endpoints.
  */
 import { decodeObject } from '../../api/codec/body.js'
 import { omitEmpty } from '../../api/codec/omit-empty.js'
@@ -23,55 +22,55 @@ import { keyOf } from '../resource/keys.js'
 import type { BootstrapObject, ResourceSettings } from '../resource/options.js'
 import { fillSystemFields } from '../resource/prepare.js'
 import { resourceOf } from '../resource/read.js'
+import type { RequestScope } from '../resource/request-scope.js'
 import { trackWrite } from '../resource/tracking.js'
 import { storedText } from '../resource/wire-form.js'
-import type { World } from '../resource/world.js'
-import { nameService, type ServerAddress, systemObjects } from './objects.js'
+import { dnsService, type ServerAddress, systemObjects } from './objects.js'
 
-/** Objects in one transaction; etcd allows 128 operations. */
+/** Objects per transaction. etcd allows 128 operations. */
 const batchObjects = 100
 const encoder = new TextEncoder()
-/** Says that the server may bring a bootstrap role up to date. */
+/** This annotation allows the server to reconcile a bootstrap role or binding. */
 const autoupdate = 'rbac.authorization.kubernetes.io/autoupdate'
 
-/** An object that is to be there. */
+/** An object that must exist. */
 export interface Planned {
   readonly kind: Kind
   readonly key: string
-  /** The object, decoded and defaulted; most starts need none of them. */
+  /** Decodes and defaults the object. It is lazy because most objects already exist after a restart. */
   readonly decoded: () => KubeObject
 }
 
-/** How often what must never be gone is looked after; upstream's kubernetesservice controller does so as often. */
+/** The interval at which deleted system objects are restored, the same as in upstream's kubernetesservice controller. */
 const keepEveryMs = 10_000
-/** What is made again when it was deleted while the server runs; upstream has a controller for each. */
+/** System objects of these kinds are recreated if they are deleted. Upstream has a controller for each. */
 const keptKinds: ReadonlySet<string> = new Set(['Namespace', 'Service', 'IPAddress', 'ConfigMap'])
 
-/** All that a cluster has from the start, in the order in which it is made. */
-export function systemOf(world: World, settings: ResourceSettings, serviceCidrs: readonly string[]): readonly Planned[] {
+/** Returns all bootstrap objects in creation order. */
+export function planSystemObjects(scope: RequestScope, settings: ResourceSettings, serviceCidrs: readonly string[]): readonly Planned[] {
   const range = addressRange(serviceCidrs[0] ?? '')
   const system = range
     ? systemObjects({
         address: addressAt(range, 1),
         advertise: advertisedBy(settings),
-        now: formatMicroTime(world.context.clock.now()),
+        now: formatMicroTime(scope.context.clock.now()),
         serviceCidrs,
         authenticationConfig: settings.authenticationConfig ?? {},
       })
     : []
-  const services = builtinServices(world.registry.groupVersions(), formatTime(world.context.clock.now()))
-  const all = [...system, ...services, ...(settings.bootstrapObjects ?? [])].flatMap((object) => planned(world, object))
+  const services = builtinServices(scope.registry.groupVersions(), formatTime(scope.context.clock.now()))
+  const all = [...system, ...services, ...(settings.bootstrapObjects ?? [])].flatMap((object) => planned(scope, object))
   if (!range) return all
   const { nameServer } = settings
-  const addresses = planAddress(world, addressAt(range, 1), 'default', 'kubernetes')
+  const addresses = planAddress(scope, addressAt(range, 1), 'default', 'kubernetes')
   if (!nameServer) return [...all, ...addresses]
-  const names = addressAt(range, nameServicePlace)
-  const objects = nameService(names, nameServer).flatMap((object) => planned(world, object))
-  return [...all, ...addresses, ...objects, ...planAddress(world, names, 'kube-system', 'kube-dns')]
+  const names = addressAt(range, dnsServiceOffset)
+  const objects = dnsService(names, nameServer).flatMap((object) => planned(scope, object))
+  return [...all, ...addresses, ...objects, ...planAddress(scope, names, 'kube-system', 'kube-dns')]
 }
 
-/** Which address of the range is that of the cluster's DNS: kubeadm's GetDNSIP. */
-const nameServicePlace = 10
+/** The offset of the DNS Service's address in the Service range (kubeadm's GetDNSIP). */
+const dnsServiceOffset = 10
 
 export function advertisedBy({ advertise = { ip: '127.0.0.1', port: 6443 } }: ResourceSettings): ServerAddress {
   return advertise
@@ -89,7 +88,7 @@ const transientCodes: ReadonlySet<string> = new Set([
 const retryMs = 100
 
 /** Repeats an idempotent step of the server's start until the store responds. */
-export async function untilStoreResponds({ context }: World, step: () => Promise<void>): Promise<void> {
+export async function untilStoreResponds({ context }: RequestScope, step: () => Promise<void>): Promise<void> {
   for (;;)
     try {
       return await step()
@@ -105,21 +104,21 @@ function isTransient(error: unknown): boolean {
   return error instanceof CodedError && transientCodes.has(error.code)
 }
 
-/** Runs after the watch cache is filled. Throws when the store cannot be written. */
-export async function bootstrap(world: World, system: readonly Planned[]): Promise<void> {
-  const absent = await createAbsent(world, system)
-  await world.reader.fresh('')
-  for (const one of system) if (!absent.includes(one) && !isEndpoints(one.kind)) await bringUpToDate(world, one)
+/** Call it after the watch cache has synced. Throws if the store cannot be written. */
+export async function bootstrap(scope: RequestScope, system: readonly Planned[]): Promise<void> {
+  const absent = await createAbsent(scope, system)
+  await scope.reader.fresh('')
+  for (const one of system) if (!absent.includes(one) && !isEndpoints(one.kind)) await reconcileExisting(scope, one)
 }
 
-/** Makes the system's namespaces and the Service default/kubernetes again whenever they were deleted, until the actor stops. */
-export async function keepSystem(world: World, system: readonly Planned[]): Promise<void> {
-  const { clock, signal, log } = world.context
+/** Periodically recreates deleted system objects, until the actor stops. */
+export async function restoreSystemObjects(scope: RequestScope, system: readonly Planned[]): Promise<void> {
+  const { clock, signal, log } = scope.context
   const kept = system.filter(({ kind }) => keptKinds.has(kind.kind))
   while (!signal.aborted) {
     await sleep(clock, keepEveryMs, signal).catch(() => {})
     try {
-      if (!signal.aborted) await createAbsent(world, kept)
+      if (!signal.aborted) await createAbsent(scope, kept)
     } catch (error) {
       if (!(error instanceof CodedError)) throw error
       log.warn('Cannot restore the system objects', { message: messageOf(error) })
@@ -127,58 +126,58 @@ export async function keepSystem(world: World, system: readonly Planned[]): Prom
   }
 }
 
-/** Those that were not there, and are now. */
-export async function createAbsent(world: World, planned: readonly Planned[]): Promise<Planned[]> {
-  const absent = planned.filter(({ kind, key }) => !world.watchCache.resource(kind).get(key))
-  for (let i = 0; i < absent.length; i += batchObjects) await createAll(world, absent.slice(i, i + batchObjects))
+/** Creates the objects that are missing from the cache, and returns them. */
+export async function createAbsent(scope: RequestScope, planned: readonly Planned[]): Promise<Planned[]> {
+  const absent = planned.filter(({ kind, key }) => !scope.watchCache.resource(kind).get(key))
+  for (let i = 0; i < absent.length; i += batchObjects) await createAll(scope, absent.slice(i, i + batchObjects))
   return absent
 }
 
-/** An object as it is to be made; nothing for a kind that is not served. */
-export function planned(world: World, given: BootstrapObject): Planned[] {
+/** Resolves an object's kind and key. Returns an empty array if the kind is not served. */
+export function planned(scope: RequestScope, given: BootstrapObject): Planned[] {
   const { group = '', version = '' } = parseApiVersion(given.apiVersion) ?? {}
-  const kind = world.registry.findKind({ group, version, kind: given.kind })
+  const kind = scope.registry.findKind({ group, version, kind: given.kind })
   if (!kind) return []
   const decoded = (): KubeObject => {
-    const object = omitEmpty(decodeObject(given, { gvk: kind, schema: kind.schema }, world.registry, 'Ignore').object, kind.schema)
+    const object = omitEmpty(decodeObject(given, { gvk: kind, schema: kind.schema }, scope.registry, 'Ignore').object, kind.schema)
     kind.strategy.applyDefaults?.(object)
     return object
   }
   return [{ kind, decoded, key: keyOf(kind, given.metadata.namespace ?? '', given.metadata.name) }]
 }
 
-/** The claim of a Service to its address. */
-function planAddress(world: World, address: string, namespace: string, name: string): Planned[] {
-  const kind = world.registry.findKind({ group: 'networking.k8s.io', version: 'v1', kind: 'IPAddress' })
+/** The IPAddress object for a system Service. */
+function planAddress(scope: RequestScope, address: string, namespace: string, name: string): Planned[] {
+  const kind = scope.registry.findKind({ group: 'networking.k8s.io', version: 'v1', kind: 'IPAddress' })
   if (!kind) return []
-  const { ids, clock } = world.context
+  const { ids, clock } = scope.context
   const decoded = (): KubeObject => addressObject(kind, { address, namespace, name, uid: ids.uid(), now: clock.now() })
   return [{ kind, decoded, key: keyOf(kind, '', address) }]
 }
 
-/** What an absent object is stored as. */
-function firstValue({ registry, context }: World, { kind, decoded }: Planned): Uint8Array {
+/** Encodes a new object for the store. */
+function firstValue({ registry, context }: RequestScope, { kind, decoded }: Planned): Uint8Array {
   const object = trackWrite({ registry, kind, subresource: '', manager: 'kube-apiserver', now: context.clock.now() }, decoded(), undefined)
   fillSystemFields(object, context)
   if (kind.strategy.hasGeneration) object.metadata.generation = 1
   return encoder.encode(storedText(object, kind.schema))
 }
 
-/** All or, when somebody else made one of them first, each by itself. */
-async function createAll(world: World, planned: readonly Planned[]): Promise<void> {
+/** Creates the objects in one transaction. If another server created one of them first, falls back to one transaction each. */
+async function createAll(scope: RequestScope, planned: readonly Planned[]): Promise<void> {
   const compare = planned.map(({ key }): Compare => ({ key, target: 'modRevision', is: '=', value: 0 }))
-  const success = planned.map((one): Operation => ({ type: 'put', key: one.key, value: firstValue(world, one) }))
-  // Made anew with the same values when the outcome is unknown: the condition keeps it from happening twice.
-  const { succeeded } = await world.store.txn({ compare, success, failure: [] })
+  const success = planned.map((one): Operation => ({ type: 'put', key: one.key, value: firstValue(scope, one) }))
+  // Safe to retry when the outcome is unknown, because the compares prevent a second write.
+  const { succeeded } = await scope.store.txn({ compare, success, failure: [] })
   if (succeeded || planned.length === 1) return
-  for (const one of planned) await createAll(world, [one])
+  for (const one of planned) await createAll(scope, [one])
 }
 
 const isEndpoints = ({ kind }: Kind): boolean => kind === 'Endpoints' || kind === 'EndpointSlice'
 
-/** Puts into an object that is there what is the server's to say: endpoints, the policy, what extension servers authenticate by. */
-export async function bringUpToDate(world: World, { kind, decoded, key }: Planned): Promise<void> {
-  const resourceCache = world.watchCache.resource(kind)
+/** Reconciles the server-owned fields of an existing object: the endpoints, the RBAC policy or the authentication ConfigMap. */
+export async function reconcileExisting(scope: RequestScope, { kind, decoded, key }: Planned): Promise<void> {
+  const resourceCache = scope.watchCache.resource(kind)
   const item = resourceCache.get(key)
   const isAuthentication = key.endsWith('/kube-system/extension-apiserver-authentication')
   const isPolicy = kind.group === 'rbac.authorization.k8s.io' && item?.object.metadata.annotations?.[autoupdate] === 'true'
@@ -190,14 +189,14 @@ export async function bringUpToDate(world: World, { kind, decoded, key }: Planne
   } else if (isAuthentication) {
     if (object.data) next.data = { ...(next.data as object | undefined), ...object.data }
   } else {
-    // The rules of an aggregated role are its controller's.
+    // The aggregation controller owns the rules of an aggregated role.
     for (const name of object.aggregationRule ? ['subjects'] : ['rules', 'subjects'])
-      if (name in object) next[name] = joined(next[name], object[name])
+      if (name in object) next[name] = union(next[name], object[name])
     if (object.metadata.labels) next.metadata.labels = { ...object.metadata.labels, ...next.metadata.labels }
   }
   if (sameObject(next, item.object)) return
   const value = encoder.encode(storedText(next, kind.schema))
-  await world.committer.commit({
+  await scope.committer.commit({
     resource: resourceOf(kind),
     action: 'update',
     resourceCache,
@@ -208,8 +207,8 @@ export async function bringUpToDate(world: World, { kind, decoded, key }: Planne
   })
 }
 
-/** The entries of both lists; nothing that an administrator added is taken away. */
-function joined(have: unknown, want: unknown): unknown {
+/** The union of both lists, so that entries added by an administrator are kept. */
+function union(have: unknown, want: unknown): unknown {
   if (!Array.isArray(want)) return have
   const list = Array.isArray(have) ? (have as unknown[]) : []
   return [...list, ...want.filter((entry) => !list.some((one) => sameData(one, entry)))]

@@ -1,18 +1,19 @@
-/** The objects that every cluster has from the start, as data; see bootstrap.ts for how they get there. */
+/** Definitions of the system objects that bootstrap.ts creates. */
 import { trackingConfigMap } from '../../api/meta/secret-tokens.js'
+import { stockCorefile } from '../../base/cluster-names.js'
 import type { BootstrapObject } from '../resource/options.js'
 
-/** Where an API server is reached. */
+/** An address and port at which a server listens. */
 export interface ServerAddress {
   readonly ip: string
   readonly port: number
 }
 
 export interface KubernetesService {
-  /** The cluster address of default/kubernetes. */
+  /** The cluster IP of default/kubernetes. */
   readonly address: string
   readonly advertise: ServerAddress
-  /** In the API's form. */
+  /** An RFC 3339 timestamp. */
   readonly now: string
   readonly serviceCidrs: readonly string[]
   /** Data of the ConfigMap extension-apiserver-authentication. */
@@ -23,7 +24,7 @@ const namespaceNames = ['default', 'kube-system', 'kube-public', 'kube-node-leas
 const serviceLabels = { component: 'apiserver', provider: 'kubernetes' }
 const port = { name: 'https', port: 443, protocol: 'TCP' }
 
-/** In the order in which they are made: namespaces before what is in them. */
+/** Returns the objects in creation order, namespaces first. */
 export function systemObjects(service: KubernetesService): BootstrapObject[] {
   return [
     ...namespaceNames.map((name) => namespace(name)),
@@ -53,7 +54,7 @@ export function systemObjects(service: KubernetesService): BootstrapObject[] {
       apiVersion: 'v1',
       kind: 'ConfigMap',
       metadata: { name: trackingConfigMap, namespace: 'kube-system' },
-      // Since when Secrets tell the last use of their tokens.
+      // The date on which tracking of legacy token use began.
       data: { since: service.now.slice(0, 10) },
     },
   ]
@@ -117,37 +118,47 @@ function clusterService(metadata: BootstrapObject['metadata'], address: string, 
   }
 }
 
-const namePorts = [
+const dnsPorts = [
   { name: 'dns', port: 53, protocol: 'UDP' },
   { name: 'dns-tcp', port: 53, protocol: 'TCP' },
 ]
 
-/** The Service by which Pods find the cluster's DNS, as kubeadm makes it, and the one endpoint it has. */
-export function nameService(address: string, server: ServerAddress): BootstrapObject[] {
+/** The kube-dns Service, as kubeadm creates it, and its single endpoint. */
+export function dnsService(address: string, server: ServerAddress): BootstrapObject[] {
   return [
     clusterService(
-      { name: 'kube-dns', namespace: 'kube-system', labels: nameServiceLabels },
+      { name: 'kube-dns', namespace: 'kube-system', labels: dnsServiceLabels },
       address,
-      namePorts.map((one) => ({ ...one, targetPort: server.port })),
+      dnsPorts.map((one) => ({ ...one, targetPort: server.port })),
     ),
     {
       apiVersion: 'discovery.k8s.io/v1',
       kind: 'EndpointSlice',
-      metadata: { name: 'kube-dns', namespace: 'kube-system', labels: { ...nameServiceLabels, [serviceNameLabel]: 'kube-dns' } },
+      metadata: { name: 'kube-dns', namespace: 'kube-system', labels: { ...dnsServiceLabels, [serviceNameLabel]: 'kube-dns' } },
       addressType: familyOf(server.ip),
       endpoints: [{ addresses: [server.ip], conditions: { ready: true } }],
-      ports: namePorts.map((one) => ({ ...one, port: server.port })),
+      ports: dnsPorts.map((one) => ({ ...one, port: server.port })),
     },
   ]
 }
 
-const nameServiceLabels = { 'k8s-app': 'kube-dns', 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' }
+/** The configuration of the cluster DNS. Users edit it, so an existing one is left alone. */
+export function dnsConfigMap(domain = 'cluster.local'): BootstrapObject {
+  return {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'coredns', namespace: 'kube-system' },
+    data: { Corefile: stockCorefile(domain) },
+  }
+}
 
-/** Marks the Leases of API servers. */
+const dnsServiceLabels = { 'k8s-app': 'kube-dns', 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' }
+
+/** The label on API servers' Leases. */
 export const identityLabel = 'apiserver.kubernetes.io/identity'
 export const serviceNameLabel = 'kubernetes.io/service-name'
 
-/** The Lease by which an API server says that it lives, and where. */
+/** The Lease through which an API server advertises its address and liveness. */
 export function serverLease({ ip, port }: ServerAddress, renewTime: string): BootstrapObject {
   return {
     apiVersion: 'coordination.k8s.io/v1',
@@ -161,7 +172,7 @@ export function serverLease({ ip, port }: ServerAddress, renewTime: string): Boo
   }
 }
 
-/** The endpoints of default/kubernetes for these servers. A slice has one list of ports: each port has its own. */
+/** The Endpoints and EndpointSlices of default/kubernetes. A slice has a single port list, so each distinct port gets its own slice. */
 export function serviceEndpoints(servers: readonly ServerAddress[]): BootstrapObject[] {
   const ports = [...new Set(servers.map((one) => one.port))].sort((a, b) => a - b)
   const groups = ports.map((number) => ({

@@ -1,4 +1,4 @@
-/** What the server sees to of its own accord: names of what is due, each once however often it is said. */
+/** A deduplicating work queue for the API server's internal controllers. */
 import { ApiError } from '../../api/meta/status.js'
 import type { Timer } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -6,16 +6,15 @@ import type { Context } from '../../kernel/context.js'
 
 const retryMs = 500
 
-export interface Due {
+export interface ReconcileQueue {
   add(name: string): void
 }
 
 /**
- * Has `see` look at each name that is added, until the server stops; it may say after how many milliseconds the name is due
- * again. What the store or somebody else kept from being done is tried again; any other error is a bug and ends the actor.
- * `label` says what it is, for the log.
+ * Calls `reconcile` for each added name until the server stops. `reconcile` may return a delay in milliseconds to requeue the name. An
+ * ApiError or CodedError is retried. Any other error is a bug and crashes the actor. `label` names the controller in logs.
  */
-export function attend(context: Context, label: string, see: (name: string) => Promise<number | undefined>): Due {
+export function startReconciler(context: Context, label: string, reconcile: (name: string) => Promise<number | undefined>): ReconcileQueue {
   const { signal, clock, log } = context
   const names = new Set<string>()
   const timers = new Map<string, Timer>()
@@ -24,7 +23,7 @@ export function attend(context: Context, label: string, see: (name: string) => P
     names.add(name)
     wake()
   }
-  const again = (name: string, afterMs: number | undefined): void => {
+  const requeue = (name: string, afterMs: number | undefined): void => {
     timers.get(name)?.cancel()
     timers.delete(name)
     if (afterMs !== undefined && !signal.aborted)
@@ -43,7 +42,7 @@ export function attend(context: Context, label: string, see: (name: string) => P
     while (!signal.aborted) {
       const taken = [...names]
       names.clear()
-      await Promise.all(taken.map(async (name) => again(name, await see(name).catch((error: unknown) => failed(name, error)))))
+      await Promise.all(taken.map(async (name) => requeue(name, await reconcile(name).catch((error: unknown) => failed(name, error)))))
       if (names.size === 0 && !signal.aborted)
         await new Promise<void>((resolve) => {
           wake = resolve

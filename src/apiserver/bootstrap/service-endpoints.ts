@@ -1,60 +1,60 @@
 /**
- * Keeps the Service default/kubernetes pointing to the API servers that live (pkg/controlplane/reconcilers/lease.go). Each
- * renews a Lease in kube-system that says where it is reached; one that is renewed no longer is deleted by whoever sees it.
- * What the endpoints say follows from the Leases alone, so that all servers write the same.
+ * Keeps the endpoints of default/kubernetes pointing at the live API servers (pkg/controlplane/reconcilers/lease.go). Each server renews a
+ * Lease in kube-system that holds its address, and any server deletes an expired one. The endpoints are derived from the Leases alone, so
+ * all servers write the same result.
  */
 
 import { formatMicroTime, parseTime } from '../../api/meta/time.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
+import { changeObject, type ObjectRef, removeObject } from '../resource/internal-writes.js'
 import { ignoreNoSpace } from '../resource/no-space.js'
-import { changeObject, type Place, removeObject } from '../resource/own-writes.js'
-import type { World } from '../resource/world.js'
-import { bringUpToDate, createAbsent, planned } from './bootstrap.js'
+import type { RequestScope } from '../resource/request-scope.js'
+import { createAbsent, planned, reconcileExisting } from './bootstrap.js'
 import { identityLabel, type ServerAddress, serverLease, serviceEndpoints, serviceNameLabel } from './objects.js'
-import { attend } from './reconcile-queue.js'
+import { startReconciler } from './reconcile-queue.js'
 
 const leases = { group: 'coordination.k8s.io', resource: 'leases' }
 const slices = { group: 'discovery.k8s.io', resource: 'endpointslices' }
 const renewMs = 10_000
-/** Longer than this no server is silent (DefaultEndpointReconcilerTTL). */
-const silentMsMax = 15_000
+/** A Lease expires after this long without a renewal (DefaultEndpointReconcilerTTL). */
+const leaseTtlMs = 15_000
 
 export class ServiceEndpoints {
-  readonly #world: World
+  readonly #scope: RequestScope
   readonly #own: ServerAddress
   readonly #ownName: string
-  /** When each Lease last changed, by this server's clock: the others' clocks may be wrong. */
+  /** When each Lease last changed, by this server's clock, because the other servers' clocks may be skewed. */
   readonly #changedAt = new Map<string, number>()
   #isWithdrawn = false
   #reconciling: Promise<unknown> = Promise.resolve()
 
-  constructor(world: World, own: ServerAddress) {
-    this.#world = world
+  constructor(scope: RequestScope, own: ServerAddress) {
+    this.#scope = scope
     this.#own = own
     this.#ownName = serverLease(own, '').metadata.name
   }
 
-  /** Reconciles once, and from then on in the background. Call it when the watch cache is filled and the system objects exist. */
+  /** Reconciles once, then continues in the background. Call it after the watch cache has synced and the system objects exist. */
   async start(): Promise<void> {
-    const { context, lookup } = this.#world
+    const { context, lookup } = this.#scope
     const { clock } = context
-    // Only its timestamp shows that a server fell silent before this one started. A live one creates its Lease again at once.
+    // Only renewTime can show that a Lease expired before this server started. If its holder is alive, it recreates the Lease at once.
     for (const { metadata, spec } of this.#leases())
-      if (clock.now() - (parseTime(spec?.renewTime ?? '') ?? 0) > silentMsMax) this.#changedAt.set(metadata.name, Number.NEGATIVE_INFINITY)
+      if (clock.now() - (parseTime(spec?.renewTime ?? '') ?? 0) > leaseTtlMs) this.#changedAt.set(metadata.name, Number.NEGATIVE_INFINITY)
     const next = (await this.#reconcile().catch(ignoreNoSpace)) ?? renewMs
-    const due = attend(context, 'service-endpoints', async () => {
+    const queue = startReconciler(context, 'service-endpoints', async () => {
       if (this.#isWithdrawn) return undefined
       const round = this.#reconcile()
       this.#reconciling = round.catch(() => {})
       return round
     })
-    clock.after(next, () => due.add('kubernetes'))
+    clock.after(next, () => queue.add('kubernetes'))
     lookup.subscribe(leases, ({ type, object: { metadata } }) => {
       if (metadata.labels?.[identityLabel] === undefined) return
       if (type === 'DELETED') this.#changedAt.delete(metadata.name)
       else this.#changedAt.set(metadata.name, clock.monotonic())
-      if (type !== 'MODIFIED') due.add('kubernetes')
+      if (type !== 'MODIFIED') queue.add('kubernetes')
     })
   }
 
@@ -62,65 +62,65 @@ export class ServiceEndpoints {
   async withdraw(): Promise<void> {
     this.#isWithdrawn = true
     await this.#reconciling
-    await removeObject(this.#world, leaseNamed(this.#ownName))
+    await removeObject(this.#scope, leaseNamed(this.#ownName))
   }
 
   #leases(): Lease[] {
-    const all = this.#world.lookup.list(leases, 'kube-system') as unknown as Lease[]
+    const all = this.#scope.lookup.list<Lease>(leases, 'kube-system')
     return all.filter(({ metadata }) => metadata.labels?.[identityLabel] !== undefined)
   }
 
   /** Returns the milliseconds until the next renewal or expiry. */
   async #reconcile(): Promise<number> {
-    const world = this.#world
+    const scope = this.#scope
     let nextMs = await this.#renew()
     // After a partition, the cache may not yet show the others' renewals.
-    if (this.#leases().length > 1) await world.reader.fresh('')
+    if (this.#leases().length > 1) await scope.reader.fresh('')
     const live = [this.#own]
     for (const lease of this.#leases()) {
       const { name } = lease.metadata
       if (name === this.#ownName) continue
-      const now = world.context.clock.monotonic()
+      const now = scope.context.clock.monotonic()
       const changedAt = this.#changedAt.get(name) ?? now
-      const leftMs = changedAt + silentMsMax - now
+      const leftMs = changedAt + leaseTtlMs - now
       if (leftMs > 0) {
         this.#changedAt.set(name, changedAt)
         live.push(...addressOf(lease))
         nextMs = Math.min(nextMs, Math.ceil(leftMs))
       } else {
         this.#changedAt.delete(name)
-        await removeObject(world, leaseNamed(name))
+        await removeObject(scope, leaseNamed(name))
       }
     }
-    await publish(world, live)
+    await publish(scope, live)
     return nextMs
   }
 
   async #renew(): Promise<number> {
-    const world = this.#world
-    const now = world.context.clock.now()
+    const scope = this.#scope
+    const now = scope.context.clock.now()
     const lease = this.#leases().find(({ metadata }) => metadata.name === this.#ownName)
     const left = (parseTime(lease?.spec?.renewTime ?? '') ?? 0) + renewMs - now
     if (lease && left > 0 && left <= renewMs) return left
     const renewTime = formatMicroTime(now)
     if (lease)
-      await changeObject(world, leaseNamed(this.#ownName), (object) => {
+      await changeObject(scope, leaseNamed(this.#ownName), (object) => {
         object.spec = { ...(object as Lease).spec, renewTime }
       })
-    else await createAbsent(world, planned(world, serverLease(this.#own, renewTime)))
+    else await createAbsent(scope, planned(scope, serverLease(this.#own, renewTime)))
     return renewMs
   }
 }
 
-const leaseNamed = (name: string): Place => ({ ...leases, namespace: 'kube-system', name })
+const leaseNamed = (name: string): ObjectRef => ({ ...leases, namespace: 'kube-system', name })
 
-async function publish(world: World, servers: readonly ServerAddress[]): Promise<void> {
-  const wanted = serviceEndpoints(servers).flatMap((object) => planned(world, object))
-  const absent = await createAbsent(world, wanted)
-  for (const one of wanted) if (!absent.includes(one)) await bringUpToDate(world, one)
-  for (const { metadata } of world.lookup.list(slices, 'default') as unknown as EndpointSlice[])
+async function publish(scope: RequestScope, servers: readonly ServerAddress[]): Promise<void> {
+  const wanted = serviceEndpoints(servers).flatMap((object) => planned(scope, object))
+  const absent = await createAbsent(scope, wanted)
+  for (const one of wanted) if (!absent.includes(one)) await reconcileExisting(scope, one)
+  for (const { metadata } of scope.lookup.list<EndpointSlice>(slices, 'default'))
     if (metadata.labels?.[serviceNameLabel] === 'kubernetes' && !wanted.some(({ key }) => key.endsWith(`/default/${metadata.name}`)))
-      await removeObject(world, { ...slices, namespace: 'default', name: metadata.name })
+      await removeObject(scope, { ...slices, namespace: 'default', name: metadata.name })
 }
 
 function addressOf({ spec }: Lease): ServerAddress[] {

@@ -1,6 +1,6 @@
 /**
- * Custom resources between their versions where a webhook converts them (apiextensions-apiserver's pkg/apiserver/conversion).
- * What is stored is shown in another version only after it was asked for: who presents items has them prepared first.
+ * Converts custom resources between versions through a conversion webhook (apiextensions-apiserver's pkg/apiserver/conversion). present()
+ * is synchronous, so callers must first call prepare() to fetch and cache the converted objects.
  */
 
 import { fillDefaults } from '../../api/custom/defaults.js'
@@ -17,21 +17,21 @@ import { cacheLimits } from '../watch-cache/limits.js'
 import type { StoredItem } from '../watch-cache/stored-item.js'
 
 export interface Converter {
-  /** Has the items ready to be presented in the kind's version; undefined when they are. Rejects with an ApiError 500. */
+  /** Converts and caches the items in the kind's version. Returns undefined if there is nothing to do. Rejects with ApiError 500. */
   prepare(kind: Kind, items: readonly StoredItem[]): Promise<void> | undefined
-  /** An object of the kind's version in its storage version. The argument is used up. Rejects with an ApiError 500. */
+  /** Converts to the storage version. The caller must not use `object` afterwards. Rejects with ApiError 500. */
   toStorage(kind: Kind, object: KubeObject): Promise<KubeObject> | KubeObject
-  /** A copy in the version of another kind over the same storage. Rejects with an ApiError 500. */
+  /** Returns a copy in another version of the same resource. Rejects with ApiError 500. */
   readonly between: (object: KubeObject, from: Kind, to: Kind) => Promise<KubeObject>
 }
 
-/** The HTTP client's own limit: no definition has one. */
+/** A CRD has no timeout field, so this is the HTTP client's default. */
 const timeoutMs = 30_000
-/** Versions of ConversionReview that are spoken. */
+/** The supported ConversionReview versions. */
 const reviewVersions = ['v1', 'v1beta1']
 
 export function createConverter({ call, ids }: { readonly call: CallWebhook; readonly ids: Ids }): Converter {
-  /** All objects in one request; each is of another version than the wanted one. */
+  /** Converts the objects in one webhook call. None of them may already be in version `to`. */
   const convert = async (objects: readonly KubeObject[], to: string, versions: CustomVersions): Promise<KubeObject[]> => {
     const [first] = objects
     const from = `${first?.apiVersion}, Kind=${first?.kind}`
@@ -47,17 +47,17 @@ export function createConverter({ call, ids }: { readonly call: CallWebhook; rea
     }
     let converted: readonly KubeObject[]
     try {
-      const answer = await call({ client: clientConfig, review, timeoutMs, tellsTimeout: true, userAgent: 'kube-apiserver-admission' })
-      converted = convertedIn(answer, version === 'v1' ? uid : undefined)
+      const received = await call({ client: clientConfig, review, timeoutMs, sendsTimeout: true, userAgent: 'kube-apiserver-admission' })
+      converted = convertedIn(received, version === 'v1' ? uid : undefined)
     } catch (error) {
       throw failed(`failed: ${messageOf(error)}`)
     }
     if (converted.length !== objects.length) throw failed(`returned ${converted.length} objects, expected ${objects.length}`)
     return converted.map((object, i) => {
       const original = objects[i] as KubeObject
-      const wrong = wrongWith(object, original, to)
+      const wrong = validateConverted(object, original, to)
       if (wrong !== undefined) throw failed(`returned invalid object${wrong}`)
-      return finished(object, original, versions)
+      return sanitize(object, original, versions)
     })
   }
 
@@ -65,10 +65,10 @@ export function createConverter({ call, ids }: { readonly call: CallWebhook; rea
     const { versions } = kind
     if (!versions?.webhook) return undefined
     const to = apiVersionOf(kind)
-    const due = items.filter((item) => !item.isIn(to))
-    if (due.length === 0) return undefined
+    const unconverted = items.filter((item) => !item.isIn(to))
+    if (unconverted.length === 0) return undefined
     return (async () => {
-      for (const batch of batchesOf(due)) {
+      for (const batch of batchesOf(unconverted)) {
         const converted = await convert(
           batch.map(({ object }) => object),
           to,
@@ -115,9 +115,9 @@ interface Response {
   readonly convertedObjects?: readonly KubeObject[] | null
 }
 
-/** Throws an Error for an answer that is none. `uid` is that of the request, where it counts. */
-function convertedIn(answer: Review, uid: string | undefined): readonly KubeObject[] {
-  const response = answer['response'] as Response | undefined
+/** Extracts the converted objects, or throws if the response is invalid. `uid` is the request's, and is checked only for v1. */
+function convertedIn(received: Review, uid: string | undefined): readonly KubeObject[] {
+  const response = received['response'] as Response | undefined
   if (!response) throw new Error('no response provided')
   if (uid !== undefined && response.uid !== uid)
     throw new Error(`expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(response.uid ?? '')}`)
@@ -126,8 +126,8 @@ function convertedIn(answer: Review, uid: string | undefined): readonly KubeObje
   return response.convertedObjects ?? []
 }
 
-/** What a converted object may not change, and what it must; in upstream's words. */
-function wrongWith(
+/** Checks a converted object's version, kind and identity. Returns upstream's error text. */
+function validateConverted(
   { apiVersion, kind, metadata = {} as KubeObject['metadata'] }: KubeObject,
   original: KubeObject,
   to: string,
@@ -144,8 +144,8 @@ function wrongWith(
   return undefined
 }
 
-/** Of metadata only labels and annotations may come from the webhook; the rest is pruned and defaulted as its version's schema says. */
-function finished(object: KubeObject, original: KubeObject, { schemas }: CustomVersions): KubeObject {
+/** The webhook may change only labels and annotations in the metadata. The result is pruned and defaulted by its version's schema. */
+function sanitize(object: KubeObject, original: KubeObject, { schemas }: CustomVersions): KubeObject {
   const { labels: _labels, annotations: _annotations, ...kept } = original.metadata
   const { labels, annotations } = object.metadata
   const next = { ...object, metadata: { ...structuredClone(kept), ...(labels ? { labels } : {}), ...(annotations ? { annotations } : {}) } }

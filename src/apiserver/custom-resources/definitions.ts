@@ -1,12 +1,11 @@
 /**
- * Follows the CustomResourceDefinitions in the watch cache: the kinds they define are in the registry while their names are
- * accepted, and their status says so. Whoever sees a definition established finds its kinds served, because both come
- * from the same event of the watch cache.
+ * The CRD controllers: register each CRD's kinds while its names are accepted, maintain its status and run its finalizer. Registration
+ * happens in the watch cache's event handler, so a client that sees a CRD as Established finds its kinds served.
  *
- * Next: instances.ts for what becomes of the objects of a definition that is deleted; src/api/custom for the kinds.
+ * src/api/custom builds the kinds, and instances.ts deletes the objects of a deleted CRD.
  */
 
-import { rulesOf } from '../../api/cel/rules.js'
+import { ruleValidator } from '../../api/cel/rules.js'
 import { exactJson } from '../../api/codec/exact-json.js'
 import { customKinds } from '../../api/custom/kinds.js'
 import { definitionStatus, hasCondition } from '../../api/custom/status.js'
@@ -21,77 +20,77 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import { noCompanions } from '../resource/commit.js'
 import { sameData } from '../resource/equal.js'
 import { keyOf } from '../resource/keys.js'
+import type { RequestScope } from '../resource/request-scope.js'
 import { trackWrite } from '../resource/tracking.js'
 import { storedText } from '../resource/wire-form.js'
-import type { World } from '../resource/world.js'
 import { deleteInstances } from './instances.js'
 
 const definitions = { group: 'apiextensions.k8s.io', resource: 'customresourcedefinitions' }
 const cleanup = 'customresourcecleanup.apiextensions.k8s.io'
 const retryMs = 500
-/** Watches of what a definition no longer says end this much later: requests that are under way still find everything. */
+/** Watches on an outdated CRD end after this delay, so that requests in flight can finish. */
 const watchesEndAfterMs = 1_000
 const encoder = new TextEncoder()
 
-const read = (object: KubeObject): CustomResourceDefinition => object as unknown as CustomResourceDefinition
+const read = (object: KubeObject): CustomResourceDefinition => object as CustomResourceDefinition & KubeObject
 
-/** Serves what is defined now, and follows the definitions by Context.spawn. Called when the watch cache is filled. */
-export function serveDefinitions(world: World): void {
-  const { context, lookup } = world
-  const served = new Served(world)
-  /** Names of definitions that are still to be seen to. */
-  const due = new Set<string>()
+/** Registers the existing CRDs and spawns the controller. Call it after the watch cache has synced. */
+export function serveDefinitions(scope: RequestScope): void {
+  const { context, lookup } = scope
+  const served = new RegisteredKinds(scope)
+  /** The work queue of CRD names. */
+  const queue = new Set<string>()
   let wake = (): void => {}
-  const look = (name: string): void => {
-    due.add(name)
+  const enqueue = (name: string): void => {
+    queue.add(name)
     wake()
   }
   context.signal.addEventListener('abort', () => wake(), { once: true })
   for (const object of lookup.list(definitions)) {
     served.take(object)
-    look(object.metadata.name)
+    enqueue(object.metadata.name)
   }
   lookup.subscribe(definitions, ({ type, object }) => {
     if (type === 'DELETED') served.drop(object.metadata.name)
     else served.take(object)
-    // A name that is given back may be what another one waits for.
+    // Another CRD in the group may be waiting for a name that this one released.
     const { group } = read(object).spec
-    for (const other of lookup.list(definitions)) if (read(other).spec.group === group) look(other.metadata.name)
+    for (const other of lookup.list(definitions)) if (read(other).spec.group === group) enqueue(other.metadata.name)
   })
 
   context.spawn('custom-resource-definitions', async () => {
     while (!context.signal.aborted) {
-      const [name] = due
+      const [name] = queue
       if (name === undefined) {
         await new Promise<void>((resolve) => {
           wake = resolve
         })
         continue
       }
-      due.delete(name)
+      queue.delete(name)
       try {
-        const done = await attend(world, name, served.kindsOf(name))
-        if (!done) context.clock.after(retryMs, () => look(name))
+        const done = await reconcile(scope, name, served.kindsOf(name))
+        if (!done) context.clock.after(retryMs, () => enqueue(name))
       } catch (error) {
         if (!(error instanceof CodedError)) throw error
         context.log.warn('Cannot reconcile a CustomResourceDefinition', { name, message: messageOf(error) })
-        due.add(name)
+        queue.add(name)
         await sleep(context.clock, retryMs, context.signal).catch(() => {})
       }
     }
   })
 }
 
-/** The kinds in the registry by the definition they come from. */
-class Served {
-  readonly #world: World
+/** Tracks the registered kinds of each CRD. */
+class RegisteredKinds {
+  readonly #scope: RequestScope
   readonly #kinds = new Map<string, readonly Kind[]>()
   readonly #forms = new Map<string, string>()
-  /** What clients have seen of a definition, and the kinds by which they may be watching it. */
+  /** Each CRD's last published definition, and the Kind objects that open watches may be using. */
   readonly #shown = new Map<string, { readonly form: string; readonly kinds: Kind[] }>()
 
-  constructor(world: World) {
-    this.#world = world
+  constructor(scope: RequestScope) {
+    this.#scope = scope
   }
 
   kindsOf(name: string): readonly Kind[] {
@@ -99,10 +98,10 @@ class Served {
   }
 
   take(object: KubeObject): void {
-    const { registry, watchCache } = this.#world
+    const { registry, watchCache } = this.#scope
     const definition = read(object)
     const { name } = object.metadata
-    // Most changes are to the conditions, and change nothing here.
+    // Most updates change only conditions and need no new registration.
     const form = exactJson([
       object.metadata.uid,
       definition.spec,
@@ -115,7 +114,7 @@ class Served {
     this.#show(name, exactJson([object.metadata.uid, definition.spec, definition.status?.acceptedNames]))
     this.#forms.set(name, form)
     if (!isServed(definition)) return
-    const all = customKinds(definition, { schemas: registry.schemas, rulesOf })
+    const all = customKinds(definition, { schemas: registry.schemas, rulesOf: ruleValidator })
     const mine = all.filter(({ kind }) => registry.findResource({ ...kind, resource: kind.plural }) === undefined)
     for (const { kind, served } of mine) if (served) registry.add(kind, compareVersions)
     this.#kinds.set(
@@ -126,7 +125,7 @@ class Served {
     const [first] = mine
     if (!first?.kind.versions) return
     registry.customVersions.set(first.kind.storage, first.kind.versions)
-    // What the watch cache has was read by the old schema.
+    // The cached objects were decoded with the old schema.
     watchCache.resource(first.kind).renew()
   }
 
@@ -135,13 +134,13 @@ class Served {
     this.#show(name, undefined)
   }
 
-  /** Ends the watches of whoever has seen something else, so that they list again (crdHandler.tearDown). */
+  /** If the definition changed, ends the watches that use the old one, so that clients relist (crdHandler.tearDown). */
   #show(name: string, form: string | undefined): void {
     const before = this.#shown.get(name)
     if (before?.form === form) return
     if (form === undefined) this.#shown.delete(name)
     else this.#shown.set(name, { form, kinds: [] })
-    const { context, watchCache } = this.#world
+    const { context, watchCache } = this.#scope
     const watched = before?.kinds.map((kind) => ({ kind, resourceCache: watchCache.resource(kind) })) ?? []
     if (watched.length === 0) return
     context.clock.after(watchesEndAfterMs, () => {
@@ -151,8 +150,8 @@ class Served {
 
   #remove(name: string): void {
     for (const kind of this.kindsOf(name)) {
-      this.#world.registry.remove(kind)
-      this.#world.registry.customVersions.delete(kind.storage)
+      this.#scope.registry.remove(kind)
+      this.#scope.registry.customVersions.delete(kind.storage)
     }
     this.#kinds.delete(name)
     this.#forms.delete(name)
@@ -162,25 +161,25 @@ class Served {
 const isServed = (definition: CustomResourceDefinition): boolean =>
   hasCondition(definition, 'NamesAccepted') || hasCondition(definition, 'Established')
 
-/** Does what is to be done for a definition; false when there will be more to do. */
-async function attend(world: World, name: string, kinds: readonly Kind[]): Promise<boolean> {
-  const object = world.lookup.get(definitions, '', name)
+/** Reconciles one CRD. Returns false if it must be retried. */
+async function reconcile(scope: RequestScope, name: string, kinds: readonly Kind[]): Promise<boolean> {
+  const object = scope.lookup.get(definitions, '', name)
   if (!object) return true
   const definition = read(object)
   if (object.metadata.deletionTimestamp) {
     if (!object.metadata.finalizers?.includes(cleanup)) return true
-    return finish(world, object, kinds)
+    return finalize(scope, object, kinds)
   }
-  const others = world.lookup.list(definitions).map(read)
+  const others = scope.lookup.list(definitions).map(read)
   const sameGroup = others.filter(({ spec }) => spec.group === definition.spec.group)
-  return write(world, object, { status: definitionStatus(definition, sameGroup, formatTime(world.context.clock.now())) })
+  return write(scope, object, { status: definitionStatus(definition, sameGroup, formatTime(scope.context.clock.now())) })
 }
 
-/** Takes the objects of a definition away and lets it go when there are none; false while some are left. */
-async function finish(world: World, object: KubeObject, kinds: readonly Kind[]): Promise<boolean> {
+/** Deletes the CRD's objects, then removes its cleanup finalizer. Returns false while objects remain. */
+async function finalize(scope: RequestScope, object: KubeObject, kinds: readonly Kind[]): Promise<boolean> {
   const [kind] = kinds
-  if (kind && !(await deleteInstances(world, kind))) return false
-  return write(world, object, { finalizers: object.metadata.finalizers?.filter((name) => name !== cleanup) ?? [] })
+  if (kind && !(await deleteInstances(scope, kind))) return false
+  return write(scope, object, { finalizers: object.metadata.finalizers?.filter((name) => name !== cleanup) ?? [] })
 }
 
 interface Change {
@@ -188,9 +187,9 @@ interface Change {
   readonly finalizers?: readonly string[]
 }
 
-/** Writes a definition as its controllers do; false when somebody else wrote it meanwhile: the next look decides. */
-async function write(world: World, old: KubeObject, { status, finalizers }: Change): Promise<boolean> {
-  const { registry, watchCache, context, committer } = world
+/** Writes a CRD's status or finalizers. Returns false on a conflict that the cache has not seen yet. */
+async function write(scope: RequestScope, old: KubeObject, { status, finalizers }: Change): Promise<boolean> {
+  const { registry, watchCache, context, committer } = scope
   const kind = defined(
     registry.findKind({ group: definitions.group, version: 'v1', kind: 'CustomResourceDefinition' }),
     'the kind is built in',

@@ -1,4 +1,4 @@
-/** Connection pools for the API server's outgoing requests. A pool lives as long as its endpoint is known. */
+/** Connection pools for the API server's outgoing requests. A pool lives as long as its endpoint object. */
 import { type ClientRequestArgs, Agent as HttpAgent } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
 import type { Socket } from 'node:net'

@@ -1,4 +1,4 @@
-/** The AuditLog on a file, rotated as lumberjack does: NAME-TIME.EXT beside it, old ones removed, compressed when asked. */
+/** Implements AuditLog on a file, with lumberjack's rotation: backups are named NAME-TIME.EXT, optionally compressed, and pruned. */
 import { createReadStream, createWriteStream } from 'node:fs'
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { basename, dirname, extname, join } from 'node:path'
@@ -14,19 +14,19 @@ const dayMs = 86_400_000
 
 export const openAuditLog: OpenAuditLog = async (settings) => {
   if (settings.path === '-') return { append: (text) => written((done) => process.stdout.write(text, done)), close: async () => {} }
-  let { file, size } = await opened(settings.path)
-  // A link must keep leading to the log, and a device or pipe must not be renamed.
+  let { file, size } = await openLogFile(settings.path)
+  // Rotation must keep a symlink pointing at the log, and must not rename a device or pipe.
   const target = await regularTargetOf(settings.path)
   const [path, maxMegabytes] = target === undefined ? [settings.path, 0] : [target, settings.maxMegabytes]
-  let tidying: Promise<void> = Promise.resolve()
+  let pruning: Promise<void> = Promise.resolve()
 
   async function rotate(): Promise<void> {
     await file.close()
-    const aside = backupName(path)
-    await rename(path, aside)
-    ;({ file, size } = await opened(path))
-    // Beside the writing: nobody waits for what is old.
-    tidying = tidying.then(() => tidy({ ...settings, path }, aside)).catch(() => {})
+    const backup = backupName(path)
+    await rename(path, backup)
+    ;({ file, size } = await openLogFile(path))
+    // Compress and prune in the background, so that writes do not wait.
+    pruning = pruning.then(() => pruneBackups({ ...settings, path }, backup)).catch(() => {})
   }
 
   return {
@@ -37,13 +37,13 @@ export const openAuditLog: OpenAuditLog = async (settings) => {
       size += bytes
     },
     async close() {
-      await tidying
+      await pruning
       await file.close()
     },
   }
 }
 
-async function opened(path: string): Promise<{ file: Awaited<ReturnType<typeof open>>; size: number }> {
+async function openLogFile(path: string): Promise<{ file: Awaited<ReturnType<typeof open>>; size: number }> {
   try {
     await mkdir(dirname(path), { recursive: true })
     const file = await open(path, 'a', 0o600)
@@ -60,7 +60,7 @@ function backupName(path: string): string {
   return join(dirname(path), `${basename(path, ending)}-${time}${ending}`)
 }
 
-async function tidy({ path, maxBackups, maxDays, compress }: AuditLogSettings, latest: string): Promise<void> {
+async function pruneBackups({ path, maxBackups, maxDays, compress }: AuditLogSettings, latest: string): Promise<void> {
   if (compress) {
     await pipeline(createReadStream(latest), createGzip(), createWriteStream(`${latest}.gz`, { mode: 0o600 }))
     await rm(latest)

@@ -1,4 +1,4 @@
-/** Ciphers on node:crypto (OpenSSL). */
+/** Implements the Ciphers port with node:crypto (OpenSSL). */
 import { type CipherGCMTypes, createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import type { Ciphers } from '../encryption/ciphers.js'
 
@@ -16,7 +16,7 @@ export const nodeCiphers: Ciphers = {
     const decipher = createDecipheriv(gcm(key), key, nonce, { authTagLength: tagBytes })
     decipher.setAAD(additional)
     decipher.setAuthTag(sealed.subarray(sealed.length - tagBytes))
-    return ended(() => Buffer.concat([decipher.update(sealed.subarray(0, sealed.length - tagBytes)), decipher.final()]))
+    return orUndefined(() => Buffer.concat([decipher.update(sealed.subarray(0, sealed.length - tagBytes)), decipher.final()]))
   },
   cbcEncrypt(key, iv, text) {
     const cipher = createCipheriv(`aes-${key.length * 8}-cbc`, key, iv)
@@ -24,7 +24,7 @@ export const nodeCiphers: Ciphers = {
   },
   cbcDecrypt(key, iv, text) {
     const decipher = createDecipheriv(`aes-${key.length * 8}-cbc`, key, iv)
-    return ended(() => Buffer.concat([decipher.update(text), decipher.final()]))
+    return orUndefined(() => Buffer.concat([decipher.update(text), decipher.final()]))
   },
 }
 
@@ -32,8 +32,8 @@ function gcm(key: Uint8Array): CipherGCMTypes {
   return `aes-${key.length * 8}-gcm` as CipherGCMTypes
 }
 
-/** OpenSSL throws for a tag or padding that does not fit: here that is an answer. */
-function ended(finish: () => Buffer): Uint8Array | undefined {
+/** OpenSSL throws on a bad tag or padding. The port reports that as undefined. */
+function orUndefined(finish: () => Buffer): Uint8Array | undefined {
   try {
     return finish()
   } catch {

@@ -1,9 +1,12 @@
-/** Crypto on node:crypto and jose. RSA keys sign RS256, P-256 keys ES256; a key's id is upstream's: SHA-256 of its DER, base64url. */
+/**
+ * Implements the Crypto port with node:crypto and jose. RSA keys sign with RS256 and P-256 keys with ES256. As in upstream, a key ID is the
+ * base64url SHA-256 of the key's DER.
+ */
 import { constants, createHash, createPrivateKey, createPublicKey, type KeyObject, timingSafeEqual, verify } from 'node:crypto'
 import { CompactSign, compactVerify, createLocalJWKSet, exportJWK, type JWK } from 'jose'
 import type { VerifySignature } from '../../api/kind.js'
 import { CodedError } from '../../base/errors.js'
-import { signatureDigests } from '../../base/signatures.js'
+import { signatureDigests } from '../../pki/signatures.js'
 import type { Claims, CreateCrypto, JsonWebKey } from '../ports/crypto.js'
 
 interface VerifyingKey {
@@ -15,7 +18,7 @@ interface VerifyingKey {
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-/** Rejects with code 'BadKey' when a PEM is no key of a supported kind. */
+/** Rejects with the code 'BadKey' if a PEM is not a supported key. */
 export const createCrypto: CreateCrypto = async ({ signing, verifying = [] }) => {
   const privateKey = keyOf('sign', () => createPrivateKey(signing))
   const own = verifyingKey(createPublicKey(privateKey))
@@ -29,7 +32,7 @@ export const createCrypto: CreateCrypto = async ({ signing, verifying = [] }) =>
           const { payload } = await compactVerify(token, key, { algorithms: [alg] })
           return JSON.parse(decoder.decode(payload)) as Claims
         } catch {
-          // The next key may be the one; a token that is no JWS fails with all of them.
+          // Try the next key. A malformed token fails with all of them.
         }
       }
       return undefined
@@ -40,7 +43,7 @@ export const createCrypto: CreateCrypto = async ({ signing, verifying = [] }) =>
         const { payload } = await compactVerify(token, jwks as Parameters<typeof compactVerify>[1], { algorithms: [...algorithms] })
         return JSON.parse(decoder.decode(payload)) as Claims
       } catch {
-        // No such key, another signature, or no JWS at all: the token does not count.
+        // An unknown key, a bad signature or a malformed token.
         return undefined
       }
     },
@@ -57,10 +60,10 @@ export const createCrypto: CreateCrypto = async ({ signing, verifying = [] }) =>
   }
 }
 
-/** RSASSA-PSS, here always with SHA-256. */
+/** The OID of RSASSA-PSS, which is always used with SHA-256 here. */
 const pss = '1.2.840.113549.1.1.10'
 
-/** As certificates are signed, and by RSA keys in the newer way too. */
+/** Verifies the signature algorithms used in certificates, and RSASSA-PSS. */
 export const verifySignature: VerifySignature = (publicKey, algorithm, data, signature) => {
   const digest = algorithm === pss ? 'sha256' : signatureDigests[algorithm]
   if (digest === undefined) return false
@@ -68,12 +71,12 @@ export const verifySignature: VerifySignature = (publicKey, algorithm, data, sig
     const key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' })
     return verify(digest, data, algorithm === pss ? { key, padding: constants.RSA_PKCS1_PSS_PADDING } : key, signature)
   } catch {
-    // No key that Node can read, or one of another kind than the algorithm's.
+    // The key is malformed or does not suit the algorithm.
     return false
   }
 }
 
-/** The keys that the token's header allows: the one it names, or all. */
+/** Returns the key that the token's `kid` names, or all keys if it has none. */
 function candidates(keys: readonly VerifyingKey[], token: string): readonly VerifyingKey[] {
   try {
     const { kid } = JSON.parse(Buffer.from(token.split('.', 1)[0] ?? '', 'base64url').toString()) as { kid?: string }

@@ -1,4 +1,4 @@
-/** Forwarding on node:https. */
+/** Implements the Forwarding port with node:https. */
 
 import { once } from 'node:events'
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from 'node:http'
@@ -9,12 +9,13 @@ import { connect as connectTls } from 'node:tls'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { keepAlive } from '../../base/keep-alive.js'
 import { duplexOf } from '../../http/drivers/byte-duplex.js'
-import type { ForwardedAnswer, Forwarding } from '../ports/forwarding.js'
+import type { ForwardedResponse, Forwarding } from '../ports/forwarding.js'
 import type { HeaderValues, NetworkAddress } from '../ports/outbound.js'
 import { type Agents, createAgents } from './agents.js'
+import { exchange } from './exchange.js'
 import { goReason } from './network-error.js'
 
-/** What is below has no answer's head, and could not be handed on. */
+/** A lower status is not a final response and cannot be forwarded. */
 const statusMin = 200
 /** client-go's dial timeout. */
 const connectTimeoutMsDefault = 30_000
@@ -28,7 +29,7 @@ export const createForwarding = (agents: Agents): Forwarding => ({
         method,
         path: target,
         headers: headers as OutgoingHttpHeaders,
-        // A connection that is taken over is nobody else's again.
+        // Node removes an upgraded connection from the agent's pool, so it is never reused.
         agent: agents.secure(endpoint),
         ...(signal ? { signal } : {}),
         ...(serverName ? { servername: serverName } : {}),
@@ -40,14 +41,14 @@ export const createForwarding = (agents: Agents): Forwarding => ({
       request.on('error', (error) => fail(goReason(error), error))
       request.once('response', (response) => {
         const { statusCode = 0 } = response
-        if (statusCode >= statusMin) return resolve(answerOf(response))
+        if (statusCode >= statusMin) return resolve(toForwardedResponse(response))
         const reason = `malformed HTTP status code "${String(statusCode).padStart(3, '0')}"`
         fail(reason, new Error(reason))
         response.destroy()
       })
       request.once('upgrade', (response, socket, head) => {
         if (head.length > 0) socket.unshift(head)
-        resolve({ ...answerOf(response), connection: duplexOf(signal ? addAbortSignal(signal, socket) : socket) })
+        resolve({ ...toForwardedResponse(response), connection: duplexOf(signal ? addAbortSignal(signal, socket) : socket) })
       })
       if (!body) return void request.end()
       void (async () => {
@@ -60,6 +61,7 @@ export const createForwarding = (agents: Agents): Forwarding => ({
       })()
     })
   },
+  exchange,
   async connect(at, { tls, signal }) {
     try {
       const socket = addAbortSignal(
@@ -96,7 +98,7 @@ function limitHandshake(request: ClientRequest, { host, port }: NetworkAddress, 
   request.once('close', cancel).once('socket', (socket) => socket.once('secureConnect', cancel))
 }
 
-/** Until there is room again, or nobody who would make some. */
+/** Resolves when the request drains or closes. */
 function drained(request: ClientRequest): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
@@ -107,6 +109,6 @@ function drained(request: ClientRequest): Promise<void> {
   })
 }
 
-function answerOf(response: IncomingMessage): ForwardedAnswer {
+function toForwardedResponse(response: IncomingMessage): ForwardedResponse {
   return { status: response.statusCode ?? 0, headers: response.headers as HeaderValues, body: response }
 }

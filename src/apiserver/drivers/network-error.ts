@@ -1,6 +1,6 @@
 /**
- * What Node says of a connection that did not come about, in the words of Go's net/http: clients of Kubernetes and its
- * own tests look for them in the messages about webhooks and extension servers.
+ * Translates Node's connection errors to the texts of Go's net/http. Kubernetes clients and conformance tests look for those texts in
+ * errors about webhooks and extension servers.
  */
 import { messageOf } from '../../base/errors.js'
 
@@ -30,10 +30,10 @@ const refusals: Readonly<Record<string, string>> = {
   ETIMEDOUT: 'connection timed out',
 }
 
-/** The reason as Go tells it; Node's own words for what Go has none for. */
+/** Falls back to Node's message if there is no Go equivalent. */
 export function goReason(error: unknown): string {
   const { code = '', address, port, hostname, errors, cert, host } = error as NodeError
-  // A name with several addresses fails with what each of them said.
+  // A host with several addresses fails with an AggregateError.
   if (errors?.[0]) return goReason(errors[0])
   if (code in refusals) return `dial tcp ${address?.includes(':') ? `[${address}]` : address}:${port}: connect: ${refusals[code]}`
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return `dial tcp: lookup ${hostname}: no such host`

@@ -1,9 +1,9 @@
-/** OpenAPI documents from the job pool: made on another thread when they are first asked for, and then kept by who asked. */
+/** Compiles the OpenAPI documents on a worker thread at the first request. The caller caches the result. */
 import type { CompiledOpenApi } from '../../api/openapi/compile.js'
 import type { ServedApis } from '../../api/registry.js'
 import { readDescriptions } from './descriptions.js'
 
-/** `jobs` is the pool's entry, `descriptions` the packed file of the fields' descriptions. */
+/** `jobs` is the job pool's entry module, and `descriptions` the compressed field descriptions. */
 export function openApiFromPool({
   jobs,
   descriptions,
@@ -12,7 +12,7 @@ export function openApiFromPool({
   readonly descriptions: URL
 }): (apis: ServedApis) => Promise<CompiledOpenApi> {
   return async ({ apisOn, apisOff }) => {
-    // Loaded when it is needed: most clusters never ask, and every start of an API server would pay for it.
+    // Imported lazily, because most clusters never need it and it would slow down every start.
     const { createJobPool } = await import('../../kernel/thread/pool.js')
     const pool = createJobPool({ entry: jobs, threadsMax: 1 })
     try {

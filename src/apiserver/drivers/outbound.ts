@@ -1,4 +1,4 @@
-/** Outbound on node:https and node:http, connections kept a while. */
+/** Implements the Outbound port with node:https and node:http, using keep-alive connections. */
 import { request as httpRequest, type OutgoingHttpHeaders } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -6,8 +6,8 @@ import type { Outbound } from '../ports/outbound.js'
 import { type Agents, createAgents } from './agents.js'
 import { goReason } from './network-error.js'
 
-/** A conversion's answer holds a whole list. */
-const answerBytesMax = 64 << 20
+/** The limit is large because a conversion response holds a whole list. */
+const responseBytesMax = 64 << 20
 
 export const createOutbound = (agents: Agents): Outbound => ({
   request(endpoint, { method, path, body, timeoutMs, userAgent = 'kube-apiserver', headers: more, at, signal }) {
@@ -37,14 +37,14 @@ export const createOutbound = (agents: Agents): Outbound => ({
           let size = 0
           response.on('data', (chunk: Buffer) => {
             size += chunk.length
-            if (size > answerBytesMax) request.destroy(new Error(`its answer is larger than ${answerBytesMax} bytes`))
+            if (size > responseBytesMax) request.destroy(new Error(`the response is larger than ${responseBytesMax} bytes`))
             else chunks.push(chunk)
           })
           response.once('error', failed)
           response.once('end', () => resolve({ status: response.statusCode ?? 0, body: Buffer.concat(chunks).toString('utf8') }))
         },
       )
-      // The whole exchange, not only its silences.
+      // The timeout covers the whole exchange, not only idle time.
       const timer = setTimeout(() => {
         late = true
         const error = new Error(`no response within ${timeoutMs} ms`)

@@ -1,4 +1,4 @@
-/** ProcessUsage of this process. What only Linux tells is 0 elsewhere. */
+/** Reads this process's resource usage. Values that come from /proc are 0 on systems other than Linux. */
 import { readdirSync, readFileSync } from 'node:fs'
 import type { ProcessUsage } from '../metrics/gauges.js'
 

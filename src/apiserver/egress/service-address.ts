@@ -1,7 +1,6 @@
 /**
- * Where a port of a Service is reached now: one of its ready endpoints (apiserver/pkg/util/proxy ResolveEndpoint), because
- * the server needs no proxy on its own machine to reach pods. An ExternalName is the name itself, as upstream's resolver
- * by cluster address has it.
+ * Resolves a Service port to one of its ready endpoints (apiserver/pkg/util/proxy ResolveEndpoint), so that the server can reach Pods
+ * without a kube-proxy on its host. An ExternalName Service resolves to its name, as in upstream's cluster IP resolver.
  */
 import { notFound, serviceUnavailable } from '../../api/meta/status.js'
 import type { Service } from '../../api/types/core-v1.js'
@@ -19,10 +18,10 @@ export interface ServicePort {
 const services = { group: '', resource: 'services' }
 const slices = { group: 'discovery.k8s.io', resource: 'endpointslices' }
 
-/** Throws ApiError 404 for a Service that there is not, 503 for one without this port or without a ready endpoint. */
+/** Throws ApiError 404 if the Service does not exist, and 503 if it lacks the port or a ready endpoint. */
 export function serviceAddress(lookup: Lookup, random: Random, { namespace, name, port }: ServicePort): NetworkAddress {
-  const service = lookup.get(services, namespace, name) as Service | undefined
-  // Upstream names the kind in the singular here.
+  const service = lookup.get<Service>(services, namespace, name)
+  // Upstream's error uses the singular here.
   if (!service) throw notFound({ group: '', resource: 'service' }, name)
   const { type, externalName, ports = [], ipFamilies = [] } = service.spec ?? {}
   if (type === 'ExternalName' && externalName) return { host: externalName, port }
@@ -38,8 +37,7 @@ export function serviceAddress(lookup: Lookup, random: Random, { namespace, name
   throw serviceUnavailable(`no endpoints available for service ${JSON.stringify(name)}`)
 }
 
-/** The slices that a Service's endpoints are in. */
 export function slicesOf(lookup: Lookup, namespace: string, name: string): EndpointSlice[] {
-  const all = lookup.list(slices, namespace) as unknown as EndpointSlice[]
+  const all = lookup.list<EndpointSlice>(slices, namespace)
   return all.filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name)
 }

@@ -1,6 +1,6 @@
 /**
- * Calls webhooks, admission's and conversion's alike: a review goes out, a review comes back (apiserver/pkg/util/webhook
- * and client-go's rest client, whose words failures have).
+ * The HTTP client for admission and conversion webhooks. Its error texts are those of apiserver/pkg/util/webhook and client-go's REST
+ * client.
  */
 import { exact, exactJson, parseExact } from '../../api/codec/exact-json.js'
 import { parseJson } from '../../api/codec/json-text.js'
@@ -11,9 +11,10 @@ import { textOfBase64 } from '../../base/bytes.js'
 import { messageOf } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
 import type { RemoteEndpoint } from '../authn/protocol.js'
-import { type NetworkAddress, type Outbound, type OutboundResponse, reasonOf } from '../ports/outbound.js'
+import { type Outbound, type OutboundResponse, reasonOf } from '../ports/outbound.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { serviceAddress } from './service-address.js'
+import { isSimulatedService, simulatedReviewResponse } from './simulated-service.js'
 
 export interface Review {
   readonly apiVersion: string
@@ -21,27 +22,27 @@ export interface Review {
   readonly [field: string]: unknown
 }
 
-export interface WebhookCall {
+interface WebhookCall {
   readonly client: WebhookClientConfig
   readonly review: Review
   readonly timeoutMs: number
-  /** Whether the webhook is told how long it has, by the query. */
-  readonly tellsTimeout: boolean
+  /** Whether to pass the timeout to the webhook as a query parameter. */
+  readonly sendsTimeout: boolean
   readonly userAgent: string
   readonly signal?: AbortSignal | undefined
 }
 
-/** Resolves with the answer, of the review's own kind and version. Rejects with an Error whose message is upstream's. */
+/** Resolves with a response of the same kind and version as the request. Rejects with an Error that has upstream's text. */
 export type CallWebhook = (call: WebhookCall) => Promise<Review>
 
 export interface WebhookClientOptions {
-  /** Absent on a stage without a network: then nothing answers. */
+  /** Absent in the simulator, where every call to a real server fails. */
   readonly outbound?: Outbound | undefined
   readonly lookup: Lookup
   readonly random: Random
 }
 
-/** Endpoints that are kept, and with them their connections. */
+/** The number of endpoints to cache, each with its connection pool. */
 const endpointsMax = 200
 const httpsPort = 443
 
@@ -56,31 +57,30 @@ export function createWebhookClient({ outbound, lookup, random }: WebhookClientO
     endpoints.set(key, made)
     return made
   }
-  return async ({ client, review, timeoutMs, tellsTimeout, userAgent, signal }) => {
-    const endpoint = endpointOf(client, tellsTimeout ? `?timeout=${Math.ceil(timeoutMs / 1000)}s` : '')
+  return async ({ client, review, timeoutMs, sendsTimeout, userAgent, signal }) => {
+    const service = client.service && { ...client.service, port: client.service.port ?? httpsPort }
+    if (service && isSimulatedService(lookup, service))
+      return { apiVersion: review.apiVersion, kind: review.kind, response: simulatedReviewResponse(review, service) }
+    const endpoint = endpointOf(client, sendsTimeout ? `?timeout=${Math.ceil(timeoutMs / 1000)}s` : '')
     let response: OutboundResponse
     try {
       if (!outbound) throw new Error('dial tcp: network is unreachable')
-      const at = addressOf(client, lookup, random)
+      const at = service && serviceAddress(lookup, random, service)
       response = await outbound.request(endpoint, { method: 'POST', body: exactJson(review), timeoutMs, userAgent, at, signal })
     } catch (error) {
       throw new Error(`Post ${JSON.stringify(endpoint.url)}: ${reasonOf(error)}`, { cause: error })
     }
-    return answerOf(response, review)
+    return decodeResponse(response, review)
   }
 }
 
-/** The webhook answers with an error's code. */
+/** The webhook responded with an HTTP error status. */
 export class WebhookRefusal extends Error {
   readonly code: number
   constructor(code: number, message: string) {
     super(message)
     this.code = code
   }
-}
-
-function addressOf({ service }: WebhookClientConfig, lookup: Lookup, random: Random): NetworkAddress | undefined {
-  return service && serviceAddress(lookup, random, { ...service, port: service.port ?? httpsPort })
 }
 
 /** Drops repeated and trailing slashes, as client-go does. envtest's webhook URLs have the form `https://host//path`. */
@@ -93,18 +93,18 @@ function makeEndpoint({ url = '', service, caBundle }: WebhookClientConfig, quer
   return { url: `https://${serverName}:${service.port ?? httpsPort}${cleanPath(service.path ?? '')}${query}`, serverName, ...ca }
 }
 
-function answerOf({ status, body }: OutboundResponse, { kind, apiVersion }: Review): Review {
+function decodeResponse({ status, body }: OutboundResponse, { kind, apiVersion }: Review): Review {
   if (status < 200 || status > 206) throw new WebhookRefusal(status, refusalOf(status, body))
   if (body === '') throw new Error(`0-length response with status code: ${status} and content type: application/json`)
-  const answer = parsed(body)
-  if (typeof answer !== 'object' || answer === null)
-    throw new Error("couldn't get version/kind; json parse error: json: cannot unmarshal the answer into an object")
-  const other = (answer.kind && answer.kind !== kind) || (answer.apiVersion && answer.apiVersion !== apiVersion)
-  if (other) throw new Error(mismatch(answer, { kind, apiVersion }))
-  return { kind: '', apiVersion: '', ...answer }
+  const received = parsed(body)
+  if (typeof received !== 'object' || received === null)
+    throw new Error("couldn't get version/kind; json parse error: json: cannot unmarshal the response into an object")
+  const other = (received.kind && received.kind !== kind) || (received.apiVersion && received.apiVersion !== apiVersion)
+  if (other) throw new Error(mismatch(received, { kind, apiVersion }))
+  return { kind: '', apiVersion: '', ...received }
 }
 
-/** Go's words for what is no JSON come with the parser that knows them; it is the slower one. */
+/** If parsing fails, parses again with the slower parser that produces Go's error texts. */
 function parsed(body: string): Partial<Review> {
   try {
     return parseExact(body) as Partial<Review>
@@ -117,7 +117,7 @@ function parsed(body: string): Partial<Review> {
   }
 }
 
-/** What the serializer says of another kind or version than the one that went out. */
+/** The error of upstream's serializer for a response of the wrong kind or version. */
 function mismatch({ kind = '', apiVersion = '' }: Partial<Review>, sent: Pick<Review, 'kind' | 'apiVersion'>): string {
   const [was, is] = [parseApiVersion(apiVersion), parseApiVersion(sent.apiVersion)]
   if (kind === sent.kind && was && was.group === is?.group && /^v1(beta1)?$/.test(was.version))
@@ -137,13 +137,13 @@ const refusals: Readonly<Record<number, string>> = {
   504: 'the server was unable to return a response in the time allotted, but may still be processing the request',
 }
 
-/** The message of an answer that is no review: its Status's own, else what its code means (NewGenericServerResponse). */
+/** The message for an HTTP error: the one in its Status body, or else a generic one for its code (NewGenericServerResponse). */
 function refusalOf(code: number, body: string): string {
   try {
     const { kind, message } = JSON.parse(body) as Partial<Status>
     if (kind === 'Status' && message) return message
   } catch {
-    // Then it is text.
+    // The body is plain text.
   }
   const text = body.trim() || 'unknown'
   if (code === 403 || code === 406 || code === 415) return text

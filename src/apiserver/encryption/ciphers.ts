@@ -1,17 +1,17 @@
 /**
- * The Ciphers port: AES and chance, which encryption at rest needs of the machine. drivers/ciphers.ts is the real one. All of
- * it is synchronous: a value is encrypted within the turn that writes it. secretbox.ts needs chance alone.
+ * The Ciphers port: AES and random bytes for encryption at rest. drivers/ciphers.ts implements it. All methods are synchronous, so a value
+ * is encrypted in the same tick as its write.
  */
 
 export interface Ciphers {
-  /** Bytes that nobody can guess, and that never come twice. */
+  /** Cryptographically secure random bytes. */
   random(length: number): Uint8Array
-  /** AES-GCM (NIST SP 800-38D) with a nonce of 12 bytes: the ciphertext and its tag of 16 bytes. */
+  /** AES-GCM (NIST SP 800-38D) with a 12-byte nonce. Returns the ciphertext followed by a 16-byte tag. */
   gcmSeal(key: Uint8Array, nonce: Uint8Array, text: Uint8Array, additional: Uint8Array): Uint8Array
-  /** Undefined when the tag does not fit. */
+  /** Returns undefined if authentication fails. */
   gcmOpen(key: Uint8Array, nonce: Uint8Array, sealed: Uint8Array, additional: Uint8Array): Uint8Array | undefined
   /** AES-CBC with PKCS #7 padding. */
   cbcEncrypt(key: Uint8Array, iv: Uint8Array, text: Uint8Array): Uint8Array
-  /** Undefined when the padding is wrong. */
+  /** Returns undefined if the padding is invalid. */
   cbcDecrypt(key: Uint8Array, iv: Uint8Array, text: Uint8Array): Uint8Array | undefined
 }

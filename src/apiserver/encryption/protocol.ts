@@ -1,4 +1,4 @@
-/** What an API server is told of encryption at rest (apiserver.config.k8s.io/v1 EncryptionConfiguration). Plain data. */
+/** Settings for encryption at rest, as plain data (apiserver.config.k8s.io/v1 EncryptionConfiguration). */
 
 export interface EncryptionKey {
   readonly name: string
@@ -18,7 +18,7 @@ export interface ResourceEncryption {
   readonly providers: readonly EncryptionProvider[]
 }
 
-/** The first entry that names a resource holds for it. */
+/** The first entry that matches a resource applies. */
 export interface EncryptionSettings {
   readonly resources: readonly ResourceEncryption[]
 }

@@ -1,8 +1,8 @@
 /**
- * A store whose values are encrypted where the configuration says so, seen in the clear by everybody above it: reads,
- * watches and transactions pass through here, and nobody else knows of encryption.
+ * Wraps the store client with encryption at rest. Reads, watches and transactions all pass through it, so the rest of the API server sees
+ * only plaintext.
  *
- * A value that cannot be decrypted is an error that no retry mends: whoever reads it crashes and says which key it was.
+ * A value that cannot be decrypted is fatal, because no retry can help: the actor crashes with an error that names the key.
  */
 import type { Registry } from '../../api/registry.js'
 import { InvariantError, unreachable } from '../../base/assert.js'
@@ -14,20 +14,19 @@ import type { Ciphers } from './ciphers.js'
 import type { EncryptionSettings } from './protocol.js'
 import { createTransformer, type Transformer } from './transformer.js'
 
-/** A store that may have values which would be written otherwise now. */
+/** A store client that returns plaintext. */
 export interface ClearStore extends StoreClient {
-  /** Whether the newest value of the key that was seen is such a one; absent where nothing is encrypted. */
+  /** Whether the key's last seen value was written with an old key or provider. Absent if encryption is off. */
   isOutdated?(key: string): boolean
 }
 
-/** The same store, with encrypted values. */
 export function encryptStore(store: StoreClient, settings: EncryptionSettings, ciphers: Ciphers, registry: Registry): ClearStore {
-  const transformerOf = chooser(settings, ciphers, registry)
+  const transformerOf = transformerLookup(settings, ciphers, registry)
   const item = (one: KeyValue): KeyValue => {
     const transformer = transformerOf(one.key)
-    return transformer ? { ...one, value: opened(transformer, one) } : one
+    return transformer ? { ...one, value: decrypt(transformer, one) } : one
   }
-  /** Keys whose values wait for somebody who writes them. */
+  /** Keys whose values need re-encryption at their next write. */
   const outdated = new Set<string>()
   const newest = (one: KeyValue): KeyValue => {
     if (transformerOf(one.key)?.isOutdated(one.value)) outdated.add(one.key)
@@ -51,7 +50,7 @@ export function encryptStore(store: StoreClient, settings: EncryptionSettings, c
     },
     isOutdated: (key) => outdated.has(key),
     async txn(params, options) {
-      return readable(await store.txn(writable(params, transformerOf), options), params, item)
+      return decryptResult(await store.txn(encryptTxn(params, transformerOf), options), params, item)
     },
     async *watch(params, options) {
       for await (const { revision, events } of store.watch(params, options)) yield { revision, events: events.map(event) }
@@ -59,7 +58,7 @@ export function encryptStore(store: StoreClient, settings: EncryptionSettings, c
   }
 }
 
-function opened(transformer: Transformer, { key, value }: KeyValue): Uint8Array {
+function decrypt(transformer: Transformer, { key, value }: KeyValue): Uint8Array {
   try {
     return transformer.fromStore(value, key)
   } catch (error) {
@@ -68,20 +67,20 @@ function opened(transformer: Transformer, { key, value }: KeyValue): Uint8Array 
   }
 }
 
-function writable({ compare, success, failure }: TxnParams, transformerOf: (key: string) => Transformer | undefined): TxnParams {
+function encryptTxn({ compare, success, failure }: TxnParams, transformerOf: (key: string) => Transformer | undefined): TxnParams {
   const encrypt = (operation: Operation): Operation => {
     const transformer = operation.type === 'put' ? transformerOf(operation.key) : undefined
     return operation.type === 'put' && transformer
       ? { ...operation, value: transformer.toStore(operation.value, operation.key) }
       : operation
   }
-  // A ciphertext is another each time, so that a condition on it could never hold.
+  // Each encryption uses a fresh nonce, so a compare on the value could never succeed.
   const bad = compare.find(({ target, key }: Compare) => target === 'value' && transformerOf(key))
   if (bad) throw new InvariantError(`Cannot compare the value of "${bad.key}": it is encrypted`)
   return { compare, success: success.map(encrypt), failure: failure.map(encrypt) }
 }
 
-function readable(result: TxnResult, { success, failure }: TxnParams, item: (one: KeyValue) => KeyValue): TxnResult {
+function decryptResult(result: TxnResult, { success, failure }: TxnParams, item: (one: KeyValue) => KeyValue): TxnResult {
   const operations = result.succeeded ? success : failure
   const results = result.results.map((one, i): OperationResult => {
     const operation = operations[i]
@@ -99,8 +98,12 @@ function readable(result: TxnResult, { success, failure }: TxnParams, item: (one
   return { ...result, results }
 }
 
-/** Key to what holds for it: the first entry that names its resource. Undefined: it is stored as it is. */
-function chooser({ resources }: EncryptionSettings, ciphers: Ciphers, registry: Registry): (key: string) => Transformer | undefined {
+/** Maps a store key to the transformer of the first entry that matches its resource, or to undefined for plaintext. */
+function transformerLookup(
+  { resources }: EncryptionSettings,
+  ciphers: Ciphers,
+  registry: Registry,
+): (key: string) => Transformer | undefined {
   const entries = resources.map((one) => ({ names: new Set(one.resources), transformer: createTransformer(one.providers, ciphers) }))
   const storages = new Map<string, { group: string; resource: string }>()
   for (const { storage, group, plural } of registry.kinds()) if (!storages.has(storage)) storages.set(storage, { group, resource: plural })
@@ -109,7 +112,7 @@ function chooser({ resources }: EncryptionSettings, ciphers: Ciphers, registry: 
     if (!key.startsWith(registryPrefix)) return undefined
     const [first = '', second = ''] = key.slice(registryPrefix.length).split('/', 2)
     const both = `${first}/${second}`
-    // A storage has one part or two: 'secrets', 'services/specs', and custom resources' 'group/plural'.
+    // A storage prefix has one or two segments: 'secrets', 'services/specs', or a custom resource's 'group/plural'.
     const storage = storages.has(both) || (!storages.has(first) && first.includes('.')) ? both : first
     if (known.has(storage)) return known.get(storage)
     const [group, resource] = storage.includes('/') ? storage.split('/', 2) : ['', storage]

@@ -1,7 +1,7 @@
 /**
- * A stored value and what it is in the store: 'k8s:enc:<provider>:v1:<key>:' and the ciphertext, byte for byte as upstream
- * writes it (apiserver/pkg/storage/value/encrypt), so that either can read the other's. The first provider's first key
- * encrypts; every key of every provider may decrypt, which is how keys are exchanged.
+ * Encrypts and decrypts stored values in upstream's exact format, 'k8s:enc:<provider>:v1:<key>:' followed by the ciphertext
+ * (apiserver/pkg/storage/value/encrypt), so that either server can read the other's data. The first provider's first key encrypts. Any
+ * configured key can decrypt, which allows key rotation.
  */
 import { CodedError } from '../../base/errors.js'
 import type { Ciphers } from './ciphers.js'
@@ -9,11 +9,11 @@ import type { EncryptionKey, EncryptionProvider } from './protocol.js'
 import { secretboxOpen, secretboxSeal } from './secretbox.js'
 
 export interface Transformer {
-  /** `key` is the value's key in the store: with aesgcm a value cannot be moved to another. */
+  /** `key` is the store key. aesgcm authenticates it, so a value cannot be moved to another key. */
   toStore(value: Uint8Array, key: string): Uint8Array
-  /** Throws code 'CannotDecrypt'. */
+  /** Throws a CodedError 'CannotDecrypt'. */
   fromStore(value: Uint8Array, key: string): Uint8Array
-  /** Whether toStore() would write it otherwise: under another key, or in the clear. */
+  /** Whether toStore() would now use a different key or provider for this value. */
   isOutdated(value: Uint8Array): boolean
 }
 
@@ -40,7 +40,7 @@ export function createTransformer(providers: readonly EncryptionProvider[], ciph
       for (const { prefix, type, secret } of readers) {
         if (!startsWith(value, prefix)) continue
         const opened = open(type, secret, value.subarray(prefix.length), encoder.encode(key), ciphers)
-        if (!opened) throw undecryptable(key, 'the key of this name does not fit')
+        if (!opened) throw undecryptable(key, 'the configured key with this name cannot decrypt it')
         return opened
       }
       if (startsWith(value, prefixBytes)) throw undecryptable(key, 'no matching prefix found')
@@ -63,7 +63,7 @@ function readerOf(type: Cipher, key: EncryptionKey): { type: Cipher; prefix: Uin
   return { type, prefix: encoder.encode(prefixOf(type, key)), secret: key.secret }
 }
 
-/** The nonce, then what the cipher makes. */
+/** Returns the nonce followed by the ciphertext. */
 function seal(type: Cipher, secret: Uint8Array, value: Uint8Array, additional: Uint8Array, ciphers: Ciphers): Uint8Array {
   const nonce = ciphers.random(nonceBytes[type])
   switch (type) {

@@ -1,26 +1,25 @@
-/** At which revision each frozen, lagging or past view stands: kept for as long as its fault is in force. */
+/** Tracks the revision that each `frozen`, `lagging` or `past` fault shows to clients, while the fault is active. */
 import type { Timer } from '../../base/clock.js'
 import type { Context } from '../../kernel/context.js'
 import type { Faults } from '../../kernel/faults.js'
 import { type ApiSpec, apiSpecs } from './selector.js'
 
-/** Where each frozen or lagging view is. */
 export interface Positions {
-  /** The newest revision that the view shows; undefined when it is not yet known. */
+  /** The newest revision that the fault lets a client see, or undefined if it is not known yet. */
   of(spec: ApiSpec): number | undefined
 }
 
 export interface PositionsOptions {
   readonly context: Context
   readonly faults: Faults
-  /** The newest revision that the server knows. */
+  /** The watch cache's current revision. */
   readonly revision: () => number
 }
 
-/** How often a lagging view's past is noted, as a share of its lag. */
+/** The revision is sampled this many times per lag interval. */
 const samplesPerLag = 20
 
-/** Freezes revisions when faults begin, and keeps the recent past of those that lag. */
+/** Pins a revision when a `frozen` or `past` fault starts, and samples recent revisions for `lagging` faults. */
 export function createPositions({ context, faults, revision }: PositionsOptions): Positions {
   const frozen = new Map<string, number>()
   let samples: { readonly at: number; readonly revision: number }[] = []
@@ -30,7 +29,7 @@ export function createPositions({ context, faults, revision }: PositionsOptions)
   const sample = (keepMs: number): void => {
     const now = clock.monotonic()
     samples.push({ at: now, revision: revision() })
-    // One older than the lag stays: it is what is shown.
+    // Keep the newest sample that is older than the lag, because that is the one to show.
     while (samples[1] !== undefined && samples[1].at <= now - keepMs) samples.shift()
   }
   faults.onChange(() => {

@@ -1,55 +1,55 @@
 /**
- * Faults at the API, as they reach an API server: what happens to the requests that a selector means, whoever sends
- * them, by whichever door. stage.ts and views.ts carry them out.
+ * The API fault specs that an API server receives. Each applies to the requests that its selector matches, from HTTPS clients and actors
+ * alike. filter.ts and views.ts implement them.
  */
 
-/** Which requests are meant: every field that is there must match, by one of its globs (`*` is any text). */
+/** Selects requests. Each field that is set must match one of its globs, in which `*` matches any text. */
 export interface RequestSelector {
-  /** Name or role of the actor that sends it; a request from outside the cast has none. */
+  /** The sending actor's name or role. An HTTPS request never matches. */
   readonly actor?: readonly string[]
   readonly user?: readonly string[]
   readonly userAgent?: readonly string[]
-  /** get, list, watch, create, update, patch, delete, deletecollection; `read` and `write` mean all of theirs. */
+  /** get, list, watch, create, update, patch, delete or deletecollection, or the groups `read` and `write`. */
   readonly verb?: readonly string[]
   /** Plural, or plural.group: `pods`, `deployments.apps`. */
   readonly resource?: readonly string[]
   readonly subresource?: readonly string[]
   readonly namespace?: readonly string[]
-  /** Of a create, the name is not known yet: a selector with a name means no creates. */
+  /** A create has no name in its URL, so a selector for a specific name never matches it. */
   readonly name?: readonly string[]
 }
 
-/** What all of them have in common: of the requests meant, the first `skip` go by, then at most `times` are hit. */
+/** The first `skip` matching requests are unaffected. After that, the fault hits at most `times` requests. */
 interface Common {
   readonly layer: 'api'
   readonly requests: RequestSelector
-  /** 0 to 1, of each request that is left. */
+  /** The probability, from 0 to 1, that the fault hits each remaining request. */
   readonly probability?: number
   readonly skip?: number
   readonly times?: number
 }
 
-/** Which reads a view changes: those that the API allows to be old, or also those that ask for the newest state. */
+/** The reads that a stale view affects: only those that the API allows to be stale, or also those for the most recent state. */
 export type ViewScope = 'allowed' | 'all'
 
 export type ApiFault = Common &
   (
     | { readonly type: 'error'; readonly code: number; readonly message?: string; readonly retryAfterSeconds?: number }
     | { readonly type: 'latency'; readonly delayMs: number; readonly jitterMs: number }
-    /** The request is carried out, and the connection breaks before the answer. */
+    /** The request is executed, and then the connection breaks before the response. */
     | { readonly type: 'response-lost' }
-    /** The request is carried out twice, one after the other; which answer the client gets. */
+    /** The request is executed twice in sequence. `answer` selects the response that the client gets. */
     | { readonly type: 'applied-twice'; readonly answer: 'first' | 'second' }
-    /** Watches that are open break at once, and later ones after so many events or so long; without either only the open ones. */
+    /** Breaks open watches at once, and new ones after `afterEvents` or `afterMs`. Without either, new watches are unaffected. */
     | { readonly type: 'watch-cut'; readonly afterEvents?: number; readonly afterMs?: number }
     | { readonly type: 'bookmark-withheld' }
-    /** The client sees the state at a revision, from now on no newer one; default the revision when it begins. */
+    /** The client sees nothing newer than `revision`. Default: the revision when the fault starts. */
     | { readonly type: 'frozen'; readonly revision?: number; readonly scope: ViewScope }
     | { readonly type: 'lagging'; readonly lagMs: number; readonly scope: ViewScope }
-    /** Events of these types are left out of watches. */
+    /** Watches drop events of these types. */
     | { readonly type: 'hidden'; readonly events: readonly ('ADDED' | 'MODIFIED' | 'DELETED')[] }
-    /** Open watches break with 410, and lists show the state so many revisions ago. */
+    /** Open watches end with 410, and lists show the state from this many revisions ago. */
     | { readonly type: 'past'; readonly revisions: number }
-    /** Nothing happens, but it is counted; the request that `count` is reached with is held for so long. */
+    /** Only counts requests, except that every `count`th one is delayed by `holdMs`. */
     | { readonly type: 'observe'; readonly moment: 'before' | 'after'; readonly count: number; readonly holdMs: number }
   )

@@ -1,26 +1,26 @@
 /**
- * What a client sees of the cluster's state, changed: frozen at a revision, late, with events left out, relisted to the
- * past, its watches cut. Reads of the past are exact reads at a revision of the store, so everything that is shown was true
- * once. A fault acts on the watches that are open as well as on those to come.
+ * Faults that change what a client sees: a view frozen at a revision, a lagging view, hidden events, a relist from the past, or cut
+ * watches. Stale reads are exact reads at a past revision, so they always show a state that really existed. A fault affects open watches as
+ * well as new ones.
  */
 import { notFound, timeout } from '../../api/meta/status.js'
 import type { Context } from '../../kernel/context.js'
 import type { Faults } from '../../kernel/faults.js'
 import { Call } from '../pipeline/call.js'
-import type { Answer, ApiCall, Handler, ResourceTarget } from '../pipeline/request.js'
+import type { ApiCall, Handler, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { createPositions } from './positions.js'
-import { type ApiSpec, type Asked, apiSpecs, means, type Turns } from './selector.js'
+import { type ApiSpec, apiSpecs, type FaultRequest, type HitCounter, selects } from './selector.js'
 import { WatchView } from './watch-view.js'
 
 export interface ViewsOptions {
   readonly context: Context
   readonly faults: Faults
-  readonly turns: Turns
+  readonly turns: HitCounter
   readonly revision: () => number
 }
 
 export interface Views {
-  of(asked: Asked, handler: Handler): Handler
+  of(request: FaultRequest, handler: Handler): Handler
 }
 
 export function createViews({ context, faults, turns, revision }: ViewsOptions): Views {
@@ -31,13 +31,14 @@ export function createViews({ context, faults, turns, revision }: ViewsOptions):
     for (const view of [...open]) view.changed()
   })
 
-  /** The revision that a read is to be answered at; undefined: the newest. */
-  function revisionFor(asked: Asked, query: URLSearchParams): number | undefined {
+  /** Returns the past revision at which to serve a read, or undefined to serve it normally. */
+  function revisionFor(request: FaultRequest, query: URLSearchParams): number | undefined {
     const wanted = query.get('resourceVersion') ?? ''
     for (const spec of active()) {
       if (spec.type !== 'frozen' && spec.type !== 'lagging' && spec.type !== 'past') continue
       if (spec.type !== 'past' && spec.scope === 'allowed' && wanted === '') continue
-      if ((query.get('continue') ?? '') !== '' || query.get('resourceVersionMatch') === 'Exact' || !means(spec.requests, asked)) continue
+      if ((query.get('continue') ?? '') !== '' || query.get('resourceVersionMatch') === 'Exact' || !selects(spec.requests, request))
+        continue
       const at = positions.of(spec)
       if (at === undefined || at < 1 || !turns.take(spec)) continue
       faults.hit(spec.id)
@@ -50,48 +51,48 @@ export function createViews({ context, faults, turns, revision }: ViewsOptions):
     return undefined
   }
 
-  async function read(asked: Asked, handler: Handler, call: ApiCall, target: ResourceTarget): Promise<Answer> {
-    const at = revisionFor(asked, call.query)
+  async function read(request: FaultRequest, handler: Handler, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
+    const at = revisionFor(request, call.query)
     if (at === undefined) return handler(call)
-    if (target.verb === 'list') return handler(exactly(asked, call, target, at))
-    const selected = exactly(asked, call, { ...target, verb: 'list', name: '' }, at)
+    if (target.verb === 'list') return handler(atRevision(request, call, target, at))
+    const selected = atRevision(request, call, { ...target, verb: 'list', name: '' }, at)
     selected.query.append('fieldSelector', `metadata.name=${target.name}`)
-    const answer = await handler(selected)
-    const [served] = answer.type === 'list' ? answer.items : []
+    const result = await handler(selected)
+    const [served] = result.type === 'list' ? result.items : []
     if (!served) throw notFound({ group: target.kind.group, resource: target.kind.plural }, target.name)
     return { type: 'object', code: 200, served, kind: target.kind }
   }
 
-  async function watch(asked: Asked, handler: Handler, call: ApiCall): Promise<Answer> {
-    const answer = await handler(call)
-    if (answer.type !== 'watch') return answer
+  async function watch(request: FaultRequest, handler: Handler, call: ApiCall): Promise<HandlerResult> {
+    const result = await handler(call)
+    if (result.type !== 'watch') return result
     const view: WatchView = new WatchView({
-      inner: answer.events,
+      inner: result.events,
       context,
-      specs: () => active().filter(({ requests }) => means(requests, asked)),
+      specs: () => active().filter(({ requests }) => selects(requests, request)),
       positions,
       turns,
       hit: (id) => faults.hit(id),
-      abort: () => asked.incoming.abort(),
+      abort: () => request.incoming.abort(),
       ended: () => void open.delete(view),
     })
     open.add(view)
-    return { ...answer, events: view }
+    return { ...result, events: view }
   }
 
   return {
-    of: (asked, handler) => (call) => {
+    of: (request, handler) => (call) => {
       const { target } = call
       if (target.type !== 'resource' || target.subresource) return handler(call)
-      if (target.verb === 'watch') return watch(asked, handler, call)
-      if ((target.verb === 'list' || target.verb === 'get') && active().length > 0) return read(asked, handler, call, target)
+      if (target.verb === 'watch') return watch(request, handler, call)
+      if ((target.verb === 'list' || target.verb === 'get') && active().length > 0) return read(request, handler, call, target)
       return handler(call)
     },
   }
 }
 
-/** The same read, exactly at a revision. */
-function exactly({ incoming }: Asked, call: ApiCall, target: ResourceTarget, revision: number): Call {
+/** Rewrites a read as a list at an exact revision. */
+function atRevision({ incoming }: FaultRequest, call: ApiCall, target: ResourceTarget, revision: number): Call {
   const kept = [...call.query].filter(([name]) => name !== 'resourceVersion' && name !== 'resourceVersionMatch')
   const query = new URLSearchParams([...kept, ['resourceVersion', String(revision)], ['resourceVersionMatch', 'Exact']])
   return new Call(incoming, { target, path: call.path, query, body: call.body, user: call.user })

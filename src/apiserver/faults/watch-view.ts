@@ -1,6 +1,6 @@
 /**
- * One watch as its client is to see it: events held back, late, left out, or the watch cut. Order is kept: an event that
- * is held holds those behind it. While no fault means the watch, its batches are handed on as they come.
+ * Applies faults to one watch: it holds back, delays or drops events, or cuts the watch. Order is preserved, so a held event also holds all
+ * later ones. While no fault matches the watch, batches pass through unchanged.
  */
 import { expired } from '../../api/meta/status.js'
 import type { Timer } from '../../base/clock.js'
@@ -8,17 +8,17 @@ import { Feed, later, over } from '../../base/feed.js'
 import type { Context } from '../../kernel/context.js'
 import type { ServedEvent } from '../pipeline/request.js'
 import type { Positions } from './positions.js'
-import type { ApiSpec, Turns } from './selector.js'
+import type { ApiSpec, HitCounter } from './selector.js'
 
 type Batch = readonly ServedEvent[]
 
 export interface WatchViewOptions {
   readonly inner: Feed<Batch>
   readonly context: Context
-  /** The faults in force that mean this watch. */
+  /** The active faults that match this watch. */
   readonly specs: () => readonly ApiSpec[]
   readonly positions: Positions
-  readonly turns: Turns
+  readonly turns: HitCounter
   readonly hit: (id: string) => void
   /** Breaks the connection. */
   readonly abort: () => void
@@ -34,10 +34,10 @@ export class WatchView extends Feed<Batch> {
   readonly #options: WatchViewOptions
   readonly #openedAt: number
   #specs: readonly ApiSpec[]
-  /** Cuts that have been decided on: by id, whether this watch is one that they hit. */
+  /** The IDs of the `watch-cut` and `past` faults that this watch has already seen. Any other started while it was open. */
   readonly #cuts = new Map<string, boolean>()
   #held: Held[] = []
-  #told = 0
+  #sent = 0
   #innerDone = false
   #wake: () => void = () => {}
   #timer: Timer | undefined
@@ -50,7 +50,7 @@ export class WatchView extends Feed<Batch> {
     for (const spec of this.#specs) if (spec.type === 'watch-cut' || spec.type === 'past') this.#cuts.set(spec.id, false)
   }
 
-  /** The faults in force are others than before. */
+  /** Call this when the set of active faults changes. */
   changed(): void {
     const before = this.#specs.length
     this.#specs = this.#options.specs()
@@ -61,7 +61,7 @@ export class WatchView extends Feed<Batch> {
     this.#timer?.cancel()
     const next = this.#next(wake)
     if (next === later) this.#wake = wake
-    else if (next !== over) this.#told += next.length
+    else if (next !== over) this.#sent += next.length
     return next
   }
 
@@ -105,7 +105,7 @@ export class WatchView extends Feed<Batch> {
     return false
   }
 
-  /** Takes what may be told now. */
+  /** Dequeues the events that can be sent now. */
   #ready(): ServedEvent[] {
     const ready: ServedEvent[] = []
     for (let head = this.#held[0]; head && this.#waitMs(head) === 0; head = this.#held[0]) {
@@ -115,7 +115,7 @@ export class WatchView extends Feed<Batch> {
     return ready
   }
 
-  /** How long an event is still held; undefined: until a fault is healed. */
+  /** The remaining delay of an event, or undefined if it is held until a fault is healed. */
   #waitMs({ event, arrivedAt }: Held): number | undefined {
     let wait = 0
     for (const spec of this.#specs) {
@@ -143,13 +143,13 @@ export class WatchView extends Feed<Batch> {
     return due.length > 0 ? Math.min(...due) : undefined
   }
 
-  /** Whether the watch breaks now. Throws the 410 of a view of the past. */
+  /** Whether to cut the watch now. Throws 410 for a `past` fault. */
   #isCut(): boolean {
     const { turns, hit, context } = this.#options
     for (const spec of this.#specs) {
       if (spec.type !== 'watch-cut' && spec.type !== 'past') continue
       if (!this.#cuts.has(spec.id)) {
-        // It was open when the fault began.
+        // The watch was already open when the fault started.
         this.#cuts.set(spec.id, false)
         if (!turns.take(spec)) continue
         hit(spec.id)
@@ -158,7 +158,7 @@ export class WatchView extends Feed<Batch> {
       }
       if (spec.type === 'past') continue
       const after =
-        (spec.afterMs !== undefined && context.clock.monotonic() - this.#openedAt >= spec.afterMs) || this.#hasTold(spec.afterEvents)
+        (spec.afterMs !== undefined && context.clock.monotonic() - this.#openedAt >= spec.afterMs) || this.#hasSent(spec.afterEvents)
       if (!after || !turns.take(spec)) continue
       hit(spec.id)
       return true
@@ -166,7 +166,7 @@ export class WatchView extends Feed<Batch> {
     return false
   }
 
-  #hasTold(events: number | undefined): boolean {
-    return events !== undefined && this.#told >= events
+  #hasSent(events: number | undefined): boolean {
+    return events !== undefined && this.#sent >= events
   }
 }

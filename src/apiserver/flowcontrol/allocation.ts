@@ -1,17 +1,17 @@
 /**
- * How many seats each priority level has: a share of all by its nominal shares, and of what others lend by what it wants
- * (apiserver/pkg/util/flowcontrol/conc_alloc.go).
+ * Divides the server's seats among priority levels. Each level gets its nominal share, and borrows idle seats from others according to its
+ * demand (apiserver/pkg/util/flowcontrol/conc_alloc.go).
  */
 import type { PriorityLevelConfiguration } from '../../api/types/flowcontrol-v1.js'
 
 export interface LevelLimits {
   readonly nominal: number
-  /** What is left when all that may be lent is lent. */
+  /** The seats that remain if all lendable ones are lent. */
   readonly min: number
   readonly max: number
 }
 
-/** By name, in the order of the levels. */
+/** Returns the limits by level name, in the order of `levels`. */
 export function nominalLimits(levels: readonly PriorityLevelConfiguration[], total: number): Map<string, LevelLimits> {
   const sharesOf = ({ spec }: PriorityLevelConfiguration): number =>
     (spec?.type === 'Exempt' ? spec.exempt?.nominalConcurrencyShares : spec?.limited?.nominalConcurrencyShares) ?? 0
@@ -33,7 +33,7 @@ export function nominalLimits(levels: readonly PriorityLevelConfiguration[], tot
   )
 }
 
-/** The seats of each level for a while, by the most that it wanted in the last: everybody's need in proportion, within its bounds. */
+/** Computes each level's seats for the next period: proportional to its peak demand in the last period, within its bounds. */
 export function currentLimits(
   limits: ReadonlyMap<string, LevelLimits>,
   demand: ReadonlyMap<string, number>,
@@ -48,7 +48,7 @@ export function currentLimits(
   const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0)
   let low = 0
   let high = total / 1e-3
-  // Seats rise with the fraction: the one that uses them up is found by halving.
+  // The total grows with the fraction, so bisect for the fraction that uses all seats.
   for (let i = 0; i < 60; i++) {
     const middle = (low + high) / 2
     if (sum(at(middle)) > total) high = middle

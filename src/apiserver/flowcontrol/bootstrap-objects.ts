@@ -1,6 +1,6 @@
 /**
- * The FlowSchemas and PriorityLevelConfigurations that a server with priority and fairness starts with (apiserver/pkg/apis/
- * flowcontrol/bootstrap/default.go): the mandatory ones, without which it would not know what to do, and the suggested ones.
+ * The mandatory and suggested FlowSchemas and PriorityLevelConfigurations of API Priority and Fairness
+ * (apiserver/pkg/apis/flowcontrol/bootstrap/default.go).
  */
 import type { BootstrapObject } from '../resource/options.js'
 
@@ -12,7 +12,7 @@ type Subject = Readonly<Record<string, unknown>>
 const user = (name: string): Subject => ({ kind: 'User', user: { name } })
 const group = (name: string): Subject => ({ kind: 'Group', group: { name } })
 const account = (name: string): Subject => ({ kind: 'ServiceAccount', serviceAccount: { namespace: 'kube-system', name } })
-const everybody = [group('system:unauthenticated'), group('system:authenticated')]
+const allUsers = [group('system:unauthenticated'), group('system:authenticated')]
 
 const resources = (verbs: readonly string[], apiGroups: readonly string[], names: readonly string[], clusterScope: boolean) => ({
   verbs: [...verbs],
@@ -68,12 +68,12 @@ function schema(name: string, { level: to, precedence, by, subjects, resourceRul
   }
 }
 
-/** The condition of a FlowSchema that names this level. */
-export function danglingOf(level: string, isThere: boolean) {
-  const says = `This FlowSchema references the PriorityLevelConfiguration object named "${level}"`
-  return isThere
-    ? { type: 'Dangling', status: 'False', reason: 'Found', message: `${says} and it exists` }
-    : { type: 'Dangling', status: 'True', reason: 'NotFound', message: `${says} but there is no such object` }
+/** The Dangling condition of a FlowSchema that references this level. */
+export function danglingOf(level: string, exists: boolean) {
+  const prefix = `This FlowSchema references the PriorityLevelConfiguration object named "${level}"`
+  return exists
+    ? { type: 'Dangling', status: 'False', reason: 'Found', message: `${prefix} and it exists` }
+    : { type: 'Dangling', status: 'True', reason: 'NotFound', message: `${prefix} but there is no such object` }
 }
 
 const all = { resourceRules: [everyResource], nonResourceRules: [everyPath] }
@@ -93,11 +93,11 @@ export const flowControlObjects: readonly BootstrapObject[] = [
   level('workload-low', 100, 90, [128, 6]),
   level('global-default', 20, 50, [128, 6]),
   schema('exempt', { level: 'exempt', precedence: 1, subjects: [group('system:masters')], ...all }),
-  schema('catch-all', { level: 'catch-all', precedence: 10_000, by: 'ByUser', subjects: everybody, ...all }),
+  schema('catch-all', { level: 'catch-all', precedence: 10_000, by: 'ByUser', subjects: allUsers, ...all }),
   schema('probes', {
     level: 'exempt',
     precedence: 2,
-    subjects: everybody,
+    subjects: allUsers,
     nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['/healthz', '/readyz', '/livez'] }],
   }),
   schema('system-leader-election', {
@@ -151,5 +151,5 @@ export const flowControlObjects: readonly BootstrapObject[] = [
     subjects: [group('system:serviceaccounts')],
     ...all,
   }),
-  schema('global-default', { level: 'global-default', precedence: 9_900, by: 'ByUser', subjects: everybody, ...all }),
+  schema('global-default', { level: 'global-default', precedence: 9_900, by: 'ByUser', subjects: allUsers, ...all }),
 ]

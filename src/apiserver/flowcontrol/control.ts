@@ -1,32 +1,32 @@
 /**
- * How many requests are worked on at the same time, and whose turn it is: what the pipeline asks before it goes on with a
- * request. fairness.ts decides by FlowSchemas, max-in-flight.ts by two bounds alone; without either there is no control.
+ * The FlowControl interface, which limits concurrent requests. fairness.ts implements API Priority and Fairness, and max-in-flight.ts the
+ * two simple limits that apply when it is off.
  */
 
-import type { Incoming, Reply } from '../../http/listener.js'
-import type { Answer, User, Waits } from '../pipeline/request.js'
+import type { HttpRequest, HttpResponse } from '../../http/listener.js'
+import type { HandlerResult, User, Waits } from '../pipeline/request.js'
 import type { RequestInfo } from '../pipeline/router.js'
 
 export interface FlowRequest {
-  readonly incoming: Incoming
+  readonly incoming: HttpRequest
   readonly info: RequestInfo
   readonly user: User
-  /** Of the answer; what decided is noted there. */
+  /** The response headers, to which the matched FlowSchema and priority level are added. */
   readonly headers: Record<string, string | readonly string[]>
   readonly waits?: Waits | undefined
 }
 
 export interface FlowControl {
-  /** Runs the request when it is its turn; or answers 429 in its place. */
-  handle(request: FlowRequest, run: () => Promise<Reply>): Promise<Reply>
-  /** Brings the gauges up to date, before somebody reads them. */
+  /** Runs the request once it has a seat, or responds with 429. */
+  handle(request: FlowRequest, run: () => Promise<HttpResponse>): Promise<HttpResponse>
+  /** Refreshes the gauges before a scrape. */
   gauge(): void
-  /** /debug/api_priority_and_fairness/...; undefined for what there is not. */
-  dump(name: string): Answer | undefined
+  /** Serves /debug/api_priority_and_fairness/NAME. Returns undefined for an unknown name. */
+  dump(name: string): HandlerResult | undefined
 }
 
-/** What upstream answers when there is no room: plain text, to be tried again in a second. */
-export function tooManyRequests(headers: FlowRequest['headers']): Reply {
+/** Upstream's 429 response: plain text, with Retry-After of one second. */
+export function tooManyRequests(headers: FlowRequest['headers']): HttpResponse {
   headers['retry-after'] = '1'
   headers['content-type'] = 'text/plain; charset=utf-8'
   headers['x-content-type-options'] = 'nosniff'

@@ -1,37 +1,37 @@
-/** Says of each FlowSchema whether its priority level is there, as upstream's configuration controller does (apf_controller.go). */
+/** Maintains each FlowSchema's Dangling condition, which reports whether its priority level exists (apf_controller.go). */
 import type { FlowSchema } from '../../api/types/flowcontrol-v1.js'
-import { attend } from '../bootstrap/reconcile-queue.js'
-import { writeCondition } from '../resource/own-writes.js'
-import type { World } from '../resource/world.js'
+import { startReconciler } from '../bootstrap/reconcile-queue.js'
+import { writeCondition } from '../resource/internal-writes.js'
+import type { RequestScope } from '../resource/request-scope.js'
 import { danglingOf } from './bootstrap-objects.js'
 
 const group = 'flowcontrol.apiserver.k8s.io'
 const schemas = { group, resource: 'flowschemas' }
 const levels = { group, resource: 'prioritylevelconfigurations' }
 
-/** Begins, by Context.spawn. Called when the watch cache is filled. */
-export function attendFlowSchemas(world: World): void {
-  const { lookup, context } = world
-  const due = attend(context, 'flow-schemas', async (name) => {
-    const schema = lookup.get(schemas, '', name) as FlowSchema | undefined
-    const place = { ...schemas, namespace: '', name }
-    if (schema) await writeCondition(world, place, danglingOf(levelOf(schema), isThere(levelOf(schema))))
+/** Spawns the controller. Call it after the watch cache has synced. */
+export function startFlowSchemaController(scope: RequestScope): void {
+  const { lookup, context } = scope
+  const queue = startReconciler(context, 'flow-schemas', async (name) => {
+    const schema = lookup.get<FlowSchema>(schemas, '', name)
+    const ref = { ...schemas, namespace: '', name }
+    if (schema) await writeCondition(scope, ref, danglingOf(levelOf(schema), exists(levelOf(schema))))
     return undefined
   })
-  const isThere = (level: string): boolean => lookup.get(levels, '', level) !== undefined
-  const look = (schema: FlowSchema): void => {
-    const told = schema.status?.conditions?.find(({ type }) => type === 'Dangling')
-    const { status, message } = danglingOf(levelOf(schema), isThere(levelOf(schema)))
-    if (told?.status !== status || told.message !== message) due.add(schema.metadata.name)
+  const exists = (level: string): boolean => lookup.get(levels, '', level) !== undefined
+  const enqueueIfStale = (schema: FlowSchema): void => {
+    const current = schema.status?.conditions?.find(({ type }) => type === 'Dangling')
+    const { status, message } = danglingOf(levelOf(schema), exists(levelOf(schema)))
+    if (current?.status !== status || current.message !== message) queue.add(schema.metadata.name)
   }
-  const lookAtAll = (): void => (lookup.list(schemas) as readonly FlowSchema[]).forEach(look)
+  const checkAll = (): void => lookup.list<FlowSchema>(schemas).forEach(enqueueIfStale)
   lookup.subscribe(schemas, ({ type, object }) => {
-    if (type !== 'DELETED') look(object as FlowSchema)
+    if (type !== 'DELETED') enqueueIfStale(object as FlowSchema)
   })
   lookup.subscribe(levels, ({ type }) => {
-    if (type !== 'MODIFIED') lookAtAll()
+    if (type !== 'MODIFIED') checkAll()
   })
-  lookAtAll()
+  checkAll()
 }
 
 const levelOf = ({ spec }: FlowSchema): string => spec?.priorityLevelConfiguration.name ?? ''

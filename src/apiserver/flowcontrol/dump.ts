@@ -1,10 +1,13 @@
-/** /debug/api_priority_and_fairness/dump_*: what is at work, as tables (apiserver/pkg/util/flowcontrol/apf_controller_debug.go). */
+/**
+ * Serves /debug/api_priority_and_fairness/dump_*: tables of the current levels, queues and requests
+ * (apiserver/pkg/util/flowcontrol/apf_controller_debug.go).
+ */
 import { formatTime } from '../../api/meta/time.js'
-import type { Answer } from '../pipeline/request.js'
+import type { HandlerResult } from '../pipeline/request.js'
 import type { Level } from './level.js'
 
-/** Undefined for a dump that there is not. */
-export function dumpOf(name: string, levels: readonly Level[]): Answer | undefined {
+/** Returns undefined for an unknown name. */
+export function dumpOf(name: string, levels: readonly Level[]): HandlerResult | undefined {
   const sorted = [...levels].sort((a, b) => (a.name < b.name ? -1 : 1))
   switch (name) {
     case 'dump_priority_levels':
@@ -65,8 +68,8 @@ function requests(levels: readonly Level[]): string[][] {
   return [head, ...rows]
 }
 
-/** Go's tabwriter: cells end in ', ' and are padded to the widest of their column. */
-function table(rows: readonly (readonly string[])[]): Answer {
+/** Imitates Go's tabwriter: cells end in a comma and are padded to the width of their column. */
+function table(rows: readonly (readonly string[])[]): HandlerResult {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => (row[column] ?? '').length)))
   const lines = rows.map((row) => row.map((cell, i) => (i < row.length - 1 ? `${cell},`.padEnd((widths[i] ?? 0) + 2) : cell)).join(''))
   return {

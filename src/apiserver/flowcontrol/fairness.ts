@@ -1,14 +1,12 @@
 /**
- * API Priority and Fairness (KEP-1040): a request belongs to the first FlowSchema that fits, which leads to a priority level,
- * whose seats are shared out among its flows. The objects are read from the cache as they are; without any, the mandatory
- * two hold: exempt for administrators, catch-all for everybody else.
+ * API Priority and Fairness (KEP-1040). The first matching FlowSchema (matching.ts) assigns a request to a priority level. Each level has a
+ * number of seats (allocation.ts), which it shares fairly among its flows (queue-set.ts). The configuration comes from the watch cache. If
+ * the mandatory objects are missing, built-in copies apply: `exempt` for administrators and `catch-all` for all other users.
  *
- * A request has one seat while it is worked on; a watch while it begins. Requests that are handed through to nodes have none.
- *
- * Read next: matching.ts (which schema), allocation.ts (how many seats), queue-set.ts (whose turn).
+ * A request holds one seat while it executes, and a watch only while it starts. Other long-running requests need none.
  */
 import type { FlowSchema, PriorityLevelConfiguration } from '../../api/types/flowcontrol-v1.js'
-import type { Reply } from '../../http/listener.js'
+import type { HttpResponse } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
 import type { User } from '../pipeline/request.js'
 import { isLongRunning, type RequestInfo } from '../pipeline/router.js'
@@ -26,9 +24,9 @@ import type { FlowControlSettings } from './protocol.js'
 import { QueueSet, type Queuing, type Release } from './queue-set.js'
 
 const group = 'flowcontrol.apiserver.k8s.io'
-/** How often seats that are lent are shared out anew. */
+/** The interval at which borrowed seats are redistributed. */
 const adjustMs = 10_000
-/** A request waits a quarter of the time that it has. */
+/** A request may wait in a queue for a quarter of the request timeout. */
 const waitShare = 4
 
 export interface FairnessOptions {
@@ -39,7 +37,7 @@ export interface FairnessOptions {
   readonly requestTimeoutMs: number
 }
 
-/** A schema with the level that it leads to. */
+/** A FlowSchema with its priority level. */
 interface Flow {
   readonly schema: FlowSchema
   readonly name: string
@@ -75,7 +73,7 @@ class Fairness implements FlowControl {
     context.signal.addEventListener('abort', () => timer.cancel(), { once: true })
   }
 
-  async handle(request: FlowRequest, run: () => Promise<Reply>): Promise<Reply> {
+  async handle(request: FlowRequest, run: () => Promise<HttpResponse>): Promise<HttpResponse> {
     const { info, user, headers } = request
     if (this.#isStale) this.#read()
     if (isLongRunning(info) && info.verb !== 'watch') return run()
@@ -135,16 +133,16 @@ class Fairness implements FlowControl {
   }
 
   #classify(info: RequestInfo, user: User): Flow {
-    // Somebody in neither of the two groups that all are in: as upstream's catch-all would have it.
+    // A user in neither system:authenticated nor system:unauthenticated matches no schema. Fall back to catch-all, as upstream does.
     return this.#flows.find(({ schema }) => matches(schema, info, user)) ?? (this.#flows.find(({ name }) => name === 'catch-all') as Flow)
   }
 
-  /** Brings what is at work in line with the objects. */
+  /** Reloads the levels and schemas from the watch cache. */
   #read(): void {
     this.#isStale = false
     const { lookup, context } = this.#options
-    const schemas = lookup.list({ group, resource: 'flowschemas' }) as readonly FlowSchema[]
-    const found = lookup.list({ group, resource: 'prioritylevelconfigurations' }) as readonly PriorityLevelConfiguration[]
+    const schemas = lookup.list<FlowSchema>({ group, resource: 'flowschemas' })
+    const found = lookup.list<PriorityLevelConfiguration>({ group, resource: 'prioritylevelconfigurations' })
     const levels = withMandatory<PriorityLevelConfiguration>(found, 'PriorityLevelConfiguration')
     const limits = nominalLimits(levels, this.#total)
     for (const level of levels) {
@@ -161,7 +159,7 @@ class Fairness implements FlowControl {
         this.#levels.set(name, { name, isExempt: level.spec?.type === 'Exempt', set, limits: own, uid: level.metadata?.uid ?? '' })
       }
     }
-    // One that is gone takes nobody in any more; who is in it is finished with.
+    // A deleted level accepts no new requests, but those that it already has still finish.
     for (const name of this.#levels.keys()) if (!limits.has(name)) this.#levels.delete(name)
     this.#flows = inOrder(withMandatory<FlowSchema>(schemas, 'FlowSchema')).flatMap((schema) => {
       const level = this.#levels.get(schema.spec?.priorityLevelConfiguration?.name ?? '')
@@ -186,7 +184,7 @@ function queuingOf({ spec }: PriorityLevelConfiguration): Queuing | undefined {
   return { queues, handSize, queueLengthLimit }
 }
 
-/** Those of the cluster, and of the mandatory ones what is missing. */
+/** Adds any missing mandatory objects. */
 function withMandatory<T extends FlowSchema | PriorityLevelConfiguration>(found: readonly T[], kind: string): T[] {
   const mandatory = flowControlObjects.filter(
     (one) => one.kind === kind && ['exempt', 'catch-all'].includes(one.metadata.name),

@@ -1,5 +1,5 @@
-/** How many requests are worked on, of those that read and of those that write: the most since somebody looked. */
-import type { Metrics } from '../../telemetry/metrics.js'
+/** Counts read-only and mutating requests in flight. The gauge reports the peak since the last scrape. */
+import type { Metrics } from '../../base/metrics.js'
 
 export type InFlightKind = 'readOnly' | 'mutating'
 
@@ -7,7 +7,7 @@ export interface InFlight {
   count(kind: InFlightKind): number
   enter(kind: InFlightKind): void
   leave(kind: InFlightKind): void
-  /** Brings the gauge up to date. */
+  /** Publishes the peak and resets it. */
   gauge(): void
 }
 

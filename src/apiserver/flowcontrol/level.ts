@@ -1,4 +1,4 @@
-/** One priority level at work: what fairness.ts holds, metrics.ts counts and dump.ts shows. */
+/** The runtime state of one priority level. */
 import type { LevelLimits } from './allocation.js'
 import type { QueueSet } from './queue-set.js'
 

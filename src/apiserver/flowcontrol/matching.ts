@@ -1,4 +1,4 @@
-/** Which FlowSchema a request belongs to: the first that fits, by precedence and then by name (apiserver/pkg/util/flowcontrol/rule.go). */
+/** Matches requests to FlowSchemas (apiserver/pkg/util/flowcontrol/rule.go). */
 import type { FlowSchema } from '../../api/types/flowcontrol-v1.js'
 import { splitServiceAccount } from '../authn/user.js'
 import type { User } from '../pipeline/request.js'
@@ -7,7 +7,7 @@ import type { RequestInfo } from '../pipeline/router.js'
 type Rule = NonNullable<NonNullable<FlowSchema['spec']>['rules']>[number]
 type Subject = Rule['subjects'][number]
 
-/** In the order in which they are tried. */
+/** Sorts schemas into matching order: by precedence, then by name. */
 export function inOrder(schemas: readonly FlowSchema[]): FlowSchema[] {
   const precedence = ({ spec }: FlowSchema): number => spec?.matchingPrecedence ?? 1000
   const nameOf = ({ metadata }: FlowSchema): string => metadata?.name ?? ''
@@ -15,10 +15,10 @@ export function inOrder(schemas: readonly FlowSchema[]): FlowSchema[] {
 }
 
 export function matches({ spec }: FlowSchema, info: RequestInfo, user: User): boolean {
-  return (spec?.rules ?? []).some((rule) => rule.subjects.some((subject) => isOne(subject, user)) && ruleFits(rule, info))
+  return (spec?.rules ?? []).some((rule) => rule.subjects.some((subject) => subjectMatches(subject, user)) && ruleMatches(rule, info))
 }
 
-/** What tells one flow of a schema from another. */
+/** The flow distinguisher, which separates the flows of one schema. */
 export function distinguisher({ spec }: FlowSchema, info: RequestInfo, user: User): string {
   switch (spec?.distinguisherMethod?.type) {
     case 'ByUser':
@@ -30,7 +30,7 @@ export function distinguisher({ spec }: FlowSchema, info: RequestInfo, user: Use
   }
 }
 
-function isOne(subject: Subject, { name, groups }: User): boolean {
+function subjectMatches(subject: Subject, { name, groups }: User): boolean {
   switch (subject.kind) {
     case 'User':
       return subject.user?.name === '*' || subject.user?.name === name
@@ -46,11 +46,11 @@ function isOne(subject: Subject, { name, groups }: User): boolean {
   }
 }
 
-function ruleFits({ resourceRules = [], nonResourceRules = [] }: Rule, info: RequestInfo): boolean {
+function ruleMatches({ resourceRules = [], nonResourceRules = [] }: Rule, info: RequestInfo): boolean {
   const has = (list: readonly string[], one: string): boolean => list.includes('*') || list.includes(one)
   if (info.type === 'path')
     return nonResourceRules.some(
-      ({ verbs, nonResourceURLs }) => has(verbs, info.verb) && nonResourceURLs.some((url) => pathFits(url, info.path)),
+      ({ verbs, nonResourceURLs }) => has(verbs, info.verb) && nonResourceURLs.some((url) => pathMatches(url, info.path)),
     )
   const whole = info.subresource === '' ? info.resource : `${info.resource}/${info.subresource}`
   return resourceRules.some(({ verbs, apiGroups, resources, clusterScope, namespaces = [] }) => {
@@ -59,6 +59,6 @@ function ruleFits({ resourceRules = [], nonResourceRules = [] }: Rule, info: Req
   })
 }
 
-function pathFits(url: string, path: string): boolean {
+function pathMatches(url: string, path: string): boolean {
   return url === '*' || url === path || (url.endsWith('/*') && path.startsWith(url.slice(0, -1)))
 }

@@ -1,5 +1,8 @@
-/** Two bounds: of requests that read and of those that write (apiserver/pkg/server/filters/maxinflight.go). Nobody waits. */
-import type { Metrics } from '../../telemetry/metrics.js'
+/**
+ * The max-in-flight filter: one limit for read-only and one for mutating requests, without queuing
+ * (apiserver/pkg/server/filters/maxinflight.go).
+ */
+import type { Metrics } from '../../base/metrics.js'
 import { mastersGroup } from '../authn/user.js'
 import { isLongRunning } from '../pipeline/router.js'
 import { type FlowControl, tooManyRequests } from './control.js'
@@ -14,7 +17,7 @@ export function createMaxInFlight({ readsMax, writesMax }: FlowControlSettings, 
     async handle({ info, user, headers }, run) {
       if (isLongRunning(info)) return run()
       const kind = kindOfVerb(info.verb)
-      // Administrators must be able to mend what makes the load.
+      // Administrators are exempt, so that they can fix the cause of an overload.
       if (bounds[kind] > 0 && inFlight.count(kind) >= bounds[kind] && !user.groups.includes(mastersGroup)) {
         refused.add(1, { request_kind: kind })
         return tooManyRequests(headers)

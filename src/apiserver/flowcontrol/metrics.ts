@@ -1,12 +1,12 @@
-/** What is counted about flow control, under kube-apiserver's names. */
-import type { Histogram, Metrics } from '../../telemetry/metrics.js'
+/** API Priority and Fairness metrics, with kube-apiserver's names. */
+import type { Histogram, Metrics } from '../../base/metrics.js'
 import type { Level } from './level.js'
 
 const seconds = [0.0, 0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30]
 
-/** Of the requests of one FlowSchema at one priority level. */
+/** The series of one FlowSchema at one priority level. */
 export interface FlowSeries {
-  /** Without seconds: nobody has to wait there. */
+  /** `waitedSeconds` is omitted for an exempt level, which has no queue. */
   dispatched(waitedSeconds?: number): void
   refused(waitedSeconds: number, reason: string): void
   executed(elapsedSeconds: number): void

@@ -1,9 +1,9 @@
-/** What an API server is told of how many requests it works on at the same time. Plain data. */
+/** Flow control settings, as plain data. */
 
 export interface FlowControlSettings {
-  /** Whether FlowSchemas and PriorityLevelConfigurations decide (API Priority and Fairness); else the two bounds alone do. */
+  /** Enables API Priority and Fairness. If false, only the two limits apply. */
   readonly fairness: boolean
-  /** 0: no bound. */
+  /** 0 means no limit. */
   readonly readsMax: number
   readonly writesMax: number
 }

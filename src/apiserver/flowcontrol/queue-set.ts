@@ -1,12 +1,12 @@
 /**
- * The requests of one priority level: so many at the same time, the others in queues. A flow is dealt a few of the queues by
- * its hash (shuffle sharding), so that one that floods its own leaves others room; queues take turns by the work they have
- * had (fair queuing in virtual time; KEP-1040).
+ * The queues and seats of one priority level (KEP-1040). Requests beyond the concurrency limit wait in queues. Shuffle sharding deals each
+ * flow a few queues by its hash, so a flow that floods its own queues leaves room for others. Fair queuing in virtual time dispatches from
+ * the queue that has received the least service.
  *
  * Invariants:
- *   1. `executing` is never over the limit because of a dispatch.
- *   2. Nobody waits while there is room: each release dispatches as long as it can.
- *   3. A request leaves exactly once: dispatched, rejected, timed out or cancelled.
+ *   1. A dispatch never takes `executing` over the limit.
+ *   2. No request waits while a seat is free: each release dispatches as many as it can.
+ *   3. A request leaves its queue exactly once: dispatched, rejected, timed out or cancelled.
  */
 import type { Clock, Timer } from '../../base/clock.js'
 
@@ -18,13 +18,13 @@ export interface Queuing {
 
 export type Refusal = 'queue-full' | 'concurrency-limit' | 'time-out' | 'cancelled'
 
-/** Gives the seat back. Idempotent. */
+/** Frees the seat. Idempotent. */
 export type Release = () => void
 
 export interface Ticket {
   readonly schema: string
   readonly flow: string
-  /** Of the schema and the flow together: decides the hand, the same for all requests of a flow. */
+  /** Hashes the schema and flow, which determines the flow's hand of queues. */
   readonly hash: (key: string) => bigint
   readonly signal: () => AbortSignal
   readonly waitMsMax: number
@@ -42,13 +42,13 @@ interface Queue {
   readonly index: number
   waiting: Waiting[]
   executing: number
-  /** Virtual time at which its next request may start, in milliseconds of work. */
+  /** The virtual start time of the queue's next request, in milliseconds of work. */
   next: number
 }
 
-/** How many flows' hands are remembered: dealing costs more than the rest of a turn. */
+/** The size of the hand cache. Dealing a hand costs more than the rest of a dispatch. */
 const handsMax = 4096
-/** What a request is taken to cost before it is known. */
+/** The estimated duration of a request, charged until the actual one is known. */
 const expectedMs = 3
 
 export class QueueSet {
@@ -74,7 +74,7 @@ export class QueueSet {
     return this.#limit
   }
 
-  /** Changes what holds from now on; who waits keeps its place, in the queue of its index. */
+  /** Applies a new configuration. If the number of queues changes, waiting requests are moved to the new queues. */
   configure(limit: number, queuing: Queuing | undefined): void {
     this.#limit = limit
     const before = this.#queues
@@ -92,20 +92,20 @@ export class QueueSet {
     this.#dispatch()
   }
 
-  /** More or fewer seats from now on. */
+  /** Changes the number of seats. */
   resize(limit: number): void {
     this.#limit = limit
     this.#dispatch()
   }
 
-  /** The most that wanted a seat at once since the last call. */
+  /** Returns the peak number of executing and waiting requests since the last call. */
   takeDemand(): number {
     const demand = this.#demand
     this.#demand = this.executing + this.waiting
     return demand
   }
 
-  /** A seat, at once or in its turn; or why there is none. */
+  /** Acquires a seat, immediately or after queuing, or returns the reason for rejection. */
   enter(ticket: Ticket): Release | Refusal | Promise<Release | Refusal> {
     this.#demand = Math.max(this.#demand, this.executing + this.waiting + 1)
     if (this.executing < this.#limit && this.waiting === 0) {
@@ -180,7 +180,7 @@ export class QueueSet {
       this.executing--
       if (queue) {
         queue.executing--
-        // What it really cost, in place of what was expected.
+        // Replace the estimate with the actual duration.
         queue.next += this.#clock.monotonic() - since - expectedMs
       }
       this.#dispatch()
@@ -196,12 +196,12 @@ export class QueueSet {
       this.waiting--
       this.#virtual = Math.max(this.#virtual, best.next)
       best.next += expectedMs
-      // Takes the seat at once, though who waits for it goes on in a later turn.
+      // This takes the seat synchronously, although the request resumes in a later microtask.
       one.start()
     }
   }
 
-  /** The shortest queue of the flow's hand. */
+  /** Returns the shortest queue in the flow's hand. */
   #choose(ticket: Ticket): Queue | undefined {
     let best: Queue | undefined
     const load = ({ waiting, executing }: Queue): number => waiting.length * 1000 + executing
@@ -222,7 +222,7 @@ export class QueueSet {
     return hand
   }
 
-  /** For the dumps. */
+  /** For the debug dumps. */
   inspect(): readonly {
     readonly index: number
     readonly executing: number
@@ -242,7 +242,7 @@ function emptyQueues(count: number): Queue[] {
   return Array.from({ length: count }, (_, index) => ({ index, waiting: [], executing: 0, next: 0 }))
 }
 
-/** `handSize` different cards of a deck, decided by the hash (apiserver/pkg/util/shufflesharding/dealer.go). */
+/** Deals `handSize` distinct cards from the deck, as determined by the hash (apiserver/pkg/util/shufflesharding/dealer.go). */
 export function dealHand(hash: bigint, deckSize: number, handSize: number): number[] {
   const hand: number[] = []
   let rest = hash
@@ -250,7 +250,7 @@ export function dealHand(hash: bigint, deckSize: number, handSize: number): numb
     const left = BigInt(deckSize - i)
     let card = Number(rest % left)
     rest /= left
-    // The card-th of those that are still in the deck.
+    // Convert an index among the remaining cards to an index in the full deck.
     for (const dealt of [...hand].sort((a, b) => a - b)) if (card >= dealt) card++
     hand.push(card)
   }

@@ -1,19 +1,19 @@
 /** A kubelet in another process, Troupe's or upstream's. Upgraded connections pass through as bytes. */
 import { ApiError, badRequest, internalError } from '../../api/meta/status.js'
 import { parseIp } from '../../api/validation/ip.js'
-import type { Incoming, Reply } from '../../http/listener.js'
+import type { HttpRequest, HttpResponse } from '../../http/listener.js'
 import { dialError } from '../../kubelet-api/backend.js'
 import type { ExecMethod } from '../../kubelet-api/exec.js'
 import type { ExecParams, LogsParams, PodName } from '../../kubelet-api/protocol.js'
 import { passThrough, pickHeaders, relayExec, relayedRequest, relayPortForward, type Upgrade } from '../../kubelet-api/relay.js'
 import type { RemoteEndpoint } from '../authn/protocol.js'
-import type { ForwardedAnswer, ForwardedRequest, Forwarding } from '../ports/forwarding.js'
+import type { ForwardedRequest, ForwardedResponse, Forwarding } from '../ports/forwarding.js'
 import { reasonOf } from '../ports/outbound.js'
 import type { Kubelet } from './kubelet.js'
 
 type Route = Pick<ForwardedRequest, 'at' | 'serverName' | 'connectTimeoutMs'>
 type Request = Omit<ForwardedRequest, keyof Route>
-type Send = (request: Request) => Promise<ForwardedAnswer>
+type Send = (request: Request) => Promise<ForwardedResponse>
 
 const responseHeaders = ['content-type', 'content-encoding', 'content-length', 'content-range', 'last-modified', 'x-content-type-options']
 const errorLengthMax = 50_000
@@ -44,19 +44,19 @@ async function logs(
   return (await expectStatus(200, send({ method: 'GET', target, headers: {}, signal }))).body
 }
 
-function exec(send: Send, method: ExecMethod, params: ExecParams, incoming: Incoming): Promise<Reply> {
+function exec(send: Send, method: ExecMethod, params: ExecParams, incoming: HttpRequest): Promise<HttpResponse> {
   const query = new URLSearchParams(params.command.map((word): [string, string] => ['command', word]))
   const flags = { input: params.stdin, output: params.stdout, error: params.stderr, tty: params.tty }
   for (const [name, isSet] of Object.entries(flags)) if (isSet) query.append(name, '1')
   return relayExec(upgradeAt(send, `/${method}/${params.namespace}/${params.pod}/${params.container}?${query}`), params, incoming)
 }
 
-function portForward(send: Send, { namespace, pod }: PodName, ports: readonly string[], incoming: Incoming): Promise<Reply> {
+function portForward(send: Send, { namespace, pod }: PodName, ports: readonly string[], incoming: HttpRequest): Promise<HttpResponse> {
   const query = new URLSearchParams(ports.length > 0 ? { port: ports.join() } : {})
   return relayPortForward(upgradeAt(send, `/portForward/${namespace}/${pod}?${query}`), incoming)
 }
 
-async function proxy(send: Send, target: string, incoming: Incoming): Promise<Reply> {
+async function proxy(send: Send, target: string, incoming: HttpRequest): Promise<HttpResponse> {
   const hasBody = !incoming.upgrade && ['POST', 'PUT', 'PATCH'].includes(incoming.method)
   const response = await send({ ...relayedRequest(incoming), target, body: hasBody ? incoming.bodyStream() : undefined })
   if (response.connection) return passThrough({ headers: response.headers, connection: response.connection })
@@ -76,7 +76,7 @@ function upgradeAt(send: Send, target: string): Upgrade {
   }
 }
 
-async function expectStatus(status: number, sent: Promise<ForwardedAnswer>): Promise<ForwardedAnswer> {
+async function expectStatus(status: number, sent: Promise<ForwardedResponse>): Promise<ForwardedResponse> {
   try {
     const response = await sent
     if (response.status === status) return response
@@ -87,7 +87,7 @@ async function expectStatus(status: number, sent: Promise<ForwardedAnswer>): Pro
   }
 }
 
-async function errorOf({ status, body }: ForwardedAnswer): Promise<ApiError> {
+async function errorOf({ status, body }: ForwardedResponse): Promise<ApiError> {
   const decoder = new TextDecoder()
   let text = ''
   for await (const bytes of body) {

@@ -3,9 +3,9 @@ import { CodedError } from '../../base/errors.js'
 import type { CreateHeaderCompression } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
 import type { Backend } from '../../kubelet-api/backend.js'
-import { execReply } from '../../kubelet-api/exec.js'
+import { serveExec } from '../../kubelet-api/exec.js'
 import { openLogs } from '../../kubelet-api/logs.js'
-import { portForwardReply } from '../../kubelet-api/port-forward.js'
+import { servePortForward } from '../../kubelet-api/port-forward.js'
 import { type KubeletApiProtocol, kubeletName } from '../../kubelet-api/protocol.js'
 import { serveKubeletApi } from '../../kubelet-api/routes.js'
 import { defaultKubeletPort, type Kubelet } from './kubelet.js'
@@ -16,8 +16,8 @@ export function messageKubelet(context: Context, compression: CreateHeaderCompre
   return {
     port: defaultKubeletPort,
     logs: (params, signal) => openLogs(backend, params, signal),
-    exec: async (method, params, incoming) => execReply(backend, method, params, incoming),
-    portForward: async (pod, ports, incoming) => portForwardReply(backend, pod, ports, incoming),
+    exec: async (method, params, incoming) => serveExec(backend, method, params, incoming),
+    portForward: async (pod, ports, incoming) => servePortForward(backend, pod, ports, incoming),
     proxy: (target, incoming) => serveKubeletApi(backend, target, incoming),
     async dial({ pod, port, tls }, signal) {
       if (!pod) throw new CodedError('NotFound', `nothing is listening on port ${port} of node ${JSON.stringify(node)}`)

@@ -33,7 +33,7 @@ export function createKubelets({ context, lookup, compression, forwarding, kubel
   const trusting = (ca?: string): RemoteEndpoint => ({ url: 'https://kubelet', ...client, ...(ca ? { ca } : { insecure: true }) })
   const [unverified, standard, joined] = [trusting(), trusting(ca), trusting([kubeletPki?.ca, ca].join('\n'))]
   return (name, options) => {
-    const node = lookup.get({ group: '', resource: 'nodes' }, '', name) as Node | undefined
+    const node = lookup.get<Node>({ group: '', resource: 'nodes' }, '', name)
     if (!forwarding || !node?.status?.addresses?.length || isLocal(node, context)) return messageKubelet(context, compression, name)
     const isJoined = node.metadata.labels?.[joinedLabel] !== undefined
     return httpsKubelet({

@@ -1,16 +1,16 @@
-/** What is looked at only when somebody scrapes: which build this is, how much is stored, and what the process uses. */
+/** Gauges that are computed at scrape time: build info, object counts, storage size and process usage. */
 import type { APIService } from '../../api/types/apiregistration-v1.js'
+import type { Gauge, Metrics } from '../../base/metrics.js'
 import type { Context } from '../../kernel/context.js'
 import type { StoreProtocol } from '../../store/protocol.js'
-import type { Gauge, Metrics } from '../../telemetry/metrics.js'
 import { versionInfo } from '../routes/version.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 
 const apiServices = { group: 'apiregistration.k8s.io', resource: 'apiservices' }
-/** How long a scrape waits for one replica of the store. */
+/** How long a scrape waits for each store replica. */
 const statusMsMax = 1_000
 
-/** Of the whole process, in which other actors run too. */
+/** The usage of the whole process, including the other actors in it. */
 export interface ProcessUsage {
   readonly cpuSeconds: number
   readonly residentBytes: number
@@ -30,14 +30,14 @@ export interface StoredKind {
 export interface GaugeSources {
   readonly metrics: Metrics
   readonly stored?: (() => Iterable<StoredKind>) | undefined
-  /** Absent on a stage that has no process of its own. */
+  /** Absent in the simulator. */
   readonly usage?: (() => ProcessUsage) | undefined
-  /** Of everything that the store keeps; undefined when it does not say. */
+  /** The store's size, or undefined if no replica reports it. */
   readonly storedBytes?: (() => Promise<number | undefined>) | undefined
   readonly lookup: Pick<Lookup, 'list'>
 }
 
-/** Brings them up to date; called before every scrape. */
+/** Returns a function that refreshes the gauges. Call it before each scrape. */
 export function createGauges({ metrics, stored, usage, storedBytes, lookup }: GaugeSources): () => Promise<void> {
   const { major, minor, gitVersion, gitCommit, gitTreeState, buildDate, goVersion, compiler, platform } = versionInfo
   metrics.gauge('kubernetes_build_info', 'Which build of Kubernetes this is; always 1.').set(1, {
@@ -53,7 +53,7 @@ export function createGauges({ metrics, stored, usage, storedBytes, lookup }: Ga
   })
   const objects = stored && metrics.gauge('apiserver_resource_objects', 'Number of stored objects by resource.')
   const older =
-    stored && metrics.gauge('apiserver_storage_objects', 'Number of stored objects by kind; apiserver_resource_objects has followed it.')
+    stored && metrics.gauge('apiserver_storage_objects', 'Number of stored objects by kind. Superseded by apiserver_resource_objects.')
   const size = storedBytes && metrics.gauge('apiserver_storage_size_bytes', 'Size of the storage database in bytes.')
   const unavailable = metrics.gauge('aggregator_unavailable_apiservice', 'APIServices which are marked as unavailable, by name.')
   const used = usage && processGauges(metrics)
@@ -63,7 +63,7 @@ export function createGauges({ metrics, stored, usage, storedBytes, lookup }: Ga
       objects?.set(count, { group, resource: plural })
       older?.set(count, { resource: group === '' ? plural : `${plural}.${group}` })
     }
-    for (const { metadata, status } of lookup.list(apiServices) as unknown as APIService[]) {
+    for (const { metadata, status } of lookup.list<APIService>(apiServices)) {
       const isAvailable = status?.conditions?.some(({ type, status: state }) => type === 'Available' && state === 'True')
       unavailable.set(isAvailable ? 0 : 1, { name: metadata?.name ?? '' })
     }
@@ -90,7 +90,7 @@ function processGauges(metrics: Metrics): (usage: ProcessUsage) => void {
   }
 }
 
-/** How much the store keeps, as the first replica that answers in time tells it. */
+/** The store's size, from the first replica that responds in time. */
 export async function storedBytes(context: Context, replicas: readonly string[]): Promise<number | undefined> {
   for (const replica of replicas) {
     const status = context.actor<StoreProtocol>(replica).call('status', {}, { timeoutMs: statusMsMax })

@@ -1,21 +1,21 @@
-/** What is counted about requests, under kube-apiserver's names. It is on every request's path: labels are put into words once for each kind of request. */
-import type { Counter, Histogram, Labels, Metrics } from '../../telemetry/metrics.js'
+/** Request metrics, with kube-apiserver's names. This is on the hot path, so series are cached per verb, resource and scope. */
+import type { Counter, Histogram, Labels, Metrics } from '../../base/metrics.js'
 import type { RequestInfo } from '../pipeline/router.js'
 
-export interface Observed {
+interface Observed {
   readonly status: number
   readonly elapsedMs: number
-  /** How much of it was spent waiting for a turn and for webhooks. */
+  /** The part of `elapsedMs` spent in a queue or waiting for webhooks. */
   readonly waitedMs: number
   readonly dryRun: boolean
-  /** Of the body, where the answer came whole. */
+  /** The size of the response body, unless it was streamed. */
   readonly bytes?: number | undefined
 }
 
 export interface RequestMetrics {
-  /** `info` is absent for a request whose path could not be read. */
+  /** `info` is undefined if the request's path could not be parsed. */
   observe(info: RequestInfo | undefined, observed: Observed): void
-  /** A watch that has begun. */
+  /** Starts tracking a watch. */
   follow(info: RequestInfo): FollowedWatch
 }
 
@@ -24,33 +24,33 @@ export interface FollowedWatch {
   ended(): void
 }
 
-/** Requests of one kind: the same verb on the same resource and scope. */
+/** The series of one verb, resource and scope. */
 interface Series {
   readonly codes: Map<number, ReturnType<Counter['series']>>
   readonly seconds: Pick<Histogram, 'observe'>
-  /** Without what was waited for. */
+  /** The SLI latency, which excludes waits. */
   ownSeconds?: Pick<Histogram, 'observe'>
   bytes?: Pick<Histogram, 'observe'>
-  /** Watches that go on. */
+  /** The number of open watches. */
   watches: number
 }
 
-/** Upper bounds: seconds of a request, bytes of an answer. */
-const ownSecondsBuckets = [0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60]
-const secondsBuckets = [0.005, 0.025, ...ownSecondsBuckets]
+/** Histogram buckets, in seconds and bytes. */
+const sliSecondsBuckets = [0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60]
+const secondsBuckets = [0.005, 0.025, ...sliSecondsBuckets]
 const bytesBuckets = [1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9]
 
-/** `removal`: the release that will not have a deprecated resource any more, '' when none is named; undefined for what is not deprecated. */
+/** `removal` returns the release that removes a deprecated resource, '' if none is set, or undefined if it is not deprecated. */
 export function createRequestMetrics(
   metrics: Metrics,
   removal: (info: RequestInfo) => string | undefined = () => undefined,
 ): RequestMetrics {
   const requests = metrics.counter('apiserver_request_total', 'Counter of apiserver requests.')
   const seconds = metrics.histogram('apiserver_request_duration_seconds', 'Response latency distribution in seconds.', secondsBuckets)
-  const ownSeconds = metrics.histogram(
+  const sliSeconds = metrics.histogram(
     'apiserver_request_sli_duration_seconds',
     'Response latency distribution in seconds, without the time that webhooks and the queue of priority and fairness took.',
-    ownSecondsBuckets,
+    sliSecondsBuckets,
   )
   const sizes = metrics.histogram('apiserver_response_sizes', 'Response size distribution in bytes.', bytesBuckets)
   const longRunning = metrics.gauge('apiserver_longrunning_requests', 'Number of active long-running requests.')
@@ -81,9 +81,9 @@ export function createRequestMetrics(
       if (!code) series.codes.set(status, (code = requests.series({ ...labelsOf(info, dryRun), code: String(status) })))
       code.add()
       series.seconds.observe(elapsedMs / 1000)
-      // What is told without a word about dry runs is not about them.
+      // The remaining metrics have no dry_run label, so they exclude dry runs.
       if (dryRun) return
-      series.ownSeconds ??= ownSeconds.series(labelsOf(info))
+      series.ownSeconds ??= sliSeconds.series(labelsOf(info))
       series.ownSeconds.observe((elapsedMs - waitedMs) / 1000)
       if (bytes === undefined) return
       series.bytes ??= sizes.series(labelsOf(info))
@@ -92,10 +92,10 @@ export function createRequestMetrics(
     follow(info) {
       const series = seriesOf(info, false)
       const labels = labelsOf(info)
-      const told = events.series(resourceOf(info))
+      const sentEvents = events.series(resourceOf(info))
       longRunning.set(++series.watches, labels)
       return {
-        sent: (count) => told.add(count),
+        sent: (count) => sentEvents.add(count),
         ended: () => longRunning.set(--series.watches, labels),
       }
     },
@@ -112,7 +112,7 @@ function resourceOf({ group, version, resource }: RequestInfo): Labels {
 
 const verbs: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT' }
 
-/** What every family tells of a request; whether it was a dry run only the two oldest. */
+/** The labels common to all request metrics. Only the request counter and the duration histogram have dry_run. */
 function labelsOf(info: RequestInfo | undefined, dryRun?: boolean): Labels {
   const common = { component: 'apiserver', ...(dryRun === undefined ? {} : { dry_run: dryRun ? 'All' : '' }) }
   if (info?.type !== 'resource')

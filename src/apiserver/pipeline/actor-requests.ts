@@ -3,46 +3,47 @@ import { unreachable } from '../../base/assert.js'
 import { joinBytes } from '../../base/bytes.js'
 import { CodedError } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
-import type { Incoming, Reply } from '../../http/listener.js'
+import type { HttpRequest, HttpResponse } from '../../http/listener.js'
 import type { Received } from '../../kernel/behaviour.js'
 import type { Stream } from '../../kernel/stream.js'
-import { userOfSender } from '../authn/sender.js'
 import type { ApiFrame, ApiRequest, ApiResponse } from '../protocol.js'
 import type { Pipeline } from './pipeline.js'
+import type { User } from './request.js'
 
 /** Leaves room in the message for the headers. */
 const bodyBytesMax = limits.messageBytesMax - 2 * 1024 * 1024
 
-export async function answerCall(pipeline: Pipeline, request: ApiRequest, received: Received): Promise<ApiResponse> {
-  const reply = await pipeline.serveAs(userOfSender(received.from), incomingOf(request, received))
-  if (reply.type === 'stream' || reply.type === 'whole') {
-    const body = reply.type === 'whole' ? bytesOf(reply.body) : await collect(asConnection(reply.chunks))
-    if (body && body.length <= bodyBytesMax) return { status: reply.status, headers: flat(reply.headers), body }
+export async function serveCall(pipeline: Pipeline, user: User, request: ApiRequest, received: Received): Promise<ApiResponse> {
+  const response = await pipeline.serveAs(user, toHttpRequest(request, received))
+  if (response.type === 'stream' || response.type === 'whole') {
+    const body = response.type === 'whole' ? bytesOf(response.body) : await collect(asConnection(response.chunks))
+    if (body && body.length <= bodyBytesMax) return { status: response.status, headers: flat(response.headers), body }
     // A deletecollection cannot be repeated as a stream, and may return a Status instead of the deleted objects.
-    if (request.method === 'DELETE' && reply.status === 200)
+    if (request.method === 'DELETE' && response.status === 200)
       return { status: 200, headers: { 'content-type': 'application/json' }, body: bytesOf(successStatus) }
     throw new CodedError('ResponseTooLarge', `The response to ${request.method} ${request.path} exceeds ${bodyBytesMax} bytes`)
   }
-  if (reply.type === 'cut') throw connectionBroken()
+  if (response.type === 'cut') throw connectionBroken()
   return { status: 400, headers: { 'content-type': 'text/plain' }, body: bytesOf('Upgrade requests need HTTPS\n') }
 }
 
-export async function answerStream(
+export async function serveStream(
   pipeline: Pipeline,
+  user: User,
   request: ApiRequest,
   stream: Stream<unknown, ApiFrame>,
   received: Received,
 ): Promise<void> {
   const gone = new AbortController()
   void stream.closed.then(() => gone.abort())
-  const reply = await pipeline.serveAs(userOfSender(received.from), incomingOf(request, { ...received, signal: gone.signal }))
-  switch (reply.type) {
+  const response = await pipeline.serveAs(user, toHttpRequest(request, { ...received, signal: gone.signal }))
+  switch (response.type) {
     case 'whole':
-      await stream.send({ head: { status: reply.status, headers: flat(reply.headers) } })
-      return sendBytes(stream, bytesOf(reply.body))
+      await stream.send({ head: { status: response.status, headers: flat(response.headers) } })
+      return sendBytes(stream, bytesOf(response.body))
     case 'stream':
-      await stream.send({ head: { status: reply.status, headers: flat(reply.headers) } })
-      for await (const chunk of asConnection(reply.chunks)) await sendBytes(stream, bytesOf(chunk))
+      await stream.send({ head: { status: response.status, headers: flat(response.headers) } })
+      for await (const chunk of asConnection(response.chunks)) await sendBytes(stream, bytesOf(chunk))
       return
     case 'cut':
       throw connectionBroken()
@@ -50,7 +51,7 @@ export async function answerStream(
     case 'raw':
       return stream.send({ head: { status: 400, headers: {} } })
     default:
-      return unreachable(reply)
+      return unreachable(response)
   }
 }
 
@@ -63,7 +64,7 @@ async function* asConnection<T>(chunks: AsyncIterable<T>): AsyncGenerator<T> {
   }
 }
 
-/** Undefined if the body does not fit a message. */
+/** Returns undefined if the body does not fit in a message. */
 async function collect(chunks: AsyncIterable<string | Uint8Array>): Promise<Uint8Array | undefined> {
   const parts: Uint8Array[] = []
   let size = 0
@@ -79,10 +80,10 @@ async function sendBytes(stream: Stream<unknown, ApiFrame>, bytes: Uint8Array): 
   for (let at = 0; at < bytes.length; at += bodyBytesMax) await stream.send({ bytes: bytes.subarray(at, at + bodyBytesMax) })
 }
 
-function incomingOf(
+function toHttpRequest(
   { method, path, headers = {}, body = noBytes }: ApiRequest,
   { from, signal }: Pick<Received, 'from' | 'signal'>,
-): Incoming {
+): HttpRequest {
   const abort = new AbortController()
   if (signal.aborted) abort.abort()
   else signal.addEventListener('abort', () => abort.abort(), { once: true })
@@ -103,7 +104,7 @@ function incomingOf(
   }
 }
 
-/** To the cast a broken connection is what the server's death looks like: nobody knows what came of the request. */
+/** An actor sees a broken connection as it sees a crash of the server: the request's outcome is unknown. */
 function connectionBroken(): CodedError {
   return new CodedError('ActorDown', 'The connection broke; the outcome of the request is unknown')
 }
@@ -116,6 +117,6 @@ function bytesOf(text: string | Uint8Array): Uint8Array {
   return typeof text === 'string' ? encoder.encode(text) : text
 }
 
-function flat(headers: Extract<Reply, { type: 'whole' }>['headers']): Record<string, string> {
+function flat(headers: Extract<HttpResponse, { type: 'whole' }>['headers']): Record<string, string> {
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, typeof value === 'string' ? value : value.join(', ')]))
 }

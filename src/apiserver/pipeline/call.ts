@@ -1,8 +1,8 @@
-/** One request on its way through the pipeline. A class, so that what few requests need is made only when it is asked for. */
+/** The ApiCall that handlers receive. It is a class so that rarely used fields can be lazy getters. */
 
 import { type LeaseTerm, leaseTermHeader, parseLeaseTerm } from '../../api/meta/lease-term.js'
 import type { Timer } from '../../base/clock.js'
-import type { Incoming } from '../../http/listener.js'
+import type { HttpRequest } from '../../http/listener.js'
 import { cacheLimits } from '../watch-cache/limits.js'
 import type { Annotate, ApiCall, PathTarget, ResourceTarget, User, Waits } from './request.js'
 
@@ -15,9 +15,9 @@ export class Call implements ApiCall {
   readonly warnings: string[] = []
   readonly annotate: Annotate | undefined
   readonly waits: Waits | undefined
-  readonly #incoming: Incoming
+  readonly #incoming: HttpRequest
 
-  constructor(incoming: Incoming, parts: Pick<ApiCall, 'target' | 'path' | 'query' | 'body' | 'user' | 'annotate' | 'waits'>) {
+  constructor(incoming: HttpRequest, parts: Pick<ApiCall, 'target' | 'path' | 'query' | 'body' | 'user' | 'annotate' | 'waits'>) {
     this.#incoming = incoming
     this.target = parts.target
     this.path = parts.path
@@ -50,7 +50,7 @@ export class Call implements ApiCall {
   }
 }
 
-/** Rejects with what `late` returns when the work is not done within `ms`. */
+/** Rejects with `late()` if `work` has not settled within `ms`. */
 export function within<T>(after: (ms: number, run: () => void) => Timer, ms: number, work: Promise<T>, late: () => Error): Promise<T> {
   return new Promise((resolve, reject) => {
     const timer = after(ms, () => reject(late()))

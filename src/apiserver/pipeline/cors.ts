@@ -1,15 +1,14 @@
 /**
- * What the HTTPS door does with a request before anybody asks who it is from: pages of other origins may read the answer
- * (CORS), and browsers are told to come by HTTPS alone (apiserver/pkg/server/filters cors.go, hsts.go).
+ * Adds CORS and HSTS headers to HTTPS responses. This filter runs before authentication (apiserver/pkg/server/filters cors.go, hsts.go).
  */
 import { regexOf } from '../../api/regex.js'
 import type { Ids } from '../../base/ids.js'
-import type { Incoming, Reply, Serve } from '../../http/listener.js'
+import type { HttpRequest, HttpResponse, Serve } from '../../http/listener.js'
 
-export interface DoorSettings {
-  /** Regular expressions (RE2) of origins whose pages may read answers. */
+export interface BrowserHeaderSettings {
+  /** RE2 patterns of the allowed origins (--cors-allowed-origins). */
   readonly corsOrigins?: readonly string[] | undefined
-  /** Directives of the header Strict-Transport-Security. */
+  /** Directives of the Strict-Transport-Security header. */
   readonly strictTransport?: readonly string[] | undefined
 }
 
@@ -21,8 +20,11 @@ const corsHeaders = {
   'access-control-allow-credentials': 'true',
 }
 
-/** The same server, behind this door. */
-export function withBrowserHeaders(serve: Serve, { corsOrigins = [], strictTransport = [] }: DoorSettings, ids: Pick<Ids, 'uid'>): Serve {
+export function withBrowserHeaders(
+  serve: Serve,
+  { corsOrigins = [], strictTransport = [] }: BrowserHeaderSettings,
+  ids: Pick<Ids, 'uid'>,
+): Serve {
   if (corsOrigins.length === 0 && strictTransport.length === 0) return serve
   const secure = strictTransport.length > 0 ? { 'strict-transport-security': strictTransport.join('; ') } : {}
   const isAllowed = (origin: string): boolean =>
@@ -35,13 +37,13 @@ export function withBrowserHeaders(serve: Serve, { corsOrigins = [], strictTrans
     const readable = origin !== undefined && isAllowed(origin) ? { 'access-control-allow-origin': origin, ...corsHeaders } : undefined
     const headers = { ...secure, ...readable }
     if (readable && incoming.method === 'OPTIONS') return preflight(incoming, headers, ids)
-    const reply = await serve(incoming)
-    return reply.type === 'cut' ? reply : { ...reply, headers: { ...headers, ...reply.headers } }
+    const response = await serve(incoming)
+    return response.type === 'cut' ? response : { ...response, headers: { ...headers, ...response.headers } }
   }
 }
 
-/** A browser asks whether it may ask: nobody has to be known for that. */
-function preflight({ headers: asked }: Incoming, headers: Record<string, string>, ids: Pick<Ids, 'uid'>): Reply {
-  const own = { 'audit-id': asked['audit-id'] ?? ids.uid(), 'cache-control': 'no-cache, private' }
+/** A CORS preflight request needs no authentication. */
+function preflight({ headers: requestHeaders }: HttpRequest, headers: Record<string, string>, ids: Pick<Ids, 'uid'>): HttpResponse {
+  const own = { 'audit-id': requestHeaders['audit-id'] ?? ids.uid(), 'cache-control': 'no-cache, private' }
   return { type: 'whole', status: 204, headers: { ...own, ...headers }, body: '' }
 }

@@ -1,11 +1,11 @@
 /**
- * The request path, stage by stage, in kube-apiserver's order: what is asked (router), who asks (authn), as whom
- * (impersonation), whether they may (authz), the work itself, and the form of the answer (negotiation). Both doors lead
- * here: HTTPS with credentials, messages with the sender's address.
+ * The request path, in kube-apiserver's order: RequestInfo, authentication, audit, impersonation, flow control, authorization, the handler
+ * and response encoding. HTTPS requests and actor messages both come here. The former are authenticated by their credentials, and the
+ * latter by the sender's address.
  *
  * Invariants:
- *   1. serve() never rejects: an ApiError is an answer, anything else is a bug and becomes a 500 and a log line.
- *   2. Nothing is looked up, read or changed for a request before it is authorized; its form is agreed before it is carried out.
+ *   1. serve() never rejects. An ApiError becomes a response. Any other error is a bug, and becomes a 500 and a log line.
+ *   2. Nothing is read or changed for a request until it is authorized, and content negotiation precedes the handler.
  */
 
 import { toYaml } from '../../api/codec/yaml-text.js'
@@ -14,20 +14,20 @@ import { ApiError, internalError, timeout } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import { unreachable } from '../../base/assert.js'
 import { messageOf } from '../../base/errors.js'
-import type { Incoming, Reply, Serve } from '../../http/listener.js'
+import type { HttpRequest, HttpResponse, Serve } from '../../http/listener.js'
 import { ignoreInput } from '../../http/upgrade.js'
 import type { Context } from '../../kernel/context.js'
 import type { AddonApis } from '../aggregation/addon-apis.js'
 import type { ExtensionServer } from '../aggregation/extension-server.js'
 import type { ForwardedCall } from '../aggregation/proxy.js'
 import type { Audit } from '../audit/audit.js'
-import type { Trail } from '../audit/trail.js'
+import type { AuditContext } from '../audit/context.js'
 import type { Authenticator } from '../authn/chain.js'
 import { createImpersonation } from '../authn/impersonation.js'
 import type { Attributes, Authorizer } from '../authz/authorizer.js'
 import { authorizeOrForbid, ForbiddenRequest } from '../authz/forbidden.js'
-import { whenAnswered } from '../authz/unanswered.js'
-import type { ApiFaultStage } from '../faults/stage.js'
+import { retryWhenResolved } from '../authz/pending-decision.js'
+import type { FaultFilter } from '../faults/filter.js'
 import type { FlowControl } from '../flowcontrol/control.js'
 import type { Kubelet } from '../kubelets/kubelet.js'
 import type { RequestMetrics } from '../metrics/requests.js'
@@ -41,11 +41,11 @@ import { pageNotFound } from '../routes/paths.js'
 import { Call, within } from './call.js'
 import { deadlineOf } from './deadline.js'
 import { PlainError } from './plain-error.js'
-import type { Answer, ApiCall, Handler, ResourceTarget, User, Waits } from './request.js'
+import type { ApiCall, Handler, HandlerResult, ResourceTarget, User, Waits } from './request.js'
 import { isLongRunning, type RequestInfo, requestInfo, resolve } from './router.js'
 import { warningHeaders } from './warnings.js'
 
-/** Headers of one answer, before the door adds its own. */
+/** Response headers. The listener adds its own later. */
 type Headers = Record<string, string | readonly string[]>
 
 export interface PipelineOptions {
@@ -55,41 +55,41 @@ export interface PipelineOptions {
   readonly authorizer: Authorizer
   readonly protobuf: ProtobufEncoder
   readonly metrics: RequestMetrics
-  /** Whatever is no resource: health, discovery, OpenAPI, version, metrics. Throws ApiError 404 for what there is not. */
+  /** Serves non-resource paths: health, discovery, OpenAPI, version and metrics. Throws ApiError 404 for an unknown path. */
   readonly paths: Handler
-  /** Stored kinds and their plain subresources. */
+  /** Serves stored kinds and their non-streaming subresources. */
   readonly resources: Handler
-  /** Kinds that are questions (reviews); undefined for any other. */
+  /** Returns the handler of a review kind, or undefined for any other kind. */
   readonly reviews: (target: ResourceTarget) => Handler | undefined
-  /** Subresources that stream (log, exec, attach, portforward, proxy); undefined for any other. */
+  /** Returns the handler of a streaming subresource (log, exec, attach, portforward, proxy), or undefined for any other target. */
   readonly streams: (target: ResourceTarget) => StreamHandler | undefined
   /** Recognizes requests that came to a node's kubelet port. */
-  readonly kubeletPort: (incoming: Incoming) => RequestInfo | undefined
+  readonly kubeletPort: (incoming: HttpRequest) => RequestInfo | undefined
   readonly localKubelet: (node: string) => Kubelet
-  /** Servers that this one answers for. */
+  /** Finds the extension API server for a path. */
   readonly extensions: { at(path: string): ExtensionServer | undefined }
   readonly addons: AddonApis
-  readonly forward: (server: ExtensionServer, call: ForwardedCall) => Promise<Reply>
-  /** Resolves when resources can be served; rejects with an ApiError 503 when that takes too long. */
+  readonly forward: (server: ExtensionServer, call: ForwardedCall) => Promise<HttpResponse>
+  /** Resolves when resources can be served. Rejects with ApiError 503 if that takes too long. */
   readonly ready: () => Promise<void> | undefined
-  /** Faults in force: around requests, and in what reads show. */
-  readonly faults: ApiFaultStage
-  /** Records what is asked and answered; absent: nothing is. */
+  /** Injects faults into requests and into the results of reads. */
+  readonly faults: FaultFilter
+  /** Absent if auditing is off. */
   readonly audit?: Audit | undefined
-  /** Whose turn it is. */
+  /** Priority and fairness: queues the request, or rejects it with 429. */
   readonly flow: FlowControl
-  /** How long a request that is not long-running may take at most. */
+  /** The maximum duration of a request that is not long-running. */
   readonly requestTimeoutMs: number
 }
 
-/** A handler that may take the connection over, and so sees it. */
-export type StreamHandler = (call: ApiCall, incoming: Incoming) => Promise<Answer | Reply>
+/** A handler that also receives the HTTP request, so that it can upgrade the connection. */
+export type StreamHandler = (call: ApiCall, incoming: HttpRequest) => Promise<HandlerResult | HttpResponse>
 
 export interface Pipeline {
-  /** Requests from outside, by their credentials. */
+  /** Serves an HTTPS request, authenticated by its credentials. */
   readonly serve: Serve
-  /** Requests from the cast, by who sent them. */
-  readonly serveAs: (user: User, incoming: Incoming) => Promise<Reply>
+  /** Serves an actor's request as the given user. */
+  readonly serveAs: (user: User, incoming: HttpRequest) => Promise<HttpResponse>
 }
 
 const noBody = new Uint8Array(0)
@@ -100,7 +100,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
   const auditIds = createAuditIds(context.ids.uid())
   const impersonate = createImpersonation(options.authorizer)
 
-  async function serve(incoming: Incoming, authenticate: () => User | Promise<User>): Promise<Reply> {
+  async function serve(incoming: HttpRequest, authenticate: () => User | Promise<User>): Promise<HttpResponse> {
     const started = context.clock.monotonic()
     const headers: Headers = { 'audit-id': incoming.headers['audit-id'] ?? auditIds(), 'cache-control': 'no-cache, private' }
     const { url } = incoming
@@ -108,41 +108,42 @@ export function createPipeline(options: PipelineOptions): Pipeline {
     const path = mark < 0 ? url : url.slice(0, mark)
     const query = new URLSearchParams(mark < 0 ? '' : url.slice(mark + 1))
     let info: RequestInfo | undefined
-    let reply: Reply
-    let trail: Trail | undefined
+    let response: HttpResponse
+    let auditContext: AuditContext | undefined
     const waits: Waits = { queue: 0, mutating: 0, validating: 0 }
     try {
       const forKubelet = options.kubeletPort(incoming)
       info = forKubelet ?? requestInfo(incoming.method, path, query)
-      // Before the first policy and accounts are there, everybody would be refused everything: who came early waits.
+      // Until the bootstrap RBAC policy and service accounts exist, every request would be denied, so early requests wait.
       const pending = healthPaths.test(path) ? undefined : options.ready()
       if (pending) await pending
       const authenticated = authenticate()
       const user = authenticated instanceof Promise ? await authenticated : authenticated
       if (incoming.isHttp2 && user.name === 'system:anonymous') headers['connection'] = 'close'
-      trail = options.audit?.begin({ incoming, info, auditId: headers['audit-id'] as string, user })
-      if (trail) await trail.received()
+      auditContext = options.audit?.begin({ incoming, info, auditId: headers['audit-id'] as string, user })
+      if (auditContext) await auditContext.received()
       const parsed = info
-      const acting = whenAnswered(() => impersonate(incoming, () => attributesOf(parsed, user, query)))
+      const acting = retryWhenResolved(() => impersonate(incoming, () => attributesOf(parsed, user, query)))
       const impersonated = acting instanceof Promise ? await acting : acting
-      if (impersonated) trail?.actsAs(impersonated)
-      const asked: Asked = { incoming, info, path, query, user: impersonated?.user ?? user, headers, trail, waits }
-      const run = (): Promise<Reply> =>
-        options.faults.around(asked, (own) => handle(options, own === incoming ? asked : { ...asked, incoming: own }))
-      reply = await (forKubelet ? serveKubeletPort(options, asked) : options.flow.handle(asked, run))
+      if (impersonated) auditContext?.impersonated(impersonated)
+      const request: RequestContext = { incoming, info, path, query, user: impersonated?.user ?? user, headers, auditContext, waits }
+      const run = (): Promise<HttpResponse> =>
+        options.faults.around(request, (own) => handle(options, own === incoming ? request : { ...request, incoming: own }))
+      response = await (forKubelet ? serveKubeletPort(options, request) : options.flow.handle(request, run))
     } catch (error) {
-      reply = errorReply(options, error, { incoming, query, headers })
-      if (options.audit) trail = await auditFailure(options.audit, trail, error, { incoming, info, auditId: headers['audit-id'] as string })
+      response = errorResponse(options, error, { incoming, query, headers })
+      if (options.audit)
+        auditContext = await auditFailure(options.audit, auditContext, error, { incoming, info, auditId: headers['audit-id'] as string })
     }
-    if (trail) reply = await trail.follow(reply, info !== undefined && isLongRunning(info))
+    if (auditContext) response = await auditContext.follow(response, info !== undefined && isLongRunning(info))
     metrics.observe(info, {
-      status: 'status' in reply ? reply.status : 101,
+      status: 'status' in response ? response.status : 101,
       elapsedMs: context.clock.monotonic() - started,
       waitedMs: waits.queue + waits.mutating + waits.validating,
       dryRun: query.has('dryRun'),
-      bytes: reply.type === 'whole' ? reply.body.length : undefined,
+      bytes: response.type === 'whole' ? response.body.length : undefined,
     })
-    return reply
+    return response
   }
 
   return {
@@ -151,61 +152,70 @@ export function createPipeline(options: PipelineOptions): Pipeline {
   }
 }
 
-/** Ids in the form of UUIDs: this server's random part and a count, because drawing a new one costs more than a lookup. */
+/** Generates UUID-shaped audit IDs from a per-server random prefix and a counter. A fresh UUID would cost more than a cached read. */
 function createAuditIds(uid: string): () => string {
   const own = uid.slice(0, 24)
   let count = 0
   return () => own + (++count).toString(16).padStart(12, '0')
 }
 
-interface Asked {
-  readonly incoming: Incoming
+interface RequestContext {
+  readonly incoming: HttpRequest
   readonly info: RequestInfo
   readonly path: string
   readonly query: URLSearchParams
   readonly user: User
   readonly headers: Headers
-  readonly trail: Trail | undefined
+  readonly auditContext: AuditContext | undefined
   readonly waits: Waits
 }
 
-/** The trail of a request that failed; one whose credentials nobody knew begins only here. */
+/** Records a failure in the audit context. If authentication failed, the context does not exist yet and is created here. */
 async function auditFailure(
   audit: Audit,
-  begun: Trail | undefined,
+  begun: AuditContext | undefined,
   error: unknown,
-  { incoming, info, auditId }: { readonly incoming: Incoming; readonly info: RequestInfo | undefined; readonly auditId: string },
-): Promise<Trail | undefined> {
-  const trail = begun ?? (info && audit.begin({ incoming, info, auditId, user: undefined }))
-  if (error instanceof ApiError) trail?.failed(error.status)
-  else if (!incoming.signal.aborted) await trail?.panicked()
-  return trail
+  { incoming, info, auditId }: { readonly incoming: HttpRequest; readonly info: RequestInfo | undefined; readonly auditId: string },
+): Promise<AuditContext | undefined> {
+  const auditContext = begun ?? (info && audit.begin({ incoming, info, auditId, user: undefined }))
+  if (error instanceof ApiError) auditContext?.failed(error.status)
+  else if (!incoming.signal.aborted) await auditContext?.panicked()
+  return auditContext
 }
 
-async function handle(options: PipelineOptions, asked: Asked): Promise<Reply> {
-  const { info, incoming, query, user, headers, path } = asked
-  const authorizer = asked.trail ? asked.trail.noting(options.authorizer) : options.authorizer
-  const judged = whenAnswered(() => authorize(authorizer, asked))
-  if (judged) await judged
-  const extension = options.extensions.at(path)
-  if (extension) return withHeaders(await options.forward(extension, { incoming, user, auditId: headers['audit-id'] as string }), headers)
+async function handle(options: PipelineOptions, request: RequestContext): Promise<HttpResponse> {
+  const { info, incoming, query, user, headers, path } = request
+  const authorizer = request.auditContext ? request.auditContext.recordDecisions(options.authorizer) : options.authorizer
+  const pendingAuthorization = retryWhenResolved(() => authorize(authorizer, request))
+  if (pendingAuthorization) await pendingAuthorization
   const fromAddon = options.addons.serve(info, query, incoming)
   if (fromAddon) return withHeaders(await fromAddon, headers)
-  if (info.type === 'resource' && isNowhere(info, options.registry)) return finish(pageNotFound, jsonEncoding(options), asked, noWarnings)
+  const extension = options.extensions.at(path)
+  if (extension) return withHeaders(await options.forward(extension, { incoming, user, auditId: headers['audit-id'] as string }), headers)
+  if (info.type === 'resource' && isUnknownGroup(info, options.registry))
+    return finish(pageNotFound, jsonEncoding(options), request, noWarnings)
   const target = resolve(info, incoming.method, options.registry)
-  if (!target) return finish(pageNotFound, jsonEncoding(options), asked, noWarnings)
+  if (!target) return finish(pageNotFound, jsonEncoding(options), request, noWarnings)
   if (target.type === 'path') {
-    const work = async () => options.paths(await callOf(asked, target))
-    return finish(await (query.has('timeout') ? carriedOut(options, asked, work) : work()), jsonEncoding(options), asked, noWarnings)
+    const work = async () => options.paths(await callOf(request, target))
+    return finish(await (query.has('timeout') ? withDeadline(options, request, work) : work()), jsonEncoding(options), request, noWarnings)
   }
 
   const stream = options.streams(target)
   if (stream) {
-    const call = new Call(incoming, { target, path, query, body: noBody, user, annotate: asked.trail?.annotate, waits: asked.waits })
-    const answer = await stream(call, incoming)
-    return 'code' in answer || answer.type === 'status'
-      ? finish(answer as Answer, jsonEncoding(options), asked, call.warnings)
-      : withHeaders(answer as Reply, headers)
+    const call = new Call(incoming, {
+      target,
+      path,
+      query,
+      body: noBody,
+      user,
+      annotate: request.auditContext?.annotate,
+      waits: request.waits,
+    })
+    const result = await stream(call, incoming)
+    return 'code' in result || result.type === 'status'
+      ? finish(result as HandlerResult, jsonEncoding(options), request, call.warnings)
+      : withHeaders(result as HttpResponse, headers)
   }
 
   const review = options.reviews(target)
@@ -228,19 +238,23 @@ async function handle(options: PipelineOptions, asked: Asked): Promise<Reply> {
     failed: (error) => logBug(options.context, incoming, error),
     follow: () => options.metrics.follow(info),
   }
-  const call = await callOf(asked, target)
-  const handler = options.faults.view(asked, review ?? options.resources)
+  const call = await callOf(request, target)
+  const handler = options.faults.view(request, review ?? options.resources)
   try {
-    return finish(await carriedOut(options, asked, () => handler(call)), encoding, asked, call.warnings)
+    return finish(await withDeadline(options, request, () => handler(call)), encoding, request, call.warnings)
   } catch (error) {
-    // Who is refused is warned as well.
+    // Error responses carry warnings too.
     if (call.warnings.length > 0) headers.warning = warningHeaders(call.warnings)
     throw error
   }
 }
 
-/** The handler's answer, in time. Throws what it throws, and 504. */
-function carriedOut(options: PipelineOptions, { info, incoming, query }: Asked, work: () => Promise<Answer>): Promise<Answer> {
+/** Runs the handler under the request's deadline. Throws ApiError 504 when the deadline passes. */
+function withDeadline(
+  options: PipelineOptions,
+  { info, incoming, query }: RequestContext,
+  work: () => Promise<HandlerResult>,
+): Promise<HandlerResult> {
   if (isLongRunning(info)) return work()
   const { clock } = options.context
   const deadlineMs = deadlineOf(query, options.requestTimeoutMs)
@@ -255,14 +269,14 @@ function carriedOut(options: PipelineOptions, { info, incoming, query }: Asked, 
   )
 }
 
-/** Whether there is not even a group with a router of its own: those of custom resources have none. */
-function isNowhere(info: RequestInfo, registry: Registry): boolean {
+/** Whether the resource is unknown and its group is not built in. Upstream responds with a plain-text 404 then, not a Status. */
+function isUnknownGroup(info: RequestInfo, registry: Registry): boolean {
   return registry.findResource(info) === undefined && !registry.hasBuiltIn(info.group)
 }
 
 const noWarnings: readonly string[] = []
 
-async function callOf({ incoming, path, query, user, trail, waits }: Asked, target: ApiCall['target']): Promise<Call> {
+async function callOf({ incoming, path, query, user, auditContext, waits }: RequestContext, target: ApiCall['target']): Promise<Call> {
   const hasBody = incoming.method !== 'GET' && incoming.method !== 'HEAD'
   const call = new Call(incoming, {
     target,
@@ -270,23 +284,24 @@ async function callOf({ incoming, path, query, user, trail, waits }: Asked, targ
     query,
     user,
     body: hasBody ? await incoming.body() : noBody,
-    annotate: trail?.annotate,
+    annotate: auditContext?.annotate,
     waits,
   })
-  trail?.requested(call)
+  auditContext?.requested(call)
   return call
 }
 
-function authorize(authorizer: Authorizer, { info, incoming, user, query }: Asked): void {
+function authorize(authorizer: Authorizer, { info, incoming, user, query }: RequestContext): void {
   if (info.type === 'path' && healthPaths.test(info.path)) return
   const attributes = attributesOf(info, user, query)
   authorizeOrForbid(authorizer, attributes)
-  // A GET that takes a pod's connection over does what POST does (gate AuthorizePodWebsocketUpgradeCreatePermission, on since 1.35).
-  const takesOver =
+  // A WebSocket GET of exec, attach or portforward also needs `create` (feature gate AuthorizePodWebsocketUpgradeCreatePermission, on since
+  // 1.35).
+  const isPodStream =
     info.verb === 'get' &&
     info.resource === 'pods' &&
     (info.subresource === 'exec' || info.subresource === 'attach' || info.subresource === 'portforward')
-  if (takesOver && incoming.upgrade === 'websocket') authorizeOrForbid(authorizer, { ...attributes, verb: 'create' })
+  if (isPodStream && incoming.upgrade === 'websocket') authorizeOrForbid(authorizer, { ...attributes, verb: 'create' })
 }
 
 function attributesOf(info: RequestInfo, user: User, query: URLSearchParams): Attributes {
@@ -305,41 +320,51 @@ function jsonEncoding({ context: { clock }, protobuf }: PipelineOptions): Encodi
   return { format: 'json', pretty: false, include: 'Metadata', builtIn: true, clock, toYaml, protobuf, failed: () => {} }
 }
 
-function finish(answer: Answer, encoding: Encoding, { incoming, headers, trail }: Asked, warnings: readonly string[]): Reply {
-  trail?.answered(answer)
+function finish(
+  result: HandlerResult,
+  encoding: Encoding,
+  { incoming, headers, auditContext }: RequestContext,
+  warnings: readonly string[],
+): HttpResponse {
+  auditContext?.responded(result)
   if (warnings.length > 0) headers.warning = warningHeaders(warnings)
-  switch (answer.type) {
+  switch (result.type) {
     case 'object':
-      return wholeReply(encodeObject(answer, encoding), headers)
+      return wholeResponse(encodeObject(result, encoding), headers)
     case 'list':
-      return listReply(answer, encoding, headers)
+      return listResponse(result, encoding, headers)
     case 'status':
-      return wholeReply(encodeStatus(answer.status, encoding), headers)
+      return wholeResponse(encodeStatus(result.status, encoding), headers)
     case 'watch':
-      return watchReply(answer, encoding, incoming, headers)
+      return watchResponse(result, encoding, incoming, headers)
     case 'bytes':
-      return { type: 'whole', status: answer.code, headers: Object.assign(headers, answer.headers), body: answer.body }
+      return { type: 'whole', status: result.code, headers: Object.assign(headers, result.headers), body: result.body }
     case 'stream':
-      return withHeaders({ type: 'stream', status: answer.code, headers: { ...answer.headers }, chunks: answer.chunks }, headers)
+      return withHeaders({ type: 'stream', status: result.code, headers: { ...result.headers }, chunks: result.chunks }, headers)
     default:
-      return unreachable(answer)
+      return unreachable(result)
   }
 }
 
-function wholeReply({ status, contentType, body }: Encoded, headers: Headers): Reply {
+function wholeResponse({ status, contentType, body }: Encoded, headers: Headers): HttpResponse {
   headers['content-type'] = contentType
   return { type: 'whole', status, headers, body }
 }
 
-function listReply(answer: Extract<Answer, { type: 'list' }>, encoding: Encoding, headers: Headers): Reply {
-  if (!isLarge(answer.items)) return wholeReply(encodeList(answer, encoding), headers)
-  const { contentType, chunks } = streamList(answer, encoding)
+function listResponse(result: Extract<HandlerResult, { type: 'list' }>, encoding: Encoding, headers: Headers): HttpResponse {
+  if (!isLarge(result.items)) return wholeResponse(encodeList(result, encoding), headers)
+  const { contentType, chunks } = streamList(result, encoding)
   return { type: 'stream', status: 200, headers: { ...headers, 'content-type': contentType }, chunks }
 }
 
-/** A watch goes over a WebSocket to who asks for one, a message an event. */
-function watchReply(answer: Extract<Answer, { type: 'watch' }>, encoding: Encoding, incoming: Incoming, headers: Headers): Reply {
-  const chunks = new EncodedWatch(answer, encoding)
+/** Streams a watch. If the client requested a WebSocket upgrade, each event is one message. */
+function watchResponse(
+  result: Extract<HandlerResult, { type: 'watch' }>,
+  encoding: Encoding,
+  incoming: HttpRequest,
+  headers: Headers,
+): HttpResponse {
+  const chunks = new EncodedWatch(result, encoding)
   headers['content-type'] = watchContentType(encoding)
   if (incoming.upgrade !== 'websocket') return { type: 'stream', status: 200, headers, chunks, isResumable: true }
   return {
@@ -353,15 +378,15 @@ function watchReply(answer: Extract<Answer, { type: 'watch' }>, encoding: Encodi
   }
 }
 
-function withHeaders(reply: Reply, headers: Headers): Reply {
-  return reply.type === 'cut' ? reply : { ...reply, headers: { ...headers, ...reply.headers } }
+function withHeaders(response: HttpResponse, headers: Headers): HttpResponse {
+  return response.type === 'cut' ? response : { ...response, headers: { ...headers, ...response.headers } }
 }
 
-function errorReply(
+function errorResponse(
   { context, protobuf }: PipelineOptions,
   error: unknown,
-  { incoming, query, headers }: Pick<Asked, 'incoming' | 'query' | 'headers'>,
-): Reply {
+  { incoming, query, headers }: Pick<RequestContext, 'incoming' | 'query' | 'headers'>,
+): HttpResponse {
   if (error instanceof PlainError)
     return {
       type: 'whole',
@@ -377,9 +402,9 @@ function errorReply(
   const wait = status.details?.retryAfterSeconds
   if (wait) headers['retry-after'] = String(wait)
   if (error instanceof ForbiddenRequest) headers['x-content-type-options'] = 'nosniff'
-  return wholeReply(encodeStatus(status, { ...negotiateError(incoming.headers, query.get('pretty')), toYaml, protobuf }), headers)
+  return wholeResponse(encodeStatus(status, { ...negotiateError(incoming.headers, query.get('pretty')), toYaml, protobuf }), headers)
 }
 
-function logBug({ log }: Context, { method, url }: Incoming, error: unknown): void {
+function logBug({ log }: Context, { method, url }: HttpRequest, error: unknown): void {
   log.error('a request failed', { method, url, error: messageOf(error), stack: error instanceof Error ? error.stack : undefined })
 }

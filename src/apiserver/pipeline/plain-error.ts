@@ -1,4 +1,4 @@
-/** What goes wrong before a request is anybody's to handle: answered with 500 and as plain text, not as a Status, as upstream does. */
+/** A failure before the request reaches a handler. As in upstream, the response is a plain-text 500 and not a Status. */
 export class PlainError extends Error {
   override readonly name = 'PlainError'
 }

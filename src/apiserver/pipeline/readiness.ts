@@ -1,10 +1,10 @@
-/** Whether resources can be served: not before the store has been read and the first objects exist, not while stopping. */
+/** Tracks whether the server is ready: the watch cache has synced, the bootstrap objects exist, and it is not shutting down. */
 import { ApiError } from '../../api/meta/status.js'
 import type { Context } from '../../kernel/context.js'
 import { within } from './call.js'
 
-/** How long a request that came too early is held back before it is told to come again. */
-const patienceMs = 10_000
+/** How long an early request waits for readiness before it gets a 503. */
+const maxWaitMs = 10_000
 const retryAfterSeconds = 1
 
 export class Readiness {
@@ -14,8 +14,8 @@ export class Readiness {
   #ready = false
 
   /**
-   * `synced` resolves when the server can serve; when it rejects the actor crashes elsewhere. `isLeaving`: whether the
-   * server is to be stopped soon.
+   * `synced` resolves when the server is ready. If it rejects, the actor crashes elsewhere. `isLeaving` reports whether shutdown has been
+   * requested.
    */
   constructor(context: Context, synced: Promise<void>, isLeaving = () => false) {
     this.#context = context
@@ -32,19 +32,19 @@ export class Readiness {
     return this.#ready
   }
 
-  /** Undefined when resources can be served at once. Rejects with ApiError 503. */
+  /** Returns undefined if the server is already ready. Rejects with ApiError 503. */
   wait(): Promise<void> | undefined {
     if (this.#ready) return undefined
     const { clock } = this.#context
     return within(
       (ms, run) => clock.after(ms, run),
-      patienceMs,
+      maxWaitMs,
       this.#synced,
       () => new ApiError(503, 'ServiceUnavailable', 'apiserver not ready', { retryAfterSeconds }),
     )
   }
 
-  /** Throws while the server is stopping or is about to. */
+  /** Throws once shutdown has been requested. */
   checkOpen(): void {
     if (this.#context.signal.aborted || this.#isLeaving()) throw new Error('process is shutting down')
   }

@@ -1,6 +1,6 @@
 /**
- * The shapes that pass along the request path. The door (HTTPS or messages) makes an ApiCall; stages judge and handle
- * it; the handler gives an Answer; negotiation turns the Answer into bytes.
+ * The types on the request path. The pipeline builds an ApiCall from an HTTPS request or an actor message. A Handler turns it into a
+ * HandlerResult, which ../response/ encodes in the negotiated format.
  */
 
 import type { Kind, Strategy, Subresource } from '../../api/kind.js'
@@ -9,7 +9,7 @@ import type { KubeObject } from '../../api/meta/object.js'
 import type { Status } from '../../api/meta/status.js'
 import type { Feed } from '../../base/feed.js'
 
-/** Who asks (authentication.k8s.io/v1 UserInfo). */
+/** The requesting user (authentication.k8s.io/v1 UserInfo). */
 export interface User {
   readonly name: string
   readonly uid?: string
@@ -19,7 +19,7 @@ export interface User {
 
 export type Verb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch' | 'delete' | 'deletecollection' | 'connect'
 
-/** What a request is about (apiserver/pkg/endpoints/request RequestInfo). */
+/** The resolved target of a resource request (apiserver/pkg/endpoints/request RequestInfo). */
 export interface ResourceTarget {
   readonly type: 'resource'
   readonly verb: Verb
@@ -29,26 +29,26 @@ export interface ResourceTarget {
   /** '' for collections. */
   readonly name: string
   readonly subresource?: Subresource
-  /** What follows the subresource in the path (proxy); without the leading slash. */
+  /** The path after the proxy subresource, without the leading slash. */
   readonly rest: string
 }
 export interface PathTarget {
   readonly type: 'path'
-  /** Lower-case HTTP method, as RBAC's nonResourceURLs are judged. */
+  /** The lower-case HTTP method, as RBAC's non-resource rules expect. */
   readonly verb: string
   readonly path: string
 }
 
-/** Notes something about a request in its audit event, from the given level on (default Metadata). */
+/** Adds an annotation to the request's audit event if the audit level is at least `level` (default: Metadata). */
 export type Annotate = (key: string, value: string, level?: 'Request') => void
 
-/** Milliseconds for which a request has waited for others: they are not counted where the server's own pace is measured. */
+/** Milliseconds that a request spent waiting. They are excluded from the server's SLI latency metrics. */
 export interface Waits {
-  /** For its turn. */
+  /** In a priority and fairness queue. */
   queue: number
-  /** For webhooks that change it, one after the other. */
+  /** For mutating webhooks, which run in sequence. */
   mutating: number
-  /** For the slowest of the webhooks that judge it. */
+  /** For the slowest validating webhook. */
   validating: number
 }
 
@@ -62,28 +62,28 @@ export interface ApiCall {
   readonly headers: Readonly<Record<string, string>>
   readonly body: Uint8Array
   readonly user: User
-  /** Aborted when the client is gone or the request's deadline has passed. */
+  /** Aborted when the client disconnects or the deadline passes. */
   readonly signal: AbortSignal
-  /** Texts for Warning headers; stages add to it. */
+  /** Handlers and admission plugins append the texts of Warning headers here. */
   readonly warnings: string[]
-  /** Absent when nothing is recorded. */
+  /** Absent if the request is not audited. */
   readonly annotate?: Annotate | undefined
-  /** Absent where nobody measures. */
+  /** Absent if the request's latency is not measured. */
   readonly waits?: Waits | undefined
   /** A page of a list ends after this many bytes, even if that is short of its limit. */
   readonly pageBytesMax?: number | undefined
-  /** Writes are stored only while this term lasts. */
+  /** A fencing token. Writes succeed only while this leader election term lasts. */
   readonly fence?: LeaseTerm | undefined
 }
 
-/** An object as it is served: with its resourceVersion. */
+/** An object ready to be sent to a client, including its resourceVersion. */
 export interface Served {
   readonly object: KubeObject
   /** Compact JSON of `object`. */
   json(): string
-  /** That of its metadata, where it can be had without parsing. */
+  /** The JSON of the metadata alone, if it is available without parsing. */
   metadataJson?(): string
-  /** Bytes of its stored JSON, if it is stored. */
+  /** The size of the stored JSON in bytes, for a stored object. */
   readonly size?: number
 }
 
@@ -92,14 +92,14 @@ export interface ServedEvent {
   readonly served: Served
 }
 
-export type Answer =
-  /** One object; Table and PartialObjectMetadata are made of it on demand. */
+export type HandlerResult =
+  /** One object. It is converted to a Table or PartialObjectMetadata on request. */
   | {
       readonly type: 'object'
       readonly code: number
       readonly served: Served
       readonly kind?: Kind
-      /** How a Table shows what is no object of a kind: a Scale. */
+      /** Table columns for a result that has no registered kind, such as a Scale. */
       readonly columns?: Pick<Strategy, 'columns' | 'row'>
     }
   | {
@@ -108,12 +108,12 @@ export type Answer =
       readonly metadata: { resourceVersion: string; continue?: string; remainingItemCount?: number }
       readonly items: readonly Served[]
     }
-  /** Batches of events until the feed is over; a thrown ApiError becomes an ERROR event. */
+  /** Batches of events until the feed ends. A thrown ApiError becomes an ERROR event. */
   | { readonly type: 'watch'; readonly kind: Kind; readonly events: Feed<readonly ServedEvent[]> }
   | { readonly type: 'status'; readonly status: Status }
-  /** Ready-made bytes: health, metrics, discovery, OpenAPI. */
+  /** A pre-encoded body: health, metrics, discovery or OpenAPI. */
   | { readonly type: 'bytes'; readonly code: number; readonly headers: Readonly<Record<string, string>>; readonly body: Uint8Array }
-  /** Bytes as they come: logs. */
+  /** A streamed body, such as logs. */
   | {
       readonly type: 'stream'
       readonly code: number
@@ -121,5 +121,5 @@ export type Answer =
       readonly chunks: AsyncIterable<Uint8Array>
     }
 
-/** A stage's or handler's work; throws ApiError for what the client is to be told. */
-export type Handler = (call: ApiCall) => Promise<Answer>
+/** Throws ApiError to send an error to the client. */
+export type Handler = (call: ApiCall) => Promise<HandlerResult>

@@ -1,7 +1,7 @@
 /**
- * What a path means. Two steps, as upstream has them: requestInfo() reads verb, resource and name off method and path
- * alone (authorization judges by it, also for resources that do not exist), and resolve() finds the kind and refuses what
- * it does not have. apiserver/pkg/endpoints/request/requestinfo.go and endpoints/installer.go are the models.
+ * Routes a request in two steps, as upstream does. requestInfo() derives the verb, resource and name from the method and URL alone;
+ * authorization uses that, even for unknown resources. resolve() then finds the kind and rejects what it does not support. See
+ * apiserver/pkg/endpoints/request/requestinfo.go and endpoints/installer.go.
  */
 import type { Kind, Subresource } from '../../api/kind.js'
 import { ApiError, badRequest, methodNotAllowed, notFound } from '../../api/meta/status.js'
@@ -11,7 +11,7 @@ import type { PathTarget, ResourceTarget, Verb } from './request.js'
 
 export interface RequestInfo {
   readonly type: 'resource' | 'path'
-  /** For resources one of Verb's, or '' for a method that means nothing; for paths the method in lower case. */
+  /** For a resource, a Verb, or '' for an unknown method. For a path, the lower-case method. */
   readonly verb: string
   readonly path: string
   readonly group: string
@@ -19,11 +19,11 @@ export interface RequestInfo {
   readonly resource: string
   readonly subresource: string
   readonly namespace: string
-  /** Also set for lists and watches of one object by field selector, as RBAC's resourceNames are judged. */
+  /** Also set for a list or watch that selects on metadata.name, so that RBAC's resourceNames apply. */
   readonly name: string
-  /** What follows the subresource, without the leading slash. */
+  /** The path after the subresource, without the leading slash. */
   readonly rest: string
-  /** Segments from the resource on: 1 is a collection, 2 an object, more a subresource. */
+  /** The number of segments from the resource on: 1 for a collection, 2 for an object, more for a subresource. */
   readonly depth: number
 }
 
@@ -36,13 +36,13 @@ const verbOfMethod: Readonly<Record<string, string>> = {
   DELETE: 'delete',
 }
 const namespaceSubresources: ReadonlySet<string> = new Set(['status', 'finalize'])
-/** Subresources whose connection is taken over or handed through. */
+/** Subresources that upgrade or proxy the connection. */
 const connectSubresources: ReadonlySet<string> = new Set(['exec', 'attach', 'portforward', 'proxy'])
-/** What can be asked of all namespaces at once. */
-const acrossVerbs: ReadonlySet<string> = new Set(['list', 'watch'])
+/** The verbs that work across all namespaces. */
+const allNamespacesVerbs: ReadonlySet<string> = new Set(['list', 'watch'])
 const longRunningSubresources: ReadonlySet<string> = new Set([...connectSubresources, 'log'])
 
-/** `path` is as on the wire, still percent-encoded. Throws ApiError 400 for a path that cannot be decoded. */
+/** `path` is still percent-encoded. Throws ApiError 400 if it cannot be decoded. */
 export function requestInfo(method: string, path: string, query: URLSearchParams): RequestInfo {
   const segments = segmentsOf(path)
   const grouped = segments[0] === 'apis'
@@ -84,14 +84,14 @@ export function requestInfo(method: string, path: string, query: URLSearchParams
   }
 }
 
-/** Whether the 60 s deadline does not apply to it (apiserver config BasicLongRunningRequestCheck). */
+/** Long-running requests are exempt from the request timeout (apiserver config BasicLongRunningRequestCheck). */
 export function isLongRunning({ verb, subresource }: RequestInfo): boolean {
   return verb === 'watch' || verb === 'proxy' || longRunningSubresources.has(subresource)
 }
 
 /**
- * The target of a request; undefined for what not even a router is asked about: custom resources have none. Throws the 404 or
- * 405 of a path that is no resource's or a method that it does not have.
+ * Resolves a request's target. Throws 404 for an unknown resource and 405 for an unsupported method. Returns undefined for a custom
+ * resource in the wrong scope, which upstream rejects with a plain-text 404.
  */
 export function resolve(info: RequestInfo, method: string, registry: Registry): ResourceTarget | PathTarget | undefined {
   if (info.type === 'path') return { type: 'path', verb: info.verb, path: info.path }
@@ -100,8 +100,8 @@ export function resolve(info: RequestInfo, method: string, registry: Registry): 
   const item = info.depth > 1
   const inNamespace = kind.namespaced && info.namespace !== ''
   const across = kind.namespaced && !inNamespace
-  if (kind.versions && (across ? !acrossVerbs.has(info.verb) : !kind.namespaced && info.namespace !== '')) return undefined
-  // A Namespace is in itself, and in no other.
+  if (kind.versions && (across ? !allNamespacesVerbs.has(info.verb) : !kind.namespaced && info.namespace !== '')) return undefined
+  // A cluster-scoped path has no namespace, except that a Namespace's is its own name.
   if (!kind.namespaced && info.namespace !== '' && !(info.resource === 'namespaces' && info.name === info.namespace)) throw noSuchResource()
   if (kind.namespaced && !inNamespace && item) throw noSuchResource()
   const base = { type: 'resource' as const, kind, namespace: inNamespace ? info.namespace : '', rest: info.rest }
@@ -129,31 +129,31 @@ function connectMethods({ name }: Subresource): readonly string[] {
   return name === 'proxy' ? ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'] : ['GET', 'POST']
 }
 
-/** Whether the kind has this verb at this place; `across`: a namespaced kind in all namespaces, where only reading is. */
+/** Whether the kind supports the verb at this path. `across` means a namespaced kind in all namespaces, which is read-only. */
 function isServed(verb: Verb | '', method: string, kind: Kind, item: boolean, across: boolean): boolean {
   if (verb === '' || (method === 'HEAD' && !kind.versions)) return false
-  // A custom resource that is going away is told to have fewer verbs, and says itself why.
-  const knows = (name: string): boolean => kind.versions !== undefined || kind.verbs.includes(name)
-  if (verb === 'watch') return method === 'GET' && knows('watch')
-  if (across) return verb === 'list' && knows('list')
-  return (item ? itemVerbs : collectionVerbs).includes(verb) && knows(verb)
+  // A terminating CRD advertises fewer verbs, but its requests must reach the handler, which explains the rejection.
+  const supports = (name: string): boolean => kind.versions !== undefined || kind.verbs.includes(name)
+  if (verb === 'watch') return method === 'GET' && supports('watch')
+  if (across) return verb === 'list' && supports('list')
+  return (item ? itemVerbs : collectionVerbs).includes(verb) && supports(verb)
 }
 
 const itemVerbs = ['get', 'update', 'patch', 'delete']
 const collectionVerbs = ['list', 'create', 'deletecollection']
 
-/** Whether the kind has any method at this place. */
+/** Whether the kind supports any method at this path. */
 function hasRoute({ verbs, versions }: Kind, item: boolean, across: boolean): boolean {
   const possible = item ? itemVerbs : across ? ['list'] : collectionVerbs
   return versions !== undefined || possible.some((verb) => verbs.includes(verb))
 }
 
-/** What upstream says when no handler is registered at a path under a known prefix. */
+/** Upstream's error for a path under a known prefix that has no handler. */
 export function noSuchResource(): ApiError {
   return new ApiError(404, 'NotFound', 'the server could not find the requested resource', {})
 }
 
-/** Custom resources say what cannot be done with them; all else says so in a router's words. */
+/** The error for a custom resource names the resource and the verb. Built-in kinds get the router's generic text. */
 export function noSuchMethod(kind?: Kind, verb = ''): ApiError {
   if (kind?.versions) return methodNotAllowed({ group: kind.group, resource: kind.plural }, verb)
   return new ApiError(405, 'MethodNotAllowed', 'the server does not allow this method on the requested resource', {})
@@ -170,14 +170,14 @@ function segmentsOf(path: string): string[] {
   if (segments.at(-1) === '') segments.pop()
   if (!path.includes('%')) return segments
   try {
-    // An encoded slash is a slash, as upstream's router sees it.
+    // Like upstream's router, treat an encoded slash as a separator.
     return segments.flatMap((segment) => decodeURIComponent(segment).split('/'))
   } catch {
     throw badRequest(`invalid URL escape in path "${path}"`)
   }
 }
 
-/** The path from the given segment on, as it is on the wire: a proxy must not change its encoding or trailing slash. */
+/** Returns the raw path from segment `from` on. A proxy must preserve its encoding and trailing slash. */
 function restOf(path: string, from: number): string {
   let at = 0
   for (let i = 0; i <= from; i++) at = path.indexOf('/', at) + 1

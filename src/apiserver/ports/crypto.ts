@@ -1,6 +1,6 @@
 /**
- * The Crypto port: what the API server needs of cryptography. drivers/crypto.ts is the real one. Signatures are not
- * reproducible from a seed, so the simulator has its own.
+ * The Crypto port: token signing, verification and hashing. drivers/crypto.ts implements it. Real signatures cannot be reproduced from a
+ * seed, so the simulator has its own implementation.
  */
 
 import type { VerifySignature } from '../../api/kind.js'
@@ -17,23 +17,23 @@ export interface JsonWebKey {
 }
 
 export interface Crypto {
-  /** A compact JWS over these claims by the service-account key. */
+  /** Signs the claims with the service account key and returns a compact JWS. */
   sign(claims: Claims): Promise<string>
-  /** The claims of a token whose signature is one of the service-account keys'; undefined otherwise. Judges no claim. */
+  /** Returns a token's claims if a service account key signed it, or else undefined. The claims are not validated. */
   verify(token: string): Promise<Claims | undefined>
-  /** The claims of a token that one of these keys has signed, in one of these ways (RFC 7518); undefined otherwise. Absent where no foreign token is looked at. */
+  /** Like verify(), with the given keys and algorithms (RFC 7518). Absent in implementations that do not support OIDC. */
   verifyWith?(token: string, keys: readonly JsonWebKey[], algorithms: readonly string[]): Promise<Claims | undefined>
-  /** Absent where nobody signs but ourselves. */
+  /** Absent in implementations that do not verify third-party signatures. */
   readonly verifySignature?: VerifySignature
   /** The public keys that verify() accepts (RFC 7517). */
   publicKeys(): Promise<readonly JsonWebKey[]>
-  /** SHA-512, upper-case hex, as ETags and OpenAPI hashes carry it. */
+  /** SHA-512 in upper-case hex, the format of ETags and OpenAPI hashes. */
   sha512(text: string): string
-  /** Whether both are equal, in a time that does not tell where they differ. */
+  /** Compares two secrets in constant time. */
   sameSecret(a: string, b: string): boolean
 }
 
-/** PEM: the private key that signs, and public keys whose signatures count besides it (an earlier key's tokens live on). */
+/** The private signing key, and further public keys to accept, such as those from before a key rotation. All are PEM. */
 export interface TokenKeys {
   readonly signing: string
   readonly verifying?: readonly string[]

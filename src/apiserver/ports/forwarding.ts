@@ -1,4 +1,4 @@
-/** The Forwarding port: requests that are handed on to another server as they come. drivers/forwarding.ts is the real one. */
+/** The Forwarding port: streaming proxy requests to another server. drivers/forwarding.ts implements it. */
 
 import type { ByteDuplex } from '../../http/listener.js'
 import type { RemoteEndpoint } from '../authn/protocol.js'
@@ -9,11 +9,10 @@ export interface ForwardedRequest {
   /** Path and query. */
   readonly target: string
   readonly headers: HeaderValues
-  /** Absent for a request that has none. */
   readonly body?: AsyncIterable<Uint8Array> | undefined
-  /** Where the endpoint's host is at the moment. */
+  /** The address to connect to. */
   readonly at: NetworkAddress
-  /** The name to verify, for an endpoint that stands for many servers. */
+  /** The name to verify in the server's certificate, if one endpoint object is shared by many servers. */
   readonly serverName?: string | undefined
   /** For the TCP and TLS handshakes. */
   readonly connectTimeoutMs?: number | undefined
@@ -21,18 +20,38 @@ export interface ForwardedRequest {
   readonly signal?: AbortSignal | undefined
 }
 
-export interface ForwardedAnswer {
+export interface ForwardedResponse {
   readonly status: number
   /** Lower-case names. */
   readonly headers: HeaderValues
   readonly body: AsyncIterable<Uint8Array>
-  /** After a 101: the connection, both ways. */
+  /** The upgraded connection, after a 101. */
   readonly connection?: ByteDuplex
 }
 
+/** In order, with names in their original case. */
+export type HeaderList = readonly (readonly [name: string, value: string])[]
+
+export interface ExchangeRequest {
+  readonly method: string
+  /** Path and query. */
+  readonly target: string
+  readonly headers: HeaderList
+  readonly body?: AsyncIterable<Uint8Array> | undefined
+}
+
+export interface ExchangeResponse {
+  readonly status: number
+  readonly headers: HeaderList
+  /** The body or, after a 101, the rest of the connection. Throws if it is cut short. */
+  readonly body: AsyncIterable<Uint8Array>
+}
+
 export interface Forwarding {
-  /** Resolves with the head of the answer. Rejects with a CodedError 'OutboundFailed' as Outbound does. */
-  forward(endpoint: RemoteEndpoint, request: ForwardedRequest): Promise<ForwardedAnswer>
+  /** Sends one HTTP/1.1 request over an open connection. Rejects with code 'BadResponse', or with the connection's error. */
+  exchange(connection: ByteDuplex, request: ExchangeRequest): Promise<ExchangeResponse>
+  /** Resolves when the response head arrives. Rejects with a CodedError 'OutboundFailed', like Outbound. */
+  forward(endpoint: RemoteEndpoint, request: ForwardedRequest): Promise<ForwardedResponse>
   /** Opens a TCP connection, optionally with unverified TLS. The signal closes it. Rejects as forward() does. */
   connect(at: NetworkAddress, options: { readonly tls: boolean; readonly signal: AbortSignal }): Promise<ByteDuplex>
 }

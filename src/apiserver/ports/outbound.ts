@@ -1,27 +1,26 @@
-/** The Outbound port: requests that the API server itself makes (OpenID issuers, webhooks). drivers/outbound.ts is the real one. */
+/** The Outbound port: HTTP requests from the API server to OIDC issuers and webhooks. drivers/outbound.ts implements it. */
 import type { RemoteEndpoint } from '../authn/protocol.js'
 
 export interface OutboundRequest {
   readonly method: 'GET' | 'POST'
-  /** Path and query in place of the endpoint's. */
+  /** Overrides the endpoint's path and query. */
   readonly path?: string
   /** Sent as JSON. */
   readonly body?: string
   readonly timeoutMs: number
-  /** Default kube-apiserver. */
+  /** Default: kube-apiserver. */
   readonly userAgent?: string
-  /** Besides its own. */
+  /** Additional headers. */
   readonly headers?: HeaderValues
-  /** Where the URL's host is at the moment, when no name service knows it: a Service's endpoint. */
+  /** Connect to this address, such as a Service's endpoint, instead of resolving the URL's host. */
   readonly at?: NetworkAddress | undefined
-  /** Gives the request up. */
   readonly signal?: AbortSignal | undefined
 }
 
 export type HeaderValues = Readonly<Record<string, string | readonly string[]>>
 
 export interface NetworkAddress {
-  /** An IP address, or a name of DNS. */
+  /** An IP address or a DNS name. */
   readonly host: string
   readonly port: number
 }
@@ -33,13 +32,13 @@ export interface OutboundResponse {
 
 export interface Outbound {
   /**
-   * Rejects with a CodedError 'OutboundFailed' when no whole answer comes; its `details.reason` is the text that Go's
-   * net/http has for it. Any status is an answer.
+   * Resolves with the response, whatever its status. Rejects with a CodedError 'OutboundFailed' if no complete response arrives. Its
+   * `details.reason` has the text of Go's net/http.
    */
   request(endpoint: RemoteEndpoint, request: OutboundRequest): Promise<OutboundResponse>
 }
 
-/** What went wrong on the way, in net/http's words. */
+/** Returns the reason for a failed request, in the words of Go's net/http if they are known. */
 export function reasonOf(error: unknown): string {
   const { details, message } = error as { readonly details?: { readonly reason?: string }; readonly message?: string }
   return details?.reason ?? message ?? String(error)

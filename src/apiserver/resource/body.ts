@@ -1,4 +1,4 @@
-/** The body of a request, decoded as its Content-Type says. */
+/** Decodes a request body according to its Content-Type. */
 
 import { type BodyFormat, type BodyTarget, decodeBody, type FieldValidation } from '../../api/codec/body.js'
 import type { KubeObject } from '../../api/meta/object.js'
@@ -15,20 +15,28 @@ const formats: Readonly<Record<string, BodyFormat>> = {
 }
 const mediaTypes = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf']
 
-/** The media type of a request without its parameters. */
+/** Returns the Content-Type without its parameters. */
 export function mediaTypeOf(headers: Readonly<Record<string, string>>): string {
   return (headers['content-type'] ?? '').split(';')[0]?.trim().toLowerCase() ?? ''
 }
 
-/** Throws 415 for a type that is not spoken (protobuf of custom resources is not), 400 for a body that is not of the kind. Warnings go to the call. */
-export function readBody(call: ApiCall, target: BodyTarget, registry: Registry, validation: FieldValidation): KubeObject {
+/**
+ * Throws 415 for an unsupported media type, including protobuf for custom resources, and 400 if the body is not of the expected kind.
+ * Appends warnings to the call. `T` is the generated type of the target's schema.
+ */
+export function readBody<T = unknown>(
+  call: ApiCall,
+  target: BodyTarget,
+  registry: Registry,
+  validation: FieldValidation,
+): KubeObject & NoInfer<T> {
   const format = getOwn(formats, mediaTypeOf(call.headers))
   if (format === undefined) throw unsupportedMediaType(mediaTypes)
   const custom = registry.findKind(target.gvk) !== undefined && !registry.schemas.findKind(target.gvk)
   if (format === 'protobuf' && custom) throw unsupportedMediaType(mediaTypes.slice(0, 2))
   const { object, warnings } = decodeBody(call.body, format, target, registry, validation)
   for (const text of warnings) if (!call.warnings.includes(text)) call.warnings.push(text)
-  return object
+  return object as KubeObject & T
 }
 
 export function unsupportedMediaType(accepted: readonly string[]): ApiError {

@@ -1,10 +1,10 @@
 /**
- * One write to the store, exactly once. A write is a compare-and-swap on the object's modRevision, so it cannot be
- * applied twice; when its outcome is unknown (the replica died, the leader changed) the watch cache's history tells whether it
- * was applied. If not, it is tried again. The first attempt may still arrive, so a retry that fails is checked in the same way.
+ * Commits one write to the store exactly once. A write is a compare-and-swap on the object's modRevision, so it cannot apply twice. If its
+ * outcome is unknown, because the replica died or the leader changed, the watch cache's history shows whether it was applied, and it is
+ * retried if not. The first attempt may still arrive later, so a failed retry is checked the same way.
  *
- * What must happen together with an object (addresses, node ports, the namespace being there) rides in the same
- * transaction as further compares and operations.
+ * Anything that must be atomic with the write (allocating addresses and node ports, checking that the namespace exists) joins the
+ * transaction as additional compares and operations.
  */
 
 import { ApiError, type GroupResource, serverTimeout, timeout } from '../../api/meta/status.js'
@@ -18,7 +18,7 @@ import type { WatchCache } from '../watch-cache/watch-cache.js'
 import { noSpace, tooManyObjects } from './no-space.js'
 import { type Caller, freshnessTimeoutMs } from './read.js'
 
-/** What else must hold and be done for a write. */
+/** Additional compares and operations for a write's transaction. */
 export interface Companions {
   readonly compare: readonly Compare[]
   readonly operations: readonly Operation[]
@@ -27,28 +27,28 @@ export const noCompanions: Companions = { compare: [], operations: [] }
 
 export interface Write extends Companions {
   readonly resource: GroupResource
-  /** The verb, for the error text. */
+  /** The verb, for error messages. */
   readonly action: string
   readonly resourceCache: ResourceCache
   readonly key: string
-  /** The modRevision the key must have; 0: it must be absent. */
+  /** The expected modRevision. 0 means that the key must not exist. */
   readonly expected: number
-  /** The new value; undefined deletes. */
+  /** The new value, or undefined to delete the key. */
   readonly value: Uint8Array | undefined
 }
 
 export type Committed =
   | { readonly type: 'done'; readonly revision: number }
-  /** The object is another than expected. */
+  /** The object's modRevision was not the expected one. */
   | { readonly type: 'conflict'; readonly current: KeyValue | undefined }
-  /** The object is as expected; the companions' compares at these places failed. */
+  /** The object was unchanged, but the companion compares at these indexes failed. */
   | { readonly type: 'refused'; readonly failed: readonly number[] }
 
-/** A transaction whose outcome stays unknown is tried this often before the client is told so. */
+/** The number of attempts with an unknown outcome before the client gets a 504. */
 const attemptsMax = 5
 
 export interface Committer {
-  /** Throws 504 when it is not known whether the write was applied, 500 ServerTimeout when it was not and cannot be. */
+  /** Throws 504 if the outcome is unknown, and 500 ServerTimeout if the store is unavailable and the write was not applied. */
   commit(write: Write, caller?: Caller): Promise<Committed>
 }
 
@@ -65,8 +65,8 @@ export function createCommitter({ store, watchCache }: { store: StoreClient; wat
     return result.succeeded ? { type: 'done', revision: result.revision } : refusal(write, result)
   }
 
-  /** What became of a write that was lost on its way; undefined when it has not been applied so far. */
-  const settle = async (write: Write, before: number): Promise<Committed | undefined> => {
+  /** Looks for a write with an unknown outcome in the watch history. Returns undefined if it has not been applied yet. */
+  const findInHistory = async (write: Write, before: number): Promise<Committed | undefined> => {
     const revision = await store.readRevision()
     const events = (await watchCache.reached(revision, freshnessTimeoutMs)) ? write.resourceCache.eventsOf(write.key, before) : undefined
     if (!events) throw unknownOutcome()
@@ -96,7 +96,7 @@ export function createCommitter({ store, watchCache }: { store: StoreClient; wat
         }
         let settled: Committed | undefined
         try {
-          settled = await settle(write, before)
+          settled = await findInHistory(write, before)
         } catch (error) {
           throw error instanceof CodedError ? unknownOutcome() : error
         }

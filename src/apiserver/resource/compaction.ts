@@ -1,7 +1,7 @@
 /**
- * The store keeps the history of one interval, and at most of two (--etcd-compaction-interval). How far it has come, and when that was, is
- * written into the store itself: a server that dies more often than the interval passes would begin to count anew each time and never
- * compact, and of several servers one does it for all.
+ * Compacts the store every --etcd-compaction-interval, which keeps between one and two intervals of history. Progress is recorded in the
+ * store itself, for two reasons: a server that restarts more often than the interval would otherwise never compact, and several servers can
+ * share the work.
  */
 import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -10,16 +10,16 @@ import type { StoreClient } from '../../store/client.js'
 import type { KeyValue } from '../../store/protocol.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
 
-/** Beside the objects, below no prefix of theirs. */
-export const compactionKey = '/troupe/compaction'
+/** Outside the key prefix of every resource. */
+const compactionKey = '/troupe/compaction'
 
 const everyMsDefault = 300_000
 
-/** What was so at the last round. */
+/** The record of the last compaction round. */
 interface Mark {
-  /** Compacted up to here. */
+  /** The store is compacted up to this revision. */
   readonly compacted: number
-  /** The revision then: the next round compacts to it. */
+  /** The store's revision at that round. The next round compacts up to it. */
   readonly revision: number
   /** Milliseconds since the epoch. */
   readonly atMs: number
@@ -29,7 +29,7 @@ export interface CompactionOptions {
   readonly context: Context
   readonly store: StoreClient
   readonly watchCache: Pick<WatchCache, 'compacted'>
-  /** 0: never. Default five minutes. */
+  /** 0 disables compaction. Default: five minutes. */
   readonly everyMs?: number | undefined
 }
 
@@ -37,17 +37,17 @@ export interface CompactionOptions {
 export async function compactRegularly({ context, store, watchCache, everyMs = everyMsDefault }: CompactionOptions): Promise<void> {
   const { clock, signal, log } = context
   if (everyMs === 0) return
-  /** The modRevision of the mark at the last look. */
+  /** The mark's modRevision at the previous check. */
   let seen: number | undefined
 
-  /** The mark's timestamp may come from another host's clock, so it counts only at the first look. */
+  /** The mark's timestamp may come from another host's clock, so only the first check uses it. */
   function msUntilDue({ atMs }: Mark, modRevision: number): number {
     if (seen === undefined) return Math.min(atMs + everyMs - clock.now(), everyMs)
     return modRevision === seen ? 0 : everyMs
   }
 
-  /** Looks how far it is, and compacts when it is time; how long to wait then. */
-  async function look(): Promise<number> {
+  /** Reads the mark and compacts if a round is due. Returns the time until the next check. */
+  async function compactIfDue(): Promise<number> {
     const { items, revision } = await store.range({ key: compactionKey }, { signal })
     const known = items[0] && read(items[0])
     // A mark that is ahead of the store came from a backup.
@@ -64,7 +64,7 @@ export async function compactRegularly({ context, store, watchCache, everyMs = e
       success: [{ type: 'put', key: compactionKey, value: new TextEncoder().encode(JSON.stringify(next)) }],
       failure: [],
     })
-    if (!succeeded) return look()
+    if (!succeeded) return compactIfDue()
     seen = written
     if (next.compacted > compacted) {
       await store.compact(next.compacted)
@@ -74,7 +74,7 @@ export async function compactRegularly({ context, store, watchCache, everyMs = e
   }
 
   while (!signal.aborted) {
-    const waitMs = await look().catch((error: unknown) => {
+    const waitMs = await compactIfDue().catch((error: unknown) => {
       if (signal.aborted) return everyMs
       if (!(error instanceof CodedError)) throw error
       log.warn('The store could not be compacted', { message: messageOf(error) })
@@ -84,7 +84,7 @@ export async function compactRegularly({ context, store, watchCache, everyMs = e
   }
 }
 
-/** Undefined of what is not ours. */
+/** Returns undefined if the value is not a valid mark. */
 function read({ value }: KeyValue): Mark | undefined {
   try {
     const { compacted, revision, atMs } = JSON.parse(new TextDecoder().decode(value)) as Partial<Mark>

@@ -1,24 +1,24 @@
 /**
- * ComponentStatuses: nothing stored, judged when they are asked for, by who runs now. Upstream asks the health ports of the
- * scheduler, the controller manager and each member of etcd (pkg/registry/core/componentstatus); here the cast itself knows.
+ * Serves ComponentStatuses, which are computed per request and never stored. Upstream probes the health endpoints of the scheduler, the
+ * controller manager and etcd (pkg/registry/core/componentstatus). Troupe checks which actors are running.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { methodNotAllowed, notFound } from '../../api/meta/status.js'
 import { unreachable } from '../../base/assert.js'
 import type { Address } from '../../kernel/address.js'
-import type { Answer, ApiCall, ResourceTarget, Served } from '../pipeline/request.js'
+import type { ApiCall, HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
 import { keyOf } from './keys.js'
 import { parseListOptions } from './list-options.js'
 import { resourceOf } from './read.js'
+import type { RequestScope } from './request-scope.js'
 import { selectionOf } from './selection.js'
 import { storedText, wireText } from './wire-form.js'
-import type { World } from './world.js'
 
-/** Answers get and list; throws the 405 for everything else. */
-export function componentStatuses(world: World, { query }: ApiCall, target: ResourceTarget): Answer {
+/** Serves get and list. Throws 405 for other verbs. */
+export function componentStatuses(scope: RequestScope, { query }: ApiCall, target: ResourceTarget): HandlerResult {
   const { kind, verb, name } = target
-  const items = [...components(world.context.running(), world.storeNames)].map(([component, runs]) => itemOf(target, component, runs))
+  const items = [...components(scope.context.running(), scope.storeNames)].map(([component, runs]) => itemOf(target, component, runs))
   switch (verb) {
     case 'get': {
       const found = items.find((item) => item.name === name)
@@ -43,7 +43,7 @@ export function componentStatuses(world: World, { query }: ApiCall, target: Reso
   }
 }
 
-/** Upstream's names of them, and whether each runs. The controllers are one component, as its controller manager is one process. */
+/** Maps upstream's component names to whether each is running. All controllers count as one controller-manager. */
 function components(running: readonly Address[], storeNames: readonly string[]): Map<string, boolean> {
   const names = new Set(running.map(({ name }) => name))
   return new Map([
@@ -62,7 +62,7 @@ function itemOf({ kind }: ResourceTarget, name: string, runs: boolean): StoredIt
   return new StoredItem({ key: keyOf(kind, '', name), namespace: '', name }, 0, storedText(object, kind.schema), form)
 }
 
-/** Without a resourceVersion: there is nothing to go on from. */
+/** Omits the resourceVersion, because ComponentStatuses cannot be watched. */
 function servedOf({ object }: StoredItem): Served {
   const { resourceVersion: _, ...metadata } = object.metadata
   const plain: KubeObject = { ...object, metadata }

@@ -1,11 +1,13 @@
 /**
- * The continue token of a list in pages, in the form of apiserver/pkg/storage/continue.go: base64url of
- * `{"v":"meta.k8s.io/v1","rv":N,"start":"..."}`. `start` is relative to the list's prefix, so a token cannot lead out of it.
+ * The continue token of a paginated list, in the format of apiserver/pkg/storage/continue.go: base64url of
+ * `{"v":"meta.k8s.io/v1","rv":N,"start":"..."}`. `start` is relative to the list's key prefix, so a token cannot escape it.
  */
+
 import { type ApiError, badRequest } from '../../api/meta/status.js'
+import { fromUrlAlphabet, textOfBase64, toBase64Url } from '../../base/bytes.js'
 
 export interface ContinueToken {
-  /** The revision the list is taken at; -1: the newest, whatever changed since the first page. */
+  /** The revision of the list. -1 means the latest, which may be inconsistent with earlier pages. */
   readonly revision: number
   /** The first key of the next page, without the list's prefix. */
   readonly start: string
@@ -15,18 +17,14 @@ const tokenVersion = 'meta.k8s.io/v1'
 
 export function encodeContinue({ revision, start }: ContinueToken): string {
   const json = JSON.stringify({ v: tokenVersion, rv: revision, start })
-  const bytes = new TextEncoder().encode(json)
-  let binary = ''
-  for (const byte of bytes) binary += String.fromCharCode(byte)
-  return btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '')
+  return toBase64Url(new TextEncoder().encode(json))
 }
 
-/** Throws the 400 that upstream gives for a token it did not make. */
+/** Throws upstream's 400 for an invalid token. */
 export function decodeContinue(token: string): ContinueToken {
   const wrong = token.search(/[^A-Za-z0-9_-]/)
   if (wrong >= 0 || token.length % 4 === 1) throw invalidToken(`illegal base64 data at input byte ${wrong >= 0 ? wrong : token.length - 1}`)
-  const binary = atob(token.replaceAll('-', '+').replaceAll('_', '/'))
-  const text = new TextDecoder().decode(Uint8Array.from(binary, (character) => character.charCodeAt(0)))
+  const text = textOfBase64(fromUrlAlphabet(token))
   let value: { v?: unknown; rv?: unknown; start?: unknown }
   try {
     value = JSON.parse(text) as typeof value

@@ -1,46 +1,46 @@
 /**
- * create: POST of a collection, and PUT or apply of a name that is not there. Everything is judged before the store is
- * asked; the store then decides in one transaction whether the name is free, the namespace still there and what the
- * object takes (addresses, ports) still untaken. When only the surroundings changed the request is judged again.
+ * Creates an object, for a POST, or for a PUT or apply of a name that does not exist. Admission and validation run first. One transaction
+ * then checks that the name is free, that the namespace still exists and that the allocated addresses and ports are still free. If one of
+ * the last two checks fails, the whole attempt is repeated.
  */
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, alreadyExists, serverTimeout } from '../../api/meta/status.js'
 import type { Attributes } from '../admission/attributes.js'
-import type { Answer, ApiCall, ResourceTarget, Served } from '../pipeline/request.js'
+import type { ApiCall, HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
 import { readBody } from './body.js'
+import { authorizeFields } from './field-authorization.js'
 import { keyOf } from './keys.js'
-import { dedupOwnerReferences, fillSystemFields, placeInNamespace, prepareForCreate, wipeSystemFields } from './prepare.js'
+import { dedupOwnerReferences, ensureNamespace, fillSystemFields, prepareForCreate, wipeSystemFields } from './prepare.js'
 import { present } from './present.js'
 import { resourceOf } from './read.js'
 import { requestAttributes, warnTo } from './request-attributes.js'
+import type { RequestScope } from './request-scope.js'
 import { trackWrite } from './tracking.js'
 import { storedText } from './wire-form.js'
-import type { World } from './world.js'
 import { parseWriteOptions } from './write-options.js'
-import { judgeWriter } from './writer-rights.js'
 
-/** Names that are tried for one generateName (names.go maxNameGenerationCreateAttempts). */
+/** The number of names tried for a generateName (names.go maxNameGenerationCreateAttempts). */
 const generatedNamesMax = 8
-/** How often a create is judged again because its surroundings changed. */
-const rejudgedMax = 64
+/** The limit on attempts, including those repeated because a companion compare failed. */
+const maxAttempts = 64
 
 const encoder = new TextEncoder()
 
-/** POST. */
-export async function create(world: World, call: ApiCall, target: ResourceTarget): Promise<Answer> {
+/** Handles POST. */
+export async function create(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
   const { kind } = target
   const options = parseWriteOptions('CreateOptions', call)
   const decode = (): KubeObject => {
-    const object = readBody(call, { gvk: kind, schema: kind.schema }, world.registry, options.fieldValidation)
+    const object = readBody(call, { gvk: kind, schema: kind.schema }, scope.registry, options.fieldValidation)
     kind.strategy.applyDefaults?.(object)
     wipeSystemFields(object)
-    placeInNamespace(object, target)
+    ensureNamespace(object, target)
     return object
   }
   let decoded: KubeObject | undefined = decode()
-  const served = await createObject(world, {
+  const served = await createObject(scope, {
     call,
     target,
     dryRun: options.dryRun,
@@ -48,7 +48,7 @@ export async function create(world: World, call: ApiCall, target: ResourceTarget
       const object = decoded ?? decode()
       decoded = undefined
       dedupOwnerReferences(object, warnTo(call))
-      const { registry, context } = world
+      const { registry, context } = scope
       return trackWrite({ registry, kind, subresource: '', manager: options.fieldManager, now: context.clock.now() }, object, undefined)
     },
   })
@@ -59,19 +59,19 @@ export interface CreateRequest {
   readonly call: ApiCall
   readonly target: ResourceTarget
   readonly dryRun: boolean
-  /** The object to be created, made anew for each attempt: the attempt changes it. */
+  /** Builds a fresh object for each attempt, because an attempt mutates it. */
   readonly make: () => KubeObject | Promise<KubeObject>
 }
 
-/** Creates an object and gives it as it was stored. Throws ApiError. */
-export async function createObject(world: World, request: CreateRequest): Promise<Served> {
+/** Creates an object and returns it as stored. Throws ApiError. */
+export async function createObject(scope: RequestScope, request: CreateRequest): Promise<Served> {
   const { kind } = request.target
   let names = 0
-  for (let attempt = 0; attempt < rejudgedMax; attempt++) {
-    const outcome = await createOnce(world, request)
+  for (let attempt = 0; attempt < maxAttempts; attempt++) {
+    const outcome = await createOnce(scope, request)
     if (outcome.type === 'created') return outcome.served
     if (outcome.type === 'again') continue
-    if (!outcome.generated) throw await existing(world, request.target, outcome.name)
+    if (!outcome.generated) throw await alreadyExistsError(scope, request.target, outcome.name)
     if (++names >= generatedNamesMax) throw generatedNameTaken(kind, outcome.name)
   }
   throw serverTimeout(resourceOf(kind), 'create', 1)
@@ -82,7 +82,7 @@ type Outcome =
   | { readonly type: 'again' }
   | { readonly type: 'taken'; readonly name: string; readonly generated: boolean }
 
-async function createOnce(world: World, { call, target, dryRun, make }: CreateRequest): Promise<Outcome> {
+async function createOnce(scope: RequestScope, { call, target, dryRun, make }: CreateRequest): Promise<Outcome> {
   const { kind, namespace } = target
   const object = await make()
   wipeSystemFields(object)
@@ -97,27 +97,27 @@ async function createOnce(world: World, { call, target, dryRun, make }: CreateRe
     dryRun,
     ...requestAttributes(call, 'CreateOptions'),
   }
-  await world.admission.admit(attributes)
+  await scope.admission.admit(attributes)
   const generated = !object.metadata.name && Boolean(object.metadata.generateName)
-  fillSystemFields(object, world.context)
-  const denied = await judgeWriter(world, { call, target, object })
-  const claim = world.allocation.claim(kind, object, undefined, dryRun)
+  fillSystemFields(object, scope.context)
+  const denied = await authorizeFields(scope, { call, target, object })
+  const claim = scope.allocation.claim(kind, object, undefined, dryRun)
   try {
-    prepareForCreate(kind, object, { world, warn: attributes.warn, denied })
-    await world.admission.validate(attributes)
+    prepareForCreate(kind, object, { scope, warn: attributes.warn, denied })
+    await scope.admission.validate(attributes)
     const { name } = object.metadata
     const key = keyOf(kind, namespace, name)
-    const resourceCache = world.watchCache.resource(kind)
+    const resourceCache = scope.watchCache.resource(kind)
     if (dryRun) {
-      await world.reader.fresh('', call)
+      await scope.reader.fresh('', call)
       return resourceCache.get(key)
         ? { type: 'taken', name, generated }
-        : { type: 'created', served: await dryItem(world, target, object, 0) }
+        : { type: 'created', served: await dryRunResult(scope, target, object, 0) }
     }
-    // Only the store minds.
+    // Upstream's storage layer makes this check, so a dry run skips it.
     if (object.metadata.resourceVersion) throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
-    const text = storedText(await world.converter.toStorage(kind, object), resourceCache.form.schema)
-    const committed = await world.committer.commit(
+    const text = storedText(await scope.converter.toStorage(kind, object), resourceCache.form.schema)
+    const committed = await scope.committer.commit(
       {
         resource: resourceOf(kind),
         action: 'create',
@@ -132,29 +132,34 @@ async function createOnce(world: World, { call, target, dryRun, make }: CreateRe
     )
     if (committed.type === 'conflict') return { type: 'taken', name, generated }
     if (committed.type === 'refused') {
-      // The watch cache must know what the store knows before this is judged again.
-      await world.reader.fresh('', call)
+      // Let the watch cache catch up with the store before the next attempt.
+      await scope.reader.fresh('', call)
       return { type: 'again' }
     }
     const item = new StoredItem({ key, namespace, name }, committed.revision, text, resourceCache.form)
-    await world.converter.prepare(kind, [item])
+    await scope.converter.prepare(kind, [item])
     return { type: 'created', served: present(kind, item) }
   } finally {
     claim?.release()
   }
 }
 
-/** An object as it would have been stored: a dry run's answer. */
-export async function dryItem(world: World, { kind, namespace }: ResourceTarget, object: KubeObject, revision: number): Promise<Served> {
-  const { form } = world.watchCache.resource(kind)
+/** The response to a dry run: the object as it would have been stored. */
+export async function dryRunResult(
+  scope: RequestScope,
+  { kind, namespace }: ResourceTarget,
+  object: KubeObject,
+  revision: number,
+): Promise<Served> {
+  const { form } = scope.watchCache.resource(kind)
   const { name } = object.metadata
   const item = new StoredItem(
     { key: keyOf(kind, namespace, name), namespace, name },
     revision,
-    storedText(await world.converter.toStorage(kind, object), form.schema),
+    storedText(await scope.converter.toStorage(kind, object), form.schema),
     form,
   )
-  await world.converter.prepare(kind, [item])
+  await scope.converter.prepare(kind, [item])
   return revision === 0 ? withoutRevision(present(kind, item)) : present(kind, item)
 }
 
@@ -164,11 +169,11 @@ function withoutRevision(served: Served): Served {
   return { object: { ...object, metadata }, json: () => served.json().replace(/"resourceVersion":"0",?/, '') }
 }
 
-/** The 409 for a name that is taken; it says so when the object there is on its way out. */
-async function existing(world: World, { kind, namespace }: ResourceTarget, name: string): Promise<ApiError> {
+/** Builds the AlreadyExists error, which notes if the existing object is being deleted. */
+async function alreadyExistsError(scope: RequestScope, { kind, namespace }: ResourceTarget, name: string): Promise<ApiError> {
   const error = alreadyExists(resourceOf(kind), name)
-  await world.reader.fresh('').catch(() => {})
-  const found = world.watchCache.resource(kind).get(keyOf(kind, namespace, name))
+  await scope.reader.fresh('').catch(() => {})
+  const found = scope.watchCache.resource(kind).get(keyOf(kind, namespace, name))
   if (!found?.object.metadata.deletionTimestamp) return error
   return new ApiError(409, 'AlreadyExists', `object is being deleted: ${error.message}`, error.status.details)
 }

@@ -1,23 +1,23 @@
-/** deletecollection: every object that a list would show is deleted as if by name, a few at a time. */
+/** Handles deletecollection: lists the matching objects and deletes each one, several at a time. */
 import { ApiError } from '../../api/meta/status.js'
-import type { Answer, ApiCall, ResourceTarget, Served } from '../pipeline/request.js'
+import type { ApiCall, HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
 import { deleteObject } from './delete.js'
 import { parseDeleteOptions } from './delete-options.js'
 import { parseListOptions } from './list-options.js'
 import { present } from './present.js'
+import type { RequestScope } from './request-scope.js'
 import { selectionOf } from './selection.js'
-import type { World } from './world.js'
 
-/** Deletes under way at once (--delete-collection-workers is 1 upstream; one actor has no use for the caution). */
+/** Concurrent deletes. Upstream's --delete-collection-workers defaults to 1, a caution that a single actor does not need. */
 const concurrency = 16
 
-/** Answers with the list of what was to be deleted. Throws what the first failing delete throws; 404s are no failures. */
-export async function deleteCollection(world: World, call: ApiCall, target: ResourceTarget): Promise<Answer> {
-  // What is wrong with the list is told first.
+/** Responds with the list of selected objects. Throws the first error of any delete, except 404. */
+export async function deleteCollection(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
+  // Report errors in the list options before those in the delete options.
   const { labelSelector, fieldSelector } = parseListOptions(call.query, false)
   selectionOf(target.kind, labelSelector, fieldSelector)
-  const options = parseDeleteOptions(call, world.registry)
-  const { items, metadata } = await world.reader.select(target, call.query, call)
+  const options = parseDeleteOptions(call, scope.registry)
+  const { items, metadata } = await scope.reader.select(target, call.query, call)
   const served: Served[] = items.map((item) => present(target.kind, item))
   let next = 0
   const work = async (): Promise<void> => {
@@ -25,7 +25,7 @@ export async function deleteCollection(world: World, call: ApiCall, target: Reso
       const item = items[next++]
       if (!item) return
       try {
-        await deleteObject(world, call, { ...target, namespace: item.namespace, name: item.name }, options)
+        await deleteObject(scope, call, { ...target, namespace: item.namespace, name: item.name }, options)
       } catch (error) {
         if (!(error instanceof ApiError) || error.status.code !== 404) throw error
       }

@@ -1,6 +1,6 @@
-/** DeleteOptions, from the body or else from the query, and what upstream says of bad ones (ValidateDeleteOptions). */
+/** Parses DeleteOptions from the body, or from the query if there is no body, and validates them (ValidateDeleteOptions). */
 
-import { UnfitBody } from '../../api/codec/body.js'
+import { UndecodableBody } from '../../api/codec/body.js'
 import { badRequest } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import { type FieldError, field, invalid, invalidObject, notSupported } from '../../api/validation/field-path.js'
@@ -9,7 +9,7 @@ import { readBody } from './body.js'
 import { booleanParameter, integerParameter } from './list-options.js'
 import { dryRunErrors } from './write-options.js'
 
-export type Propagation = 'Orphan' | 'Background' | 'Foreground'
+type Propagation = 'Orphan' | 'Background' | 'Foreground'
 
 export interface DeleteOptions {
   readonly gracePeriodSeconds: number | bigint | undefined
@@ -29,7 +29,7 @@ export const noDeleteOptions: DeleteOptions = {
 
 const gvk = { group: 'meta.k8s.io', version: 'v1', kind: 'DeleteOptions' }
 
-interface Raw {
+interface RawDeleteOptions {
   readonly gracePeriodSeconds?: number | bigint
   readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string }
   readonly propagationPolicy?: string
@@ -37,14 +37,14 @@ interface Raw {
   readonly dryRun?: readonly string[]
 }
 
-/** Throws 400 and 422. */
+/** Throws ApiError 400 or 422. */
 export function parseDeleteOptions(call: ApiCall, registry: Registry): DeleteOptions {
   const raw = call.body.length > 0 ? fromBody(call, registry) : fromQuery(call.query)
-  return checked(raw)
+  return validateDeleteOptions(raw)
 }
 
-/** As given inside an Eviction. Throws 422. */
-export function checked(raw: Raw): DeleteOptions {
+/** Validates decoded options, such as those in an Eviction. Throws ApiError 422. */
+export function validateDeleteOptions(raw: RawDeleteOptions): DeleteOptions {
   const errors: FieldError[] = []
   const { propagationPolicy, orphanDependents, dryRun = [] } = raw
   if (propagationPolicy !== undefined && orphanDependents !== undefined)
@@ -62,17 +62,17 @@ export function checked(raw: Raw): DeleteOptions {
   }
 }
 
-function fromBody(call: ApiCall, registry: Registry): Raw {
+function fromBody(call: ApiCall, registry: Registry): RawDeleteOptions {
   const schema = registry.schemaOf(gvk) ?? registry.schemaOf({ group: '', version: 'v1', kind: 'DeleteOptions' })
   if (!schema) throw badRequest('DeleteOptions are not known')
   try {
-    return readBody(call, { gvk, schema, anyGroupVersion: true }, registry, 'Ignore') as unknown as Raw
+    return readBody<RawDeleteOptions>(call, { gvk, schema, anyGroupVersion: true }, registry, 'Ignore')
   } catch (error) {
-    throw error instanceof UnfitBody ? badRequest(error.why) : error
+    throw error instanceof UndecodableBody ? badRequest(error.why) : error
   }
 }
 
-function fromQuery(query: URLSearchParams): Raw {
+function fromQuery(query: URLSearchParams): RawDeleteOptions {
   const policy = query.get('propagationPolicy')
   const gracePeriodSeconds = integerParameter(query, 'gracePeriodSeconds')
   const orphanDependents = booleanParameter(query, 'orphanDependents')

@@ -1,29 +1,28 @@
 /**
- * delete (registry.Store.Delete). An object goes at once, unless it has a grace period, finalizers, or the request wants
- * its dependents dealt with first: then it is marked with deletionTimestamp and goes when the last of these is done.
+ * Handles delete (registry.Store.Delete). An object is removed at once unless it has a grace period or finalizers, including those that
+ * orphan or foreground propagation adds. In that case it gets a deletionTimestamp and is removed later.
  */
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { conflict, notFound, type Status, serverTimeout } from '../../api/meta/status.js'
 import { formatTime, parseTime } from '../../api/meta/time.js'
-import { mutated } from '../mutants.js'
-import type { Answer, ApiCall, ResourceTarget, Served } from '../pipeline/request.js'
+import type { ApiCall, HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
-import { dryItem } from './create.js'
+import { dryRunResult } from './create.js'
 import { type DeleteOptions, parseDeleteOptions } from './delete-options.js'
 import { keyOf } from './keys.js'
 import { strategyContext } from './prepare.js'
 import { present } from './present.js'
 import { checkNameParameter, resourceOf } from './read.js'
 import { deletionAttributes, warnTo } from './request-attributes.js'
+import type { RequestScope } from './request-scope.js'
 import { storedText } from './wire-form.js'
-import type { World } from './world.js'
 
 const attemptsMax = 64
 const encoder = new TextEncoder()
 
-/** Kinds whose deletion answers with the object and not with a Status (ReturnDeletedObject). */
-const answersWithObject: ReadonlySet<string> = new Set([
+/** For these kinds, a delete responds with the object instead of a Status (ReturnDeletedObject). */
+const returnsDeletedObject: ReadonlySet<string> = new Set([
   '/pods',
   '/podtemplates',
   '/persistentvolumes',
@@ -43,32 +42,32 @@ const answersWithObject: ReadonlySet<string> = new Set([
   'resource.k8s.io/resourcepoolstatusrequests',
   'resource.k8s.io/resourceslices',
 ])
-/** Kinds whose dependents stay unless the request says otherwise, for compatibility with the time before garbage collection. */
+/** These kinds orphan their dependents by default, for compatibility with clients that predate garbage collection. */
 const orphansByDefault: ReadonlySet<string> = new Set(['/replicationcontrollers', 'batch/jobs'])
-/** Kinds that own nothing. */
+/** Kinds that do not support garbage collection finalizers. */
 const ownsNothing: ReadonlySet<string> = new Set(['/events', 'events.k8s.io/events'])
 
-/** How one delete ended. */
+/** The result of deleting one object. */
 export interface Deleted {
-  /** The object as it last was, or as it now waits. */
+  /** The object's last state if it was removed, or else its current, terminating state. */
   readonly served: Served
   readonly gone: boolean
 }
 
-export async function remove(world: World, call: ApiCall, target: ResourceTarget): Promise<Answer> {
+export async function remove(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
   const { kind, name } = target
-  const options = parseDeleteOptions(call, world.registry)
+  const options = parseDeleteOptions(call, scope.registry)
   if (kind.group === 'batch' && kind.plural === 'jobs' && options.propagationPolicy === undefined && options.orphanDependents === undefined)
     warnTo(call)(
       'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning',
     )
-  const { served, gone } = await deleteObject(world, call, target, options)
-  if (gone && !answersWithObject.has(`${kind.group}/${kind.plural}`))
+  const { served, gone } = await deleteObject(scope, call, target, options)
+  if (gone && !returnsDeletedObject.has(`${kind.group}/${kind.plural}`))
     return { type: 'status', status: deletedStatus(kind, name, served.object) }
   return { type: 'object', code: !gone && options.orphanDependents === false ? 202 : 200, served, kind }
 }
 
-/** The Status of a deletion; kubectl waits by its uid. */
+/** The success Status of a delete. kubectl uses its UID to wait for the object to disappear. */
 function deletedStatus({ group, plural }: Kind, name: string, { metadata }: KubeObject): Status {
   return {
     kind: 'Status',
@@ -79,35 +78,35 @@ function deletedStatus({ group, plural }: Kind, name: string, { metadata }: Kube
   }
 }
 
-/** Deletes one object, or marks it. Throws ApiError: 404, 409 for preconditions, and what admission says. */
-export async function deleteObject(world: World, call: ApiCall, target: ResourceTarget, options: DeleteOptions): Promise<Deleted> {
+/** Removes an object or marks it for deletion. Throws ApiError: 404, 409 for a failed precondition, or an admission error. */
+export async function deleteObject(scope: RequestScope, call: ApiCall, target: ResourceTarget, options: DeleteOptions): Promise<Deleted> {
   checkNameParameter(target)
   const { kind, namespace, name } = target
-  const resourceCache = world.watchCache.resource(kind)
+  const resourceCache = scope.watchCache.resource(kind)
   const key = keyOf(kind, namespace, name)
-  // What is deleted is judged as it is, not as it was: a delete is rare enough to ask.
-  await world.reader.fresh('', call)
+  // Admission and preconditions must see the current object. Deletes are rare enough to afford a consistent read.
+  await scope.reader.fresh('', call)
   let item = resourceCache.get(key)
   let marked: StoredItem | undefined
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     if (!item) {
-      // Marked by this very request and gone since: somebody else finished it.
+      // This request marked the object, and another writer has removed it since.
       if (marked) return { served: present(kind, marked), gone: true }
       throw notFound(resourceOf(kind), name)
     }
-    await world.converter.prepare(kind, [item])
-    const step: Step = marked ? { type: 'delete' } : await judge(world, { call, target, options, item })
+    await scope.converter.prepare(kind, [item])
+    const step: Step = marked ? { type: 'delete' } : await admitAndPlan(scope, { call, target, options, item })
     if (step.type === 'pending') return { served: present(kind, item), gone: false }
     const companions = { compare: [], operations: [] }
     if (options.dryRun)
       return {
-        served: step.type === 'mark' ? await dryItem(world, target, step.object, item.revision) : present(kind, item),
+        served: step.type === 'mark' ? await dryRunResult(scope, target, step.object, item.revision) : present(kind, item),
         gone: step.type === 'delete',
       }
-    const claim = step.type === 'delete' ? world.allocation.claim(kind, undefined, present(kind, item).object) : undefined
+    const claim = step.type === 'delete' ? scope.allocation.claim(kind, undefined, present(kind, item).object) : undefined
     const text =
-      step.type === 'mark' ? storedText(await world.converter.toStorage(kind, step.object), resourceCache.form.schema) : undefined
-    const committed = await world.committer.commit(
+      step.type === 'mark' ? storedText(await scope.converter.toStorage(kind, step.object), resourceCache.form.schema) : undefined
+    const committed = await scope.committer.commit(
       {
         resource: resourceOf(kind),
         action: 'delete',
@@ -122,7 +121,7 @@ export async function deleteObject(world: World, call: ApiCall, target: Resource
     if (committed.type === 'done') {
       if (text === undefined) return { served: present(kind, item.at(committed.revision)), gone: true }
       item = new StoredItem({ key, namespace, name }, committed.revision, text, resourceCache.form)
-      await world.converter.prepare(kind, [item])
+      await scope.converter.prepare(kind, [item])
       if (step.type === 'mark' && !step.thenDelete) return { served: present(kind, item), gone: false }
       marked = item
     } else if (committed.type === 'conflict') {
@@ -130,26 +129,26 @@ export async function deleteObject(world: World, call: ApiCall, target: Resource
       item =
         committed.current &&
         new StoredItem({ key, namespace, name }, committed.current.modRevision, committed.current.value, resourceCache.form)
-    } else await world.reader.fresh('', call)
+    } else await scope.reader.fresh('', call)
   }
   throw serverTimeout(resourceOf(kind), 'delete', 1)
 }
 
 type Step =
   | { readonly type: 'delete' }
-  /** Write the object with its marks; `thenDelete`: nothing keeps it, so it goes right after. */
+  /** Store the object with its deletionTimestamp. With `thenDelete`, nothing blocks its removal, which follows at once. */
   | { readonly type: 'mark'; readonly object: KubeObject; readonly thenDelete: boolean }
-  /** Already on its way, and this request changes nothing. */
+  /** The object is already terminating, and this request changes nothing. */
   | { readonly type: 'pending' }
 
-interface Judged {
+interface DeleteAttempt {
   readonly call: ApiCall
   readonly target: ResourceTarget
   readonly options: DeleteOptions
   readonly item: StoredItem
 }
 
-async function judge(world: World, { call, target, options, item }: Judged): Promise<Step> {
+async function admitAndPlan(scope: RequestScope, { call, target, options, item }: DeleteAttempt): Promise<Step> {
   const { kind, namespace, name } = target
   const old = present(kind, item).object
   const attributes = {
@@ -162,26 +161,26 @@ async function judge(world: World, { call, target, options, item }: Judged): Pro
     old,
     dryRun: options.dryRun,
     ...deletionAttributes(call, options),
-    // An eviction was judged as such.
-    ownWrite: target.subresource !== undefined,
+    // An eviction has already passed admission as an Eviction.
+    isInternal: target.subresource !== undefined,
     ofCollection: target.verb === 'deletecollection',
   }
-  await world.admission.admit(attributes)
-  await world.admission.validate(attributes)
-  if (!mutated(world.mutants, 'delete-preconditions-ignored')) checkPreconditions(target, options, old)
-  return kind.group === '' && kind.plural === 'namespaces' ? namespaceStep(world, old, options) : step(world, kind, old, options)
+  await scope.admission.admit(attributes)
+  await scope.admission.validate(attributes)
+  checkPreconditions(target, options, old)
+  return kind.group === '' && kind.plural === 'namespaces' ? namespaceStep(scope, old, options) : step(scope, kind, old, options)
 }
 
-function step(world: World, kind: Kind, old: KubeObject, options: DeleteOptions): Step {
+function step(scope: RequestScope, kind: Kind, old: KubeObject, options: DeleteOptions): Step {
   const object = structuredClone(old)
   const { metadata } = object
-  const now = world.context.clock.now()
-  if (!metadata.deletionTimestamp && kind.strategy.beginDelete?.(object, strategyContext(world)))
+  const now = scope.context.clock.now()
+  if (!metadata.deletionTimestamp && kind.strategy.beginDelete?.(object, strategyContext(scope)))
     return { type: 'mark', object, thenDelete: false }
-  const grace = graceOf(kind, object, mutated(world.mutants, 'grace-ignored') ? { ...options, gracePeriodSeconds: 0 } : options, now)
+  const grace = applyGracePeriod(kind, object, options, now)
   if (grace === 'pending') return { type: 'pending' }
   const finalizersChanged = setGarbageFinalizers(kind, object, options)
-  const held = (metadata.finalizers?.length ?? 0) > 0 && !mutated(world.mutants, 'finalizers-not-awaited')
+  const held = (metadata.finalizers?.length ?? 0) > 0
   if (grace !== undefined) return { type: 'mark', object, thenDelete: grace === 0 && !held }
   if (!held) return { type: 'delete' }
   if (metadata.deletionTimestamp && metadata.deletionGracePeriodSeconds === 0 && !finalizersChanged) return { type: 'pending' }
@@ -189,15 +188,15 @@ function step(world: World, kind: Kind, old: KubeObject, options: DeleteOptions)
   return { type: 'mark', object, thenDelete: false }
 }
 
-/** A namespace only begins to terminate; its controller empties it and finalizes. */
-function namespaceStep(world: World, old: KubeObject, options: DeleteOptions): Step {
+/** Deleting a Namespace only marks it Terminating. The namespace controller empties and finalizes it. */
+function namespaceStep(scope: RequestScope, old: KubeObject, options: DeleteOptions): Step {
   const spec = old.spec as { finalizers?: readonly string[] } | undefined
   if (old.metadata.deletionTimestamp) {
     if (spec?.finalizers?.length || old.metadata.finalizers?.length) return { type: 'pending' }
     return { type: 'delete' }
   }
   const object = structuredClone(old)
-  object.metadata.deletionTimestamp = formatTime(world.context.clock.now())
+  object.metadata.deletionTimestamp = formatTime(scope.context.clock.now())
   object.status = { ...(object.status as object | undefined), phase: 'Terminating' }
   if (options.propagationPolicy === 'Orphan' || options.propagationPolicy === 'Foreground' || options.orphanDependents)
     addGarbageFinalizer(object, options)
@@ -205,10 +204,11 @@ function namespaceStep(world: World, old: KubeObject, options: DeleteOptions): S
 }
 
 /**
- * rest.BeforeDelete for kinds with a grace period: sets it and deletionTimestamp (in place) and gives the seconds;
- * 'pending' when the object is already on its way and this request does not shorten it; undefined without a grace period.
+ * rest.BeforeDelete for kinds with a grace period. Sets deletionTimestamp and deletionGracePeriodSeconds in place and returns the seconds.
+ * Returns 'pending' if the object is already terminating and this request does not shorten the period, and undefined if there is no grace
+ * period.
  */
-function graceOf(kind: Kind, object: KubeObject, options: DeleteOptions, now: number): number | bigint | 'pending' | undefined {
+function applyGracePeriod(kind: Kind, object: KubeObject, options: DeleteOptions, now: number): number | bigint | 'pending' | undefined {
   const { gracePeriodSeconds } = kind.strategy
   if (!gracePeriodSeconds) return undefined
   const { metadata } = object
@@ -218,22 +218,22 @@ function graceOf(kind: Kind, object: KubeObject, options: DeleteOptions, now: nu
     const current = given < 0 ? 1 : given
     if (current === 0) return undefined
     if (requested === undefined || requested >= current) return 'pending'
-    metadata.deletionTimestamp = formatTime((parseTime(metadata.deletionTimestamp) ?? now) + lengthOf(requested) - lengthOf(current))
+    metadata.deletionTimestamp = formatTime((parseTime(metadata.deletionTimestamp) ?? now) + toMs(requested) - toMs(current))
     metadata.deletionGracePeriodSeconds = requested
     return requested
   }
   const seconds = gracePeriodSeconds(object, requested)
-  metadata.deletionTimestamp = formatTime(now + lengthOf(seconds))
+  metadata.deletionTimestamp = formatTime(now + toMs(seconds))
   metadata.deletionGracePeriodSeconds = seconds
   if (metadata.generation) metadata.generation++
   return seconds
 }
 
-/** Go's longest duration, 292 years. */
+/** Go's maximum duration, about 292 years. */
 const secondsMax = 9_223_372_036
 
-/** Milliseconds of a grace period, of which a client may ask for any length. */
-const lengthOf = (seconds: number | bigint): number => Math.min(Number(seconds), secondsMax) * 1000
+/** Converts a grace period to milliseconds. It is capped, because a client can request any int64. */
+const toMs = (seconds: number | bigint): number => Math.min(Number(seconds), secondsMax) * 1000
 
 function markAsDeleting({ metadata }: KubeObject, now: number): void {
   if (!metadata.deletionTimestamp && metadata.generation) metadata.generation++
@@ -241,7 +241,7 @@ function markAsDeleting({ metadata }: KubeObject, now: number): void {
   metadata.deletionGracePeriodSeconds = 0
 }
 
-/** Sets or removes the finalizers by which the garbage collector deals with dependents; true when that changed anything. */
+/** Adds or removes the garbage collector's `orphan` and `foregroundDeletion` finalizers. Returns whether they changed. */
 function setGarbageFinalizers(kind: Kind, object: KubeObject, options: DeleteOptions): boolean {
   const resource = `${kind.group}/${kind.plural}`
   if (ownsNothing.has(resource)) return false
@@ -280,7 +280,7 @@ function checkPreconditions(
   { metadata }: KubeObject,
 ): void {
   if (kind.group === '' && kind.plural === 'namespaces') return checkNamespace(name, { uid, resourceVersion }, metadata)
-  // Upstream has the kind where the resource belongs.
+  // Upstream's error names the kind in place of the resource.
   const resource = { group: kind.group, resource: kind.kind }
   if (uid !== undefined && uid !== metadata.uid)
     throw conflict(
@@ -296,7 +296,7 @@ function checkPreconditions(
     )
 }
 
-/** The same of a Namespace, which is deleted by code of its own. */
+/** Namespaces have their own delete code upstream, with a different error text. */
 function checkNamespace(name: string, wanted: DeleteOptions['preconditions'], metadata: KubeObject['metadata']): void {
   for (const [title, field] of [
     ['UID', 'uid'],

@@ -1,9 +1,9 @@
-/** Whether two objects say the same: the question that decides whether a write changes anything. */
+/** Deep equality of objects, used to detect no-op updates and spec changes. */
 
 import type { KubeObject, ManagedFieldsEntry, ObjectMeta } from '../../api/meta/object.js'
 import { getOwn } from '../../base/records.js'
 
-/** Plain data, order of keys aside; a member that is undefined counts as absent. */
+/** Compares plain data. Key order is ignored, and an undefined property equals a missing one. */
 export function sameData(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false
@@ -18,14 +18,14 @@ function sameFields(a: Record<string, unknown>, b: Record<string, unknown>): boo
   return true
 }
 
-/** As sameData(), but for resourceVersion and the times of managedFields, which alone are no change. */
+/** Like sameData(), but ignores resourceVersion, selfLink and the timestamps in managedFields. */
 export function sameObject(a: KubeObject, b: KubeObject): boolean {
   const { metadata: metadataA, ...restA } = a
   const { metadata: metadataB, ...restB } = b
   return sameFields(restA, restB) && sameFields(comparable(metadataA), comparable(metadataB))
 }
 
-/** Whether anything but metadata and status differs: what metadata.generation counts. */
+/** Whether the objects are equal apart from metadata and status. If not, metadata.generation increases. */
 export function sameSpec(a: KubeObject, b: KubeObject): boolean {
   const { metadata: _a, status: _sa, apiVersion: _va, kind: _ka, ...restA } = a
   const { metadata: _b, status: _sb, apiVersion: _vb, kind: _kb, ...restB } = b
@@ -33,9 +33,9 @@ export function sameSpec(a: KubeObject, b: KubeObject): boolean {
 }
 
 function comparable({ resourceVersion: _revision, selfLink: _link, managedFields, ...rest }: ObjectMeta): Record<string, unknown> {
-  return { ...rest, managedFields: managedFields?.length ? managedFields.map(timeless) : undefined }
+  return { ...rest, managedFields: managedFields?.length ? managedFields.map(withoutTime) : undefined }
 }
 
-function timeless({ time: _time, ...entry }: ManagedFieldsEntry): object {
+function withoutTime({ time: _time, ...entry }: ManagedFieldsEntry): object {
   return entry
 }

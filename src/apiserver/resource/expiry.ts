@@ -1,6 +1,6 @@
 /**
- * Events live for an hour (--event-ttl). Upstream leaves that to leases of etcd; here a sweep deletes what is too old, a
- * few in each transaction, so that the store needs no clock for it.
+ * Deletes Events after --event-ttl, one hour by default. Upstream uses etcd leases. Troupe runs a periodic sweep that deletes expired
+ * Events in batches, so the store needs no clock for this.
  */
 
 import { parseTime } from '../../api/meta/time.js'
@@ -16,7 +16,7 @@ import type { StorageOf } from './keys.js'
 const events: StorageOf = { storage: 'events', namespaced: true }
 const lifetimeMsDefault = 3_600_000
 const sweepEveryMs = 60_000
-/** Deletions in one transaction; etcd allows 128 operations. */
+/** Deletes per transaction. etcd allows 128 operations. */
 const batchEvents = 100
 
 /** Sweeps until the context's signal is aborted. */
@@ -35,7 +35,7 @@ export async function expireEvents(options: {
       : watchCache
           .resource(events)
           .range('', '\uffff')
-          .filter((item) => isOver(item, clock.now() - lifetimeMs))
+          .filter((item) => isExpired(item, clock.now() - lifetimeMs))
     try {
       for (let i = 0; i < old.length && !signal.aborted; i += batchEvents) await deleteUnchanged(store, old.slice(i, i + batchEvents))
     } catch (error) {
@@ -48,20 +48,20 @@ export async function expireEvents(options: {
 /** Saves decoding every Event in each sweep. */
 const lastWrites = new WeakMap<StoredItem, number>()
 
-function isOver(item: StoredItem, before: number): boolean {
+function isExpired(item: StoredItem, before: number): boolean {
   const time = lastWrites.get(item) ?? lastWriteOf(item)
   lastWrites.set(item, time)
   return time <= before
 }
 
-/** An event lives from its last write; a series that goes on goes on living. */
+/** An Event's TTL counts from its latest timestamp, so an ongoing series does not expire. */
 function lastWriteOf({ object }: StoredItem): number {
   const { metadata, lastTimestamp, series } = object as typeof object & { lastTimestamp?: string; series?: { lastObservedTime?: string } }
   const times = [metadata.creationTimestamp, lastTimestamp, series?.lastObservedTime].map((text) => (text ? (parseTime(text) ?? 0) : 0))
   return Math.max(...times)
 }
 
-/** All of them, unless one was written meanwhile: then the next sweep looks again. */
+/** Deletes the batch, unless one of its Events has changed. In that case the next sweep retries. */
 async function deleteUnchanged(store: StoreClient, items: readonly StoredItem[]): Promise<void> {
   await store.txn({
     compare: items.map(({ key, revision }): Compare => ({ key, target: 'modRevision', is: '=', value: revision })),

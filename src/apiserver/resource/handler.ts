@@ -1,8 +1,8 @@
-/** The back half's Handler: which verb of which subresource is whose. */
+/** The resource handler: dispatches a request by kind, subresource and verb. */
 
 import { methodNotAllowed } from '../../api/meta/status.js'
 import { unreachable } from '../../base/assert.js'
-import type { Answer, ApiCall, Handler, ResourceTarget } from '../pipeline/request.js'
+import type { ApiCall, Handler, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { binding } from '../subresources/binding.js'
 import { subresourceHandlers } from '../subresources/catalog.js'
 import { componentStatuses } from './component-status.js'
@@ -15,47 +15,47 @@ import { present } from './present.js'
 import { put } from './put.js'
 import { resourceOf } from './read.js'
 import { warnTo } from './request-attributes.js'
+import type { RequestScope } from './request-scope.js'
 import { watch } from './watch.js'
-import type { World } from './world.js'
 
-export function createHandler(world: World): Handler {
+export function createHandler(scope: RequestScope): Handler {
   return async (call) => {
     const { target } = call
     if (target.type !== 'resource') throw methodNotAllowed({ group: '', resource: '' }, call.method)
-    await world.watchCache.filled
+    await scope.watchCache.filled
     if (target.kind.deprecation) warnTo(call)(target.kind.deprecation)
-    if (target.kind.group === '' && target.kind.plural === 'bindings') return onBinding(world, call, target)
-    if (target.kind.group === '' && target.kind.plural === 'componentstatuses') return componentStatuses(world, call, target)
-    return target.subresource && target.subresource.name !== 'status' ? onSubresource(world, call, target) : onResource(world, call, target)
+    if (target.kind.group === '' && target.kind.plural === 'bindings') return onBinding(scope, call, target)
+    if (target.kind.group === '' && target.kind.plural === 'componentstatuses') return componentStatuses(scope, call, target)
+    return target.subresource && target.subresource.name !== 'status' ? onSubresource(scope, call, target) : onResource(scope, call, target)
   }
 }
 
-/** POST of bindings: the pod is named in the body. */
-function onBinding(world: World, call: ApiCall, target: ResourceTarget): Promise<Answer> {
-  const pods = world.registry.findKind({ group: '', version: 'v1', kind: 'Pod' })
+/** Handles a POST to the `bindings` resource, where the body names the Pod. */
+function onBinding(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
+  const pods = scope.registry.findKind({ group: '', version: 'v1', kind: 'Pod' })
   if (!pods || target.verb !== 'create') throw methodNotAllowed(resourceOf(target.kind), target.verb)
-  return binding(world, call, { ...target, kind: pods, name: '' })
+  return binding(scope, call, { ...target, kind: pods, name: '' })
 }
 
-async function onResource(world: World, call: ApiCall, target: ResourceTarget): Promise<Answer> {
+async function onResource(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
   const { kind, verb, subresource } = target
   switch (verb) {
     case 'get':
-      return { type: 'object', code: 200, served: present(kind, await world.reader.get(target, call.query, call)), kind }
+      return { type: 'object', code: 200, served: present(kind, await scope.reader.get(target, call.query, call)), kind }
     case 'list':
-      return world.reader.list(target, call.query, call)
+      return scope.reader.list(target, call.query, call)
     case 'watch':
-      return watch(world, target, call.query, call.signal)
+      return watch(scope, target, call.query, call.signal)
     case 'create':
-      return create(world, call, target)
+      return create(scope, call, target)
     case 'update':
-      return put(world, call, target, updateRules(kind, subresource?.name ?? ''))
+      return put(scope, call, target, updateRules(kind, subresource?.name ?? ''))
     case 'patch':
-      return patch(world, call, target, updateRules(kind, subresource?.name ?? ''))
+      return patch(scope, call, target, updateRules(kind, subresource?.name ?? ''))
     case 'delete':
-      return remove(world, call, target)
+      return remove(scope, call, target)
     case 'deletecollection':
-      return deleteCollection(world, call, target)
+      return deleteCollection(scope, call, target)
     case 'connect':
       throw methodNotAllowed(resourceOf(kind), verb)
     default:
@@ -63,9 +63,9 @@ async function onResource(world: World, call: ApiCall, target: ResourceTarget): 
   }
 }
 
-async function onSubresource(world: World, call: ApiCall, target: ResourceTarget): Promise<Answer> {
+async function onSubresource(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
   const name = target.subresource?.name ?? ''
   const handle = subresourceHandlers[name]
   if (!handle) throw methodNotAllowed(resourceOf(target.kind), call.method)
-  return handle(world, call, target)
+  return handle(scope, call, target)
 }

@@ -1,13 +1,13 @@
 /**
- * Where objects live in the store: `/registry/<storage>/[<namespace>/]<name>`, as kube-apiserver keeps them in etcd, so
- * that tools which read etcd directly find them.
+ * The store keys of objects: `/registry/<storage>/[<namespace>/]<name>`. This is kube-apiserver's layout in etcd, so tools that read etcd
+ * directly work.
  */
 import type { Kind } from '../../api/kind.js'
 
-/** Before every key of the API server. */
+/** The prefix of every object key. */
 export const registryPrefix = '/registry/'
 
-/** What the store's keys need to know of a kind; with kind and storedAs its schema can be found. */
+/** The parts of a Kind that determine its keys. `kind` and `storedAs` locate its schema. */
 export type StorageOf = Pick<Kind, 'storage' | 'namespaced'> & Partial<Pick<Kind, 'kind' | 'storedAs'>>
 
 /** The prefix of all objects of a kind, or of those in one namespace. */
@@ -15,12 +15,11 @@ export function prefixOf({ storage, namespaced }: StorageOf, namespace = ''): st
   return namespaced && namespace !== '' ? `${registryPrefix}${storage}/${namespace}/` : `${registryPrefix}${storage}/`
 }
 
-/** The key of one object. */
 export function keyOf(kind: StorageOf, namespace: string, name: string): string {
   return `${prefixOf(kind, namespace)}${name}`
 }
 
-/** What follows a kind's prefix in a key, taken apart; undefined when it is no key of an object. */
+/** Parses the part of a key after the kind's prefix. Returns undefined if it is not an object's key. */
 export function splitKey(rest: string, namespaced: boolean): { namespace: string; name: string } | undefined {
   if (!namespaced) return rest === '' ? undefined : { namespace: '', name: rest }
   const slash = rest.indexOf('/')

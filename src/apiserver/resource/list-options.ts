@@ -1,6 +1,6 @@
 /**
- * The query of a read (meta.k8s.io/v1 ListOptions, GetOptions) and what upstream says of bad ones:
- * apimachinery/pkg/apis/meta/internalversion/validation and the conversion of query parameters.
+ * Parses and validates the query parameters of reads (meta.k8s.io/v1 ListOptions, GetOptions), with the errors of
+ * apimachinery/pkg/apis/meta/internalversion/validation and of upstream's query conversion.
  */
 import { ApiError, badRequest } from '../../api/meta/status.js'
 import { type FieldError, field, forbiddenField, invalidObject, notSupported } from '../../api/validation/field-path.js'
@@ -20,7 +20,7 @@ export interface ListOptions {
   readonly timeoutSeconds: number | undefined
 }
 
-/** Throws the 400 or 422 for options that cannot be. */
+/** Throws ApiError 400 or 422 for invalid options. */
 export function parseListOptions(query: URLSearchParams, watch: boolean): ListOptions {
   const given: ListOptions = {
     labelSelector: query.get('labelSelector') ?? '',
@@ -42,14 +42,14 @@ export function parseListOptions(query: URLSearchParams, watch: boolean): ListOp
   return options
 }
 
-/** A watch from anywhere is one with initial events, which goes without saying (SetListOptionsDefaults). */
+/** A watch with resourceVersion '' or '0' implies sendInitialEvents (SetListOptionsDefaults). */
 function withInitialEvents(options: ListOptions): ListOptions {
   const { resourceVersion, resourceVersionMatch, sendInitialEvents } = options
   if (sendInitialEvents !== undefined || resourceVersionMatch !== '' || (resourceVersion !== '' && resourceVersion !== '0')) return options
   return { ...options, sendInitialEvents: true, resourceVersionMatch: 'NotOlderThan' }
 }
 
-/** Of a list upstream says what is wrong with its resourceVersion as a 400; of all else as the 500 of parseResourceVersion(). */
+/** Upstream reports a list's malformed resourceVersion as a 400. Other verbs get the 500 from parseResourceVersion(). */
 function checkListedVersion(text: string): void {
   try {
     parseResourceVersion(text)
@@ -58,7 +58,7 @@ function checkListedVersion(text: string): void {
   }
 }
 
-/** The number of a resourceVersion; '' is 0. Throws the 500 that upstream gives for what is no number. */
+/** Returns 0 for ''. Throws upstream's 500 if the text is not a uint64. */
 export function parseResourceVersion(text: string): number {
   if (text === '') return 0
   const why = !/^\d+$/.test(text) ? 'invalid syntax' : BigInt(text) >= 1n << 64n ? 'value out of range' : undefined
@@ -67,13 +67,13 @@ export function parseResourceVersion(text: string): number {
   throw new ApiError(500, '', `resourceVersion: Invalid value: ${shown}: strconv.ParseUint: parsing ${shown}: ${why}`)
 }
 
-/** As Go's conversion of query parameters: absent is undefined; '0' and 'false' are false, all else true, '' too. */
+/** Follows upstream's query conversion: '0' and 'false' are false, and any other value, even '', is true. Undefined if absent. */
 export function booleanParameter(query: URLSearchParams, name: string): boolean | undefined {
   const value = query.get(name)
   return value === null ? undefined : value !== '0' && value.toLowerCase() !== 'false'
 }
 
-/** An integer parameter; absent is undefined. Throws 400 for what is no integer. */
+/** Returns undefined if the parameter is absent. Throws ApiError 400 if it is not an int64. */
 export function integerParameter(query: URLSearchParams, name: string): number | undefined {
   const value = query.get(name)
   if (value === null) return undefined

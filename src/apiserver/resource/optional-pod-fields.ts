@@ -1,4 +1,7 @@
-/** What Pods may only say where an API version is served that is off by default: it goes, unless it was said before (pkg/api/pod util.go). */
+/**
+ * Drops Pod fields whose feature is disabled, unless the old object already used them (pkg/api/pod util.go). A feature counts as enabled
+ * when its API version is served.
+ */
 import type { Kind } from '../../api/kind.js'
 import { allContainers } from '../../api/kinds/core/containers.js'
 import type { KubeObject } from '../../api/meta/object.js'
@@ -7,7 +10,7 @@ import type { Registry } from '../../api/registry.js'
 import type { Pod, PodSpec } from '../../api/types/core-v1.js'
 
 interface Optional {
-  /** Any of these will do. */
+  /** Serving any one of these versions enables the field. */
   readonly servedBy: readonly { readonly group: string; readonly version: string }[]
   readonly isIn: (spec: PodSpec) => boolean
   readonly drop: (spec: PodSpec) => void
@@ -16,7 +19,7 @@ interface Optional {
 const certificates = { group: 'certificates.k8s.io', version: 'v1beta1' }
 const projections = (spec: PodSpec) => (spec.volumes ?? []).flatMap(({ projected }) => projected?.sources ?? [])
 
-/** A source of projected volumes; an empty one is left of it. */
+/** A projected volume source. Dropping it leaves an empty source. */
 const projection = (name: 'clusterTrustBundle' | 'podCertificate', ...servedBy: Optional['servedBy']): Optional => ({
   servedBy,
   isIn: (spec) => projections(spec).some((source) => source[name] !== undefined),
@@ -34,7 +37,7 @@ const optionals: readonly Optional[] = [
     },
   },
   {
-    // The feature ContainerStopSignals is off whatever is served.
+    // No API version enables the ContainerStopSignals feature.
     servedBy: [],
     isIn: (spec) => allContainers(spec).some(({ lifecycle }) => lifecycle?.stopSignal !== undefined),
     drop(spec) {

@@ -1,23 +1,22 @@
-/** What the back half is told of the cluster it serves, and what it asks of the front half. */
+/** The settings of the resource handler, and the types of its calls to authentication and authorization. */
 import type { PodSecurityConfiguration } from '../../api/pod-security/policy.js'
 import type { ProxyClient } from '../aggregation/extension-server.js'
-import type { ApiServerMutant } from '../mutants.js'
 import type { User } from '../pipeline/request.js'
 import type { TolerationSeconds } from '../protocol.js'
 
-/** What a TokenRequest asks a signer for; times in milliseconds since the epoch. */
+/** The input of the service account token signer. */
 export interface TokenClaims {
   readonly namespace: string
   readonly serviceAccount: { readonly name: string; readonly uid: string }
   readonly audiences: readonly string[]
   readonly expirationSeconds: number
   readonly boundObject?: { readonly kind: string; readonly name: string; readonly uid: string }
-  /** The node of a bound pod. */
+  /** The node of the Pod that the token is bound to. */
   readonly node?: { readonly name: string; readonly uid: string }
 }
 
-/** An authorization question that the back half must ask (approvals, escalation, finalizers of owners). */
-export interface AccessQuestion {
+/** An authorization check made during admission, such as for CSR approval or owner finalizers. */
+export interface AccessCheck {
   readonly user: User
   readonly verb: string
   readonly group: string
@@ -28,42 +27,40 @@ export interface AccessQuestion {
 }
 
 export interface ResourceSettings {
-  /** The first address of the first range is that of the Service default/kubernetes. Default ['10.96.0.0/16']. */
+  /** The first address of the first range belongs to the Service default/kubernetes. Default: ['10.96.0.0/16']. */
   readonly serviceCidrs?: readonly string[]
-  /** Both included. Default 30000 to 32767. */
+  /** Inclusive. Default: 30000 to 32767. */
   readonly nodePorts?: { readonly first: number; readonly last: number }
-  /** Where this API server is reached: the endpoints of default/kubernetes. */
+  /** This server's address, published in the endpoints of default/kubernetes. */
   readonly advertise?: { readonly ip: string; readonly port: number }
-  /** Where the cluster's DNS listens: the endpoint of kube-system/kube-dns. Absent: there is no such Service. */
+  /** The cluster DNS address, published as the endpoint of kube-system/kube-dns. If absent, that Service is not created. */
   readonly nameServer?: { readonly ip: string; readonly port: number }
-  /** By which extension servers know this one. */
+  /** The client certificate that this server presents to extension servers. */
   readonly proxyClient?: ProxyClient
   /** Data of the ConfigMap kube-system/extension-apiserver-authentication. */
   readonly authenticationConfig?: Readonly<Record<string, string>>
-  /** Objects to have from the start besides the server's own: the bootstrap RBAC roles and bindings. */
+  /** Additional bootstrap objects, such as the default RBAC roles and bindings. */
   readonly bootstrapObjects?: readonly BootstrapObject[]
-  /** Milliseconds that Events live; default an hour. */
+  /** Default: one hour. */
   readonly eventTtlMs?: number
-  /** Milliseconds between compactions of the store; 0: none. Default five minutes. */
+  /** The interval between compactions of the store. 0 disables them. Default: five minutes. */
   readonly compactionMs?: number
-  /** Seconds after which a watch without timeoutSeconds ends, up to twice as late at random; default 1800. */
+  /** A watch without timeoutSeconds ends after a random time between this and twice this. Default: 1800. */
   readonly watchSecondsMin?: number
-  /** Seconds that a service-account token is good at most. */
+  /** The maximum lifetime of a service account token. */
   readonly tokenSecondsMax?: number
-  /** Feature gates that are on though they are off by default. */
+  /** Feature gates enabled beyond the defaults. */
   readonly gatesOn?: readonly string[]
-  /** Admission plugins to do without. */
+  /** Disabled admission plugins. */
   readonly admissionPluginsOff?: readonly string[]
-  /** Levels of namespaces that do not say, and who is exempt; default nothing and nobody. */
+  /** PodSecurity's default levels and exemptions. Default: none. */
   readonly podSecurity?: PodSecurityConfiguration
   readonly tolerationSeconds?: TolerationSeconds
-  /** Freezes every object that is shared, so that a writer crashes instead of changing what others read; for tests. */
+  /** For tests: freezes shared objects, so that code that mutates one throws. */
   readonly freeze?: boolean
-  /** Bugs to have on purpose. Default none. */
-  readonly mutants?: readonly ApiServerMutant[]
 }
 
-/** An object that the server makes when it is absent and, when `reconcile` is given, brings up to date. */
+/** An object that the server creates if it is missing. */
 export interface BootstrapObject {
   readonly apiVersion: string
   readonly kind: string

@@ -1,9 +1,10 @@
 /**
- * PATCH in its four forms. A patch is applied to the object as it is in the version of the request, the outcome decoded
- * as a body would be, and then it goes the way of every update; when somebody else was quicker it is applied again.
+ * Handles PATCH: JSON patch, merge patch, strategic merge patch and server-side apply. The patch is applied to the current object in the
+ * request's version. The result is decoded like a request body and then follows the normal update path. On a conflict the patch is applied
+ * again.
  */
 
-import { decodeObject, UnfitBody } from '../../api/codec/body.js'
+import { decodeObject, UndecodableBody } from '../../api/codec/body.js'
 import { exact } from '../../api/codec/exact-json.js'
 import { JsonSyntaxError, type JsonText, parseJson } from '../../api/codec/json-text.js'
 import { parseYaml, YamlError } from '../../api/codec/yaml.js'
@@ -14,15 +15,15 @@ import { applyMergePatch } from '../../api/patch/merge-patch.js'
 import { printKind, printObject } from '../../api/patch/server-side-apply.js'
 import { applyStrategicMerge } from '../../api/patch/strategic-merge.js'
 import { getOwn } from '../../base/records.js'
-import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
+import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { mediaTypeOf, unsupportedMediaType } from './body.js'
-import { type PatchForm, type ReadPatch, readPatched } from './patched-object.js'
+import { decodePatched, type ParsedPatch, type PatchForm } from './patched-object.js'
 import type { UpdateRules } from './prepare.js'
 import { checkName } from './put.js'
 import { warnTo } from './request-attributes.js'
+import type { RequestScope } from './request-scope.js'
 import { applyWrite, trackWrite } from './tracking.js'
 import { updateObject } from './update.js'
-import type { World } from './world.js'
 import { type FieldValidation, parseWriteOptions, type WriteOptions } from './write-options.js'
 
 export type PatchType = 'json' | 'merge' | 'strategic' | 'apply'
@@ -34,28 +35,28 @@ const patchTypes: Readonly<Record<string, PatchType>> = {
   'application/apply-patch+yaml': 'apply',
 }
 
-/** The form of a patch. Throws 415. `custom`: of a custom resource, which has no strategic merge. */
+/** Throws 415 for an unsupported Content-Type. `custom` marks a custom resource, which does not support strategic merge. */
 export function patchTypeOf(call: ApiCall, custom: boolean): PatchType {
   const type = getOwn(patchTypes, mediaTypeOf(call.headers))
   if (custom && (type === undefined || type === 'strategic'))
     throw unsupportedMediaType(Object.keys(patchTypes).filter((name) => patchTypes[name] !== 'strategic'))
-  // The router of kube-apiserver's built-in kinds knows the types of its routes, and names none.
+  // For built-in kinds, upstream's router rejects the request without listing the accepted types.
   if (type === undefined) throw new ApiError(415, 'UnsupportedMediaType', '415: Unsupported Media Type', {})
   return type
 }
 
-/** Makes of an object what the patch says. Throws ApiError. */
+/** Applies a parsed patch to an object. Throws ApiError. */
 export type Patcher = (old: KubeObject) => KubeObject
 
-/** Reads the patch once. Throws 400 for what is no JSON. */
+/** Parses the patch once, for all attempts. Throws 400 if it is not JSON. */
 export function patcherOf(
   call: ApiCall,
   type: PatchForm,
-  { target, registry, validation }: Pick<ReadPatch, 'target' | 'registry' | 'validation'>,
+  { target, registry, validation }: Pick<ParsedPatch, 'target' | 'registry' | 'validation'>,
 ): Patcher {
   const text = parsePatch(call.body, type)
   const patch = exact(text.value)
-  const reading: ReadPatch = { type, text, target, registry, validation, warn: warnTo(call) }
+  const reading: ParsedPatch = { type, text, target, registry, validation, warn: warnTo(call) }
   const patched = (document: KubeObject): unknown => {
     switch (type) {
       case 'json':
@@ -66,7 +67,7 @@ export function patcherOf(
         return patch === null ? document : applyStrategicMerge(document, patch, target.schema)
     }
   }
-  return (old) => readPatched(patched(old), old, reading)
+  return (old) => decodePatched(patched(old), old, reading)
 }
 
 function parsePatch(body: Uint8Array, type: PatchForm): JsonText {
@@ -78,7 +79,7 @@ function parsePatch(body: Uint8Array, type: PatchForm): JsonText {
   }
 }
 
-/** An apply patch's configuration as a value. Throws 400. */
+/** Parses the body of an apply patch. Throws 400. */
 export function parseConfiguration(call: ApiCall, validation: FieldValidation): unknown {
   const text = new TextDecoder().decode(call.body)
   const json = plainJson(text)
@@ -106,12 +107,12 @@ function plainJson(text: string): unknown {
   }
 }
 
-export async function patch(world: World, call: ApiCall, target: ResourceTarget, rules: UpdateRules): Promise<Answer> {
+export async function patch(scope: RequestScope, call: ApiCall, target: ResourceTarget, rules: UpdateRules): Promise<HandlerResult> {
   const { kind } = target
-  const type = patchTypeOf(call, world.registry.schemas.findKind(kind) === undefined)
+  const type = patchTypeOf(call, scope.registry.schemas.findKind(kind) === undefined)
   const options = parseWriteOptions('PatchOptions', { query: call.query, headers: call.headers, apply: type === 'apply' })
-  const make = type === 'apply' ? applying(world, call, target, options) : patching({ world, call, target, options, type })
-  const { served, created } = await updateObject(world, {
+  const make = type === 'apply' ? applyTransform(scope, call, target, options) : patchTransform({ scope, call, target, options, type })
+  const { served, created } = await updateObject(scope, {
     call,
     target,
     dryRun: options.dryRun,
@@ -123,24 +124,24 @@ export async function patch(world: World, call: ApiCall, target: ResourceTarget,
   return { type: 'object', code: created ? 201 : 200, served, kind }
 }
 
-interface Patching {
-  readonly world: World
+interface PatchRequest {
+  readonly scope: RequestScope
   readonly call: ApiCall
   readonly target: ResourceTarget
   readonly options: WriteOptions
   readonly type: PatchForm
 }
 
-function patching({ world, call, target, options, type }: Patching): (old: KubeObject | undefined) => KubeObject {
+function patchTransform({ scope, call, target, options, type }: PatchRequest): (old: KubeObject | undefined) => KubeObject {
   const { kind, subresource } = target
-  const { registry } = world
+  const { registry } = scope
   const patched = patcherOf(call, type, { target: { gvk: kind, schema: kind.schema }, registry, validation: options.fieldValidation })
   return (old) => {
     if (!old) throw badRequest('a patch needs an object')
     const object = patched(old)
     kind.strategy.applyDefaults?.(object)
     checkName(object, target)
-    const { context } = world
+    const { context } = scope
     return trackWrite(
       { registry, kind, subresource: subresource?.name ?? '', manager: options.fieldManager, now: context.clock.now() },
       object,
@@ -149,31 +150,44 @@ function patching({ world, call, target, options, type }: Patching): (old: KubeO
   }
 }
 
-function applying(world: World, call: ApiCall, target: ResourceTarget, options: WriteOptions): (old: KubeObject | undefined) => KubeObject {
+function applyTransform(
+  scope: RequestScope,
+  call: ApiCall,
+  target: ResourceTarget,
+  options: WriteOptions,
+): (old: KubeObject | undefined) => KubeObject {
   const { kind, subresource } = target
   const configuration = parseConfiguration(call, options.fieldValidation)
   return (old) => {
     const tracked = {
-      registry: world.registry,
+      registry: scope.registry,
       kind,
       subresource: subresource?.name ?? '',
       manager: options.fieldManager,
-      now: world.context.clock.now(),
+      now: scope.context.clock.now(),
     }
     const { object: applied, changed } = applyWrite(tracked, { configuration, old, force: options.force })
-    const object = decodeApplied(applied, configuration as Partial<KubeObject>, target, world)
+    const object = decodeApplied(applied, configuration as Partial<KubeObject>, target, scope)
     if (changed || !old) kind.strategy.applyDefaults?.(object)
     checkName(object, target)
     return object
   }
 }
 
-/** What an apply made, as a body would be read. Throws 500 for a value that its schema has let pass: a bad quantity or time. */
-function decodeApplied(applied: KubeObject, configuration: Partial<KubeObject>, { kind }: ResourceTarget, { registry }: World): KubeObject {
+/**
+ * Decodes the result of an apply like a request body. Throws 500 for a value that passed the schema but is malformed, such as a bad
+ * quantity or time.
+ */
+function decodeApplied(
+  applied: KubeObject,
+  configuration: Partial<KubeObject>,
+  { kind }: ResourceTarget,
+  { registry }: RequestScope,
+): KubeObject {
   try {
     return decodeObject(applied, { gvk: kind, schema: kind.schema }, registry, 'Ignore').object
   } catch (error) {
-    if (!(error instanceof UnfitBody)) throw error
+    if (!(error instanceof UndecodableBody)) throw error
     const why = `unable to convert unstructured object to ${printKind(applied.apiVersion, applied.kind)}: ${error.why}`
     throw new ApiError(500, '', `failed to convert new object (${printObject(configuration)}) to proper version: ${why}`)
   }

@@ -1,9 +1,9 @@
 /**
- * What a patch makes of an object, read as the kind's. What a patch breaks is told as a 422 about `patch`, with the outcome
- * in it; what is repeated in the patch itself counts among strict errors (apiserver's pkg/endpoints/handlers/patch.go).
+ * Decodes the result of a patch as the target kind. A decoding error becomes a 422 on the field `patch` that quotes the result. Duplicate
+ * fields in the patch itself count as strict decoding errors (apiserver's pkg/endpoints/handlers/patch.go).
  */
 
-import { type BodyTarget, decodeLoosely, UnfitBody } from '../../api/codec/body.js'
+import { type BodyTarget, decodeLoosely, UndecodableBody } from '../../api/codec/body.js'
 import { toWire } from '../../api/codec/encode.js'
 import { exactJson } from '../../api/codec/exact-json.js'
 import { type JsonText, ordered } from '../../api/codec/json-text.js'
@@ -19,8 +19,8 @@ import type { FieldValidation } from './write-options.js'
 
 export type PatchForm = 'json' | 'merge' | 'strategic'
 
-/** A patch as it came, and how its outcome is to be judged. */
-export interface ReadPatch {
+/** A parsed patch, and the settings for decoding its result. */
+export interface ParsedPatch {
   readonly type: PatchForm
   readonly text: JsonText
   readonly target: BodyTarget
@@ -29,33 +29,33 @@ export interface ReadPatch {
   readonly warn: (text: string) => void
 }
 
-/** `patched` as an object; `old` is what the patch was applied to. Throws 400 and 422. */
-export function readPatched(patched: unknown, old: KubeObject, patch: ReadPatch): KubeObject {
+/** Decodes `patched`, the result of applying the patch to `old`. Throws 400 or 422. */
+export function decodePatched(patched: unknown, old: KubeObject, patch: ParsedPatch): KubeObject {
   const { type, target, registry, validation } = patch
-  // A strategic merge is into the object, whose kind is no field of it.
+  // Upstream merges into a typed object, so a strategic merge patch cannot change kind or apiVersion.
   const value = type === 'strategic' ? { ...(patched as object), kind: target.gvk.kind, apiVersion: apiVersionOf(target.gvk) } : patched
   const refuse = (why: string): ApiError =>
-    invalidObject({ group: '', kind: '' }, '', [invalid(field('patch'), outcomeOf(patched, old, patch), why)])
+    invalidObject({ group: '', kind: '' }, '', [invalid(field('patch'), formatResult(patched, old, patch), why)])
   try {
     const { object, strict } = decodeLoosely(value, target, registry)
-    // A patch's outcome is gone through in order of keys.
-    const all = [...(validation === 'Ignore' ? [] : repetitions(patch)), ...(strict.length > 1 ? [...strict].sort() : strict)]
+    // Upstream reports the errors of a patched object in key order.
+    const all = [...(validation === 'Ignore' ? [] : duplicateFields(patch)), ...(strict.length > 1 ? [...strict].sort() : strict)]
     if (validation === 'Strict' && all.length > 0) throw refuse(`strict decoding error: ${all.join(', ')}`)
     if (validation === 'Warn') for (const text of all) patch.warn(text)
     return object
   } catch (error) {
-    if (error instanceof UnfitBody) throw refuse(type === 'strategic' ? conversionText(error.why) : error.why)
+    if (error instanceof UndecodableBody) throw refuse(type === 'strategic' ? conversionText(error.why) : error.why)
     throw error
   }
 }
 
-function repetitions({ type, text }: ReadPatch): string[] {
+function duplicateFields({ type, text }: ParsedPatch): string[] {
   const found = text.repeated.size > 0 ? duplicates(text.value, text.repeated) : []
   return type === 'json' ? found.map((one) => `json patch ${one}`) : found
 }
 
-/** The outcome as text: what the patch has touched comes in order of keys, as Go writes maps. */
-function outcomeOf(patched: unknown, old: KubeObject, { type, text, target }: ReadPatch): string {
+/** Formats the result for the error message. The fields that the patch changed have sorted keys, as Go encodes maps. */
+function formatResult(patched: unknown, old: KubeObject, { type, text, target }: ParsedPatch): string {
   if (type === 'strategic') return formatValue(ordered(text.value))
   if (typeof patched !== 'object' || patched === null || Array.isArray(patched)) return exactJson(patched)
   if (target.schema.custom) return exactJson(ordered(patched))
@@ -69,7 +69,7 @@ function outcomeOf(patched: unknown, old: KubeObject, { type, text, target }: Re
 const goTypes: Readonly<Record<string, string>> = { number: 'int64' }
 const goKinds: Readonly<Record<string, string>> = { number: 'int64', array: 'slice', object: 'map' }
 
-/** A strategic merge is put into the object by a converter with words of its own. */
+/** Rewrites a decoding error into the text of upstream's unstructured converter, which strategic merge uses. */
 function conversionText(why: string): string {
   const [, found = '', wanted] = /^json: cannot unmarshal (\S+) .*of type (.*)$/.exec(why) ?? []
   if (wanted === undefined) return why.startsWith('illegal base64') ? `error decoding from json: ${why}` : why
@@ -77,6 +77,6 @@ function conversionText(why: string): string {
   if (wanted.startsWith('map[')) return `cannot restore map from ${kind}`
   if (wanted.startsWith('[]')) return `cannot restore slice from ${kind}`
   if (wanted.includes('.')) return `cannot restore struct from: ${kind}`
-  // Go converts between numbers, and between them and text, if only to refuse it.
+  // Go's converter attempts numeric conversions, so a number gets a different error.
   return kind === 'number' || kind === 'int64' ? `cannot convert ${goTypes[found] ?? found} to ${wanted}` : `unrecognized type: ${wanted}`
 }

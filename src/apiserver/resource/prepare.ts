@@ -1,6 +1,6 @@
 /**
- * What happens to every object on its way in, after apiserver/pkg/registry/rest create.go and update.go: the fields that
- * the system owns, the name, the generation, and the judgement.
+ * Prepares and validates an object before it is stored: system fields, generated name, generation and the kind's strategy
+ * (apiserver/pkg/registry/rest create.go and update.go).
  */
 import { omitEmpty } from '../../api/codec/omit-empty.js'
 import type { Kind, Strategy, StrategyContext, VerifySignature } from '../../api/kind.js'
@@ -16,25 +16,25 @@ import type { ResourceTarget } from '../pipeline/request.js'
 import { sameSpec } from './equal.js'
 import { dropOptionalPodFields } from './optional-pod-fields.js'
 
-/** A generated name is cut so that its suffix fits into a DNS label (apiserver/pkg/storage/names). */
+/** generateName is truncated to this length, so that the name with its suffix fits a DNS label (apiserver/pkg/storage/names). */
 const generatedBaseMax = 58
 
-export function strategyContext({ context: { clock, ids }, verify, gatesOn }: Omit<StrategyWorld, 'registry'>): StrategyContext {
+export function strategyContext({ context: { clock, ids }, verify, gatesOn }: Omit<StrategyScope, 'registry'>): StrategyContext {
   return { now: clock.now(), uid: () => ids.uid(), verify, gatesOn }
 }
 
-/** What strategies are told of. */
-export interface StrategyWorld {
+/** The part of RequestScope that strategies need. */
+export interface StrategyScope {
   readonly context: Context
   readonly registry: Registry
   readonly verify?: VerifySignature | undefined
   readonly gatesOn?: readonly string[] | undefined
 }
 
-/** Sets the request's namespace. Throws the 400 for an object that is meant for another one. */
-export function placeInNamespace(object: KubeObject, { kind, namespace }: Pick<ResourceTarget, 'kind' | 'namespace'>): void {
+/** Sets the object's namespace from the request. Throws 400 if the object names a different one. */
+export function ensureNamespace(object: KubeObject, { kind, namespace }: Pick<ResourceTarget, 'kind' | 'namespace'>): void {
   if (!kind.namespaced) {
-    // A Namespace may carry its own name there; nothing cluster-scoped keeps it.
+    // A cluster-scoped object may arrive with a namespace, such as a Namespace with its own name, but is stored without one.
     delete object.metadata.namespace
     return
   }
@@ -43,7 +43,7 @@ export function placeInNamespace(object: KubeObject, { kind, namespace }: Pick<R
   object.metadata.namespace = namespace
 }
 
-/** Takes away what clients may not set on a create. */
+/** Removes the fields that clients cannot set on create. */
 export function wipeSystemFields({ metadata }: KubeObject): void {
   delete metadata.uid
   delete metadata.creationTimestamp
@@ -52,14 +52,14 @@ export function wipeSystemFields({ metadata }: KubeObject): void {
   delete metadata.selfLink
 }
 
-/** Gives a new object its uid, its time and, when it has none, its name. */
+/** Sets a new object's UID and creationTimestamp, and generates its name if needed. */
 export function fillSystemFields({ metadata }: KubeObject, { clock, ids }: Context): void {
   metadata.creationTimestamp = formatTime(clock.now())
   metadata.uid = ids.uid()
   if (metadata.generateName && !metadata.name) metadata.name = `${metadata.generateName.slice(0, generatedBaseMax)}${ids.suffix()}`
 }
 
-/** Removes owner references that say the same twice, with a warning. */
+/** Removes duplicate owner references, with a warning. */
 export function dedupOwnerReferences({ metadata }: KubeObject, warn: (text: string) => void): void {
   if (!metadata.ownerReferences || metadata.ownerReferences.length < 2) return
   const { owners, repeated } = dedupOwners(metadata.ownerReferences)
@@ -71,33 +71,33 @@ export function dedupOwnerReferences({ metadata }: KubeObject, warn: (text: stri
   )
 }
 
-/** rest.BeforeCreate. `denied`: what the writer may not write. Throws the 422. */
+/** rest.BeforeCreate. `denied` holds errors for fields that the user may not write. Throws 422. */
 export function prepareForCreate(
   kind: Kind,
   object: KubeObject,
-  { world, warn, denied }: { readonly world: StrategyWorld; readonly warn: (text: string) => void; readonly denied: readonly FieldError[] },
+  { scope, warn, denied }: { readonly scope: StrategyScope; readonly warn: (text: string) => void; readonly denied: readonly FieldError[] },
 ): void {
   const { strategy } = kind
-  const context = strategyContext(world)
+  const context = strategyContext(scope)
   if (strategy.prepareForCreate) strategy.prepareForCreate(object, context)
   else if (hasStatus(kind) && object.status !== undefined) object.status = {}
-  dropOptionalPodFields(world.registry, kind, object)
+  dropOptionalPodFields(scope.registry, kind, object)
   if (strategy.hasGeneration) object.metadata.generation = 1
   else delete object.metadata.generation
   const own = strategy.validate?.(object, context) ?? []
-  const metadata = strategy.judgesMetadataLast && own.length > 0 ? [] : wholeMetadata(kind, object)
-  judge(kind, object.metadata.name, [...denied, ...metadata, ...own])
+  const metadata = strategy.validatesMetadataLast && own.length > 0 ? [] : validateMetadata(kind, object)
+  throwIfInvalid(kind, object.metadata.name, [...denied, ...metadata, ...own])
   for (const text of strategy.warnings?.(object) ?? []) warn(text)
 }
 
-function wholeMetadata({ namespaced, strategy: { nameRule: rule } }: Kind, object: KubeObject): FieldError[] {
+function validateMetadata({ namespaced, strategy: { nameRule: rule } }: Kind, object: KubeObject): FieldError[] {
   return validateObjectMeta(object.metadata, {
     namespaced,
     nameRule: typeof rule === 'function' ? (name, prefix) => rule(name, prefix, object) : rule,
   })
 }
 
-/** How an update of the main resource, of status or of another subresource treats the object. */
+/** The update strategy of a resource or subresource. */
 export interface UpdateRules {
   readonly prepare: (object: KubeObject, old: KubeObject, context: StrategyContext) => void
   readonly validate: (
@@ -108,14 +108,14 @@ export interface UpdateRules {
   ) => FieldError[]
   readonly createsWhenAbsent: boolean
   readonly unconditional: boolean
-  /** What the client is warned of; only the main resource's rules warn. */
+  /** Only the main resource's rules produce warnings. */
   readonly warnings?: Strategy['warnings'] | undefined
-  readonly rejudgesMetadata?: Strategy['rejudgesMetadata'] | undefined
-  /** Whether metadata.generation does not count it. */
+  readonly revalidatesMetadata?: Strategy['revalidatesMetadata'] | undefined
+  /** If true, the update does not increase metadata.generation. */
   readonly uncounted?: boolean
 }
 
-/** The rules of the resource itself or of its status subresource. */
+/** Returns the rules for the main resource or its status subresource. */
 export function updateRules(kind: Kind, subresource: string): UpdateRules {
   const { strategy } = kind
   const unconditional = strategy.allowUnconditionalUpdate ?? true
@@ -123,7 +123,7 @@ export function updateRules(kind: Kind, subresource: string): UpdateRules {
     return {
       prepare: strategy.prepareForStatusUpdate ?? keepAllButStatus,
       validate: strategy.validateStatusUpdate ?? (() => []),
-      rejudgesMetadata: strategy.validateStatusUpdate ? 'change' : 'never',
+      revalidatesMetadata: strategy.validateStatusUpdate ? 'change' : 'never',
       createsWhenAbsent: false,
       unconditional,
     }
@@ -131,35 +131,35 @@ export function updateRules(kind: Kind, subresource: string): UpdateRules {
     prepare: strategy.prepareForUpdate ?? (hasStatus(kind) ? keepStatus : () => {}),
     validate: strategy.validateUpdate ?? ((object, _old, _warn, context) => strategy.validate?.(object, context) ?? []),
     warnings: strategy.warnings,
-    rejudgesMetadata: strategy.rejudgesMetadata,
+    revalidatesMetadata: strategy.revalidatesMetadata,
     createsWhenAbsent: strategy.allowCreateOnUpdate ?? false,
     unconditional,
   }
 }
 
-/** rest.BeforeUpdate. `denied`: what the writer may not write. Throws the 422. */
+/** rest.BeforeUpdate. `denied` holds errors for fields that the user may not write. Throws 422. */
 export function prepareForUpdate(
   kind: Kind,
   rules: UpdateRules,
   {
     object,
     old,
-    world,
+    scope,
     warn,
     denied,
   }: {
     readonly object: KubeObject
     readonly old: KubeObject
-    readonly world: StrategyWorld
+    readonly scope: StrategyScope
     readonly warn: (text: string) => void
     readonly denied: readonly FieldError[]
   },
 ): void {
   const before = old.metadata
   restore(object.metadata, before, 'generation')
-  const context = strategyContext(world)
+  const context = strategyContext(scope)
   rules.prepare(object, old, context)
-  dropOptionalPodFields(world.registry, kind, object, old)
+  dropOptionalPodFields(scope.registry, kind, object, old)
   const { metadata } = object
   metadata.uid ||= before.uid
   restore(metadata, before, 'creationTimestamp')
@@ -173,19 +173,19 @@ export function prepareForUpdate(
   )
     metadata.generation = (before.generation ?? 0) + 1
   const change = validateObjectMetaUpdate(metadata, before)
-  const again = rules.rejudgesMetadata ?? 'change'
-  judge(kind, metadata.name, [
+  const again = rules.revalidatesMetadata ?? 'change'
+  throwIfInvalid(kind, metadata.name, [
     ...validateObjectMeta(metadata, { namespaced: kind.namespaced, nameRule: 'path-segment' }),
     ...change,
     ...denied,
     ...(again === 'change' || again === 'both' ? change : []),
-    ...(again === 'all' || again === 'both' ? wholeMetadata(kind, object) : []),
+    ...(again === 'all' || again === 'both' ? validateMetadata(kind, object) : []),
     ...rules.validate(object, old, warn, context),
   ])
   for (const text of rules.warnings?.(object, old) ?? []) warn(text)
 }
 
-function judge(kind: Kind, name: string, errors: readonly FieldError[]): void {
+function throwIfInvalid(kind: Kind, name: string, errors: readonly FieldError[]): void {
   if (errors.length > 0) throw invalidObject(kind, name ?? '', errors)
 }
 

@@ -1,4 +1,4 @@
-/** An item of the watch cache in the version in which a kind is served. */
+/** Converts watch cache items to the version that the client requested. */
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { apiVersionOf } from '../../api/meta/object.js'
@@ -6,13 +6,13 @@ import type { Served } from '../pipeline/request.js'
 import type { StoredItem } from '../watch-cache/stored-item.js'
 import { fromStorage, isStorageVersion } from './conversion.js'
 
-/** The item as this kind's clients get it; converted at most once per version. Where a webhook does that it must be prepared (Converter). */
+/** Each item is converted at most once per version. For webhook conversion, call Converter.prepare() first. */
 export function present(kind: Kind, item: StoredItem): Served {
   if (kind.versions?.webhook) return item.viewIn(apiVersionOf(kind))
   return isStorageVersion(kind) ? item : item.view(apiVersionOf(kind), (object) => fromStorage(kind, object), kind.schema)
 }
 
-/** The object of present(). Shared: never to be changed. */
+/** The result is shared and must not be mutated. */
 export function presentObject(kind: Kind, item: StoredItem): KubeObject {
   return present(kind, item).object
 }

@@ -1,11 +1,11 @@
 /**
- * get and list. What resourceVersion asks for, after apiserver/pkg/storage/cacher:
+ * Handles get and list. resourceVersion has the semantics of apiserver/pkg/storage/cacher:
  *
- *   unset        the newest state: the store tells its revision, the watch cache answers when it is there
- *   0            whatever the watch cache has
- *   N            as N or newer; waits up to 3 s
- *   N, Exact     as it was at N, also with a limit and no match; and the later pages of a list: the watch cache while its
- *                history reaches back to N, else the store
+ *   unset        Most recent: read the store's revision, wait for the watch cache to reach it, and serve from the cache.
+ *   0            Any: serve whatever the watch cache has.
+ *   N            Not older than N: wait up to 3 s for the watch cache.
+ *   N, Exact     The state at N: from the watch cache if its history reaches back to N, or else from the store.
+ *                This also applies to N with a limit and no resourceVersionMatch, and to the later pages of a list.
  */
 
 import type { Kind } from '../../api/kind.js'
@@ -18,7 +18,7 @@ import type { StoreClient } from '../../store/client.js'
 import { prefixEnd } from '../../store/client.js'
 import type { KeyValue } from '../../store/protocol.js'
 import type { Converter } from '../custom-resources/converter.js'
-import type { Answer, ResourceTarget, Served } from '../pipeline/request.js'
+import type { HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
 import { createPacer } from '../watch-cache/pacer.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
@@ -30,12 +30,12 @@ import { type Selection, selectionOf } from './selection.js'
 
 /** How long a read waits for the watch cache to reach a revision (cacher's blockTimeout). */
 export const freshnessTimeoutMs = 3_000
-/** The same for a request that names no revision: the default request timeout. */
+/** The same wait for a request without a resourceVersion. It equals the default request timeout. */
 const catchUpTimeoutMs = 60_000
 const storePageKeysMin = 100
 const storePageKeysMax = 10_000
 
-/** Who asks; the signal is looked at only when there is something to wait for, because making one costs. */
+/** The parts of a request that reads and commits need. Read `signal` only before a wait: it is created lazily and is costly. */
 export interface Caller {
   readonly signal: AbortSignal
   readonly pageBytesMax?: number | undefined
@@ -44,36 +44,27 @@ export interface Caller {
 
 export interface Selected {
   readonly items: readonly StoredItem[]
-  readonly metadata: Extract<Answer, { type: 'list' }>['metadata']
+  readonly metadata: Extract<HandlerResult, { type: 'list' }>['metadata']
 }
 
-export interface Reader {
-  /** Waits until the watch cache is as new as asked for. Throws 504 when it is not in time. */
-  fresh(resourceVersion: string, caller?: Caller): Promise<void>
-  get(target: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<StoredItem>
-  list(target: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<Answer>
-  /** The items of a list and its metadata; for deletecollection. */
-  select(target: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<Selected>
-}
-
-/** Throws the 400 for a name that can be no part of a key: `..`, `a%b`. */
+/** Throws 400 for a name that is not a valid path segment, such as `..` or `a%b`. */
 export function checkNameParameter({ name }: Pick<ResourceTarget, 'name'>): void {
   const wrong = isPathSegmentName(name)
   if (wrong.length > 0) throw badRequest(`Name parameter invalid: ${JSON.stringify(name)}: ${wrong.join(';')}`)
 }
 
-/** A kind as errors name it. */
+/** The GroupResource that error messages use for a kind. */
 export function resourceOf({ group, plural }: Pick<Kind, 'group' | 'plural'>): GroupResource {
   return { group, resource: plural }
 }
 
-/** A page of a list: what it shows and where the next begins. */
+/** One page of a list. */
 interface Page {
   readonly items: readonly StoredItem[]
   readonly revision: number
-  /** Key of the last item looked at, when there are more behind it. */
+  /** The last key examined. Set only if more keys follow. */
   readonly last?: string
-  /** Keys behind the last one, selected or not. */
+  /** The number of keys after `last`, whether or not they match the selectors. */
   readonly remaining: number
 }
 
@@ -84,43 +75,49 @@ export interface ReaderOptions {
   readonly converter: Pick<Converter, 'prepare'>
 }
 
-export function createReader({ watchCache, store, converter, clock }: ReaderOptions): Reader {
-  const until = async (revision: number, caller: Caller | undefined): Promise<void> => {
-    if (watchCache.has(revision)) return
-    if (!(await watchCache.reached(revision, freshnessTimeoutMs, caller?.signal))) throw tooLarge(revision, watchCache.revision)
+interface ListRequest {
+  readonly target: ResourceTarget
+  readonly options: ListOptions
+  readonly selection: Selection
+  readonly prefix: string
+  readonly caller: Caller | undefined
+}
+
+export class Reader {
+  readonly #watchCache: WatchCache
+  readonly #store: StoreClient
+  readonly #clock: Clock
+  readonly #converter: Pick<Converter, 'prepare'>
+
+  constructor({ watchCache, store, clock, converter }: ReaderOptions) {
+    this.#watchCache = watchCache
+    this.#store = store
+    this.#clock = clock
+    this.#converter = converter
   }
 
-  /** Upstream serves these requests from etcd, so a slow watch cache must not fail them. */
-  const newest = async (caller: Caller | undefined): Promise<void> => {
-    let wanted = Number.POSITIVE_INFINITY
-    for (let waitedMs = 0; waitedMs < catchUpTimeoutMs; waitedMs += freshnessTimeoutMs) {
-      // The store may have become unavailable, or have been rolled back, during the wait.
-      wanted = Math.min(wanted, await watchCache.storeRevision())
-      if (watchCache.has(wanted) || (await watchCache.reached(wanted, freshnessTimeoutMs, caller?.signal))) return
-    }
-    throw timeout(`the watch cache did not catch up with the store: it is at revision ${watchCache.revision} of ${wanted}`, 1)
+  /** Waits until the watch cache satisfies `resourceVersion`. Throws 504 on timeout. */
+  async fresh(resourceVersion: string, caller?: Caller): Promise<void> {
+    if (resourceVersion === '') return this.#waitForLatest(caller)
+    if (resourceVersion !== '0') await this.#waitForRevision(parseResourceVersion(resourceVersion), caller)
   }
 
-  const fresh = async (resourceVersion: string, caller?: Caller): Promise<void> => {
-    if (resourceVersion === '') return newest(caller)
-    if (resourceVersion !== '0') await until(parseResourceVersion(resourceVersion), caller)
-  }
-
-  const get = async ({ kind, namespace, name }: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<StoredItem> => {
+  async get({ kind, namespace, name }: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<StoredItem> {
     checkNameParameter({ name })
-    await fresh(query.get('resourceVersion') ?? '', caller)
-    const item = watchCache.resource(kind).get(keyOf(kind, namespace, name))
+    await this.fresh(query.get('resourceVersion') ?? '', caller)
+    const item = this.#watchCache.resource(kind).get(keyOf(kind, namespace, name))
     if (!item) throw notFound(resourceOf(kind), name)
-    await converter.prepare(kind, [item])
+    await this.#converter.prepare(kind, [item])
     return item
   }
 
-  const select = async (target: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<Selected> => {
+  /** Like list(), but returns the stored items. Used by deletecollection. */
+  async select(target: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<Selected> {
     const options = parseListOptions(query, false)
     const selection = selectionOf(target.kind, options.labelSelector, options.fieldSelector)
     const prefix = prefixOf(target.kind, target.namespace)
-    const page = await pageOf({ target, options, selection, prefix, caller })
-    await converter.prepare(target.kind, page.items)
+    const page = await this.#page({ target, options, selection, prefix, caller })
+    await this.#converter.prepare(target.kind, page.items)
     const more = page.last !== undefined
     return {
       items: page.items,
@@ -134,23 +131,31 @@ export function createReader({ watchCache, store, converter, clock }: ReaderOpti
     }
   }
 
-  const list = async (target: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<Answer> => {
-    const { items, metadata } = await select(target, query, caller)
+  async list(target: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<HandlerResult> {
+    const { items, metadata } = await this.select(target, query, caller)
     const { kind } = target
     return { type: 'list', kind, items: items.map((item): Served => present(kind, item)), metadata }
   }
 
-  interface Request {
-    readonly target: ResourceTarget
-    readonly options: ListOptions
-    readonly selection: Selection
-    readonly prefix: string
-    readonly caller: Caller | undefined
+  async #waitForRevision(revision: number, caller: Caller | undefined): Promise<void> {
+    if (this.#watchCache.has(revision)) return
+    if (!(await this.#watchCache.reached(revision, freshnessTimeoutMs, caller?.signal))) throw tooLarge(revision, this.#watchCache.revision)
   }
 
-  const pageOf = async (request: Request): Promise<Page> => {
+  /** Upstream serves these requests from etcd, so a slow watch cache must not fail them. */
+  async #waitForLatest(caller: Caller | undefined): Promise<void> {
+    let wanted = Number.POSITIVE_INFINITY
+    for (let waitedMs = 0; waitedMs < catchUpTimeoutMs; waitedMs += freshnessTimeoutMs) {
+      // The store may have become unavailable, or have been rolled back, during the wait.
+      wanted = Math.min(wanted, await this.#watchCache.storeRevision())
+      if (this.#watchCache.has(wanted) || (await this.#watchCache.reached(wanted, freshnessTimeoutMs, caller?.signal))) return
+    }
+    throw timeout(`the watch cache did not catch up with the store: it is at revision ${this.#watchCache.revision} of ${wanted}`, 1)
+  }
+
+  async #page(request: ListRequest): Promise<Page> {
     const { target, options, prefix, caller } = request
-    const resourceCache = watchCache.resource(target.kind)
+    const resourceCache = this.#watchCache.resource(target.kind)
     let from = prefix
     let revision = 0
     let { limit } = options
@@ -160,32 +165,28 @@ export function createReader({ watchCache, store, converter, clock }: ReaderOpti
         throw badRequest('specifying resource version is not allowed when using continue')
       from = `${prefix}${token.start}`
       if (token.revision > 0) revision = token.revision
-      else await newest(caller)
+      else await this.#waitForLatest(caller)
     } else if (isExact(options)) {
       revision = parseResourceVersion(options.resourceVersion)
     } else {
-      await fresh(options.resourceVersion, caller)
+      await this.fresh(options.resourceVersion, caller)
       if (options.resourceVersion === '0') limit = 0
     }
-    if (revision === 0) return cachePage(request, from, watchCache.revision, limit)
-    await until(revision, caller)
-    const isReadable = revision === watchCache.revision || !(await isCompacted(store, revision))
-    if (isReadable && revision >= Math.max(resourceCache.start, watchCache.compacted)) return cachePage(request, from, revision, limit)
-    return storePage(request, from, revision, limit)
+    if (revision === 0) return this.#pageFromCache(request, from, this.#watchCache.revision, limit)
+    await this.#waitForRevision(revision, caller)
+    const isReadable = revision === this.#watchCache.revision || !(await isCompacted(this.#store, revision))
+    if (isReadable && revision >= Math.max(resourceCache.start, this.#watchCache.compacted))
+      return this.#pageFromCache(request, from, revision, limit)
+    return this.#pageFromStore(request, from, revision, limit)
   }
 
-  const cachePage = async (
-    { target, selection, prefix, caller }: Request,
-    from: string,
-    revision: number,
-    limit: number,
-  ): Promise<Page> => {
+  async #pageFromCache({ target, selection, prefix, caller }: ListRequest, from: string, revision: number, limit: number): Promise<Page> {
     const isOne = selection.name !== undefined && from === prefix && (target.namespace !== '' || !target.kind.namespaced)
     const [first, end] = isOne ? [`${prefix}${selection.name}`, `${prefix}${selection.name}\0`] : [from, prefixEnd(prefix)]
-    const all = watchCache.resource(target.kind).rangeAt(first, end, revision)
+    const all = this.#watchCache.resource(target.kind).rangeAt(first, end, revision)
     if (limit === 0 && selection.everything) return { items: all, revision, remaining: 0 }
-    if (selection.readsObject) await converter.prepare(target.kind, all)
-    const pace = createPacer(clock)
+    if (selection.readsObject) await this.#converter.prepare(target.kind, all)
+    const pace = createPacer(this.#clock)
     const items: StoredItem[] = []
     let bytes = 0
     for (let at = 0; at < all.length; at++) {
@@ -201,16 +202,16 @@ export function createReader({ watchCache, store, converter, clock }: ReaderOpti
     return { items, revision, remaining: 0 }
   }
 
-  /** From the store's past. Throws 410 when it is compacted. */
-  const storePage = async (request: Request, from: string, revision: number, limit: number): Promise<Page> => {
+  /** Reads a page from the store at a past revision. Throws 410 if that revision is compacted. */
+  async #pageFromStore(request: ListRequest, from: string, revision: number, limit: number): Promise<Page> {
     const { target, selection, prefix, options } = request
-    const resourceCache = watchCache.resource(target.kind)
+    const resourceCache = this.#watchCache.resource(target.kind)
     const items: StoredItem[] = []
     let bytes = 0
     let key = from
     let size = limit > 0 ? Math.max(limit, selection.everything ? limit : storePageKeysMin) : storePageKeysMax
     for (;;) {
-      const result = await store
+      const result = await this.#store
         .range(
           { key, end: prefixEnd(prefix), revision, limit: size },
           { onePage: true, ...(request.caller ? { signal: request.caller.signal } : {}) },
@@ -219,8 +220,8 @@ export function createReader({ watchCache, store, converter, clock }: ReaderOpti
           throw codeOf(error) === 'Compacted' ? compacted(options, from.slice(prefix.length)) : error
         })
       for (const [i, keyValue] of result.items.entries()) {
-        const item = itemOf(target.kind, keyValue, resourceCache.get(keyValue.key))
-        if (item && selection.readsObject) await converter.prepare(target.kind, [item])
+        const item = this.#itemOf(target.kind, keyValue, resourceCache.get(keyValue.key))
+        if (item && selection.readsObject) await this.#converter.prepare(target.kind, [item])
         if (item && selection.matches(item)) {
           items.push(item)
           bytes += item.size
@@ -235,14 +236,12 @@ export function createReader({ watchCache, store, converter, clock }: ReaderOpti
     }
   }
 
-  /** The item of a stored value; the watch cache's own when it is the same revision, so that nothing is encoded twice. */
-  const itemOf = (kind: Kind, { key, value, modRevision }: KeyValue, known: StoredItem | undefined): StoredItem | undefined => {
+  /** Reuses the watch cache's item if it has the same revision, so that the object is not encoded twice. */
+  #itemOf(kind: Kind, { key, value, modRevision }: KeyValue, known: StoredItem | undefined): StoredItem | undefined {
     if (known?.revision === modRevision) return known
-    const place = splitKey(key.slice(prefixOf(kind).length), kind.namespaced)
-    return place && new StoredItem({ key, ...place }, modRevision, new Uint8Array(value), watchCache.resource(kind).form)
+    const location = splitKey(key.slice(prefixOf(kind).length), kind.namespaced)
+    return location && new StoredItem({ key, ...location }, modRevision, new Uint8Array(value), this.#watchCache.resource(kind).form)
   }
-
-  return { fresh, get, list, select }
 }
 
 /** Another server, or etcdctl, may have compacted the store. */
@@ -258,7 +257,10 @@ function isFull(count: number, bytes: number, limit: number, caller: Caller | un
   return limit > 0 && (count >= limit || bytes >= (caller?.pageBytesMax ?? Number.POSITIVE_INFINITY))
 }
 
-/** Whether the state at that revision is wanted: also what a limit means beside a resourceVersion, from before there was a match to say it. */
+/**
+ * Whether the list is for an exact revision. A limit together with a resourceVersion also means that, for clients that predate
+ * resourceVersionMatch.
+ */
 function isExact({ resourceVersion, resourceVersionMatch, limit }: ListOptions): boolean {
   return resourceVersionMatch === 'Exact' || (resourceVersionMatch === '' && limit > 0 && resourceVersion !== '' && resourceVersion !== '0')
 }
@@ -275,7 +277,7 @@ const inconsistentHelp =
   'the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent ' +
   'list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.'
 
-/** What to say when the revision of a list is no longer there (etcd3 interpretListError). */
+/** The 410 for a list whose revision has been compacted (etcd3 interpretListError). */
 function compacted(options: ListOptions, start: string): ApiError {
   if (options.continue === '') return expired('The resourceVersion for the provided list is too old.')
   return expired(inconsistentHelp, { continue: encodeContinue({ revision: -1, start }) })

@@ -1,24 +1,24 @@
-/** What admission is told of a write beside its object: who asks, with which options, and where remarks go. */
+/** Builds the admission attributes that come from the request: user, options, warnings and audit annotations. */
 import type { Attributes, OperationOptions } from '../admission/attributes.js'
 import type { ApiCall } from '../pipeline/request.js'
 import type { DeleteOptions } from './delete-options.js'
 
-type OfRequest = Pick<Attributes, 'user' | 'warn' | 'options' | 'annotate' | 'caller' | 'companions'>
+type RequestAttributes = Pick<Attributes, 'user' | 'warn' | 'options' | 'annotate' | 'caller' | 'companions'>
 
-/** `kind` is that of the options; those of a patch are told as UpdateOptions. */
-export function requestAttributes(call: ApiCall, kind: 'CreateOptions' | 'UpdateOptions'): OfRequest {
-  return { ...common(call), options: () => ofQuery(kind, call.query) }
+/** `kind` is the kind of the options object. Admission sees a patch's options as UpdateOptions. */
+export function requestAttributes(call: ApiCall, kind: 'CreateOptions' | 'UpdateOptions'): RequestAttributes {
+  return { ...common(call), options: () => optionsFromQuery(kind, call.query) }
 }
 
-export function deletionAttributes(call: ApiCall, options: DeleteOptions): OfRequest {
-  return { ...common(call), options: () => ofDeletion(options) }
+export function deletionAttributes(call: ApiCall, options: DeleteOptions): RequestAttributes {
+  return { ...common(call), options: () => optionsFromDelete(options) }
 }
 
-function common(call: ApiCall): Omit<OfRequest, 'options'> {
+function common(call: ApiCall): Omit<RequestAttributes, 'options'> {
   return { user: call.user, warn: warnTo(call), annotate: call.annotate, caller: call, companions: { compare: [], operations: [] } }
 }
 
-/** Warnings of a call, each once. */
+/** Returns a function that adds a warning to the call, ignoring duplicates. */
 export function warnTo({ warnings }: Pick<ApiCall, 'warnings'>): (text: string) => void {
   return (text) => {
     if (!warnings.includes(text)) warnings.push(text)
@@ -27,7 +27,7 @@ export function warnTo({ warnings }: Pick<ApiCall, 'warnings'>): (text: string) 
 
 const everything = ['All']
 
-function ofQuery(kind: 'CreateOptions' | 'UpdateOptions', query: URLSearchParams): OperationOptions {
+function optionsFromQuery(kind: 'CreateOptions' | 'UpdateOptions', query: URLSearchParams): OperationOptions {
   const [manager, validation] = [query.get('fieldManager'), query.get('fieldValidation')]
   return {
     kind,
@@ -38,7 +38,13 @@ function ofQuery(kind: 'CreateOptions' | 'UpdateOptions', query: URLSearchParams
   }
 }
 
-function ofDeletion({ dryRun, gracePeriodSeconds, preconditions, orphanDependents, propagationPolicy }: DeleteOptions): OperationOptions {
+function optionsFromDelete({
+  dryRun,
+  gracePeriodSeconds,
+  preconditions,
+  orphanDependents,
+  propagationPolicy,
+}: DeleteOptions): OperationOptions {
   const { uid, resourceVersion } = preconditions
   const conditions = { ...(uid === undefined ? {} : { uid }), ...(resourceVersion === undefined ? {} : { resourceVersion }) }
   return {

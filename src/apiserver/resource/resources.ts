@@ -1,10 +1,8 @@
 /**
- * The back half of the API server: every kind's objects, from the store to the Answer. createResources() joins the watch cache
- * of the store, the verbs, admission, allocation and bootstrap behind one Handler. It serves get, list, watch, create,
- * update, patch, delete and deletecollection of all stored kinds and their subresources that are plain requests (status,
- * scale, binding, eviction, ephemeralcontainers, resize, token, finalize, approval). Verb 'connect', pod logs and the
- * review kinds are not its business. Next: watch-cache.ts (reading), create.ts and update.ts
- * (writing).
+ * Assembles the resource handler, the counterpart of upstream's generic registry, from the watch cache, the verb handlers, admission,
+ * allocation and bootstrap. It serves get, list, watch, create, update, patch, delete and deletecollection for all stored kinds, and their
+ * non-streaming subresources (status, scale, binding, eviction, ephemeralcontainers, resize, token, finalize, approval). Connect requests,
+ * Pod logs and the review kinds are handled in ../streaming/ and ../authz/reviews.ts.
  */
 
 import type { VerifySignature } from '../../api/kind.js'
@@ -19,22 +17,29 @@ import { createAdmissionTimer } from '../admission/metrics.js'
 import type { AdmissionPlugin } from '../admission/plugin.js'
 import { mutatingPolicies } from '../admission/policy/mutating.js'
 import { validatingPolicies } from '../admission/policy/validating.js'
-import type { WebhookPorts } from '../admission/webhook/ask.js'
+import type { WebhookPorts } from '../admission/webhook/invoke.js'
 import { createWebhookMetrics } from '../admission/webhook/metrics.js'
 import { mutatingWebhooks } from '../admission/webhook/mutating.js'
 import { validatingWebhooks } from '../admission/webhook/validating.js'
-import { attendApiServices } from '../aggregation/attend.js'
+import { startApiServiceControllers } from '../aggregation/autoregister.js'
 import { ExtensionServers } from '../aggregation/extension-servers.js'
 import type { Allocation } from '../allocation/allocation.js'
 import { createServiceAllocation } from '../allocation/service-allocation.js'
 import type { Authorizer } from '../authz/authorizer.js'
-import { advertisedBy, bootstrap, keepSystem, systemOf, untilStoreResponds } from '../bootstrap/bootstrap.js'
+import {
+  advertisedBy,
+  bootstrap,
+  type Planned,
+  planSystemObjects,
+  restoreSystemObjects,
+  untilStoreResponds,
+} from '../bootstrap/bootstrap.js'
 import { ServiceEndpoints } from '../bootstrap/service-endpoints.js'
 import { createConverter } from '../custom-resources/converter.js'
 import { serveDefinitions } from '../custom-resources/definitions.js'
 import { type CallWebhook, createWebhookClient } from '../egress/webhook-client.js'
 import type { ClearStore } from '../encryption/store.js'
-import { attendFlowSchemas } from '../flowcontrol/dangling.js'
+import { startFlowSchemaController } from '../flowcontrol/dangling.js'
 import type { StoredKind } from '../metrics/gauges.js'
 import type { Handler } from '../pipeline/request.js'
 import type { Outbound } from '../ports/outbound.js'
@@ -48,64 +53,136 @@ import { compactRegularly } from './compaction.js'
 import { expireEvents } from './expiry.js'
 import { withFencing } from './fencing.js'
 import { createHandler } from './handler.js'
+import { changeObject, type ObjectRef } from './internal-writes.js'
 import { keyOf, type StorageOf } from './keys.js'
 import { ignoreNoSpace } from './no-space.js'
-import type { AccessQuestion, ResourceSettings, TokenClaims } from './options.js'
-import { changeObject, type Place } from './own-writes.js'
-import { createReader } from './read.js'
+import type { AccessCheck, ResourceSettings, TokenClaims } from './options.js'
+import { Reader } from './read.js'
+import type { RequestScope } from './request-scope.js'
 import { type Form, storedText } from './wire-form.js'
-import type { World } from './world.js'
 
-export type { Change, Lookup } from '../watch-cache/lookup.js'
-export type { AccessQuestion, BootstrapObject, ResourceSettings, TokenClaims } from './options.js'
+export type { AccessCheck, BootstrapObject, ResourceSettings, TokenClaims } from './options.js'
 
 export interface ResourcesOptions {
   readonly context: Context
   readonly store: ClearStore
-  /** Names of the store's actors, for componentstatuses; default none. */
+  /** The names of the store's actors, for ComponentStatuses. Default: none. */
   readonly storeNames?: readonly string[]
   readonly registry: Registry
   readonly settings?: ResourceSettings
-  /** Signs a service-account token; without it serviceaccounts/token answers 404. */
+  /** Signs service account tokens. If absent, serviceaccounts/token responds with 404. */
   readonly signToken?: (claims: TokenClaims) => Promise<{ readonly token: string; readonly expirationMs: number }>
-  /** Judges signatures that objects carry; without it they are taken as good. */
+  /** Verifies signatures in objects. If absent, they are not verified. */
   readonly verify?: VerifySignature | undefined
-  /** Whether the user may; without it everything is allowed. */
-  readonly authorize?: (question: AccessQuestion) => boolean
-  /** The same with its reasons, for expressions that ask; without it they have no authorizer. */
+  /** Authorization checks during admission. If absent, everything is allowed. */
+  readonly authorize?: (check: AccessCheck) => boolean
+  /** Like `authorize`, but returns the full decision. It backs CEL's `authorizer` variable, which is missing without it. */
   readonly decide?: Authorizer['authorize']
-  /** Admission policies and what else comes before the webhooks, in their order. */
+  /** Additional admission plugins, which run before policies and webhooks. */
   readonly dynamicAdmission?: readonly AdmissionPlugin[]
-  /** By which webhooks are called; without it none can be reached. */
+  /** The HTTP client for webhooks. If absent, every webhook is unreachable. */
   readonly outbound?: Outbound | undefined
 }
 
 export interface Resources {
   readonly handler: Handler
   readonly lookup: Lookup
-  /** How much there is of each resource. */
+  /** Object counts by resource. */
   stored(): Iterable<StoredKind>
-  /** Puts labels on an object, as a write of the server's own. Throws ApiError, CodedError. */
-  readonly label: (place: Place, labels: Readonly<Record<string, string>>) => Promise<void>
-  /** For requests that the other half answers itself. */
+  /** Adds labels to an object on the server's own behalf. Throws ApiError or CodedError. */
+  readonly label: (ref: ObjectRef, labels: Readonly<Record<string, string>>) => Promise<void>
+  /** Exposed for requests that do not reach this handler, such as reviews and exec. */
   readonly admission: AdmissionChain
-  /** Who serves what this server does not. */
+  /** The registered extension API servers. */
   readonly extensions: ExtensionServers
-  /** Fills the watch cache, makes the bootstrap objects and starts the loops (by Context.spawn); resolves as `synced` does. */
+  /** Fills the watch cache, creates the bootstrap objects and spawns the background loops. Resolves together with `synced`. */
   start(): Promise<void>
-  /** Resolves when the watch cache is filled for the first time and the bootstrap objects exist. */
+  /** Resolves when the watch cache has first synced and the bootstrap objects exist. */
   readonly synced: Promise<void>
-  /** Takes this server out of the endpoints of default/kubernetes. */
+  /** Removes this server from the endpoints of default/kubernetes. */
   withdraw(): Promise<void>
 }
 
 export function createResources(options: ResourcesOptions): Resources {
+  const { settings = {} } = options
+  const scope = createRequestScope(options)
+  const extensions = new ExtensionServers(settings.proxyClient)
+  const endpoints = new ServiceEndpoints(scope, advertisedBy(settings))
+  let markSynced = (): void => {}
+  const synced = new Promise<void>((resolve) => {
+    markSynced = resolve
+  })
+  let started: Promise<void> | undefined
+  const start = async (): Promise<void> => {
+    const { context, registry, watchCache } = scope
+    for (const kind of registry.kinds()) watchCache.resource(kind)
+    context.spawn('watch-cache', () => watchCache.run())
+    await watchCache.filled
+    const serviceCidrs = serviceCidrsOf(settings)
+    const system = planSystemObjects(scope, settings, serviceCidrs)
+    await untilStoreResponds(scope, () => bootstrap(scope, system)).catch(ignoreNoSpace)
+    if (serviceCidrs.length > 0) await untilStoreResponds(scope, () => endpoints.start())
+    startControllers(scope, options, extensions, system)
+    markSynced()
+  }
+  return {
+    handler: createHandler(scope),
+    label: (ref, labels) =>
+      changeObject(scope, ref, ({ metadata }) => {
+        metadata.labels = { ...metadata.labels, ...labels }
+      }),
+    lookup: scope.lookup,
+    stored: () => objectCounts(scope),
+    admission: scope.admission,
+    extensions,
+    start: () => (started ??= start()),
+    synced,
+    withdraw: () => endpoints.withdraw(),
+  }
+}
+
+const serviceCidrsOf = ({ serviceCidrs }: ResourceSettings): readonly string[] => serviceCidrs ?? ['10.96.0.0/16']
+
+function createRequestScope(options: ResourcesOptions): RequestScope {
   const { context, store, registry, settings = {} } = options
   const freeze = settings.freeze ?? false
-  const serviceCidrs = settings.serviceCidrs ?? ['10.96.0.0/16']
+  const watchCache = createWatchCache({ context, store, formOf: storageForms(registry, freeze) })
+  // Breaks a cycle: the webhook client looks up Services through the reader, which needs the converter.
+  const call: CallWebhook = (request) => callWebhook(request)
+  const converter = createConverter({ call, ids: context.ids })
+  const reader = new Reader({ watchCache, store, converter, clock: context.clock })
+  const lookup = createLookup({ watchCache, reader, registry })
+  const authorize = options.authorize ?? (() => true)
+  const callWebhook = createWebhookClient({ outbound: options.outbound, lookup, random: context.random.fork('webhooks') })
+  const admission = createAdmission(options, { lookup, authorize, call, convert: converter.between })
+  return {
+    context,
+    registry,
+    store,
+    storeNames: options.storeNames ?? [],
+    watchCache,
+    reader,
+    lookup,
+    admission,
+    authorize,
+    decide: options.decide,
+    freeze,
+    watchSecondsMin: settings.watchSecondsMin,
+    tokenSecondsMax: settings.tokenSecondsMax,
+    committer: withFencing(createCommitter({ store, watchCache }), registry, watchCache, reader),
+    converter,
+    allocation: allocationOf(options, watchCache, serviceCidrsOf(settings)),
+    signToken: options.signToken,
+    verify: options.verify,
+    gatesOn: settings.gatesOn,
+  }
+}
+
+/** Returns a function that gives each kind's Form. All kinds share one cache of decoded objects. */
+function storageForms(registry: Registry, freeze: boolean): (kind: StorageOf) => Form {
   const decoded = new DecodedCache(cacheLimits.decodedBytesMax)
-  const formOf = ({ storage, kind, storedAs }: StorageOf): Form => ({
-    // Asked for each time: a custom resource's definition may give it another schema.
+  return ({ storage, kind, storedAs }) => ({
+    // These are getters because a CRD update can change the versions and the schema.
     get versions() {
       return registry.customVersions.get(storage)
     },
@@ -118,28 +195,21 @@ export function createResources(options: ResourcesOptions): Resources {
     // The registry holds every definition's schema anyway.
     decoded: kind === 'CustomResourceDefinition' ? undefined : decoded,
   })
-  const watchCache = createWatchCache({ context, store, formOf })
-  // The webhooks' client looks up Services, which are read like everything else.
-  const call: CallWebhook = (request) => callWebhook(request)
-  const converter = createConverter({ call, ids: context.ids })
-  const reader = createReader({ watchCache, store, converter, clock: context.clock })
-  const lookup = createLookup({ watchCache, reader, registry })
-  const authorize = options.authorize ?? (() => true)
-  const callWebhook = createWebhookClient({ outbound: options.outbound, lookup, random: context.random.fork('webhooks') })
-  const extensions = new ExtensionServers(settings.proxyClient)
-  const expressions: ExpressionPorts = {
-    registry,
-    decide: options.decide,
-    convert: converter.between,
-  }
+}
+
+function createAdmission(
+  { context, registry, decide, dynamicAdmission = [], settings = {} }: ResourcesOptions,
+  { lookup, authorize, call, convert }: Pick<RequestScope, 'lookup' | 'authorize'> & Pick<WebhookPorts, 'call' | 'convert'>,
+): AdmissionChain {
+  const expressions: ExpressionPorts = { registry, decide, convert }
   const webhooks: WebhookPorts = {
     call,
     registry,
-    convert: expressions.convert,
+    convert,
     evaluate: createConditionEvaluator(expressions),
     metrics: createWebhookMetrics(context),
   }
-  const admission = createAdmissionChain(
+  return createAdmissionChain(
     {
       lookup,
       ids: context.ids,
@@ -150,7 +220,7 @@ export function createResources(options: ResourcesOptions): Resources {
     },
     createAdmissionTimer(context),
     [
-      ...(options.dynamicAdmission ?? []),
+      ...dynamicAdmission,
       mutatingPolicies(expressions),
       mutatingWebhooks(webhooks),
       validatingPolicies(expressions),
@@ -158,75 +228,31 @@ export function createResources(options: ResourcesOptions): Resources {
     ],
     { off: settings.admissionPluginsOff, podSecurity: settings.podSecurity, tolerationSeconds: settings.tolerationSeconds },
   )
-  const world: World = {
-    context,
-    registry,
-    store,
-    storeNames: options.storeNames ?? [],
-    watchCache,
-    reader,
-    lookup,
-    admission,
-    authorize,
-    decide: options.decide,
-    freeze,
-    mutants: settings.mutants,
-    watchSecondsMin: settings.watchSecondsMin,
-    tokenSecondsMax: settings.tokenSecondsMax,
-    committer: withFencing(createCommitter({ store, watchCache }), registry, watchCache, reader),
-    converter,
-    allocation: allocationOf(options, watchCache, serviceCidrs),
-    signToken: options.signToken,
-    verify: options.verify,
-    gatesOn: settings.gatesOn,
-  }
-  const endpoints = new ServiceEndpoints(world, advertisedBy(settings))
-  let markSynced = (): void => {}
-  const synced = new Promise<void>((resolve) => {
-    markSynced = resolve
-  })
-  let started: Promise<void> | undefined
-  const start = (): Promise<void> => {
-    started ??= (async () => {
-      for (const kind of registry.kinds()) watchCache.resource(kind)
-      context.spawn('watch-cache', () => watchCache.run())
-      await watchCache.filled
-      const system = systemOf(world, settings, serviceCidrs)
-      await untilStoreResponds(world, () => bootstrap(world, system)).catch(ignoreNoSpace)
-      if (serviceCidrs.length > 0) await untilStoreResponds(world, () => endpoints.start())
-      serveDefinitions(world)
-      extensions.follow(lookup)
-      attendApiServices(world, { outbound: options.outbound, proxyClient: settings.proxyClient, servers: extensions })
-      attendFlowSchemas(world)
-      context.spawn('system-objects', () => keepSystem(world, system))
-      context.spawn('compaction', () => compactRegularly({ context, store, watchCache, everyMs: settings.compactionMs }))
-      context.spawn('event-expiry', () =>
-        expireEvents({ context, store, watchCache, ...(settings.eventTtlMs === undefined ? {} : { lifetimeMs: settings.eventTtlMs }) }),
-      )
-      markSynced()
-    })()
-    return started
-  }
-  const stored = function* (): Generator<StoredKind> {
-    for (const kind of registry.kinds())
-      if (kind.verbs.includes('list') && kind.storedAs.group === kind.group)
-        yield { group: kind.group, plural: kind.plural, objects: watchCache.resource(kind).size }
-  }
-  const label = (place: Place, labels: Readonly<Record<string, string>>): Promise<void> =>
-    changeObject(world, place, ({ metadata }) => {
-      metadata.labels = { ...metadata.labels, ...labels }
-    })
-  return {
-    handler: createHandler(world),
-    label,
-    lookup,
-    stored,
-    admission,
-    extensions,
-    start,
-    synced,
-    withdraw: () => endpoints.withdraw(),
-  }
+}
+
+/** Starts the server's internal controllers and background loops. */
+function startControllers(
+  scope: RequestScope,
+  { outbound, settings = {} }: ResourcesOptions,
+  extensions: ExtensionServers,
+  system: readonly Planned[],
+): void {
+  const { context, store, watchCache, lookup } = scope
+  serveDefinitions(scope)
+  extensions.follow(lookup)
+  startApiServiceControllers(scope, { outbound, proxyClient: settings.proxyClient, servers: extensions })
+  startFlowSchemaController(scope)
+  context.spawn('system-objects', () => restoreSystemObjects(scope, system))
+  context.spawn('compaction', () => compactRegularly({ context, store, watchCache, everyMs: settings.compactionMs }))
+  context.spawn('event-expiry', () =>
+    expireEvents({ context, store, watchCache, ...(settings.eventTtlMs === undefined ? {} : { lifetimeMs: settings.eventTtlMs }) }),
+  )
+}
+
+function* objectCounts({ registry, watchCache }: RequestScope): Generator<StoredKind> {
+  for (const kind of registry.kinds())
+    if (kind.verbs.includes('list') && kind.storedAs.group === kind.group)
+      yield { group: kind.group, plural: kind.plural, objects: watchCache.resource(kind).size }
 }
 
 const encoder = new TextEncoder()

@@ -1,4 +1,4 @@
-/** Which objects a list or watch is about: namespace, labels and fields as one predicate. */
+/** Combines the label and field selectors of a list or watch into one predicate. */
 import type { Kind } from '../../api/kind.js'
 import { type FieldSelector, parseFieldSelector, requiredFieldValue, SelectorError } from '../../api/meta/fields.js'
 import { type LabelRequirement, matchesLabels, parseLabelSelector } from '../../api/meta/labels.js'
@@ -7,28 +7,28 @@ import type { StoredItem } from '../watch-cache/stored-item.js'
 import { presentObject } from './present.js'
 
 export interface Selection {
-  /** No selector at all: everything in the namespace. */
+  /** True if there are no selectors. */
   readonly everything: boolean
-  /** The one name that can match, when a field selector says so. */
+  /** Set if the field selector requires one metadata.name. */
   readonly name: string | undefined
-  /** The one node whose Pods can match. */
+  /** Set if a Pod field selector requires one spec.nodeName. */
   readonly nodeName: string | undefined
-  /** Whether it reads the object as it is presented. */
+  /** Whether `matches` needs the object converted to the served version. */
   readonly readsObject: boolean
   readonly matches: (item: StoredItem) => boolean
 }
 
-/** Throws the 400 for selectors that cannot be parsed or name a field that is not selectable. */
+/** Throws 400 if a selector is malformed or names an unsupported field. */
 export function selectionOf(kind: Kind, labelSelector: string, fieldSelector: string): Selection {
   const { terms, labels } = parsed(labelSelector, fieldSelector)
-  const judged = terms.map((term) => ({ term, read: fieldReader(kind, term.field) }))
+  const fieldTerms = terms.map((term) => ({ term, read: fieldReader(kind, term.field) }))
   return {
-    everything: judged.length === 0 && labels.length === 0,
+    everything: fieldTerms.length === 0 && labels.length === 0,
     readsObject: terms.some((term) => term.field !== 'metadata.name' && term.field !== 'metadata.namespace'),
     nodeName: isPod(kind) ? requiredFieldValue(terms, 'spec.nodeName') : undefined,
     name: requiredFieldValue(terms, 'metadata.name'),
     matches: (item) =>
-      judged.every(({ term, read }) => (read(item) === term.value) === term.equal) &&
+      fieldTerms.every(({ term, read }) => (read(item) === term.value) === term.equal) &&
       (labels.length === 0 || matchesLabels(labels, item.labels)),
   }
 }
@@ -46,12 +46,12 @@ function parsed(labelSelector: string, fieldSelector: string): { terms: FieldSel
   }
 }
 
-/** How a field is read; names are judged by the key alone, without parsing the object. */
+/** Returns an accessor for a field. Name and namespace come from the key, so the object need not be parsed. */
 function fieldReader(kind: Kind, name: string): (item: StoredItem) => string {
   const selectable = kind.strategy.selectableFields
   if (name === 'metadata.name') return (item) => item.name
   if (name === 'spec.nodeName' && isPod(kind)) return (item) => item.nodeName
-  // A kind that says nothing about fields takes both names, whatever its scope.
+  // A kind without its own selectable fields accepts metadata.namespace even if it is cluster-scoped.
   if (name === 'metadata.namespace' && (kind.namespaced || !selectable)) return (item) => item.namespace
   if (!selectable) throw badRequest(`"${name}" is not a known field selector: only "metadata.name", "metadata.namespace"`)
   const read = Object.hasOwn(selectable, name) ? selectable[name] : undefined
@@ -59,7 +59,7 @@ function fieldReader(kind: Kind, name: string): (item: StoredItem) => string {
   return (item) => read(presentObject(kind, item))
 }
 
-/** Each kind that chooses its fields has a function for it upstream (pkg/apis/…/conversion.go), and two have words of their own. */
+/** The error text of the kind's field label conversion (pkg/apis/…/conversion.go). Job and resource.k8s.io have their own. */
 function unselectable({ group, version, kind }: Kind, name: string): string {
   if (group === 'batch' && kind === 'Job') return `field label "${name}" not supported for Job`
   if (group === 'resource.k8s.io') return `field label not supported for ${group}/${version}, Kind=${kind}: ${name}`

@@ -1,4 +1,4 @@
-/** Who manages which fields: managedFields as every write leaves them. What apply and update do is api/patch's. */
+/** Updates managedFields on each write. The algorithms for apply and update are in api/patch. */
 import type { Kind } from '../../api/kind.js'
 import { apiVersionOf, type KubeObject, parseApiVersion } from '../../api/meta/object.js'
 import { badRequest } from '../../api/meta/status.js'
@@ -8,30 +8,33 @@ import { trackUpdate } from '../../api/patch/track-update.js'
 import type { Registry } from '../../api/registry.js'
 import { conversionOf } from './conversion.js'
 
-/** Whose write it is, and to what. */
+/** The field manager and target of a write. */
 export interface Tracked {
   readonly registry: Registry
   readonly kind: Pick<Kind, 'group' | 'version' | 'kind' | 'schema' | 'strategy' | 'subresources' | 'versions'>
-  /** '' for the resource itself. */
+  /** '' for the main resource. */
   readonly subresource: string
   readonly manager: string
   /** Milliseconds since the epoch. */
   readonly now: number
 }
 
-/** The object with what this write changed of `old` recorded; `old` is undefined for a create. The arguments stay as they are. */
+/** Returns a copy of `object` whose managedFields record the changes from `old`, which is undefined for a create. */
 export function trackWrite(tracked: Tracked, object: KubeObject, old: KubeObject | undefined): KubeObject {
   return trackUpdate({ ...common(tracked), old, updated: object })
 }
 
 export interface Applied {
-  /** What the client applies, as it came. */
+  /** The apply configuration, as the client sent it. */
   readonly configuration: unknown
   readonly old: KubeObject | undefined
   readonly force: boolean
 }
 
-/** What a server-side apply makes, managedFields included; what is `changed` is still to be defaulted. Throws ApiError 400, 409 and 500. */
+/**
+ * Runs a server-side apply, including managedFields. If the result is `changed`, the caller must default it. Throws ApiError 400, 409 or
+ * 500.
+ */
 export function applyWrite(tracked: Tracked, { configuration, old, force }: Applied): ApplyResult {
   if (typeof configuration !== 'object' || configuration === null || Array.isArray(configuration))
     throw badRequest(
@@ -53,14 +56,14 @@ function common({ registry, kind, subresource, manager, now }: Tracked) {
   }
 }
 
-/** Fields that this door sets back whatever is sent, so that nobody owns them through it. */
+/** The fields that writes to this subresource ignore. A manager must not gain ownership of them. */
 function resetFieldsOf({ strategy, subresources }: Tracked['kind'], subresource: string): readonly string[] | undefined {
   const hasStatus = subresources.some(({ name }) => name === 'status')
   if (subresource === 'status') return strategy.resetFields?.status ?? ['spec']
   return strategy.resetFields?.main ?? (hasStatus ? ['status'] : undefined)
 }
 
-/** Turns an object into the versions in which other managers have written it. */
+/** Converts an object to the API versions that other managers used. */
 function converter(registry: Registry, kind: Tracked['kind']): ConvertVersion {
   return (object, apiVersion) => {
     const schema =

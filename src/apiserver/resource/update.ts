@@ -1,8 +1,7 @@
 /**
- * update: what PUT, PATCH and the writing subresources have in common (registry.Store.Update). The new object is made
- * from the object as the watch cache has it, and written only if the store still has that one; else it is made again from
- * what the store has. What the watch cache showed is trusted only for success: an error or a no-op is checked against the
- * newest state before it is told.
+ * The update path shared by PUT, PATCH and the writable subresources (registry.Store.Update). It builds the new object from the cached one
+ * and commits it with a compare-and-swap. On a conflict it starts again from the stored object. The cache may be stale, so an error or a
+ * no-op is confirmed against the latest state before it is returned.
  */
 import { omitEmpty } from '../../api/codec/omit-empty.js'
 import type { KubeObject } from '../../api/meta/object.js'
@@ -10,22 +9,21 @@ import { ApiError, conflict, notFound, objectWasModified, serverTimeout } from '
 import { field, invalid, invalidObject } from '../../api/validation/field-path.js'
 import type { KeyValue } from '../../store/protocol.js'
 import type { Attributes } from '../admission/attributes.js'
-import { mutated } from '../mutants.js'
 import type { ApiCall, ResourceTarget, Served } from '../pipeline/request.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
 import { type Companions, noCompanions } from './commit.js'
-import { createObject, dryItem } from './create.js'
+import { createObject, dryRunResult } from './create.js'
 import { sameObject } from './equal.js'
+import { authorizeFields } from './field-authorization.js'
 import { keyOf } from './keys.js'
-import { dedupOwnerReferences, placeInNamespace, prepareForUpdate, type UpdateRules } from './prepare.js'
+import { dedupOwnerReferences, ensureNamespace, prepareForUpdate, type UpdateRules } from './prepare.js'
 import { present } from './present.js'
 import { checkNameParameter, resourceOf } from './read.js'
 import { requestAttributes } from './request-attributes.js'
+import type { RequestScope } from './request-scope.js'
 import { storedText } from './wire-form.js'
-import type { World } from './world.js'
-import { judgeWriter } from './writer-rights.js'
 
-/** How often an update is made again because somebody else was quicker. */
+/** The limit on retries after conflicts. */
 const attemptsMax = 64
 const encoder = new TextEncoder()
 
@@ -35,48 +33,48 @@ export interface UpdateRequest {
   readonly dryRun: boolean
   readonly rules: UpdateRules
   /**
-   * The object as it is to be, in the version of the target's kind, owned by the update; made anew for each attempt.
-   * `old` is undefined when there is none; then what it makes is created, if that is allowed. Throws ApiError.
+   * Builds the new object, in the request's version. It is called for each attempt and must return a fresh object. `old` is undefined if
+   * the object does not exist and `creates` is set. Throws ApiError.
    */
   readonly make: (old: KubeObject | undefined) => Promise<KubeObject> | KubeObject
-  /** Whether an absent object is created. */
+  /** Whether to create the object if it does not exist. */
   readonly creates: boolean
-  /** A uid in the object is a precondition of the write; in a patch it is a field that cannot change. */
+  /** Normally a UID in the object is a precondition. For a patch it is validated as an immutable field instead. */
   readonly uidIsField?: boolean
-  /** What admission sees as the object: a subresource's own. Default: the object itself. */
+  /** Converts the object to the form that admission sees, such as a Scale. Default: the object itself. */
   readonly admitted?: (object: KubeObject) => KubeObject
-  /** Takes over what admission has changed of what it saw. */
+  /** Copies admission's mutations of that form back into the object. */
   readonly accept?: (object: KubeObject, admitted: KubeObject) => void
-  /** Whether another request, which was judged, is carried out by this write. */
-  readonly ownWrite?: boolean
+  /** True if this write implements another request that has already passed admission. */
+  readonly isInternal?: boolean
 }
 
-/** The object as it is now stored. `created`: it was not there. */
+/** The stored object, and whether the update created it. */
 export interface Updated {
   readonly served: Served
   readonly created: boolean
 }
 
-export async function updateObject(world: World, request: UpdateRequest): Promise<Updated> {
+export async function updateObject(scope: RequestScope, request: UpdateRequest): Promise<Updated> {
   checkNameParameter(request.target)
   const { kind, namespace, name } = request.target
-  const resourceCache = world.watchCache.resource(kind)
+  const resourceCache = scope.watchCache.resource(kind)
   const key = keyOf(kind, namespace, name)
   let item = resourceCache.get(key)
   let current = false
-  // Who else is asked is asked once, about the newest state.
-  const outside = !request.ownWrite && world.admission.asksOutside(request.target.kind)
+  // If webhooks may be called, start from the latest state, so that a stale cache does not call them twice.
+  const callsWebhooks = !request.isInternal && scope.admission.callsWebhooks(request.target.kind)
   const refresh = async (): Promise<void> => {
-    await world.reader.fresh('', request.call)
+    await scope.reader.fresh('', request.call)
     item = resourceCache.get(key)
     current = true
   }
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
-    if ((!item || outside) && !current) await refresh()
+    if ((!item || callsWebhooks) && !current) await refresh()
     let outcome: Outcome
     try {
-      if (item) await world.converter.prepare(kind, [item])
-      outcome = await updateOnce(world, request, item)
+      if (item) await scope.converter.prepare(kind, [item])
+      outcome = await updateOnce(scope, request, item)
     } catch (error) {
       if (current || !(error instanceof ApiError) || error.status.code === 504) throw error
       await refresh()
@@ -90,7 +88,7 @@ export async function updateObject(world: World, request: UpdateRequest): Promis
       if (item?.revision === revision) return { served: present(kind, outcome.item), created: false }
       continue
     }
-    if (outcome.type === 'surroundings') await refresh()
+    if (outcome.type === 'companion-conflict') await refresh()
     else {
       item = outcome.current && itemOf(resourceCache, { key, namespace, name }, outcome.current)
       current = true
@@ -102,12 +100,12 @@ export async function updateObject(world: World, request: UpdateRequest): Promis
 type Outcome =
   | { readonly type: 'done'; readonly updated: Updated }
   | { readonly type: 'same'; readonly item: StoredItem }
-  /** The object is another by now. */
+  /** Another writer changed the object. */
   | { readonly type: 'conflict'; readonly current: KeyValue | undefined }
-  /** Something else that the write depends on has changed. */
-  | { readonly type: 'surroundings' }
+  /** A companion compare failed. */
+  | { readonly type: 'companion-conflict' }
 
-async function updateOnce(world: World, request: UpdateRequest, item: StoredItem | undefined): Promise<Outcome> {
+async function updateOnce(scope: RequestScope, request: UpdateRequest, item: StoredItem | undefined): Promise<Outcome> {
   const { call, target, dryRun, rules } = request
   const { kind } = target
   const old = item && present(kind, item).object
@@ -115,37 +113,34 @@ async function updateOnce(world: World, request: UpdateRequest, item: StoredItem
     if (!request.creates) throw notFound(resourceOf(kind), target.name)
     const make = async (): Promise<KubeObject> => {
       const object = await request.make(undefined)
-      placeInNamespace(object, target)
+      ensureNamespace(object, target)
       checkUid(target, object, undefined)
       delete object.metadata.resourceVersion
       return object
     }
-    const served = await createObject(world, { call, target, dryRun, make })
+    const served = await createObject(scope, { call, target, dryRun, make })
     return { type: 'done', updated: { served, created: true } }
   }
   const object = await request.make(old)
-  placeInNamespace(object, target)
+  ensureNamespace(object, target)
   if (!request.uidIsField) checkUid(target, object, old)
   const attributes = attributesOf(request, object, old)
-  await world.admission.admit(attributes)
+  await scope.admission.admit(attributes)
   if (attributes.object) request.accept?.(object, attributes.object)
   dedupOwnerReferences(object, attributes.warn)
-  if (!mutated(world.mutants, 'conflict-check-left-out')) checkRevision(request, object, old)
-  const denied = target.subresource?.name === 'status' ? await judgeWriter(world, { call, target, object, old }) : []
-  const claim = target.subresource ? undefined : world.allocation.claim(kind, object, old, dryRun)
+  checkRevision(request, object, old)
+  const denied = target.subresource?.name === 'status' ? await authorizeFields(scope, { call, target, object, old }) : []
+  const claim = target.subresource ? undefined : scope.allocation.claim(kind, object, old, dryRun)
   try {
-    prepareForUpdate(kind, rules, { object, old, world, warn: attributes.warn, denied })
-    if (mutated(world.mutants, 'deletion-taken-back')) delete object.metadata.deletionTimestamp
-    if (mutated(world.mutants, 'status-raises-generation') && target.subresource?.name === 'status' && old.metadata.generation)
-      object.metadata.generation = old.metadata.generation + 1
-    await world.admission.validate({ ...attributes, object: request.admitted ? request.admitted(object) : object })
-    return await write(world, { request, object, item: item as StoredItem, attributes, claimed: claim ?? noCompanions })
+    prepareForUpdate(kind, rules, { object, old, scope, warn: attributes.warn, denied })
+    await scope.admission.validate({ ...attributes, object: request.admitted ? request.admitted(object) : object })
+    return await write(scope, { request, object, item: item as StoredItem, attributes, claimed: claim ?? noCompanions })
   } finally {
     claim?.release()
   }
 }
 
-interface Finished {
+interface ValidatedUpdate {
   readonly request: UpdateRequest
   readonly object: KubeObject
   readonly item: StoredItem
@@ -153,22 +148,22 @@ interface Finished {
   readonly claimed: Companions
 }
 
-async function write(world: World, { request, object: judged, item, attributes, claimed }: Finished): Promise<Outcome> {
+async function write(scope: RequestScope, { request, object: validated, item, attributes, claimed }: ValidatedUpdate): Promise<Outcome> {
   const { target, dryRun, call } = request
   const { kind } = target
-  const object = omitEmpty(judged, kind.schema)
+  const object = omitEmpty(validated, kind.schema)
   const old = present(kind, item).object
-  const deletes = isReleased(kind.plural, object, old)
+  const deletes = shouldDeleteDuringUpdate(kind.plural, object, old)
   const operations = [...attributes.companions.operations, ...claimed.operations]
-  // What is stored under an old key is written anew though it says the same: that is how keys are exchanged.
-  const changes = deletes || operations.length > 0 || world.store.isOutdated?.(item.key) === true
+  // An object encrypted with an old key is rewritten even if it is unchanged. Key rotation depends on that.
+  const changes = deletes || operations.length > 0 || scope.store.isOutdated?.(item.key) === true
   if (!changes && sameObject(object, old) && item.isCurrent) return { type: 'same', item }
-  if (dryRun) return { type: 'done', updated: { served: await dryItem(world, target, object, item.revision), created: false } }
-  const resourceCache = world.watchCache.resource(kind)
-  const text = storedText(await world.converter.toStorage(kind, object), resourceCache.form.schema)
+  if (dryRun) return { type: 'done', updated: { served: await dryRunResult(scope, target, object, item.revision), created: false } }
+  const resourceCache = scope.watchCache.resource(kind)
+  const text = storedText(await scope.converter.toStorage(kind, object), resourceCache.form.schema)
   if (!changes && text === item.text) return { type: 'same', item }
-  const given = deletes ? world.allocation.claim(kind, undefined, old) : undefined
-  const committed = await world.committer.commit(
+  const given = deletes ? scope.allocation.claim(kind, undefined, old) : undefined
+  const committed = await scope.committer.commit(
     {
       resource: resourceOf(kind),
       action: 'update',
@@ -182,22 +177,22 @@ async function write(world: World, { request, object: judged, item, attributes, 
     call,
   )
   if (committed.type === 'conflict') return committed
-  if (committed.type === 'refused') return { type: 'surroundings' }
+  if (committed.type === 'refused') return { type: 'companion-conflict' }
   const { key, namespace, name } = item
   const stored = new StoredItem({ key, namespace, name }, committed.revision, text, resourceCache.form)
-  await world.converter.prepare(kind, [stored])
+  await scope.converter.prepare(kind, [stored])
   return { type: 'done', updated: { served: present(kind, stored), created: false } }
 }
 
-/** Whether the last finalizer of an object that waits for its deletion was taken away (ShouldDeleteDuringUpdate). */
-export function isReleased(plural: string, object: KubeObject, old: KubeObject): boolean {
+/** Whether the update removes the last finalizer of a terminating object (ShouldDeleteDuringUpdate). */
+function shouldDeleteDuringUpdate(plural: string, object: KubeObject, old: KubeObject): boolean {
   if (object.metadata.finalizers?.length || !old.metadata.deletionTimestamp) return false
   if (plural === 'namespaces' && (object.spec as { finalizers?: unknown[] } | undefined)?.finalizers?.length) return false
   return !old.metadata.deletionGracePeriodSeconds
 }
 
 function attributesOf(
-  { call, target, dryRun, admitted, accept, ownWrite = false }: UpdateRequest,
+  { call, target, dryRun, admitted, accept, isInternal = false }: UpdateRequest,
   object: KubeObject,
   old: KubeObject,
 ): Attributes {
@@ -210,12 +205,12 @@ function attributesOf(
     object: admitted ? admitted(object) : object,
     old: admitted && accept ? admitted(old) : old,
     dryRun,
-    ownWrite,
+    isInternal,
     ...requestAttributes(call, 'UpdateOptions'),
   }
 }
 
-/** The optimistic lock. Throws 409, or 422 when there must be a resourceVersion and is none. */
+/** The optimistic concurrency check. Throws 409, or 422 if a required resourceVersion is missing. */
 function checkRevision({ target, rules }: UpdateRequest, object: KubeObject, old: KubeObject): void {
   const { kind, name } = target
   const text = object.metadata.resourceVersion || '0'
@@ -229,7 +224,7 @@ function checkRevision({ target, rules }: UpdateRequest, object: KubeObject, old
   object.metadata.resourceVersion = old.metadata.resourceVersion
 }
 
-/** A uid in the object is a precondition. Throws the 409 that upstream's storage gives. */
+/** Checks the object's UID as a precondition. Throws the 409 of upstream's storage layer. */
 function checkUid({ kind, namespace, name }: ResourceTarget, object: KubeObject, old: KubeObject | undefined): void {
   const { uid } = object.metadata
   const actual = old?.metadata.uid ?? ''
@@ -242,10 +237,10 @@ function checkUid({ kind, namespace, name }: ResourceTarget, object: KubeObject,
 }
 
 function itemOf(
-  resourceCache: ReturnType<World['watchCache']['resource']>,
-  place: { key: string; namespace: string; name: string },
+  resourceCache: ReturnType<RequestScope['watchCache']['resource']>,
+  location: { key: string; namespace: string; name: string },
   { modRevision, value }: KeyValue,
 ): StoredItem {
-  const known = resourceCache.get(place.key)
-  return known?.revision === modRevision ? known : new StoredItem(place, modRevision, value, resourceCache.form)
+  const known = resourceCache.get(location.key)
+  return known?.revision === modRevision ? known : new StoredItem(location, modRevision, value, resourceCache.form)
 }

@@ -1,10 +1,11 @@
 /**
- * watch: the events of a kind from a revision on, through a selection. A watcher reads the resource cache's log at its own pace;
- * one that falls out of the log ends with 410 Expired and lists again, and nobody else notices.
+ * Handles watch: streams a kind's events after a revision, filtered by selectors. Each watcher reads the resource cache's event log at its
+ * own pace. One that falls off the end of the log gets 410 Expired and relists, without affecting other watchers.
  *
- *   initial     sendInitialEvents, which is implied by a resourceVersion that is unset or 0: ADDED for everything there is
- *   following   the log from its place on; BOOKMARK about every minute and two seconds before the end
- *   ended       timeoutSeconds, the client's leaving, the server's stop, another definition of a custom resource, or 410
+ * A watch has three phases:
+ *   initial     An ADDED event for each existing object, if sendInitialEvents is set or resourceVersion is unset or 0.
+ *   following   Events from the log, with a BOOKMARK about every minute and two seconds before the timeout.
+ *   ended       By timeoutSeconds, a client disconnect, server shutdown, a change of the CRD, or a 410.
  */
 
 import type { Kind } from '../../api/kind.js'
@@ -16,8 +17,7 @@ import { Feed, later, over } from '../../base/feed.js'
 import type { Context } from '../../kernel/context.js'
 import { prefixEnd } from '../../store/client.js'
 import type { Converter } from '../custom-resources/converter.js'
-import { type ApiServerMutant, mutated } from '../mutants.js'
-import type { Answer, ResourceTarget, ServedEvent } from '../pipeline/request.js'
+import type { HandlerResult, ResourceTarget, ServedEvent } from '../pipeline/request.js'
 import { cacheLimits } from '../watch-cache/limits.js'
 import type { CacheEvent, Follower, ResourceCache } from '../watch-cache/resource-cache.js'
 import { type StoredItem, serve } from '../watch-cache/stored-item.js'
@@ -29,39 +29,43 @@ import { present } from './present.js'
 import type { Reader } from './read.js'
 import { type Selection, selectionOf } from './selection.js'
 
-/** A watch without timeoutSeconds ends after this long, up to twice as long at random (--min-request-timeout). */
+/** A watch without timeoutSeconds ends after a random time between this and twice this (--min-request-timeout). */
 const watchMsMin = 1_800_000
 const bookmarkEveryMs = 60_000
 const bookmarkBeforeEndMs = 2_000
-/** Events handed on at once. */
+/** The maximum number of events per batch. */
 const batchEventsMax = 500
 
-export interface Watching {
+export interface WatchScope {
   readonly context: Context
   readonly watchCache: WatchCache
   readonly reader: Reader
   readonly converter: Pick<Converter, 'prepare'>
-  /** Default 1800 (World). */
+  /** Default: 1800. */
   readonly watchSecondsMin?: number | undefined
-  readonly mutants?: readonly ApiServerMutant[] | undefined
 }
 
-/** Throws 400, 422 and 504 for options that cannot be; all that goes wrong later is thrown by the events. */
-export async function watch(world: Watching, target: ResourceTarget, query: URLSearchParams, signal: AbortSignal): Promise<Answer> {
+/** Throws 400, 422 or 504 if the watch cannot start. Later errors are thrown by the event feed. */
+export async function watch(
+  scope: WatchScope,
+  target: ResourceTarget,
+  query: URLSearchParams,
+  signal: AbortSignal,
+): Promise<HandlerResult> {
   const { kind, namespace, name } = target
   const options = parseListOptions(query, true)
   const fieldSelector = name === '' ? options.fieldSelector : [options.fieldSelector, `metadata.name=${name}`].filter(Boolean).join(',')
   const selection = selectionOf(kind, options.labelSelector, fieldSelector)
   const { resourceVersion, sendInitialEvents: initial = false } = options
-  // A watch from "now" without the initial state needs to know what now is.
-  if (resourceVersion === '' || (initial && resourceVersion !== '0')) await world.reader.fresh(resourceVersion, { signal })
+  // A watch from the most recent state, or with initial events at a given revision, waits for the cache to catch up.
+  if (resourceVersion === '' || (initial && resourceVersion !== '0')) await scope.reader.fresh(resourceVersion, { signal })
   if (initial && kind.versions?.webhook) {
     const prefix = prefixOf(kind, namespace)
     const pending = (): Promise<void> | undefined =>
-      world.converter.prepare(kind, world.watchCache.resource(kind).range(prefix, prefixEnd(prefix)))
+      scope.converter.prepare(kind, scope.watchCache.resource(kind).range(prefix, prefixEnd(prefix)))
     for (let next = pending(); next; next = pending()) await next
   }
-  return { type: 'watch', kind, events: new Watch(world, { kind, namespace, options, selection, initial, signal }) }
+  return { type: 'watch', kind, events: new Watch(scope, { kind, namespace, options, selection, initial, signal }) }
 }
 
 interface WatchSettings {
@@ -75,53 +79,51 @@ interface WatchSettings {
 
 type Batch = readonly ServedEvent[]
 
-/** What a watch holds on to once it is read. */
-interface Following {
+/** The state of a watch, created at its first read. */
+interface Subscription {
   readonly follower: Follower
   readonly initial: Iterator<Batch>
   cancel(): void
 }
 
-interface Beginning {
+interface StartState {
   /** Emptied when it is read, so that a long watch does not keep old objects alive. */
   readonly snapshot: StoredItem[]
   readonly revision: number
   readonly generation: number
-  /** Place in the log; absent when it must be looked for. */
-  readonly place?: number
+  /** The starting position in the log. If absent, it is looked up by revision. */
+  readonly position?: number
 }
 
 class Watch extends Feed<Batch> {
-  readonly #world: Watching
+  readonly #scope: WatchScope
   readonly #settings: WatchSettings
   readonly #resourceCache: ResourceCache
   readonly #prefix: string
-  /** Nothing up to this revision is told. */
+  /** Events up to this revision are skipped. */
   readonly #after: number
-  /** The state that the watch begins with: taken when it is asked for, not when it is first read. */
-  readonly #begin: Beginning
-  #following: Following | undefined
+  /** The starting state, captured when the request arrives and not at the first read. */
+  readonly #begin: StartState
+  #following: Subscription | undefined
   #due: 'bookmark' | 'last-bookmark' | 'end' | undefined
   #wake: (() => void) | undefined
-  #hasWaited = false
-  #judged: { readonly event: CacheEvent; readonly told: ServedEvent | undefined } | undefined
-  /** A webhook's work on the next events, or what came of it when it failed. */
+  #lastEvaluated: { readonly event: CacheEvent; readonly result: ServedEvent | undefined } | undefined
+  /** A pending webhook conversion of the next events, or its error. */
   #conversion: Promise<void> | Error | undefined
 
-  constructor(world: Watching, settings: WatchSettings) {
+  constructor(scope: WatchScope, settings: WatchSettings) {
     super()
-    this.#world = world
+    this.#scope = scope
     this.#settings = settings
-    this.#resourceCache = world.watchCache.resource(settings.kind)
+    this.#resourceCache = scope.watchCache.resource(settings.kind)
     this.#prefix = prefixOf(settings.kind, settings.namespace)
-    const after = settings.initial ? 0 : parseResourceVersion(settings.options.resourceVersion)
-    this.#after = after > 0 && mutated(world.mutants, 'watch-before-its-list') ? Math.max(1, this.#resourceCache.start, after - 30) : after
+    this.#after = settings.initial ? 0 : parseResourceVersion(settings.options.resourceVersion)
     const resourceCache = this.#resourceCache
     this.#begin = {
       snapshot: settings.initial ? resourceCache.range(this.#prefix, prefixEnd(this.#prefix)) : [],
-      revision: world.watchCache.revision,
+      revision: scope.watchCache.revision,
       generation: resourceCache.generation,
-      ...(this.#after === 0 || mutated(world.mutants, 'watch-from-now') ? { place: resourceCache.end } : {}),
+      ...(this.#after === 0 ? { position: resourceCache.end } : {}),
     }
   }
 
@@ -130,14 +132,11 @@ class Watch extends Feed<Batch> {
     this.#resourceCache.resume(follower)
     const beginning = initial.next()
     if (!beginning.done) return beginning.value
-    if (this.#hasWaited && mutated(this.#world.mutants, 'watch-goes-back'))
-      follower.cursor = Math.max(this.#begin.place ?? this.#place(), follower.cursor - 2)
-    this.#hasWaited = false
     for (;;) {
-      if (this.#settings.signal.aborted || this.#world.context.signal.aborted || this.#resourceCache.isRetired(this.#settings.kind))
+      if (this.#settings.signal.aborted || this.#scope.context.signal.aborted || this.#resourceCache.isRetired(this.#settings.kind))
         return over
       if (this.#resourceCache.generation !== this.#begin.generation) throw expired('too old resource version: the watch cache was rebuilt')
-      const end = this.#told(follower)
+      const end = this.#sendableEnd(follower)
       if (end === undefined) return this.#wait(wake)
       const batch = this.#batch(follower, end)
       if (batch.length > 0) return batch
@@ -145,7 +144,7 @@ class Watch extends Feed<Batch> {
       if (this.#due === 'end') return over
       if (this.#due === undefined) return this.#wait(wake, follower)
       this.#due = undefined
-      if (this.#settings.options.allowWatchBookmarks) return [this.#bookmark(this.#world.watchCache.revision, false)]
+      if (this.#settings.options.allowWatchBookmarks) return [this.#bookmark(this.#scope.watchCache.revision, false)]
     }
   }
 
@@ -153,20 +152,20 @@ class Watch extends Feed<Batch> {
     this.#following?.cancel()
   }
 
-  /** Throws 410 when the place to begin at is forgotten. */
-  #follow(): Following {
+  /** Throws 410 if the starting position has been trimmed from the log. */
+  #follow(): Subscription {
     const { signal, kind } = this.#settings
     const follower: Follower = {
-      cursor: this.#begin.place ?? this.#place(),
-      // What a webhook has still to convert cannot be judged yet.
-      concerns: kind.versions?.webhook ? () => true : (event) => this.#eventOf(event) !== undefined,
+      cursor: this.#begin.position ?? this.#startPosition(),
+      // Selectors cannot be evaluated before webhook conversion, so every event wakes the watcher.
+      matches: kind.versions?.webhook ? () => true : (event) => this.#eventOf(event) !== undefined,
       wake: undefined,
     }
     const following = this.#resourceCache.follow(follower, indexKeyOf(this.#settings))
     const wake = (): void => this.#wake?.()
     const timers = this.#timers(wake)
     signal.addEventListener('abort', wake, { once: true })
-    const stopping = onStop(this.#world.context.signal, wake)
+    const stopping = onStop(this.#scope.context.signal, wake)
     return {
       follower,
       initial: this.#initialEvents(),
@@ -197,16 +196,16 @@ class Watch extends Feed<Batch> {
     if (options.sendInitialEvents && options.allowWatchBookmarks) yield [this.#bookmark(revision, true)]
   }
 
-  /** Where a watch after this revision begins. Throws 410 when that is forgotten. */
-  #place(): number {
-    if (this.#world.watchCache.wasLost(this.#after))
+  /** Returns the log position of the first event after #after. Throws 410 if it has been trimmed or rolled back. */
+  #startPosition(): number {
+    if (this.#scope.watchCache.wasLost(this.#after))
       throw expired(`resource version ${this.#after} was lost when the store was rolled back`)
     if (this.#after < this.#resourceCache.start) throw expired(`too old resource version: ${this.#after} (${this.#resourceCache.start})`)
-    return this.#resourceCache.placeAfter(this.#after)
+    return this.#resourceCache.positionAfter(this.#after)
   }
 
-  /** The place up to which events can be told; undefined while a webhook converts the next ones. Throws an ApiError 500. */
-  #told({ cursor }: Follower): number | undefined {
+  /** Returns the log position up to which events can be sent, or undefined while a webhook converts them. Throws ApiError 500. */
+  #sendableEnd({ cursor }: Follower): number | undefined {
     const { kind } = this.#settings
     if (!kind.versions?.webhook) return this.#resourceCache.end
     if (this.#conversion instanceof Error) throw this.#conversion
@@ -217,7 +216,7 @@ class Watch extends Feed<Batch> {
       const event = this.#resourceCache.event(at)
       if (event) items.push(event.item, ...(event.previous ? [event.previous] : []))
     }
-    const pending = this.#world.converter.prepare(kind, items)
+    const pending = this.#scope.converter.prepare(kind, items)
     if (!pending) return end
     const done = (failure?: Error): void => {
       this.#conversion = failure
@@ -227,11 +226,11 @@ class Watch extends Feed<Batch> {
     return undefined
   }
 
-  /** The next events up to a place that concern this watch. Throws 410 when its own is forgotten. */
+  /** Collects the matching events before position `end`. Throws 410 if the cursor has been trimmed from the log. */
   #batch(follower: Follower, end: number): ServedEvent[] {
     const batch: ServedEvent[] = []
     for (let bytes = 0; follower.cursor < end && !isFull(batch, bytes); follower.cursor++) {
-      if (this.#resourceCache.forgotten(follower.cursor)) throw expired('too old resource version: the watch fell too far behind')
+      if (this.#resourceCache.isTrimmed(follower.cursor)) throw expired('too old resource version: the watch fell too far behind')
       const event = this.#eventOf(this.#resourceCache.event(follower.cursor) as CacheEvent)
       if (event) batch.push(event)
       bytes += event?.served.size ?? 0
@@ -239,27 +238,23 @@ class Watch extends Feed<Batch> {
     return batch
   }
 
-  /** What the watcher is told of an event; asked twice in a row: to be woken, and when it comes. */
+  /** Memoizes the last result, because each event is evaluated twice in a row: to wake the watcher and to send it. */
   #eventOf(event: CacheEvent): ServedEvent | undefined {
-    if (event !== this.#judged?.event) this.#judged = { event, told: this.#judge(event) }
-    return this.#judged.told
+    if (event !== this.#lastEvaluated?.event) this.#lastEvaluated = { event, result: this.#toWatchEvent(event) }
+    return this.#lastEvaluated.result
   }
 
-  /** An object that leaves the selection is DELETED, one that enters it ADDED. */
-  #judge({ type, revision, item, previous }: CacheEvent): ServedEvent | undefined {
+  /** An object that stops matching the selectors is sent as DELETED, and one that starts matching as ADDED. */
+  #toWatchEvent({ type, revision, item, previous }: CacheEvent): ServedEvent | undefined {
     const { kind, namespace, selection } = this.#settings
     if (namespace !== '' && item.namespace !== namespace) return undefined
-    // A watch from a revision that is still to come says nothing until then.
+    // A watch from a future revision sends nothing until that revision has passed.
     if (revision <= this.#after) return undefined
     const now = type !== 'DELETED' && selection.matches(item)
     const before = previous !== undefined && selection.matches(previous)
-    if (now)
-      return {
-        type: before && !mutated(this.#world.mutants, 'watch-modified-as-added') ? 'MODIFIED' : 'ADDED',
-        served: present(kind, item),
-      }
+    if (now) return { type: before ? 'MODIFIED' : 'ADDED', served: present(kind, item) }
     if (!before) return undefined
-    return { type: 'DELETED', served: present(kind, type === 'DELETED' ? item : leaving(previous as StoredItem, revision)) }
+    return { type: 'DELETED', served: present(kind, type === 'DELETED' ? item : leftSelection(previous as StoredItem, revision)) }
   }
 
   #bookmark(revision: number, initialEnd: boolean): ServedEvent {
@@ -273,9 +268,9 @@ class Watch extends Feed<Batch> {
   }
 
   #timers(wake: () => void): Timer[] {
-    const { clock, random } = this.#world.context
+    const { clock, random } = this.#scope.context
     const { timeoutSeconds } = this.#settings.options
-    const { watchSecondsMin } = this.#world
+    const { watchSecondsMin } = this.#scope
     const leastMs = watchSecondsMin === undefined ? watchMsMin : watchSecondsMin * 1000
     const totalMs = timeoutSeconds !== undefined && timeoutSeconds > 0 ? timeoutSeconds * 1000 : leastMs * (1 + random.float())
     const set = (due: 'bookmark' | 'last-bookmark' | 'end') => () => {
@@ -289,9 +284,9 @@ class Watch extends Feed<Batch> {
     ]
   }
 
-  /** Until a timer is due or the watch has to end, and until an event concerns the follower if one is given. */
+  /** Waits for a timer or the end of the watch, and for a matching event if `follower` is given. */
   #wait(wake: () => void, follower?: Follower): typeof later {
-    this.#judged = undefined
+    this.#lastEvaluated = undefined
     const once = (): void => {
       if (follower) this.#resourceCache.resume(follower)
       this.#wake = undefined
@@ -299,7 +294,6 @@ class Watch extends Feed<Batch> {
     }
     if (follower) follower.wake = once
     this.#wake = once
-    this.#hasWaited = true
     return later
   }
 }
@@ -312,17 +306,17 @@ function indexKeyOf({ selection: { name, nodeName }, namespace }: WatchSettings)
   return namespace === '' ? undefined : { field: 'namespace', value: namespace }
 }
 
-/** The object as its leaving is told: as it was, at the revision of the change; made once for all watchers. */
-function leaving(previous: StoredItem, revision: number): StoredItem {
-  const known = left.get(previous)
+/** The object for a synthetic DELETED event: its previous state, at the change's revision. All watchers share one copy. */
+function leftSelection(previous: StoredItem, revision: number): StoredItem {
+  const known = leftItems.get(previous)
   if (known?.revision === revision) return known
   const item = previous.at(revision)
-  left.set(previous, item)
+  leftItems.set(previous, item)
   return item
 }
-const left = new WeakMap<StoredItem, StoredItem>()
+const leftItems = new WeakMap<StoredItem, StoredItem>()
 
-/** Everybody who waits for the server's stop, behind one listener: there may be thousands. */
+/** Watchers share one abort listener on the server's signal, because there may be thousands of them. */
 const stops = new WeakMap<AbortSignal, Set<() => void>>()
 
 function onStop(signal: AbortSignal, wake: () => void): { cancel(): void } {

@@ -1,6 +1,6 @@
 /**
- * Objects between the two forms they have: inside the server without nulls, in the store and on the wire as Kubernetes
- * writes them. The text is always in the order kind, apiVersion, metadata, the rest, which lets readers cut it.
+ * Converts objects between their in-memory form, which has no nulls, and the JSON that Kubernetes stores and sends. The JSON always starts
+ * with kind, apiVersion and metadata, in that order, so that readers can slice it without parsing.
  */
 
 import { toWire } from '../../api/codec/encode.js'
@@ -10,32 +10,31 @@ import type { KubeObject } from '../../api/meta/object.js'
 import type { ObjectSchema, TypeSchema } from '../../api/schema/types.js'
 import type { DecodedCache } from '../watch-cache/decoded-cache.js'
 
-/** How the objects of one kind are read and written. */
+/** How to decode and encode the objects of one kind. */
 export interface Form {
-  /** Of the version that is stored; without it objects are plain JSON. */
+  /** The schema of the storage version. Without it, objects are plain JSON. */
   readonly schema: ObjectSchema | undefined
-  /** Of a custom resource: stored objects may be of any version, and lack what is a default by now. */
+  /** Set for custom resources, whose stored objects may be in any version and may lack newer defaults. */
   readonly versions?: CustomVersions | undefined
-  /** Bounds the decoded objects; without it they stay as long as their items. */
+  /** Limits the memory of decoded objects. Without it, each lives as long as its item. */
   readonly decoded?: DecodedCache | undefined
-  /** Freezes what is shared, for tests. */
+  /** For tests: freezes shared objects. */
   readonly freeze: boolean
 }
 
-/** The wire's text of an object. */
+/** Encodes an object as response JSON. */
 export function wireText(object: KubeObject, schema: ObjectSchema | undefined): string {
   const { kind, apiVersion } = object
   const { kind: _kind, apiVersion: _version, metadata, ...rest } = (schema ? toWire(object, schema) : object) as KubeObject
   return exactJson({ kind, apiVersion, metadata, ...rest })
 }
 
-/** The text an object is stored as: the wire's, without resourceVersion. */
+/** Encodes an object for the store: like wireText(), but without resourceVersion and selfLink. */
 export function storedText(object: KubeObject, schema: ObjectSchema | undefined): string {
   const { resourceVersion: _revision, selfLink: _link, ...metadata } = object.metadata
   return wireText({ ...object, metadata }, schema)
 }
 
-/** The object of a wire text. */
 export function parseWire(text: string, { schema, versions, freeze }: Form): KubeObject {
   const parsed = parseExact(text) as KubeObject
   const object = versions ? reviveCustom(parsed, versions) : parsed
@@ -43,7 +42,7 @@ export function parseWire(text: string, { schema, versions, freeze }: Form): Kub
   return freeze ? deepFreeze(object) : object
 }
 
-/** Takes out the nulls that stand for nothing; those within fields of any content stay. */
+/** Removes the nulls that mean "unset". Nulls inside free-form fields are kept. */
 function dropNulls(object: Record<string, unknown>, { fields }: ObjectSchema): void {
   for (const name in object) {
     if (object[name] === null) delete object[name]
@@ -61,7 +60,6 @@ function dropWithin(value: unknown, type: TypeSchema): void {
   else if (type.type === 'map') for (const member of Object.values(value)) dropWithin(member, type.values)
 }
 
-/** Freezes an object and all it holds. */
 export function deepFreeze<T>(value: T): T {
   if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) {
     Object.freeze(value)

@@ -1,4 +1,4 @@
-/** The query of a write: CreateOptions, UpdateOptions and PatchOptions of meta.k8s.io/v1, and what upstream says of bad ones. */
+/** Parses and validates the query parameters of writes (meta.k8s.io/v1 CreateOptions, UpdateOptions and PatchOptions). */
 import { type FieldError, field, forbiddenField, invalidObject, notSupported, required } from '../../api/validation/field-path.js'
 import { validateFieldManager } from '../../api/validation/object-meta.js'
 import { booleanParameter } from './list-options.js'
@@ -7,16 +7,16 @@ export type FieldValidation = 'Ignore' | 'Warn' | 'Strict'
 
 export interface WriteOptions {
   readonly dryRun: boolean
-  /** As given, or the User-Agent up to its first slash. */
+  /** Defaults to the User-Agent up to its first slash. */
   readonly fieldManager: string
   readonly fieldValidation: FieldValidation
-  /** Of an apply patch. */
+  /** Only for server-side apply. */
   readonly force: boolean
 }
 
 const fieldValidations = ['Ignore', 'Strict', 'Warn']
 
-/** Throws the 422 that names CreateOptions, UpdateOptions or PatchOptions. `apply`: the patch is a server-side apply. */
+/** Throws a 422 for the kind `type`. `apply` is true for a server-side apply. */
 export function parseWriteOptions(
   type: 'CreateOptions' | 'UpdateOptions' | 'PatchOptions',
   {
@@ -45,12 +45,11 @@ export function parseWriteOptions(
   }
 }
 
-/** What is wrong with the values of dryRun. */
 export function dryRunErrors(values: readonly string[]): FieldError[] {
   return values.some((value) => value !== 'All') ? [notSupported(field('dryRun'), values, ['All'])] : []
 }
 
-/** The manager of a client that names none: its User-Agent up to the first slash, printable characters only (managerOrUserAgent). */
+/** The default field manager: the User-Agent up to the first slash, without unprintable characters (managerOrUserAgent). */
 function managerOfAgent(agent: string): string {
   const name = agent.split('/')[0] ?? ''
   return (

@@ -1,7 +1,6 @@
 /**
- * Answers to bytes: the object's own JSON, put together from text that was encoded once, or one of meta.k8s.io's forms.
- * Table and PartialObjectMetadata are made here, so no handler knows of them.
- * Next: protobuf-encoding.ts for the same in protobuf, watch-encoding.ts for watches.
+ * Encodes handler results as JSON or YAML, reusing each object's cached JSON. Conversion to Table and PartialObjectMetadata happens here,
+ * so handlers need not know about it. See protobuf-encoding.ts for protobuf and watch-encoding.ts for watches.
  */
 
 import { exactJson, parseExact } from '../../api/codec/exact-json.js'
@@ -12,7 +11,7 @@ import { type ApiError, badRequest, type Status } from '../../api/meta/status.js
 import { unreachable } from '../../base/assert.js'
 import type { Clock } from '../../base/clock.js'
 import type { FollowedWatch } from '../metrics/requests.js'
-import type { Answer, Served } from '../pipeline/request.js'
+import type { HandlerResult, Served } from '../pipeline/request.js'
 import { listBytes } from './list-bytes.js'
 import { jsonParts, type ListText, listChunks, prettyParts, yamlParts } from './list-stream.js'
 import type { Negotiated } from './negotiation.js'
@@ -20,19 +19,19 @@ import { notAcceptable } from './negotiation.js'
 import { type MetaDocument, type ProtobufEncoder, protobufType } from './protobuf-encoding.js'
 import { type Columns, type IncludeObject, partialOf, tableOf, tableText } from './table.js'
 
-/** How one request's answer is to be encoded. */
+/** The encoding settings of one response. */
 export interface Encoding extends Negotiated {
   readonly include: IncludeObject
-  /** A kind of the published API, not a custom resource. */
+  /** False for a custom resource. */
   readonly builtIn: boolean
   readonly clock: Clock
   /** Leave managedFields out of JSON watch events. */
   readonly omitsManagedFields?: boolean
   readonly toYaml: (value: unknown) => string
   readonly protobuf: ProtobufEncoder
-  /** Told of what breaks a watch and is no ApiError. */
+  /** Reports an error, other than an ApiError, that ended a watch. */
   readonly failed: (error: unknown) => void
-  /** Called when a watch begins; absent where there are none. */
+  /** Starts a watch's metrics. Absent if the response cannot be a watch. */
   readonly follow?: () => FollowedWatch
 }
 
@@ -42,10 +41,10 @@ export interface Encoded {
   readonly body: string | Uint8Array
 }
 
-/** What it takes to write what is no object. */
+/** The settings needed to encode a Status or a discovery document. */
 export type DocumentEncoding = Pick<Encoding, 'format' | 'pretty' | 'toYaml' | 'protobuf'>
 
-/** The includeObject of a query. Throws ApiError 400. */
+/** Parses the includeObject parameter. Throws ApiError 400. */
 export function includeObjectOf(query: URLSearchParams): IncludeObject {
   const include = query.get('includeObject') ?? ''
   if (include === '') return 'Metadata'
@@ -54,40 +53,40 @@ export function includeObjectOf(query: URLSearchParams): IncludeObject {
   throw badRequest(`Unable to convert to Table as requested: ${why}`)
 }
 
-export function encodeObject(answer: Extract<Answer, { type: 'object' }>, encoding: Encoding): Encoded {
+export function encodeObject(result: Extract<HandlerResult, { type: 'object' }>, encoding: Encoding): Encoded {
   if (encoding.format === 'protobuf') {
-    if (encoding.transform?.as === 'PartialObjectMetadataList') throw notAList(answer.served)
-    return { status: answer.code, contentType: protobufType, body: encoding.protobuf.object(answer.served, encoding.transform) }
+    if (encoding.transform?.as === 'PartialObjectMetadataList') throw notAList(result.served)
+    return { status: result.code, contentType: protobufType, body: encoding.protobuf.object(result.served, encoding.transform) }
   }
-  return finish(answer.code, objectText(answer.served, answer.columns ?? answer.kind?.strategy, encoding, true), encoding)
+  return finish(result.code, objectText(result.served, result.columns ?? result.kind?.strategy, encoding, true), encoding)
 }
 
-type ListAnswer = Extract<Answer, { type: 'list' }>
+type ListResult = Extract<HandlerResult, { type: 'list' }>
 
-export function encodeList(answer: ListAnswer, encoding: Encoding): Encoded {
+export function encodeList(result: ListResult, encoding: Encoding): Encoded {
   const { transform, format, pretty } = encoding
-  const { head, textOf } = listText(answer, encoding)
-  if (isProtobufList(encoding)) return { status: 200, contentType: protobufType, body: encoding.protobuf.list(answer, transform) }
-  if (transform || format === 'yaml' || pretty) return finish(200, `${head}${answer.items.map(textOf).join(',')}]}`, encoding)
-  return { status: 200, contentType: 'application/json', body: listBytes(head, answer.items, textOf) }
+  const { head, textOf } = listText(result, encoding)
+  if (isProtobufList(encoding)) return { status: 200, contentType: protobufType, body: encoding.protobuf.list(result, transform) }
+  if (transform || format === 'yaml' || pretty) return finish(200, `${head}${result.items.map(textOf).join(',')}]}`, encoding)
+  return { status: 200, contentType: 'application/json', body: listBytes(head, result.items, textOf) }
 }
 
-/** The same list in chunks. */
-export function streamList(answer: ListAnswer, encoding: Encoding): { contentType: string; chunks: AsyncIterable<Uint8Array> } {
+/** Like encodeList(), but in chunks. */
+export function streamList(result: ListResult, encoding: Encoding): { contentType: string; chunks: AsyncIterable<Uint8Array> } {
   const { transform, format, pretty, clock } = encoding
-  const text = listText(answer, encoding)
-  if (isProtobufList(encoding)) return { contentType: protobufType, chunks: encoding.protobuf.streamList(answer, transform, clock) }
+  const text = listText(result, encoding)
+  if (isProtobufList(encoding)) return { contentType: protobufType, chunks: encoding.protobuf.streamList(result, transform, clock) }
   if (format === 'yaml')
-    return { contentType: 'application/yaml', chunks: listChunks(answer.items, yamlParts(text, encoding.toYaml), clock) }
-  return { contentType: 'application/json', chunks: listChunks(answer.items, pretty ? prettyParts(text) : jsonParts(text), clock) }
+    return { contentType: 'application/yaml', chunks: listChunks(result.items, yamlParts(text, encoding.toYaml), clock) }
+  return { contentType: 'application/json', chunks: listChunks(result.items, pretty ? prettyParts(text) : jsonParts(text), clock) }
 }
 
 const isProtobufList = ({ format, transform }: Encoding): boolean => format === 'protobuf' && transform?.as !== 'Table'
 
-/** Throws 406 for a form that a list does not have. */
-function listText(answer: ListAnswer, encoding: Encoding): ListText {
-  const { kind, metadata } = answer
-  if (!encoding.transform) return plainList(answer, encoding)
+/** Throws 406 if a list cannot be converted to the requested form. */
+function listText(result: ListResult, encoding: Encoding): ListText {
+  const { kind, metadata } = result
+  if (!encoding.transform) return plainList(result, encoding)
   const { as, version } = encoding.transform
   if (as === 'Table')
     return tableText(kind.strategy, metadata, { version, include: encoding.include, now: encoding.clock.now(), headers: true })
@@ -101,13 +100,13 @@ export function encodeStatus(status: Status, encoding: DocumentEncoding): Encode
   return encodeDocument(status.code ?? 200, status, encoding)
 }
 
-/** A Status, or a document of discovery. */
+/** Encodes a Status or a discovery document. */
 export function encodeDocument(code: number, value: MetaDocument, encoding: DocumentEncoding): Encoded {
   if (encoding.format === 'protobuf') return { status: code, contentType: protobufType, body: encoding.protobuf.document(value) }
   return finish(code, JSON.stringify(value), encoding)
 }
 
-/** The JSON of one object, in the form that is asked for; `headers`: a Table tells its columns. */
+/** Returns one object's JSON in the negotiated form. With `headers`, a Table includes its column definitions. */
 export function objectText(served: Served, columns: Columns | undefined, encoding: Encoding, headers: boolean): string {
   const { transform } = encoding
   switch (transform?.as) {
@@ -127,7 +126,7 @@ export function objectText(served: Served, columns: Columns | undefined, encodin
   }
 }
 
-/** What Go calls a list inside the server. */
+/** The Go type of upstream's internal list, for an error message. */
 function goType({ group, listKind }: Kind, builtIn: boolean): string {
   return builtIn ? `*${internalPackage(group)}.${listKind}` : '*unstructured.UnstructuredList'
 }
@@ -136,8 +135,8 @@ function notAList({ object }: Served): ApiError {
   return notAcceptable(`you requested PartialObjectMetadataList, but the requested object is not a list (${object.kind})`)
 }
 
-/** Built-in lists carry no kind and apiVersion in their items, lists of custom resources do. */
-function plainList({ kind, metadata }: ListAnswer, encoding: Encoding): ListText {
+/** Items of built-in lists omit kind and apiVersion. Items of custom resource lists keep them. */
+function plainList({ kind, metadata }: ListResult, encoding: Encoding): ListText {
   const { builtIn } = encoding
   const apiVersion = apiVersionOf(kind)
   const own = builtIn ? metadata : { continue: '', ...metadata }

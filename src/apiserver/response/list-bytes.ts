@@ -1,67 +1,68 @@
 /**
- * Lists as bytes. The same list is asked for again and again, and most of what is in it has not changed since: what was made of it is kept as long
- * as there is memory for it, sent again as it is, or made anew of its parts and of what has changed.
+ * Encodes JSON lists incrementally. Clients request the same list repeatedly, and most items have not changed. The previous encoding is
+ * held by a weak reference, and is either sent again or spliced together with the changed items.
  */
 import type { Served } from '../pipeline/request.js'
 
-/** Shorter lists are made anew faster than they are found. */
+/** Shorter lists are faster to encode than to look up. */
 const itemsMin = 16
 const [comma, bracket] = [0x2c, 0x5d]
 const encoder = new TextEncoder()
 const end = encoder.encode('}\n')
 
-interface Known {
+interface EncodedList {
   readonly head: string
   readonly items: readonly Served[]
   readonly bytes: Uint8Array
-  /** Where the text of each item begins; each ends a byte before the next, and the last a byte before the last place. */
+  /** The offset of each item's text, plus a final end offset. One separator byte follows each item. */
   readonly starts: Uint32Array
 }
 
-/** By the first item of each list. */
-const lists = new WeakMap<Served, WeakRef<Known>>()
+/** Keyed by the list's first item. */
+const lists = new WeakMap<Served, WeakRef<EncodedList>>()
 
-/** `head`, the items with commas between, and what closes the list. `textOf` must say the same of an item each time. */
+/** Returns `head`, the comma-separated items and the closing brackets. `textOf` must always return the same text for an item. */
 export function listBytes(head: string, items: readonly Served[], textOf: (item: Served) => string): string | Uint8Array {
   const [first] = items
   if (!first || items.length < itemsMin) return `${head}${items.map(textOf).join(',')}]}\n`
-  const known = lists.get(first)?.deref()
-  if (known?.head === head && known.items.length === items.length && known.items.every((item, i) => item === items[i])) return known.bytes
-  const made = make(head, items, textOf, known)
+  const previous = lists.get(first)?.deref()
+  if (previous?.head === head && previous.items.length === items.length && previous.items.every((item, i) => item === items[i]))
+    return previous.bytes
+  const made = make(head, items, textOf, previous)
   lists.set(first, new WeakRef(made))
   return made.bytes
 }
 
-function make(head: string, items: readonly Served[], textOf: (item: Served) => string, known: Known | undefined): Known {
-  const places = new Map(known?.items.map((item, i) => [item, i]))
+function make(head: string, items: readonly Served[], textOf: (item: Served) => string, previous: EncodedList | undefined): EncodedList {
+  const indexes = new Map(previous?.items.map((item, i) => [item, i]))
   const starts = new Uint32Array(items.length + 1)
   const parts: Uint8Array[] = [encoder.encode(head)]
   let size = (parts[0] as Uint8Array).length
-  /** Places in the known list that are taken over as they stand, one after the other. */
+  /** [from, to) is the current run of consecutive items to copy from the previous encoding. */
   let from = 0
   let to = 0
-  const takeOver = (): void => {
-    if (known && to > from) parts.push(known.bytes.subarray(known.starts[from], known.starts[to]))
+  const copyRun = (): void => {
+    if (previous && to > from) parts.push(previous.bytes.subarray(previous.starts[from], previous.starts[to]))
   }
   for (const [i, item] of items.entries()) {
     starts[i] = size
-    const place = places.get(item)
-    if (known && place !== undefined) {
-      if (place !== to) {
-        takeOver()
-        from = place
+    const index = indexes.get(item)
+    if (previous && index !== undefined) {
+      if (index !== to) {
+        copyRun()
+        from = index
       }
-      to = place + 1
-      size += (known.starts[to] as number) - (known.starts[place] as number)
+      to = index + 1
+      size += (previous.starts[to] as number) - (previous.starts[index] as number)
       continue
     }
-    takeOver()
+    copyRun()
     from = to = 0
     const text = encoder.encode(`${textOf(item)},`)
     parts.push(text)
     size += text.length
   }
-  takeOver()
+  copyRun()
   starts[items.length] = size
   const bytes = new Uint8Array(size + end.length)
   let at = 0
@@ -69,7 +70,7 @@ function make(head: string, items: readonly Served[], textOf: (item: Served) => 
     bytes.set(part, at)
     at += part.length
   }
-  // What was the last of the known list may be in the middle of this one.
+  // The previous list's last item, which ends in a bracket, may now be in the middle.
   for (let i = 1; i < items.length; i++) bytes[(starts[i] as number) - 1] = comma
   bytes[size - 1] = bracket
   bytes.set(end, size)

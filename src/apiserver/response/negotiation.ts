@@ -1,7 +1,6 @@
 /**
- * What form an answer takes: the Accept header is walked clause by clause in order of quality, and the first that can be
- * served wins (apiserver/pkg/endpoints/handlers/negotiation). Custom resources have no protobuf but that of their
- * metadata, and a Table has none at all. Next: encoding.ts, which makes the bytes.
+ * Content negotiation. The clauses of the Accept header are tried in order of quality, and the first supported one wins
+ * (apiserver/pkg/endpoints/handlers/negotiation). Custom resources support protobuf only for their metadata, and Tables not at all.
  */
 
 import { ApiError } from '../../api/meta/status.js'
@@ -9,26 +8,26 @@ import { getOwn } from '../../base/records.js'
 
 export type Format = 'json' | 'yaml' | 'protobuf'
 
-/** How a client wants its answer. */
+/** The negotiated response format. */
 export interface Negotiated {
   readonly format: Format
-  /** A meta.k8s.io form in place of the kind's own. */
+  /** Convert the result to this meta.k8s.io kind. */
   readonly transform?: { readonly as: 'Table' | 'PartialObjectMetadata' | 'PartialObjectMetadataList'; readonly version: string }
   readonly pretty: boolean
 }
 
 export interface Negotiable {
-  /** Whether Table may be asked for; the review kinds have none. */
+  /** Whether a Table is supported. It is not for the review kinds. */
   readonly table: boolean
-  /** A watch: a sequence of events, which YAML cannot frame. */
+  /** Whether the response is a watch stream, which YAML cannot frame. */
   readonly watch: boolean
-  /** A built-in kind: its objects can be written as protobuf, and its routes name the types they produce. */
+  /** Built-in kinds support protobuf, and their routes declare the media types that they produce. */
   readonly builtIn: boolean
-  /** A collection, which can be watched too. */
+  /** A collection's route also produces the watch media types. */
   readonly collection?: boolean
-  /** A document about the API: it has no other form. */
+  /** A discovery document, which cannot be converted to a Table or PartialObjectMetadata. */
   readonly document?: boolean
-  /** Whether a router looks at the types first; as builtIn unless it is given. */
+  /** Whether upstream's router checks the Accept header first. Default: `builtIn`. */
   readonly routed?: boolean
 }
 
@@ -40,7 +39,7 @@ interface Clause {
 
 const plainJson: Negotiated = { format: 'json', pretty: false }
 const prettyJson: Negotiated = { format: 'json', pretty: true }
-/** What most requests send, answered without parsing. */
+/** Common Accept headers, which need no parsing. */
 const common: ReadonlySet<string> = new Set(['', '*/*', 'application/json', 'application/json, */*'])
 const formats: Readonly<Record<string, Format>> = {
   'application/json': 'json',
@@ -49,13 +48,13 @@ const formats: Readonly<Record<string, Format>> = {
   '*/*': 'json',
   'application/*': 'json',
 }
-/** The form that a media type stands for; undefined for what is not spoken. */
+/** Returns undefined for an unsupported media type. */
 export const formatOf = (type: string): Format | undefined => getOwn(formats, type)
 
 const accepted = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf']
 const acceptedStreams = ['application/json;stream=watch', 'application/vnd.kubernetes.protobuf;stream=watch']
 
-/** Throws ApiError 406. `pretty` is the query parameter; without it what looks like a person's client gets indented JSON. */
+/** Throws ApiError 406. `pretty` is the query parameter. If it is absent, curl, Wget and browsers get indented JSON. */
 export function negotiate(headers: Readonly<Record<string, string>>, pretty: string | null, of: Negotiable): Negotiated {
   const accept = headers.accept ?? ''
   const indent = isPretty(pretty, headers['user-agent'])
@@ -77,7 +76,7 @@ export function negotiate(headers: Readonly<Record<string, string>>, pretty: str
   throw onlyAccepted(accepted)
 }
 
-/** The form of an error: that of a plain answer where the client takes one, else JSON for people. */
+/** Chooses the format of an error: the first acceptable one without a conversion, or else indented JSON. */
 export function negotiateError(headers: Readonly<Record<string, string>>, pretty: string | null): Pick<Negotiated, 'format' | 'pretty'> {
   const accept = headers.accept ?? ''
   const plain = common.has(accept) ? { type: '*/*', params: new Map<string, string>() } : parseAccept(accept).find(isPlain)
@@ -93,18 +92,18 @@ function isPlain({ type, params }: Clause): boolean {
   return format !== undefined && streams(format, params.get('stream')) && transformOf(params) === 'none'
 }
 
-/** Whether a clause's `stream` can be had: only watches are streamed, and not as YAML. */
+/** Whether a clause's `stream` parameter is supported. Only `watch` is, and not for YAML. */
 function streams(format: Format, stream: string | undefined): boolean {
   return !stream || (stream === 'watch' && format !== 'yaml')
 }
 
-/** Throws the 406 of a router that knows which types a path produces; `told` are those that it names. */
-function checkProduced(clauses: readonly Clause[], produced: readonly string[], told: readonly string[]): void {
+/** Throws the 406 of upstream's router if no clause matches a `produced` type. `advertised` lists the types for the message. */
+function checkProduced(clauses: readonly Clause[], produced: readonly string[], advertised: readonly string[]): void {
   if (clauses.length === 0 || clauses.some(({ type }) => type === '*/*' || produced.includes(type))) return
-  throw new ApiError(406, 'NotAcceptable', `406: Not Acceptable\n\nAvailable representations: ${told.join(', ')}`, {})
+  throw new ApiError(406, 'NotAcceptable', `406: Not Acceptable\n\nAvailable representations: ${advertised.join(', ')}`, {})
 }
 
-/** Throws the 406 for a document that is only there as JSON. */
+/** Throws 406 unless the client accepts JSON. */
 export function checkJsonAccepted(accept: string | undefined): void {
   checkProduced(parseAccept(accept ?? ''), ['application/json'], ['application/json'])
 }
@@ -117,7 +116,7 @@ export function notAcceptable(message: string): ApiError {
   return new ApiError(406, 'NotAcceptable', message)
 }
 
-/** The clauses of an Accept header, best first; equal qualities stay in the order they were written. */
+/** Parses an Accept header, highest quality first. Clauses of equal quality keep their order. */
 export function parseAccept(accept: string): Clause[] {
   const clauses = accept.split(',').map((text) => {
     const [type = '', ...rest] = text.split(';').map((part) => part.trim())

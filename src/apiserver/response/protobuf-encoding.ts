@@ -1,6 +1,6 @@
 /**
- * Answers as protobuf, for the kinds that have it: the built-in ones, and the metadata of all. An object's message is made
- * once, whoever reads it, and lists and watches are put together from messages. Next: api/codec/protobuf-frames.ts.
+ * Encodes responses as protobuf: built-in kinds, and the metadata of any kind. Each object is encoded once for all clients, and lists and
+ * watch events are assembled from those messages (api/codec/protobuf-frames.ts).
  */
 
 import { encodeMessage } from '../../api/codec/protobuf.js'
@@ -12,27 +12,27 @@ import type { Registry } from '../../api/registry.js'
 import type { ObjectSchema } from '../../api/schema/types.js'
 import { defined } from '../../base/assert.js'
 import type { Clock } from '../../base/clock.js'
-import type { Answer, Served, ServedEvent } from '../pipeline/request.js'
+import type { HandlerResult, Served, ServedEvent } from '../pipeline/request.js'
 import { createPacer } from '../watch-cache/pacer.js'
 import { listChunks } from './list-stream.js'
 import { notAcceptable } from './negotiation.js'
 
-/** A form of meta.k8s.io that is asked for in place of the kind's own; Table has none in protobuf. */
+/** Set if the client requested PartialObjectMetadata. Table has no protobuf form. */
 type Partial = { readonly version: string } | undefined
 
 export interface ProtobufEncoder {
   object(served: Served, partial: Partial): Uint8Array
-  list(answer: Extract<Answer, { type: 'list' }>, partial: Partial): Uint8Array
-  streamList(answer: Extract<Answer, { type: 'list' }>, partial: Partial, clock: Clock): AsyncIterable<Uint8Array>
-  /** What meta.k8s.io/v1 defines: a Status, a document of discovery. */
+  list(result: Extract<HandlerResult, { type: 'list' }>, partial: Partial): Uint8Array
+  streamList(result: Extract<HandlerResult, { type: 'list' }>, partial: Partial, clock: Clock): AsyncIterable<Uint8Array>
+  /** Encodes a Status or a discovery document. */
   document(value: MetaDocument): Uint8Array
   /** One frame of a watch. */
   event(event: ServedEvent, partial: Partial): Uint8Array
-  /** The frame that tells why a watch ends. */
+  /** The ERROR frame that ends a watch. */
   error(status: Status): Uint8Array
 }
 
-/** A value of one of meta.k8s.io/v1's own kinds; discovery's of the core group name no apiVersion. */
+/** A value of a meta.k8s.io/v1 kind. The core group's discovery documents have no apiVersion. */
 export interface MetaDocument {
   readonly kind: string
   readonly apiVersion?: string
@@ -45,21 +45,21 @@ const partialType = (version: string, kind = 'PartialObjectMetadata'): TypeMeta 
 const listType = (kind: Kind, partial: Partial): TypeMeta =>
   partial ? partialType(partial.version, 'PartialObjectMetadataList') : { apiVersion: apiVersionOf(kind), kind: kind.listKind }
 
-/** One for each registry: what it has encoded is kept as long as the decoded objects are. */
+/** Create one per registry. An encoded message is cached for as long as its decoded object lives. */
 export function createProtobufEncoder(registry: Registry): ProtobufEncoder {
   const messages = new WeakMap<object, Uint8Array>()
   const partials = new WeakMap<object, Uint8Array>()
   const meta = (name: string): ObjectSchema => registry.schemas.object(`io.k8s.apimachinery.pkg.apis.meta.v1.${name}`)
 
   const messageOf = (served: Served): Uint8Array =>
-    remember(messages, served, () => {
+    memoize(messages, served, () => {
       const { apiVersion, kind } = served.object
       const schema = registry.schemas.findKind({ ...defined(parseApiVersion(apiVersion), 'served objects name their version'), kind })
       if (!schema) throw notAcceptable(`object ${kind} has no protobuf form`)
       return encodeMessage(served.object, schema)
     })
   const partialOf = (served: Served): Uint8Array =>
-    remember(partials, served, () => fieldOf(1, encodeMessage({ ...served.object.metadata }, meta('ObjectMeta'))))
+    memoize(partials, served, () => fieldOf(1, encodeMessage({ ...served.object.metadata }, meta('ObjectMeta'))))
 
   const object = (served: Served, partial: Partial): Uint8Array =>
     partial ? envelopeOf(partialType(partial.version), partialOf(served)) : envelopeOf(served.object, messageOf(served))
@@ -85,7 +85,7 @@ export function createProtobufEncoder(registry: Registry): ProtobufEncoder {
   }
 }
 
-function remember<T>(known: WeakMap<object, T>, served: Served, make: () => T): T {
+function memoize<T>(known: WeakMap<object, T>, served: Served, make: () => T): T {
   let value = known.get(served.object)
   if (value === undefined) known.set(served.object, (value = make()))
   return value

@@ -1,4 +1,4 @@
-/** A Served of an object that nobody else serves: encoded when it is first asked for. */
+/** Wraps an object that is not in the watch cache. Its JSON is encoded on first use. */
 import { exactJson } from '../../api/codec/exact-json.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Served } from '../pipeline/request.js'

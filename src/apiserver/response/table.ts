@@ -1,6 +1,6 @@
 /**
- * The server-side Table (meta.k8s.io/v1): how `kubectl get` shows objects it knows nothing about. A kind's strategy gives
- * columns and cells; a kind without them shows Name and Created At. apiserver/pkg/registry/rest/table.go is the model.
+ * Builds the meta.k8s.io/v1 Table that `kubectl get` prints. A kind's strategy provides the columns and cells. The default columns are Name
+ * and Created At (apiserver/pkg/registry/rest/table.go).
  */
 
 import { exactJson } from '../../api/codec/exact-json.js'
@@ -9,31 +9,30 @@ import type { KubeObject } from '../../api/meta/object.js'
 import type { Served } from '../pipeline/request.js'
 import type { ListText } from './list-stream.js'
 
-/** What a row carries besides its cells (TableOptions.includeObject). */
+/** What each row includes besides its cells (TableOptions.includeObject). */
 export type IncludeObject = 'None' | 'Metadata' | 'Object'
 
 export interface TableOptions {
-  /** 'v1' or 'v1beta1' of meta.k8s.io. */
+  /** The meta.k8s.io version: 'v1' or 'v1beta1'. */
   readonly version: string
   readonly include: IncludeObject
-  /** Milliseconds since the epoch; ages are reckoned from it. */
+  /** Milliseconds since the epoch, for computing ages. */
   readonly now: number
-  /** False in a watch after the first event. */
+  /** Whether to include column definitions. False after the first event of a watch. */
   readonly headers: boolean
 }
 
 const nameDescription = "The object's name."
-const createdDescription = 'When the server made the object.'
+const createdDescription = 'The time at which the object was created.'
 
 const defaultColumns: readonly TableColumn[] = [
   { name: 'Name', type: 'string', format: 'name', description: nameDescription, priority: 0 },
   { name: 'Created At', type: 'date', format: '', description: createdDescription, priority: 0 },
 ]
 
-/** How a kind's Table looks. */
 export type Columns = Pick<Strategy, 'columns' | 'row'>
 
-/** The Table of these objects, as JSON text. `metadata` is that of the list, or of the one object. */
+/** Returns the Table as JSON. `metadata` is that of the list, or of the single object. */
 export function tableOf(strategy: Columns | undefined, metadata: object, items: readonly Served[], options: TableOptions): string {
   const { head, textOf } = tableText(strategy, metadata, options)
   return `${head}${items.map(textOf).join(',')}]}`
@@ -50,7 +49,7 @@ export function tableText(strategy: Columns | undefined, metadata: object, optio
   return { head: `${head},"columnDefinitions":${definitions},"rows":[`, textOf }
 }
 
-/** PartialObjectMetadata of an object, as JSON text. */
+/** Returns an object's PartialObjectMetadata as JSON. */
 export function partialOf(served: Served, version: string): string {
   const metadata = served.metadataJson?.() ?? exactJson(served.object.metadata)
   return `{"kind":"PartialObjectMetadata","apiVersion":"meta.k8s.io/${version}","metadata":${metadata}}`

@@ -1,6 +1,6 @@
 /**
- * Watches to bytes: an event a line in JSON, an event a frame in protobuf. An event is encoded once for all watchers who
- * want it in its own form. What the events throw as an ApiError becomes an ERROR event.
+ * Encodes watch events: one line each in JSON, or one frame each in protobuf. An event is encoded once for all watchers that use the same
+ * format. An ApiError thrown by the event feed becomes an ERROR event.
  */
 
 import { unframed } from '../../api/codec/protobuf-frames.js'
@@ -9,23 +9,23 @@ import { ApiError, type Status } from '../../api/meta/status.js'
 import { joinBytes } from '../../base/bytes.js'
 import { Feed, later, over } from '../../base/feed.js'
 import type { FollowedWatch } from '../metrics/requests.js'
-import type { Answer, Served, ServedEvent } from '../pipeline/request.js'
+import type { HandlerResult, Served, ServedEvent } from '../pipeline/request.js'
 import { withoutManagedFields } from '../watch-cache/stored-text.js'
 import { type Encoding, objectText } from './encoding.js'
 import { protobufType } from './protobuf-encoding.js'
 import { tableOf } from './table.js'
 
-/** One chunk for each batch of events. */
+/** Produces one chunk per batch of events. */
 export class EncodedWatch extends Feed<Uint8Array> {
-  readonly #answer: Extract<Answer, { type: 'watch' }>
+  readonly #result: Extract<HandlerResult, { type: 'watch' }>
   readonly #encoding: Encoding
   #followed: FollowedWatch | undefined
   #isFirst = true
   #isOver = false
 
-  constructor(answer: Extract<Answer, { type: 'watch' }>, encoding: Encoding) {
+  constructor(result: Extract<HandlerResult, { type: 'watch' }>, encoding: Encoding) {
     super()
-    this.#answer = answer
+    this.#result = result
     this.#encoding = encoding
   }
 
@@ -33,7 +33,7 @@ export class EncodedWatch extends Feed<Uint8Array> {
     if (this.#isOver) return over
     this.#followed ??= this.#encoding.follow?.()
     try {
-      const batch = this.#answer.events.take(wake)
+      const batch = this.#result.events.take(wake)
       return batch === later || batch === over ? batch : this.#encode(batch)
     } catch (error) {
       this.#isOver = true
@@ -45,7 +45,7 @@ export class EncodedWatch extends Feed<Uint8Array> {
 
   close(): void {
     this.#isOver = true
-    this.#answer.events.close()
+    this.#result.events.close()
     this.#followed?.ended()
     this.#followed = undefined
   }
@@ -53,7 +53,7 @@ export class EncodedWatch extends Feed<Uint8Array> {
   #encode(batch: readonly ServedEvent[]): Uint8Array {
     this.#followed?.sent(batch.length)
     const parts = batch.map((event) => {
-      const bytes = eventBytes(event, this.#answer.kind, this.#encoding, this.#isFirst)
+      const bytes = eventBytes(event, this.#result.kind, this.#encoding, this.#isFirst)
       this.#isFirst = false
       return bytes
     })
@@ -70,13 +70,13 @@ export function watchContentType({ format }: Pick<Encoding, 'format'>): string {
   return format === 'protobuf' ? `${protobufType};stream=watch` : 'application/json'
 }
 
-/** The events of a chunk, one by one, as WebSocket messages carry them. */
+/** Splits a chunk into one WebSocket message per event. */
 export function* messagesOf(chunk: Uint8Array, { format }: Pick<Encoding, 'format'>): Generator<string | Uint8Array> {
   if (format === 'protobuf') yield* unframed(chunk)
   else for (const line of new TextDecoder().decode(chunk).split('\n')) if (line !== '') yield line
 }
 
-/** What was put together last: who was woken by the same changes is sent the same bytes. */
+/** The last joined batch. Watchers that the same events woke can share its bytes. */
 let last = { parts: [] as readonly Uint8Array[], bytes: new Uint8Array(0) }
 const lastBytesMax = 256 * 1024
 
@@ -97,7 +97,7 @@ const recentBytesMax = 4 * 1024 * 1024
 
 function eventBytes(event: ServedEvent, kind: Kind, encoding: Encoding, first: boolean): Uint8Array {
   const { format, transform } = encoding
-  // A Table tells ages, and its columns only once.
+  // Table events are not cached: their ages change, and only the first has column definitions.
   if (transform?.as === 'Table') return lineOf(event.type, eventObject(event, kind, encoding, first))
   const known = formsOf(event.served)
   const form = `${event.type} ${format} ${transform?.version} ${encoding.omitsManagedFields}`

@@ -1,6 +1,6 @@
 /**
- * Discovery's door: which of the documents of src/api/discovery a path and an Accept header mean, and the ETag that saves
- * clients from reading the aggregated one twice (apiserver/pkg/endpoints/discovery/aggregated).
+ * Serves API discovery. It selects a document from src/api/discovery by path and Accept header, and supports ETags for the aggregated one
+ * (apiserver/pkg/endpoints/discovery/aggregated).
  */
 
 import { encodeProtobuf } from '../../api/codec/protobuf.js'
@@ -17,20 +17,20 @@ import { apiVersionOf } from '../../api/meta/object.js'
 import type { Registry } from '../../api/registry.js'
 import { unreachable } from '../../base/assert.js'
 import { type DiscoveredServer, withDiscovery, withGroups } from '../aggregation/discovery.js'
-import type { Answer } from '../pipeline/request.js'
+import type { HandlerResult } from '../pipeline/request.js'
 import { noSuchResource } from '../pipeline/router.js'
 import { encodeDocument } from '../response/encoding.js'
 import { type Format, formatOf, negotiate, parseAccept } from '../response/negotiation.js'
 import { type MetaDocument, type ProtobufEncoder, protobufType } from '../response/protobuf-encoding.js'
 
 export interface Discovery {
-  /** The answer at a path under /api or /apis; undefined when there is nothing. */
-  answer(path: string, query: URLSearchParams, headers: Readonly<Record<string, string>>): Answer | undefined
-  /** Paths it answers at, for the index. */
+  /** Serves a path under /api or /apis. Returns undefined if there is no such document. */
+  serve(path: string, query: URLSearchParams, headers: Readonly<Record<string, string>>): HandlerResult | undefined
+  /** The discovery paths, for the index at /. */
   paths(): readonly string[]
 }
 
-/** What follows the media type when the aggregated form is meant. */
+/** The media type parameters of aggregated discovery. */
 const aggregatedParams = ';g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
 const encoder = new TextEncoder()
 
@@ -38,15 +38,15 @@ export interface DiscoveryOptions {
   readonly registry: Registry
   readonly extensions: { all(): readonly DiscoveredServer[] }
   readonly protobuf: ProtobufEncoder
-  /** host:port as clients reach the server. */
+  /** The host:port at which clients reach the server. */
   readonly serverAddress: () => string
-  /** Gives the ETag of a text. */
+  /** Computes an ETag. */
   readonly hash: (text: string) => string
 }
 
-/** answer() throws ApiError 406 for forms that there are not. */
+/** Requests for an unsupported media type fail with ApiError 406. */
 export function createDiscovery({ registry, extensions, protobuf, serverAddress, hash }: DiscoveryOptions): Discovery {
-  /** The last aggregated document of each path, with its ETag: controllers ask again and again for what seldom changes. */
+  /** Caches each path's last aggregated document and its ETag, because controllers poll it and it rarely changes. */
   const hashed = new Map<string, { readonly text: string; readonly etag: string }>()
   const etagOf = (path: string, text: string): string => {
     const last = hashed.get(path)
@@ -56,7 +56,7 @@ export function createDiscovery({ registry, extensions, protobuf, serverAddress,
     return etag
   }
   return {
-    answer(path, query, headers) {
+    serve(path, query, headers) {
       const format = path === '/api' || path === '/apis' ? aggregatedFormat(headers.accept) : undefined
       if (format) {
         const own = aggregatedDiscovery(registry, path === '/api' ? 'api' : 'apis')
@@ -66,7 +66,7 @@ export function createDiscovery({ registry, extensions, protobuf, serverAddress,
       }
       const [root = '', ...parts] = path.split('/').slice(1)
       const document = documentAt({ registry, others: extensions.all() }, [root, ...parts], serverAddress())
-      // A group that has a router says itself that it has no such version.
+      // An unknown version of a built-in group gets a Status, not the plain-text 404.
       if (!document && parts.length > (root === 'apis' ? 1 : 0) && registry.hasBuiltIn(root === 'apis' ? (parts[0] as string) : ''))
         throw noSuchResource()
       if (!document) return undefined
@@ -111,7 +111,7 @@ function documentAt(
   return group && { kind: 'APIGroup', apiVersion: 'v1', ...group }
 }
 
-/** The form of the aggregated document, if the first clause that can be served asks for that one. v2beta1 is not served since 1.33. */
+/** Returns the format if the first supported Accept clause requests aggregated discovery. v2beta1 was removed in 1.33. */
 function aggregatedFormat(accept: string | undefined): Format | undefined {
   for (const { type, params } of parseAccept(accept ?? '')) {
     const format = formatOf(type)
@@ -135,7 +135,7 @@ function inFormat(format: Format, list: ApiGroupDiscoveryList, text: string): { 
   }
 }
 
-function withEtag(make: () => ReturnType<typeof inFormat>, hash: string, known: string | undefined): Answer {
+function withEtag(make: () => ReturnType<typeof inFormat>, hash: string, known: string | undefined): HandlerResult {
   const headers = { etag: `"${hash}"`, vary: 'Accept', 'cache-control': 'public' }
   if (known === headers.etag) return { type: 'bytes', code: 304, headers, body: new Uint8Array(0) }
   const { contentType, body } = make()

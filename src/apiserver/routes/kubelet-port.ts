@@ -6,11 +6,11 @@
 import { serviceUnavailable } from '../../api/meta/status.js'
 import type { Node } from '../../api/types/core-v1.js'
 import { kubeletPortNodeIp } from '../../base/pod-route.js'
-import type { Incoming, Reply } from '../../http/listener.js'
+import type { HttpRequest, HttpResponse } from '../../http/listener.js'
 import { permissionFor } from '../../kubelet-api/permissions.js'
 import type { Authorizer } from '../authz/authorizer.js'
 import { authorizeOrForbid } from '../authz/forbidden.js'
-import { whenAnswered } from '../authz/unanswered.js'
+import { retryWhenResolved } from '../authz/pending-decision.js'
 import type { Kubelet } from '../kubelets/kubelet.js'
 import type { User } from '../pipeline/request.js'
 import { type RequestInfo, requestInfo } from '../pipeline/router.js'
@@ -18,10 +18,10 @@ import { throwUnavailable } from '../streaming/proxy.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 
 /** Describes a request to a kubelet's port as one for its Node. Undefined for a request to the API. */
-export function kubeletPortInfo({ remote, method }: Incoming, lookup: Lookup): RequestInfo | undefined {
+export function kubeletPortInfo({ remote, method }: HttpRequest, lookup: Lookup): RequestInfo | undefined {
   const ip = kubeletPortNodeIp(remote)
   if (!ip) return undefined
-  const nodes = lookup.list({ group: '', resource: 'nodes' }) as readonly Node[]
+  const nodes = lookup.list<Node>({ group: '', resource: 'nodes' })
   const node = nodes.find(({ status }) => status?.addresses?.some(({ address }) => address === ip))
   if (!node) throw serviceUnavailable(`no Node has the address ${ip}`)
   return requestInfo(method, `/api/v1/nodes/${node.metadata.name}/proxy`, new URLSearchParams())
@@ -29,11 +29,11 @@ export function kubeletPortInfo({ remote, method }: Incoming, lookup: Lookup): R
 
 export async function serveKubeletPort(
   { localKubelet, authorizer }: { readonly localKubelet: (node: string) => Kubelet; readonly authorizer: Authorizer },
-  { incoming, info, user }: { readonly incoming: Incoming; readonly info: RequestInfo; readonly user: User },
-): Promise<Reply> {
+  { incoming, info, user }: { readonly incoming: HttpRequest; readonly info: RequestInfo; readonly user: User },
+): Promise<HttpResponse> {
   const [broad = '', ...narrow] = permissionFor(incoming).subresources.toReversed()
   const attributes = (subresource: string) => ({ user, verb: info.verb, resource: { ...info, subresource } })
-  await whenAnswered(() => {
+  await retryWhenResolved(() => {
     if (!narrow.some((each) => authorizer.authorize(attributes(each)).allowed)) authorizeOrForbid(authorizer, attributes(broad))
   })
   return localKubelet(info.name).proxy(incoming.url, incoming).catch(throwUnavailable)

@@ -1,6 +1,6 @@
 /**
- * OpenAPI's door: /openapi/v2 whole, /openapi/v3 as an index of documents under their hashes, so that clients may keep
- * them for ever (kube-openapi handler and handler3). Documents are made when they are first asked for.
+ * Serves /openapi/v2 as one document, and /openapi/v3 as an index of per-group documents whose URLs contain a hash, so that clients can
+ * cache them forever (kube-openapi handler and handler3). The documents are built on first request.
  */
 import { ApiError } from '../../api/meta/status.js'
 import { type CompiledOpenApi, type OtherDocuments, withCustomResources } from '../../api/openapi/compile.js'
@@ -8,14 +8,14 @@ import type { Json } from '../../api/openapi/definitions.js'
 import { encodeGnosticV3 } from '../../api/openapi/gnostic-v3.js'
 import type { Registry } from '../../api/registry.js'
 import type { ObjectSchema } from '../../api/schema/types.js'
-import type { Answer } from '../pipeline/request.js'
+import type { HandlerResult } from '../pipeline/request.js'
 import { parseAccept } from '../response/negotiation.js'
 
-/** Makes the documents of the built-in kinds; elsewhere, because that takes a second. */
+/** Builds the documents of the built-in kinds. It takes about a second, so it runs on another thread. */
 export type CompileOpenApi = () => Promise<CompiledOpenApi>
 
 export interface OpenApi {
-  answer(path: string, query: URLSearchParams, headers: Readonly<Record<string, string>>): Promise<Answer | undefined>
+  serve(path: string, query: URLSearchParams, headers: Readonly<Record<string, string>>): Promise<HandlerResult | undefined>
 }
 
 interface Document {
@@ -26,7 +26,7 @@ interface Document {
 interface Documents {
   readonly v2: () => Document & { readonly protobuf: Uint8Array }
   readonly v3: ReadonlyMap<string, Document>
-  /** /openapi/v3 itself. */
+  /** The body of /openapi/v3. */
   readonly index: Uint8Array
 }
 
@@ -36,7 +36,7 @@ const protobufV2 = [
   'application/com.github.proto-openapi.spec.v2@v1.0+protobuf',
   'application/com.github.proto-openapi.spec.v2.v1.0+protobuf',
 ]
-/** What is answered to either name: Go's parser refuses the '@' of the older one. */
+/** The Content-Type for both spellings, because Go's parser rejects the '@' in the older one. */
 const protobufV2Type = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf'
 const protobufV3 = [
   'application/com.github.proto-openapi.spec.v3@v1.0+protobuf',
@@ -47,20 +47,20 @@ const yearMs = 365 * 24 * 3600 * 1000
 
 export interface OpenApiPorts {
   readonly compile: CompileOpenApi
-  /** Its custom resources are told of as they are when somebody asks. */
+  /** Provides the custom resources that exist at the time of each request. */
   readonly registry: Registry
-  /** What extension servers add. */
+  /** The documents of extension servers. */
   readonly others: () => readonly OtherDocuments[]
   readonly hash: (text: string) => string
   /** Milliseconds since the epoch. */
   readonly now: () => number
 }
 
-/** Documents of built-in kinds are compiled once, when they are first asked for. */
+/** The documents of built-in kinds are compiled only once. */
 export function createOpenApi({ compile, registry, others, hash, now }: OpenApiPorts): OpenApi {
   let compiled: Promise<CompiledOpenApi> | undefined
   let documents: Documents | undefined
-  let told: readonly (ObjectSchema | OtherDocuments)[] = []
+  let builtFrom: readonly (ObjectSchema | OtherDocuments)[] = []
   const hashes = new WeakMap<Uint8Array, string>()
   const document = (body: Uint8Array): Document => {
     const known = hashes.get(body) ?? hash(decoder.decode(body))
@@ -78,74 +78,76 @@ export function createOpenApi({ compile, registry, others, hash, now }: OpenApiP
     }
     return { v2: () => (second ??= whole()), v3: all, index: encoder.encode(JSON.stringify({ paths })) }
   }
-  /** Makes them anew when a definition or an extension server has changed what there is to tell. */
+  /** Rebuilds the documents if a CRD or an extension server has changed. */
   function current(base: CompiledOpenApi): Documents {
     const custom = [...registry.kinds()].filter(({ versions }) => versions !== undefined).map(({ schema }) => schema)
     const parts = [...custom, ...others()]
-    if (!documents || parts.length !== told.length || parts.some((part, i) => part !== told[i])) documents = make(base)
-    told = parts
+    if (!documents || parts.length !== builtFrom.length || parts.some((part, i) => part !== builtFrom[i])) documents = make(base)
+    builtFrom = parts
     return documents
   }
   return {
-    async answer(path, query, headers) {
+    async serve(path, query, headers) {
       compiled ??= compile()
       const base = await compiled.catch((error: unknown) => {
-        // The next who asks has it tried again.
+        // Retry at the next request.
         compiled = undefined
         throw error
       })
       const { v2, v3, index } = current(base)
-      if (path === '/openapi/v2') return answerV2(v2(), headers)
+      if (path === '/openapi/v2') return serveV2(v2(), headers)
       const under = path.slice('/openapi/v3'.length + 1)
       if (under === '') return { type: 'bytes', code: 200, headers: { 'content-type': 'application/json' }, body: index }
       const one = v3.get(under)
-      return one && answerV3(under, one, query.get('hash'), headers, now())
+      return one && serveV3(under, one, query.get('hash'), headers, now())
     },
   }
 }
 
-function answerV2({ body, hash, protobuf }: ReturnType<Documents['v2']>, headers: Readonly<Record<string, string>>): Answer {
+function serveV2({ body, hash, protobuf }: ReturnType<Documents['v2']>, headers: Readonly<Record<string, string>>): HandlerResult {
   for (const { type } of parseAccept(headers.accept || '*/*')) {
     if (protobufV2.includes(type))
-      return unlessKnown(protobuf, { 'content-type': protobufV2Type, etag: `"${hash}-pb"`, vary: 'Accept' }, headers)
-    if (isJson(type)) return unlessKnown(body, { 'content-type': 'application/json', etag: `"${hash}"`, vary: 'Accept' }, headers)
+      return withEtag(protobuf, { 'content-type': protobufV2Type, etag: `"${hash}-pb"`, vary: 'Accept' }, headers)
+    if (isJson(type)) return withEtag(body, { 'content-type': 'application/json', etag: `"${hash}"`, vary: 'Accept' }, headers)
   }
   throw new ApiError(406, 'NotAcceptable', `only the following media types are accepted: application/json, ${protobufV2[1]}`)
 }
 
-function answerV3(
+function serveV3(
   path: string,
   { body, hash }: Document,
-  asked: string | null,
+  requested: string | null,
   headers: Readonly<Record<string, string>>,
   now: number,
-): Answer {
+): HandlerResult {
   const wanted = parseAccept(headers.accept || '*/*').find(({ type }) => isJson(type) || protobufV3.includes(type))
   if (!wanted) throw new ApiError(406, 'NotAcceptable', `only the following media types are accepted: application/json, ${protobufV3Type}`)
-  if (asked !== null && asked !== hash)
+  if (requested !== null && requested !== hash)
     return {
       type: 'bytes',
       code: 301,
       headers: { location: `/openapi/v3/${path}?hash=${hash}`, 'cache-control': 'no-cache, no-store' },
       body: new Uint8Array(0),
     }
-  const keeping =
-    asked === null ? { 'cache-control': 'no-cache, private' } : { 'cache-control': 'public, immutable', expires: httpDate(now + yearMs) }
+  const caching =
+    requested === null
+      ? { 'cache-control': 'no-cache, private' }
+      : { 'cache-control': 'public, immutable', expires: httpDate(now + yearMs) }
   const form = isJson(wanted.type) ? { type: 'application/json', body } : { type: protobufV3Type, body: inProtobuf(body) }
-  return unlessKnown(form.body, { 'content-type': form.type, etag: `"${hash}"`, vary: 'Accept', ...keeping }, headers)
+  return withEtag(form.body, { 'content-type': form.type, etag: `"${hash}"`, vary: 'Accept', ...caching }, headers)
 }
 
 const messages = new WeakMap<Uint8Array, Uint8Array>()
 
-/** The message of a document of version 3: made when somebody asks for one, which few do, and kept as long as the document. */
+/** Encodes a v3 document as protobuf. Few clients need this, so it is done on demand and cached with the document. */
 function inProtobuf(json: Uint8Array): Uint8Array {
   let message = messages.get(json)
   if (!message) messages.set(json, (message = encodeGnosticV3(JSON.parse(decoder.decode(json)) as Json)))
   return message
 }
 
-function unlessKnown(body: Uint8Array, headers: Record<string, string>, asked: Readonly<Record<string, string>>): Answer {
-  if (asked['if-none-match'] !== headers.etag) return { type: 'bytes', code: 200, headers, body }
+function withEtag(body: Uint8Array, headers: Record<string, string>, requested: Readonly<Record<string, string>>): HandlerResult {
+  if (requested['if-none-match'] !== headers.etag) return { type: 'bytes', code: 200, headers, body }
   return { type: 'bytes', code: 304, headers, body: new Uint8Array(0) }
 }
 

@@ -1,12 +1,12 @@
-/** Everything that is no resource: the index, health, version, metrics, discovery, OpenAPI and the token issuer's keys. */
+/** Serves the non-resource paths: the index, health, version, metrics, discovery, OpenAPI and the token issuer's keys. */
 import type { Clock } from '../../base/clock.js'
-import { metricsContentType } from '../../telemetry/metrics.js'
-import type { Answer, ApiCall, Handler } from '../pipeline/request.js'
+import { metricsContentType } from '../../base/metrics.js'
+import type { ApiCall, Handler, HandlerResult } from '../pipeline/request.js'
 import { noSuchMethod } from '../pipeline/router.js'
 import type { Crypto } from '../ports/crypto.js'
 import { checkJsonAccepted } from '../response/negotiation.js'
 import type { Discovery } from './discovery.js'
-import { type HealthCheck, healthAnswer, healthMetrics, isHealthPath } from './health.js'
+import { type HealthCheck, healthMetrics, isHealthPath, serveHealth } from './health.js'
 import type { OpenApi } from './openapi.js'
 import { versionInfo } from './version.js'
 import { flagz, statusz } from './zpages.js'
@@ -18,16 +18,16 @@ export interface PathsOptions {
   /** In Prometheus' text format. */
   readonly metrics: () => Promise<string>
   readonly crypto: Crypto
-  /** The iss of service-account tokens, and where its keys are found. */
+  /** The `iss` claim of service account tokens, and the URL of the issuer's keys. */
   readonly issuer: string
   readonly jwksUri: () => string
-  /** What /configz tells: by component. */
+  /** The body of /configz, by component. */
   readonly configuration: Readonly<Record<string, unknown>>
-  /** What /flagz tells. */
+  /** The flags for /flagz. */
   readonly flags: () => Readonly<Record<string, string>>
   readonly clock: Pick<Clock, 'now'>
-  /** /debug/api_priority_and_fairness/NAME; undefined for what there is not. */
-  readonly dump: (name: string) => Answer | undefined
+  /** Serves /debug/api_priority_and_fairness/NAME. Returns undefined for an unknown name. */
+  readonly dump: (name: string) => HandlerResult | undefined
 }
 
 const encoder = new TextEncoder()
@@ -36,16 +36,16 @@ const dumpPrefix = '/debug/api_priority_and_fairness/'
 export function createPaths(options: PathsOptions): Handler {
   const { discovery, openApi, checks, clock } = options
   const since = clock.now()
-  const at = async (call: ApiCall): Promise<Answer | undefined> => {
-    if (isHealthPath(call.path)) return healthAnswer(call.path, call.query, checks)
+  const at = async (call: ApiCall): Promise<HandlerResult | undefined> => {
+    if (isHealthPath(call.path)) return serveHealth(call.path, call.query, checks)
     if (isDiscoveryPath(call.path)) {
       const path = call.path.replace(/\/$/, '')
-      const answer = discovery.answer(path, call.query, call.headers)
-      // Groups and their list come from the aggregator, which asks for no method.
-      return answer && !/^\/apis(\/[^/]+)?$/.test(path) ? readOnly(call, () => answer) : answer
+      const result = discovery.serve(path, call.query, call.headers)
+      // Upstream's aggregator serves /apis and /apis/GROUP, and accepts any method.
+      return result && !/^\/apis(\/[^/]+)?$/.test(path) ? readOnly(call, () => result) : result
     }
     if (call.path === '/openapi/v2' || call.path === '/openapi/v3' || /^\/openapi\/v3\/./.test(call.path))
-      return openApi.answer(call.path, call.query, call.headers)
+      return openApi.serve(call.path, call.query, call.headers)
     if (call.path.startsWith(dumpPrefix)) return options.dump(call.path.slice(dumpPrefix.length))
     switch (call.path) {
       case '/configz':
@@ -84,23 +84,23 @@ function isDiscoveryPath(path: string): boolean {
   return /^\/apis?(\/|$)/.test(path)
 }
 
-/** What net/http says of a path that nobody serves. */
-export const pageNotFound: Answer = {
+/** The 404 of Go's net/http. */
+export const pageNotFound: HandlerResult = {
   type: 'bytes',
   code: 404,
   headers: { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' },
   body: encoder.encode('404 page not found\n'),
 }
 
-function bytes(code: number, contentType: string, body: string): Extract<Answer, { type: 'bytes' }> {
+function bytes(code: number, contentType: string, body: string): Extract<HandlerResult, { type: 'bytes' }> {
   return { type: 'bytes', code, headers: { 'content-type': contentType }, body: encoder.encode(body) }
 }
 
-function json(code: number, value: unknown): Extract<Answer, { type: 'bytes' }> {
+function json(code: number, value: unknown): Extract<HandlerResult, { type: 'bytes' }> {
   return bytes(code, 'application/json', JSON.stringify(value, undefined, 2))
 }
 
-function cached(contentType: string, body: string): Answer {
+function cached(contentType: string, body: string): HandlerResult {
   return {
     type: 'bytes',
     code: 200,
@@ -109,7 +109,7 @@ function cached(contentType: string, body: string): Answer {
   }
 }
 
-async function openIdConfiguration({ crypto, issuer, jwksUri }: PathsOptions): Promise<Answer> {
+async function openIdConfiguration({ crypto, issuer, jwksUri }: PathsOptions): Promise<HandlerResult> {
   const algorithms = [...new Set((await crypto.publicKeys()).map(({ alg }) => alg))]
   return cached(
     'application/json',
@@ -123,10 +123,10 @@ async function openIdConfiguration({ crypto, issuer, jwksUri }: PathsOptions): P
   )
 }
 
-/** What a router answers for, and with one method only; all else is answered whatever the method. */
-function readOnly(call: ApiCall, answer: () => Answer | Promise<Answer>): Answer | Promise<Answer> {
+/** Restricts a path to GET. Upstream does that only for the paths that its router serves. */
+function readOnly(call: ApiCall, handle: () => HandlerResult | Promise<HandlerResult>): HandlerResult | Promise<HandlerResult> {
   if (call.method !== 'GET') throw noSuchMethod()
-  return answer()
+  return handle()
 }
 
 function indexOf(discovery: Discovery, checks: readonly HealthCheck[]): string[] {

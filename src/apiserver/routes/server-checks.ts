@@ -1,10 +1,10 @@
-/** What /healthz, /livez and /readyz of an API server look at. */
+/** The health checks behind /healthz, /livez and /readyz. */
 import type { Clock } from '../../base/clock.js'
 import type { Readiness } from '../pipeline/readiness.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import type { HealthCheck } from './health.js'
 
-/** What the server does once the store has been read and the first objects are made; upstream's names of its hooks, in their order. */
+/** Upstream's post-start hooks, in order. Here they all pass once the watch cache has synced and the bootstrap objects exist. */
 const startHooks = [
   'start-apiserver-admission-initializer',
   'generic-apiserver-start-informers',
@@ -36,7 +36,7 @@ const startHooks = [
   'apiservice-openapiv3-controller',
 ]
 
-/** `livezGraceMs`: how long from now on /livez takes it for granted that what has begun will end well. */
+/** For `livezGraceMs` from now, /livez treats unfinished post-start hooks as passing. */
 export function serverChecks(
   lookup: Pick<Lookup, 'refresh'>,
   readiness: Pick<Readiness, 'isReady' | 'checkOpen'>,

@@ -1,6 +1,5 @@
-/** /version: which Kubernetes this is (apimachinery/pkg/version Info). */
+/** The body of /version (apimachinery/pkg/version Info). */
 
-/** The minor version whose API is served. */
 export const versionInfo = {
   major: '1',
   minor: '36',

@@ -1,18 +1,18 @@
 /**
- * /flagz and /statusz (KEP-4828, KEP-4827): what the server was told and how it is, as text for people, or as an object of
- * config.k8s.io for who asks for one by its kind. There is no plain JSON of them.
+ * Serves /flagz and /statusz (KEP-4828, KEP-4827) as text, or as a config.k8s.io object if the Accept header names its kind. Plain
+ * application/json is not supported.
  */
 import { toYaml } from '../../api/codec/yaml-text.js'
 import { formatTime } from '../../api/meta/time.js'
-import type { Answer } from '../pipeline/request.js'
+import type { HandlerResult } from '../pipeline/request.js'
 import { notAcceptable, parseAccept } from '../response/negotiation.js'
 import { versionInfo } from './version.js'
 
 export interface StatusFacts {
-  /** When the server began, and now, in milliseconds since the epoch. */
+  /** The server's start time and the current time, in milliseconds since the epoch. */
   readonly since: number
   readonly now: number
-  /** Everything that the index lists. */
+  /** The paths in the index at /. */
   readonly paths: readonly string[]
 }
 
@@ -28,19 +28,19 @@ const group = 'config.k8s.io'
 const versions = ['v1beta1', 'v1alpha1']
 const warning =
   'This endpoint is not meant to be machine parseable, has no formatting compatibility guarantees and is for debugging purposes only.'
-/** Parts of the API, which are no help to who looks into the server. */
-const undebugging = new Set(['api', 'apis', 'openapi', 'openid', '.well-known'])
+/** /statusz lists only debugging endpoints, so it omits these API paths. */
+const apiPaths = new Set(['api', 'apis', 'openapi', 'openid', '.well-known'])
 
-/** `flags`: name to value. Throws ApiError 406. */
-export function flagz(accept: string | undefined, flags: Readonly<Record<string, string>>): Answer {
+/** `flags` maps names to values. Throws ApiError 406. */
+export function flagz(accept: string | undefined, flags: Readonly<Record<string, string>>): HandlerResult {
   const lines = Object.entries(flags).map(([name, value]) => `${name}=${value}`)
   return pageAs(accept, { kind: 'Flagz', lines, fields: { flags } })
 }
 
 /** Throws ApiError 406. */
-export function statusz(accept: string | undefined, { since, now, paths }: StatusFacts): Answer {
+export function statusz(accept: string | undefined, { since, now, paths }: StatusFacts): HandlerResult {
   const seconds = Math.max(0, Math.floor((now - since) / 1000))
-  const folders = [...new Set(paths.map((path) => path.split('/')[1] ?? ''))].filter((one) => one !== '' && !undebugging.has(one)).sort()
+  const folders = [...new Set(paths.map((path) => path.split('/')[1] ?? ''))].filter((one) => one !== '' && !apiPaths.has(one)).sort()
   const shown = folders.map((folder) => `/${folder}`)
   const { major, minor, gitVersion, goVersion } = versionInfo
   const binary = gitVersion.replace(/^v|[+].*$/g, '')
@@ -66,7 +66,7 @@ export function statusz(accept: string | undefined, { since, now, paths }: Statu
   })
 }
 
-function pageAs(accept: string | undefined, { kind, lines, fields }: Page): Answer {
+function pageAs(accept: string | undefined, { kind, lines, fields }: Page): HandlerResult {
   const clauses = parseAccept(accept ?? '')
   for (const { type, params } of clauses.length > 0 ? clauses : parseAccept('*/*')) {
     const version = params.get('v') ?? ''
@@ -74,15 +74,15 @@ function pageAs(accept: string | undefined, { kind, lines, fields }: Page): Answ
     if (isStructured && (type === 'application/json' || type === 'application/yaml')) {
       const object = { kind, apiVersion: `${group}/${version}`, metadata: { name: component }, ...fields }
       const text = type === 'application/yaml' ? toYaml(object) : JSON.stringify(object, undefined, 2)
-      return answer(`${type};g=${group};v=${version};as=${kind}`, text, version === 'v1alpha1' ? deprecated(kind) : {})
+      return respond(`${type};g=${group};v=${version};as=${kind}`, text, version === 'v1alpha1' ? deprecated(kind) : {})
     }
     if (['text/plain', 'text/*', '*/*'].includes(type) && !['as', 'g', 'v'].some((one) => params.has(one)))
-      return answer('text/plain; charset=utf-8', `\n${component} ${kind.toLowerCase()}\nWarning: ${warning}\n${lines.join('\n')}\n`, {})
+      return respond('text/plain; charset=utf-8', `\n${component} ${kind.toLowerCase()}\nWarning: ${warning}\n${lines.join('\n')}\n`, {})
   }
   throw notAcceptable('only the following media types are accepted: application/json, application/yaml, text/plain')
 }
 
-function answer(type: string, text: string, more: Readonly<Record<string, string>>): Answer {
+function respond(type: string, text: string, more: Readonly<Record<string, string>>): HandlerResult {
   return { type: 'bytes', code: 200, headers: { 'content-type': type, ...more }, body: encoder.encode(text) }
 }
 

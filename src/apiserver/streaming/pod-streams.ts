@@ -1,22 +1,23 @@
 /** pods/log, exec, attach and portforward: checks the request against the pod, and passes it to the pod's kubelet. */
+
 import { badRequest } from '../../api/meta/status.js'
-import { toBase64 } from '../../http/channels.js'
-import type { Incoming, MessageSocket, Reply } from '../../http/listener.js'
+import { toBase64 } from '../../base/bytes.js'
+import type { HttpRequest, HttpResponse, MessageSocket } from '../../http/listener.js'
 import { offeredProtocols } from '../../http/negotiate.js'
 import { ignoreInput } from '../../http/upgrade.js'
 import { validExecParams } from '../../kubelet-api/exec.js'
 import { logOptionsOf } from '../../kubelet-api/logs.js'
 import type { Kubelets } from '../kubelets/kubelet.js'
-import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
+import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import type { Lookup } from '../watch-cache/lookup.js'
-import { containerOf, nodeOf, placed, podOf } from './pod.js'
+import { containerOf, locate, nodeOf, podOf } from './pod.js'
 
 interface Options {
   readonly kubelets: Kubelets
   readonly lookup: Lookup
 }
 
-export async function podLog(call: ApiCall, incoming: Incoming, { kubelets, lookup }: Options): Promise<Answer | Reply> {
+export async function podLog(call: ApiCall, incoming: HttpRequest, { kubelets, lookup }: Options): Promise<HandlerResult | HttpResponse> {
   const target = call.target as ResourceTarget
   const options = logOptionsOf(call.query)
   const pod = await podOf(target, lookup)
@@ -30,7 +31,7 @@ export async function podLog(call: ApiCall, incoming: Incoming, { kubelets, look
 }
 
 /** One message a chunk after an empty one, as bytes or base64 (apiserver/pkg/util/wsstream Reader). */
-function overWebSocket(bytes: AsyncIterable<Uint8Array>, incoming: Incoming): Reply {
+function overWebSocket(bytes: AsyncIterable<Uint8Array>, incoming: HttpRequest): HttpResponse {
   const offered = offeredProtocols(incoming.headers)
   const protocol = ['binary.k8s.io', 'base64.binary.k8s.io'].find((one) => offered.includes(one)) ?? ''
   const encode = (chunk: Uint8Array): string | Uint8Array => (protocol === 'base64.binary.k8s.io' ? toBase64(chunk) : chunk)
@@ -42,10 +43,10 @@ function overWebSocket(bytes: AsyncIterable<Uint8Array>, incoming: Incoming): Re
   return { type: 'websocket', protocol, headers: {}, run }
 }
 
-export async function podExec(call: ApiCall, incoming: Incoming, { kubelets, lookup }: Options): Promise<Reply> {
+export async function podExec(call: ApiCall, incoming: HttpRequest, { kubelets, lookup }: Options): Promise<HttpResponse> {
   const target = call.target as ResourceTarget
   const method = target.subresource?.name === 'attach' ? 'attach' : 'exec'
-  const { namespace, pod, node, object } = placed(await podOf(target, lookup))
+  const { namespace, pod, node, object } = locate(await podOf(target, lookup))
   const params = validExecParams(method, {
     namespace,
     pod,
@@ -62,8 +63,8 @@ export async function podExec(call: ApiCall, incoming: Incoming, { kubelets, loo
   return kubelets(node).exec(method, params, incoming)
 }
 
-export async function podPortForward(call: ApiCall, incoming: Incoming, { kubelets, lookup }: Options): Promise<Reply> {
-  const { namespace, pod, node } = placed(await podOf(call.target as ResourceTarget, lookup))
+export async function podPortForward(call: ApiCall, incoming: HttpRequest, { kubelets, lookup }: Options): Promise<HttpResponse> {
+  const { namespace, pod, node } = locate(await podOf(call.target as ResourceTarget, lookup))
   return kubelets(node).portForward({ namespace, pod }, call.query.getAll('ports'), incoming)
 }
 

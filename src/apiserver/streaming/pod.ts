@@ -1,6 +1,6 @@
 /**
- * Which pod, container and node a streaming subresource means, and what upstream says when that cannot be told
- * (pkg/registry/core/pod/strategy.go LogLocation, streamLocation).
+ * Resolves the Pod, container and node of a streaming subresource, with upstream's errors (pkg/registry/core/pod/strategy.go LogLocation,
+ * streamLocation).
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { badRequest, notFound } from '../../api/meta/status.js'
@@ -8,7 +8,7 @@ import type { Container, PodSpec } from '../../api/types/core-v1.js'
 import type { ResourceTarget } from '../pipeline/request.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 
-export interface PodPlace {
+export interface PodLocation {
   readonly namespace: string
   readonly pod: string
   readonly node: string
@@ -17,7 +17,7 @@ export interface PodPlace {
 
 const pods = { group: '', resource: 'pods' }
 
-/** The pod that a target names. Throws ApiError 404. */
+/** Throws ApiError 404 if the Pod does not exist. */
 export async function podOf({ namespace, name }: Pick<ResourceTarget, 'namespace' | 'name'>, lookup: Lookup): Promise<KubeObject> {
   let pod = lookup.get(pods, namespace, name)
   if (!pod) {
@@ -28,15 +28,15 @@ export async function podOf({ namespace, name }: Pick<ResourceTarget, 'namespace
   return pod
 }
 
-/** The name of the container that is meant; when none is named, the only one. Throws ApiError 400. */
-export function containerOf(pod: KubeObject, asked: string): string {
+/** Validates the requested container name. It defaults to the annotated default container, or else the only one. Throws ApiError 400. */
+export function containerOf(pod: KubeObject, requested: string): string {
   const spec = specOf(pod)
   const names = (list: readonly { readonly name: string }[] | undefined): string[] => (list ?? []).map(({ name }) => name)
   const [main, init, ephemeral] = [names(spec.containers), names(spec.initContainers), names(spec.ephemeralContainers)]
   const name = pod.metadata.name ?? ''
-  if (asked !== '') {
-    if ([...main, ...init, ...ephemeral].includes(asked)) return asked
-    throw badRequest(`container ${asked} is not valid for pod ${name}`)
+  if (requested !== '') {
+    if ([...main, ...init, ...ephemeral].includes(requested)) return requested
+    throw badRequest(`container ${requested} is not valid for pod ${name}`)
   }
   const annotated = pod.metadata.annotations?.['kubectl.kubernetes.io/default-container']
   if (annotated !== undefined && main.includes(annotated)) return annotated
@@ -46,13 +46,13 @@ export function containerOf(pod: KubeObject, asked: string): string {
   throw badRequest(`a container name must be specified for pod ${name}, choose one of: [${main.join(' ')}]${others}`)
 }
 
-/** The pod's node; undefined while it has none. */
+/** Returns undefined if the Pod is not scheduled. */
 export function nodeOf(pod: KubeObject): string | undefined {
   return specOf(pod).nodeName || undefined
 }
 
-/** The pod with its node. Throws ApiError 400 for a pod that has none. */
-export function placed(pod: KubeObject): PodPlace {
+/** Throws ApiError 400 if the Pod is not scheduled. */
+export function locate(pod: KubeObject): PodLocation {
   const node = nodeOf(pod)
   if (node === undefined) throw badRequest(`pod ${pod.metadata.name} does not have a host assigned`)
   return { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name ?? '', node, object: pod }

@@ -1,8 +1,8 @@
 /**
- * pods/proxy and services/proxy: an HTTP request handed on to a pod through its kubelet, and the answer handed back, with
- * redirects and links made to lead through the proxy again (apimachinery/pkg/util/proxy).
+ * The proxy subresource of Pods, Services and Nodes (apimachinery/pkg/util/proxy). The request reaches a Pod through its kubelet. Redirects
+ * and HTML links in the response are rewritten to go through the proxy.
  *
- * What a service leads to is one of its ready endpoints that is a pod. nodes/proxy leads to the kubelet's API, or to another port of the node.
+ * A Service resolves to one of its ready Pod endpoints. A Node resolves to its kubelet's API, or to another port on the node.
  */
 
 import { ApiError, badRequest, notFound, serviceUnavailable } from '../../api/meta/status.js'
@@ -10,19 +10,21 @@ import type { Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import { CodedError } from '../../base/errors.js'
 import { getOwn, put } from '../../base/records.js'
-import type { ByteDuplex, Incoming, Reply } from '../../http/listener.js'
+import type { ByteDuplex, HttpRequest, HttpResponse } from '../../http/listener.js'
 import { splice } from '../../http/upgrade.js'
 import type { DialTarget, Kubelet, Kubelets } from '../kubelets/kubelet.js'
 import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
+import type { ExchangeResponse, Forwarding, HeaderList } from '../ports/forwarding.js'
 import { reasonOf } from '../ports/outbound.js'
 import type { Lookup } from '../watch-cache/lookup.js'
-import { chunkOf, type Http1Answer, headerOf, lastChunk, readAnswer, requestHead } from './http1.js'
 import { containersOf, nodeOf, podOf } from './pod.js'
 import { relink } from './relink.js'
 
 interface Options {
   readonly kubelets: Kubelets
   readonly lookup: Lookup
+  /** Absent in the simulator. */
+  readonly forwarding: Forwarding | undefined
 }
 
 interface Destination extends DialTarget {
@@ -31,8 +33,8 @@ interface Destination extends DialTarget {
   readonly name: string
 }
 
-/** Headers of one connection only, and what was meant for the API server. */
-const ownHeaders: ReadonlySet<string> = new Set([
+/** Headers that are not forwarded: hop-by-hop headers and those addressed to the API server. */
+const unforwardedHeaders: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',
   'proxy-authenticate',
@@ -49,8 +51,8 @@ const ownHeaders: ReadonlySet<string> = new Set([
 const defaultPorts = { http: 80, https: 443 }
 const htmlBytesMax = 16 * 1024 * 1024
 
-/** Throws ApiError 400, 404 and 503. */
-export async function proxyReply(call: ApiCall, incoming: Incoming, options: Options): Promise<Reply> {
+/** Throws ApiError 400, 404 or 503. */
+export async function serveProxy(call: ApiCall, incoming: HttpRequest, options: Options): Promise<HttpResponse> {
   const target = call.target as ResourceTarget
   const base = call.path.slice(0, call.path.length - target.rest.length).replace(/\/$/, '')
   const mark = incoming.url.indexOf('?')
@@ -59,7 +61,7 @@ export async function proxyReply(call: ApiCall, incoming: Incoming, options: Opt
   if (target.rest === '' && !call.path.endsWith('/') && (call.method === 'GET' || call.method === 'HEAD'))
     return { type: 'whole', status: 301, headers: { location: `${call.path}/${query}` }, body: '' }
   const path = `/${target.rest}${query}`
-  return (!to.pod && to.port === to.kubelet.port ? to.kubelet.proxy(path, incoming) : relay(incoming, to, path, base)).catch(
+  return (!to.pod && to.port === to.kubelet.port ? to.kubelet.proxy(path, incoming) : relay(incoming, to, path, base, options)).catch(
     throwUnavailable,
   )
 }
@@ -68,18 +70,17 @@ export function throwUnavailable(error: unknown): never {
   throw error instanceof ApiError ? error : serviceUnavailable(`error trying to reach service: ${reasonOf(error)}`)
 }
 
-async function relay(incoming: Incoming, to: Destination, target: string, base: string): Promise<Reply> {
+async function relay(incoming: HttpRequest, to: Destination, target: string, base: string, { forwarding }: Options): Promise<HttpResponse> {
   const connection = await to.kubelet.dial(to, incoming.signal)
   try {
-    await connection.write(requestHead({ method: incoming.method, target, headers: requestHeaders(incoming, to) }))
-    // A server may respond without reading the whole body.
-    if (!incoming.upgrade) sendBody(incoming, connection.write).catch(() => {})
-    const answer = await readAnswer(connection.received, incoming.method)
-    if (answer.status !== 101) return await plainReply({ ...answer, body: closingAfter(answer.body, connection) }, base)
+    if (!forwarding) throw new Error('network is unreachable')
+    const request = { method: incoming.method, target, headers: requestHeaders(incoming, to), body: bodyOf(incoming) }
+    const response = await forwarding.exchange(connection, request)
+    if (response.status !== 101) return await rewriteResponse({ ...response, body: closingAfter(response.body, connection) }, base)
     return {
       type: 'raw',
-      headers: Object.fromEntries(answer.headers),
-      run: (client) => splice(client, { ...connection, received: answer.body }),
+      headers: Object.fromEntries(response.headers),
+      run: (client) => splice(client, { ...connection, received: response.body }),
     }
   } catch (error) {
     connection.destroy()
@@ -95,10 +96,10 @@ async function* closingAfter(body: AsyncIterable<Uint8Array>, connection: ByteDu
   }
 }
 
-function requestHeaders(incoming: Incoming, to: Destination): [string, string][] {
+function requestHeaders(incoming: HttpRequest, to: Destination): [string, string][] {
   const headers: [string, string][] = [['Host', `${to.name}:${to.port}`]]
   for (const [name, value] of Object.entries(incoming.headers)) {
-    if (ownHeaders.has(name) || name.startsWith(':') || name.startsWith('impersonate-')) continue
+    if (unforwardedHeaders.has(name) || name.startsWith(':') || name.startsWith('impersonate-')) continue
     headers.push([name, value])
   }
   headers.push(['X-Forwarded-For', incoming.remote.replace(/:\d+$/, '')], ['X-Forwarded-Proto', 'https'], ['X-Forwarded-Uri', incoming.url])
@@ -109,22 +110,23 @@ function requestHeaders(incoming: Incoming, to: Destination): [string, string][]
   return headers
 }
 
-function mayHaveBody({ method }: Incoming): boolean {
+function mayHaveBody({ method }: HttpRequest): boolean {
   return method === 'POST' || method === 'PUT' || method === 'PATCH' || method === 'DELETE'
 }
 
-async function sendBody(incoming: Incoming, send: (bytes: Uint8Array) => Promise<void>): Promise<void> {
+function bodyOf(incoming: HttpRequest): AsyncIterable<Uint8Array> | undefined {
   const length = incoming.headers['content-length']
-  if (length === '0' || (length === undefined && !mayHaveBody(incoming))) return
-  for await (const bytes of incoming.bodyStream()) await send(length === undefined ? chunkOf(bytes) : bytes)
-  if (length === undefined) await send(lastChunk)
+  const isEmpty = length === undefined ? !mayHaveBody(incoming) : length === '0'
+  return incoming.upgrade || isEmpty ? undefined : incoming.bodyStream()
 }
 
-async function plainReply({ status, headers, body }: Http1Answer, base: string): Promise<Reply> {
+const headerOf = (headers: HeaderList, name: string): string | undefined => headers.find(([one]) => one.toLowerCase() === name)?.[1]
+
+async function rewriteResponse({ status, headers, body }: ExchangeResponse, base: string): Promise<HttpResponse> {
   const kept: Record<string, string | readonly string[]> = {}
   for (const [name, value] of headers) {
     const key = name.toLowerCase()
-    if (ownHeaders.has(key) && key !== 'content-length') continue
+    if (unforwardedHeaders.has(key) && key !== 'content-length') continue
     const known = getOwn(kept, key)
     put(kept, key, known === undefined ? value : [known, value].flat())
   }
@@ -141,7 +143,7 @@ async function textOf(body: AsyncIterable<Uint8Array>): Promise<string> {
   let text = ''
   for await (const bytes of body) {
     text += decoder.decode(bytes, { stream: true })
-    if (text.length > htmlBytesMax) throw new CodedError('BadAnswer', `Cannot proxy a page: it is longer than ${htmlBytesMax} bytes`)
+    if (text.length > htmlBytesMax) throw new CodedError('BadResponse', `Cannot proxy a page: it is longer than ${htmlBytesMax} bytes`)
   }
   return text + decoder.decode()
 }
@@ -156,8 +158,8 @@ async function destinationOf({ kind, namespace, name }: ResourceTarget, { lookup
     const kubelet = kubelets(host)
     return { kubelet, name: host, port: port === '' ? kubelet.port : portNumber(port), tls }
   }
-  const { node, ...place } = await (kind.kind === 'Service' ? serviceDestination : podDestination)(namespace, host, port, lookup, tls)
-  return { ...place, kubelet: kubelets(node), name: place.pod.pod, tls }
+  const { node, ...destination } = await (kind.kind === 'Service' ? serviceDestination : podDestination)(namespace, host, port, lookup, tls)
+  return { ...destination, kubelet: kubelets(node), name: destination.pod.pod, tls }
 }
 
 function portNumber(text: string): number {
@@ -180,9 +182,9 @@ function splitName(id: string, kind: string): [string, string, string] {
   return [scheme, name, port]
 }
 
-type Place = Required<Omit<DialTarget, 'tls'>> & { readonly node: string }
+type PodDestination = Required<Omit<DialTarget, 'tls'>> & { readonly node: string }
 
-async function podDestination(namespace: string, name: string, port: string, lookup: Lookup, tls: boolean): Promise<Place> {
+async function podDestination(namespace: string, name: string, port: string, lookup: Lookup, tls: boolean): Promise<PodDestination> {
   const pod = await podOf({ namespace, name }, lookup)
   const node = nodeOf(pod)
   const { podIP } = (pod.status ?? {}) as { podIP?: string }
@@ -192,15 +194,15 @@ async function podDestination(namespace: string, name: string, port: string, loo
   return { pod: { namespace, pod: name, ip: podIP }, node, port: number }
 }
 
-async function serviceDestination(namespace: string, name: string, port: string, lookup: Lookup): Promise<Place> {
+async function serviceDestination(namespace: string, name: string, port: string, lookup: Lookup): Promise<PodDestination> {
   const services = { group: '', resource: 'services' }
   if (!lookup.get(services, namespace, name)) await lookup.refresh()
-  const service = lookup.get(services, namespace, name) as Service | undefined
+  const service = lookup.get<Service>(services, namespace, name)
   if (!service) throw notFound(services, name)
   const portName = portNameOf(service, port)
-  const slices = (lookup.list({ group: 'discovery.k8s.io', resource: 'endpointslices' }, namespace) as unknown as EndpointSlice[]).filter(
-    ({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name,
-  )
+  const slices = lookup
+    .list<EndpointSlice>({ group: 'discovery.k8s.io', resource: 'endpointslices' }, namespace)
+    .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name)
   for (const { endpoints = [], ports = [] } of slices) {
     const number = ports.find((one) => (one.name ?? '') === portName)?.port
     if (number === undefined) continue
@@ -208,7 +210,7 @@ async function serviceDestination(namespace: string, name: string, port: string,
       if (conditions?.ready === false || targetRef?.kind !== 'Pod') continue
       const pod = lookup.get({ group: '', resource: 'pods' }, targetRef.namespace ?? namespace, targetRef.name ?? '')
       const node = pod && nodeOf(pod)
-      // The pod's own address: anyone who can write the slice chooses the endpoint's.
+      // Use the Pod's own IP, because anyone who can write the EndpointSlice controls the endpoint's address.
       const { podIP: ip = '' } = (pod?.status ?? {}) as { podIP?: string }
       if (node !== undefined)
         return { pod: { namespace: targetRef.namespace ?? namespace, pod: targetRef.name ?? '', ip }, node, port: number }
@@ -217,7 +219,7 @@ async function serviceDestination(namespace: string, name: string, port: string,
   throw serviceUnavailable(`no endpoints available for service ${JSON.stringify(port === '' ? name : `${name}:${port}`)}`)
 }
 
-/** The name of the service's port that a proxy path means: by name, by number, or the only one. */
+/** Resolves the port in a proxy path to a Service port name. It may be a name or a number, or omitted if the Service has one port. */
 function portNameOf({ spec, metadata }: Service, port: string): string {
   const ports = spec?.ports ?? []
   if (port === '') return ports.length === 1 ? (ports[0]?.name ?? '') : ''

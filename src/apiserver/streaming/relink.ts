@@ -1,13 +1,13 @@
-/** Links in a proxied page: those that are absolute on their host lead out of the proxy, and are put below its path. */
+/** Rewrites root-relative links in a proxied HTML page, so that they stay under the proxy's path. */
 
-/** Attributes that hold an address (apimachinery/pkg/util/proxy atomsToAttrs). */
+/** The HTML attributes that hold a URL (apimachinery/pkg/util/proxy atomsToAttrs). */
 const attributes = 'action|background|cite|classid|codebase|data|formaction|href|icon|longdesc|manifest|poster|profile|src|usemap'
 const link = new RegExp(`(<[a-zA-Z][^<>]*?\\s(?:${attributes})\\s*=\\s*["'])/(?!/)`, 'g')
 
-/** `base` without a trailing slash. */
+/** `base` has no trailing slash. */
 export function relink(html: string, base: string): string {
   let [text, before] = [html, '']
-  // A tag may hold several addresses; each pass takes the first that is left in it.
+  // A tag may have several URLs, and each pass rewrites only one per tag.
   while (text !== before) {
     before = text
     text = text.replace(link, (_all, head: string) => `${head}\u0000`)

@@ -1,20 +1,22 @@
-/** The subresources that stream, by name. */
+/** Dispatches the streaming subresources: log, exec, attach, portforward and proxy. */
 
 import type { UnstoredAdmission } from '../admission/unstored.js'
 import type { Kubelets } from '../kubelets/kubelet.js'
 import type { StreamHandler } from '../pipeline/pipeline.js'
 import type { ResourceTarget } from '../pipeline/request.js'
+import type { Forwarding } from '../ports/forwarding.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { podExec, podLog, podPortForward } from './pod-streams.js'
-import { proxyReply } from './proxy.js'
+import { serveProxy } from './proxy.js'
 
 export interface StreamsOptions {
   readonly kubelets: Kubelets
   readonly lookup: Lookup
+  readonly forwarding: Forwarding | undefined
   readonly admission: Pick<UnstoredAdmission, 'connect'>
 }
 
-/** The handler of a streaming subresource; undefined for any other target. */
+/** Returns a function that gives the handler of a streaming subresource, or undefined for any other target. */
 export function createStreams(options: StreamsOptions): (target: ResourceTarget) => StreamHandler | undefined {
   const admitted =
     (handler: StreamHandler): StreamHandler =>
@@ -23,7 +25,7 @@ export function createStreams(options: StreamsOptions): (target: ResourceTarget)
       return handler(call, incoming)
     }
   const exec: StreamHandler = admitted((call, incoming) => podExec(call, incoming, options))
-  const proxy: StreamHandler = admitted((call, incoming) => proxyReply(call, incoming, options))
+  const proxy: StreamHandler = admitted((call, incoming) => serveProxy(call, incoming, options))
   const handlers: Readonly<Record<string, StreamHandler>> = {
     'pods/log': (call, incoming) => podLog(call, incoming, options),
     'pods/exec': exec,

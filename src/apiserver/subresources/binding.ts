@@ -1,6 +1,6 @@
 /**
- * pods/binding: puts a pod on a node, in one write with its PodScheduled condition (registry/core/pod/storage BindingREST).
- * POST of namespaces/bindings is the same by another path.
+ * pods/binding: assigns a Pod to a node and sets its PodScheduled condition in one write (registry/core/pod/storage BindingREST). A POST to
+ * the `bindings` resource does the same.
  */
 import { setCondition } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
@@ -8,53 +8,43 @@ import { ApiError, badRequest, conflict, type Status } from '../../api/meta/stat
 import { formatTime } from '../../api/meta/time.js'
 import type { Binding, Pod, PodCondition } from '../../api/types/core-v1.js'
 import { type FieldError, field, invalid, notSupported, required } from '../../api/validation/field-path.js'
-import { mutated } from '../mutants.js'
-import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
+import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
 import { keyOf } from '../resource/keys.js'
-import { placeInNamespace } from '../resource/prepare.js'
+import { ensureNamespace } from '../resource/prepare.js'
 import { resourceOf } from '../resource/read.js'
+import type { RequestScope } from '../resource/request-scope.js'
 import { updateObject } from '../resource/update.js'
-import type { World } from '../resource/world.js'
 import { parseWriteOptions } from '../resource/write-options.js'
 import { admitSubresource, schemaOf } from './common.js'
 
 const gvk = { group: '', version: 'v1', kind: 'Binding' }
 
-export async function binding(world: World, call: ApiCall, place: ResourceTarget): Promise<Answer> {
+export async function binding(scope: RequestScope, call: ApiCall, requested: ResourceTarget): Promise<HandlerResult> {
   const options = parseWriteOptions('CreateOptions', call)
-  const object = readBody(call, { gvk, schema: schemaOf(world, gvk) }, world.registry, options.fieldValidation)
-  placeInNamespace(object, place)
-  const { metadata, target: node } = object as unknown as Binding
-  // By the other path the name is only in the object.
-  const target = place.name === '' ? { ...place, name: metadata.name ?? '' } : place
+  const object = readBody<Binding>(call, { gvk, schema: schemaOf(scope, gvk) }, scope.registry, options.fieldValidation)
+  ensureNamespace(object, requested)
+  const { metadata, target: node } = object
+  // For the `bindings` resource, only the body has the Pod's name.
+  const target = requested.name === '' ? { ...requested, name: metadata.name ?? '' } : requested
   if (target.name === '') throw badRequest('Name parameter required.')
   if (metadata.name !== target.name) throw badRequest(`name in URL does not match name in Binding object`)
-  await admitSubresource(world, { call, target, object, dryRun: options.dryRun })
+  await admitSubresource(scope, { call, target, object, dryRun: options.dryRun })
   const errors = bindingErrors(node)
   if (errors.length > 0) throw new ApiError(500, '', errors.map(({ field: at, detail }) => `${at}: ${detail}`).join(', '))
-  const now = formatTime(world.context.clock.now())
-  await updateObject(world, {
+  const now = formatTime(scope.context.clock.now())
+  await updateObject(scope, {
     call,
     target,
     dryRun: options.dryRun,
     creates: false,
-    ownWrite: true,
+    isInternal: true,
     rules: { prepare: () => {}, validate: () => [], createsWhenAbsent: false, unconditional: true, uncounted: true },
     admitted: () => object,
-    make: (old) =>
-      bound(target, (mutated(world.mutants, 'binding-overwrites') ? unbound(old) : old) as unknown as Pod, {
-        binding: object as unknown as Binding,
-        now,
-      }),
+    make: (old) => bound(target, old as Pod, { binding: object, now }),
   })
   const status: Status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 }
   return { type: 'status', status }
-}
-
-/** What a server sees that has the bug 'binding-overwrites'. */
-function unbound(old: KubeObject | undefined): unknown {
-  return { ...old, spec: { ...(old?.spec as object | undefined), nodeName: '' } }
 }
 
 function bindingErrors({ kind, name }: Binding['target']): FieldError[] {

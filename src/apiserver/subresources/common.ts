@@ -1,21 +1,21 @@
-/** What the subresources with bodies of their own share. */
+/** Helpers for subresources whose request body has its own kind, such as Binding or Eviction. */
 import type { GroupVersionKind, KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { ObjectSchema } from '../../api/schema/types.js'
 import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
 import { requestAttributes } from '../resource/request-attributes.js'
-import type { World } from '../resource/world.js'
+import type { RequestScope } from '../resource/request-scope.js'
 
-/** The schema of a body. Throws 404 when the API does not know it. */
-export function schemaOf(world: World, gvk: GroupVersionKind): ObjectSchema {
-  const schema = world.registry.schemaOf(gvk)
+/** Throws 404 if the kind is unknown. */
+export function schemaOf(scope: RequestScope, gvk: GroupVersionKind): ObjectSchema {
+  const schema = scope.registry.schemaOf(gvk)
   if (!schema) throw new ApiError(404, 'NotFound', 'the server could not find the requested resource', {})
   return schema
 }
 
-/** Lets admission judge a POST to a subresource. */
+/** Runs both admission phases for a POST to a subresource. */
 export async function admitSubresource(
-  world: World,
+  scope: RequestScope,
   {
     call,
     target,
@@ -34,6 +34,6 @@ export async function admitSubresource(
     dryRun,
     ...requestAttributes(call, 'CreateOptions'),
   }
-  await world.admission.admit(attributes)
-  await world.admission.validate(attributes)
+  await scope.admission.admit(attributes)
+  await scope.admission.validate(attributes)
 }

@@ -1,6 +1,6 @@
 /**
- * pods/eviction: a delete that asks the pod's disruption budget first (registry/core/pod/storage/eviction.go). A pod that
- * runs nothing any more is deleted without asking; else the budget is charged by compare-and-swap before the pod goes.
+ * pods/eviction: deletes a Pod if its PodDisruptionBudget allows it (registry/core/pod/storage/eviction.go). The budget is decremented with
+ * a compare-and-swap before the Pod is deleted. Pods that are not running bypass the budget.
  */
 import { setCondition } from '../../api/meta/conditions.js'
 import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
@@ -9,44 +9,42 @@ import { ApiError, badRequest, forbidden, internalError, type Status, tooManyReq
 import { formatTime } from '../../api/meta/time.js'
 import type { Pod, PodCondition } from '../../api/types/core-v1.js'
 import type { Eviction, PodDisruptionBudget } from '../../api/types/policy-v1.js'
-import { mutated } from '../mutants.js'
-import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
+import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
 import { deleteObject } from '../resource/delete.js'
-import { checked } from '../resource/delete-options.js'
+import { validateDeleteOptions } from '../resource/delete-options.js'
 import { keyOf } from '../resource/keys.js'
 import { present } from '../resource/present.js'
+import type { RequestScope } from '../resource/request-scope.js'
 import { updateObject } from '../resource/update.js'
-import type { World } from '../resource/world.js'
 import { parseWriteOptions } from '../resource/write-options.js'
 import { admitSubresource, schemaOf } from './common.js'
 
 const gvk = { group: 'policy', version: 'v1', kind: 'Eviction' }
-/** Clients from before 1.22 know it in this one. */
+/** Clients older than 1.22 send policy/v1beta1. */
 const equalVersions = ['v1beta1']
 const budgets = { group: 'policy', resource: 'poddisruptionbudgets' }
-/** Evictions that a budget remembers until their pods are gone. */
+/** The limit on a budget's status.disruptedPods, which lists evicted Pods until they are gone. */
 const disruptedPodsMax = 2000
 
-export async function eviction(world: World, call: ApiCall, target: ResourceTarget): Promise<Answer> {
+export async function eviction(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
   const options = parseWriteOptions('CreateOptions', call)
-  const object = readBody(call, { gvk, schema: schemaOf(world, gvk), equalVersions }, world.registry, options.fieldValidation)
-  const { metadata, deleteOptions } = object as unknown as Eviction & KubeObject
+  const object = readBody<Eviction>(call, { gvk, schema: schemaOf(scope, gvk), equalVersions }, scope.registry, options.fieldValidation)
+  const { metadata, deleteOptions } = object
   if (metadata.name !== target.name) throw badRequest('name in URL does not match name in Eviction object')
-  const given = checked((deleteOptions ?? {}) as Parameters<typeof checked>[0])
+  const given = validateDeleteOptions((deleteOptions ?? {}) as Parameters<typeof validateDeleteOptions>[0])
   const dryRun = options.dryRun || given.dryRun
   metadata.namespace = target.namespace
-  await admitSubresource(world, { call, target, object, dryRun })
-  const pod = present(target.kind, await world.reader.get(target, new URLSearchParams(), call)).object as unknown as Pod & KubeObject
+  await admitSubresource(scope, { call, target, object, dryRun })
+  const pod = present(target.kind, await scope.reader.get(target, new URLSearchParams(), call)).object as Pod & KubeObject
   let resourceVersion = given.preconditions.resourceVersion
   if (!ignoresBudgets(pod)) {
-    const budget = budgetOf(world, pod)
-    if (budget && !unhealthyMayGo(budget, pod) && !mutated(world.mutants, 'eviction-uncharged'))
-      await charge(world, call, { budget, pod: target.name, dryRun })
+    const budget = budgetOf(scope, pod)
+    if (budget && !canEvictUnhealthy(budget, pod)) await charge(scope, call, { budget, pod: target.name, dryRun })
   }
-  if (!dryRun) resourceVersion = (await condition(world, call, target)) ?? resourceVersion
+  if (!dryRun) resourceVersion = (await markDisrupted(scope, call, target)) ?? resourceVersion
   await deleteObject(
-    world,
+    scope,
     call,
     { ...target, verb: 'delete' },
     {
@@ -62,28 +60,27 @@ export async function eviction(world: World, call: ApiCall, target: ResourceTarg
   return { type: 'status', status }
 }
 
-/** A pod that is over, has not begun, or is going already is no loss (canIgnorePDB). */
+/** Evicting a finished, pending or terminating Pod is not a disruption (canIgnorePDB). */
 function ignoresBudgets({ metadata, status }: Pod & KubeObject): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed' || status?.phase === 'Pending' || Boolean(metadata.deletionTimestamp)
 }
 
-/** The budget that counts the pod; undefined for none. Throws the 500 for more than one. */
-function budgetOf(world: World, { metadata }: Pod & KubeObject): PodDisruptionBudget | undefined {
-  const found = world.lookup.list(budgets, metadata.namespace ?? '').filter((budget) => {
-    const { selector } = (budget as unknown as PodDisruptionBudget).spec ?? {}
-    return matchesLabels(labelSelectorQuery(selector), metadata.labels)
-  })
+/** Returns the budget that selects the Pod, if any. Throws 500 if there is more than one. */
+function budgetOf(scope: RequestScope, { metadata }: Pod & KubeObject): PodDisruptionBudget | undefined {
+  const found = scope.lookup
+    .list<PodDisruptionBudget>(budgets, metadata.namespace ?? '')
+    .filter(({ spec }) => matchesLabels(labelSelectorQuery(spec?.selector), metadata.labels))
   if (found.length > 1)
     throw internalErrorOf('This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.')
-  return found[0] as unknown as PodDisruptionBudget | undefined
+  return found[0]
 }
 
 function internalErrorOf(message: string): ApiError {
   return new ApiError(500, 'InternalError', `Internal error occurred: ${message}`, internalError(message).status.details)
 }
 
-/** spec.unhealthyPodEvictionPolicy: pods that are not ready may go while the budget has no need of them. */
-function unhealthyMayGo({ spec, status }: PodDisruptionBudget, pod: Pod): boolean {
+/** Applies spec.unhealthyPodEvictionPolicy: an unready Pod can be evicted under AlwaysAllow, or while the budget is met. */
+function canEvictUnhealthy({ spec, status }: PodDisruptionBudget, pod: Pod): boolean {
   const ready = pod.status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True')
   if (ready) return false
   if (spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow') return true
@@ -96,12 +93,12 @@ interface Charge {
   readonly dryRun: boolean
 }
 
-/** Takes one disruption from the budget (checkAndDecrement). Throws 429 and 403. */
-async function charge(world: World, call: ApiCall, { budget, pod, dryRun }: Charge): Promise<void> {
-  const kind = world.registry.findKind({ group: 'policy', version: 'v1', kind: 'PodDisruptionBudget' })
+/** Decrements the budget's disruptionsAllowed (checkAndDecrement). Throws 429 or 403. */
+async function charge(scope: RequestScope, call: ApiCall, { budget, pod, dryRun }: Charge): Promise<void> {
+  const kind = scope.registry.findKind({ group: 'policy', version: 'v1', kind: 'PodDisruptionBudget' })
   const { name = '', namespace = '' } = budget.metadata ?? {}
   if (!kind) return
-  await updateObject(world, {
+  await updateObject(scope, {
     call,
     target: {
       type: 'resource',
@@ -114,18 +111,15 @@ async function charge(world: World, call: ApiCall, { budget, pod, dryRun }: Char
     },
     dryRun,
     creates: false,
-    ownWrite: true,
+    isInternal: true,
     rules: { prepare: () => {}, validate: () => [], createsWhenAbsent: false, unconditional: true },
-    make: (old) => charged(old as KubeObject, pod, formatTime(world.context.clock.now())),
+    make: (old) => charged(old as KubeObject, pod, formatTime(scope.context.clock.now())),
   })
 }
 
 function charged(old: KubeObject, pod: string, now: string): KubeObject {
   const { name } = old.metadata
-  const { status = {}, metadata } = old as unknown as {
-    status?: NonNullable<PodDisruptionBudget['status']>
-    metadata: KubeObject['metadata']
-  }
+  const { status = {}, metadata } = old as PodDisruptionBudget
   const disruptedPods = status.disruptedPods ?? {}
   if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) throw budgetIsBehind(name)
   if ((status.disruptionsAllowed ?? 0) < 0) throw forbidden(budgets, name, 'pdb disruptions allowed is negative')
@@ -151,16 +145,16 @@ function budgetIsBehind(name: string): ApiError {
   ])
 }
 
-/** Tells why the pod goes; gives its new resourceVersion. */
-async function condition(world: World, call: ApiCall, target: ResourceTarget): Promise<string | undefined> {
-  if (!world.watchCache.resource(target.kind).get(keyOf(target.kind, target.namespace, target.name))) return undefined
-  const now = formatTime(world.context.clock.now())
-  const { served } = await updateObject(world, {
+/** Sets the Pod's DisruptionTarget condition, and returns its new resourceVersion. */
+async function markDisrupted(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<string | undefined> {
+  if (!scope.watchCache.resource(target.kind).get(keyOf(target.kind, target.namespace, target.name))) return undefined
+  const now = formatTime(scope.context.clock.now())
+  const { served } = await updateObject(scope, {
     call,
     target: { ...target, subresource: { name: 'status', kind: 'Pod', verbs: [] } },
     dryRun: false,
     creates: false,
-    ownWrite: true,
+    isInternal: true,
     rules: { prepare: () => {}, validate: () => [], createsWhenAbsent: false, unconditional: true },
     make: (old) => {
       const pod = structuredClone(old) as KubeObject & Pod

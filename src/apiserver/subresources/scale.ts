@@ -1,6 +1,6 @@
 /**
- * scale: one view of many kinds (autoscaling/v1 Scale), read from and written to spec.replicas. Who manages replicas is
- * the same in both. registry/apps/deployment/storage/storage.go ScaleREST is the model.
+ * The scale subresource: an autoscaling/v1 Scale view of an object's replicas. Field ownership of the replicas is shared between the Scale
+ * and its parent (registry/apps/deployment/storage/storage.go ScaleREST).
  */
 
 import { decodeObject } from '../../api/codec/body.js'
@@ -9,40 +9,41 @@ import { formatLabelQuery, labelSelectorQuery, labelsQuery } from '../../api/met
 import { apiVersionOf, type KubeObject, type LabelSelector } from '../../api/meta/object.js'
 import { ApiError, badRequest, conflict, internalError, objectWasModified } from '../../api/meta/status.js'
 import { parentManagedFields, type ReplicasPaths, scaleManagedFields } from '../../api/patch/scale-fields.js'
-import { createdAgo, printedAs } from '../../api/printers/cells.js'
+import { createdAgo, tablePrinterWithColumns } from '../../api/printers/cells.js'
 import type { CustomResourceSubresourceScale } from '../../api/types/apiextensions-v1.js'
+import type { Scale } from '../../api/types/autoscaling-v1.js'
 import { valueAt } from '../../api/validation/apiextensions/custom-resource.js'
 import { field, invalid, invalidObject } from '../../api/validation/field-path.js'
 import { put } from '../../base/records.js'
-import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
+import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
 import { parseConfiguration, patcherOf, patchTypeOf } from '../resource/patch.js'
 import { updateRules } from '../resource/prepare.js'
 import { present } from '../resource/present.js'
 import { checkName } from '../resource/put.js'
 import { resourceOf } from '../resource/read.js'
+import type { RequestScope } from '../resource/request-scope.js'
 import { applyWrite, trackWrite } from '../resource/tracking.js'
 import { updateObject } from '../resource/update.js'
-import type { World } from '../resource/world.js'
 import { parseWriteOptions, type WriteOptions } from '../resource/write-options.js'
 import { serve } from '../watch-cache/stored-item.js'
 
 const scaleGvk = { group: 'autoscaling', version: 'v1', kind: 'Scale' }
 
-export async function scale(world: World, call: ApiCall, target: ResourceTarget): Promise<Answer> {
+export async function scale(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
   switch (target.verb) {
     case 'get':
-      return answer(world, existing(target.kind, present(target.kind, await world.reader.get(target, call.query, call)).object))
+      return scaleResult(scope, existing(target.kind, present(target.kind, await scope.reader.get(target, call.query, call)).object))
     case 'update':
-      return write(world, call, target, putting(world, call, target))
+      return write(scope, call, target, scaleUpdate(scope, call, target))
     case 'patch':
-      return write(world, call, target, patching(world, call, target))
+      return write(scope, call, target, scalePatch(scope, call, target))
     default:
       throw badRequest(`${target.verb} is not a verb of scale`)
   }
 }
 
-/** The Scale of an object that has replicas. Throws the 500 for a custom resource without. */
+/** Like scaleOf(), but throws 500 if a custom resource lacks its replicas field. */
 function existing(kind: Kind, object: KubeObject): KubeObject {
   const scale = scaleOf(kind, object)
   if (customScaleOf(kind) && !('replicas' in (scale.spec as object)))
@@ -52,14 +53,14 @@ function existing(kind: Kind, object: KubeObject): KubeObject {
 
 interface ScaleWrite {
   readonly options: WriteOptions
-  /** The Scale as it is to be, of the Scale as it is; with managedFields. */
+  /** Builds the new Scale, including managedFields, from the current one. */
   readonly make: (old: KubeObject) => KubeObject
 }
 
-async function write(world: World, call: ApiCall, target: ResourceTarget, { options, make }: ScaleWrite): Promise<Answer> {
+async function write(scope: RequestScope, call: ApiCall, target: ResourceTarget, { options, make }: ScaleWrite): Promise<HandlerResult> {
   const { kind } = target
   const rules = updateRules(kind, '')
-  const { served } = await updateObject(world, {
+  const { served } = await updateObject(scope, {
     call,
     target,
     dryRun: options.dryRun,
@@ -73,27 +74,27 @@ async function write(world: World, call: ApiCall, target: ResourceTarget, { opti
     make: (old) => {
       if (!old) throw new ApiError(500, 'InternalError', 'a Scale needs an object')
       const wanted = make(scaleOf(kind, old))
-      judge(target, wanted, old)
+      validateScale(target, wanted, old)
       return scaled(kind, old, wanted)
     },
   })
-  return answer(world, scaleOf(kind, served.object))
+  return scaleResult(scope, scaleOf(kind, served.object))
 }
 
-function putting(world: World, call: ApiCall, target: ResourceTarget): ScaleWrite {
+function scaleUpdate(scope: RequestScope, call: ApiCall, target: ResourceTarget): ScaleWrite {
   const options = parseWriteOptions('UpdateOptions', call)
-  const schema = schemaOf(world)
-  const decode = () => readBody(call, { gvk: scaleGvk, schema }, world.registry, options.fieldValidation)
+  const schema = schemaOf(scope)
+  const decode = () => readBody(call, { gvk: scaleGvk, schema }, scope.registry, options.fieldValidation)
   checkName(decode(), target)
-  return { options, make: (old) => tracked(world, options, decode(), old) }
+  return { options, make: (old) => tracked(scope, options, decode(), old) }
 }
 
-function patching(world: World, call: ApiCall, target: ResourceTarget): ScaleWrite {
+function scalePatch(scope: RequestScope, call: ApiCall, target: ResourceTarget): ScaleWrite {
   const type = patchTypeOf(call, false)
   const options = parseWriteOptions('PatchOptions', { query: call.query, headers: call.headers, apply: type === 'apply' })
-  const bodyTarget = { gvk: scaleGvk, schema: schemaOf(world) }
+  const bodyTarget = { gvk: scaleGvk, schema: schemaOf(scope) }
   const decode = (value: unknown): KubeObject => {
-    const { object, warnings } = decodeObject(value, bodyTarget, world.registry, options.fieldValidation)
+    const { object, warnings } = decodeObject(value, bodyTarget, scope.registry, options.fieldValidation)
     for (const text of warnings) if (!call.warnings.includes(text)) call.warnings.push(text)
     checkName(object, target)
     return object
@@ -102,30 +103,30 @@ function patching(world: World, call: ApiCall, target: ResourceTarget): ScaleWri
     const configuration = parseConfiguration(call, options.fieldValidation)
     return {
       options,
-      make: (old) => decode(applyWrite({ ...trackedBy(world, options) }, { configuration, old, force: options.force }).object),
+      make: (old) => decode(applyWrite({ ...trackedBy(scope, options) }, { configuration, old, force: options.force }).object),
     }
   }
-  const patched = patcherOf(call, type, { target: bodyTarget, registry: world.registry, validation: options.fieldValidation })
+  const patched = patcherOf(call, type, { target: bodyTarget, registry: scope.registry, validation: options.fieldValidation })
   const make = (old: KubeObject): KubeObject => {
     const object = patched(old)
     checkName(object, target)
-    return tracked(world, options, object, old)
+    return tracked(scope, options, object, old)
   }
   return { options, make }
 }
 
-function tracked(world: World, options: WriteOptions, object: KubeObject, old: KubeObject): KubeObject {
-  return trackWrite(trackedBy(world, options), object, old)
+function tracked(scope: RequestScope, options: WriteOptions, object: KubeObject, old: KubeObject): KubeObject {
+  return trackWrite(trackedBy(scope, options), object, old)
 }
 
-function trackedBy(world: World, { fieldManager }: WriteOptions) {
-  const kind = { ...scaleGvk, schema: schemaOf(world), strategy: {}, subresources: [] }
-  return { registry: world.registry, kind, subresource: 'scale', manager: fieldManager, now: world.context.clock.now() }
+function trackedBy(scope: RequestScope, { fieldManager }: WriteOptions) {
+  const kind = { ...scaleGvk, schema: schemaOf(scope), strategy: {}, subresources: [] }
+  return { registry: scope.registry, kind, subresource: 'scale', manager: fieldManager, now: scope.context.clock.now() }
 }
 
-function judge({ kind, name }: ResourceTarget, wanted: KubeObject, old: KubeObject): void {
+function validateScale({ kind, name }: ResourceTarget, wanted: KubeObject, old: KubeObject): void {
   const replicas = (wanted.spec as { replicas?: number } | undefined)?.replicas ?? 0
-  // A custom resource says itself what its replicas may be.
+  // A custom resource's replicas are validated with the resource itself.
   if (replicas < 0 && !customScaleOf(kind))
     throw invalidObject(scaleGvk, name, [invalid(field('spec', 'replicas'), replicas, 'must be greater than or equal to 0')])
   const { resourceVersion, uid } = wanted.metadata
@@ -138,7 +139,7 @@ function judge({ kind, name }: ResourceTarget, wanted: KubeObject, old: KubeObje
   if (resourceVersion && resourceVersion !== old.metadata.resourceVersion) throw conflict(resourceOf(kind), name, objectWasModified)
 }
 
-/** The object with the Scale's replicas. */
+/** Returns a copy of the parent with the Scale's replicas and field ownership. */
 function scaled(kind: Kind, old: KubeObject, wanted: KubeObject): KubeObject {
   const object = structuredClone(old)
   const replicas = (wanted.spec as { replicas?: number } | undefined)?.replicas
@@ -155,8 +156,7 @@ function scaled(kind: Kind, old: KubeObject, wanted: KubeObject): KubeObject {
   return object
 }
 
-/** The Scale of an object. */
-export function scaleOf(kind: Kind, object: KubeObject): KubeObject {
+function scaleOf(kind: Kind, object: KubeObject): KubeObject {
   const { name, namespace, uid, resourceVersion, creationTimestamp, managedFields: records } = object.metadata
   const managedFields = scaleManagedFields(records, replicasPaths(kind))
   const { replicas, ...status } = customScaleOf(kind) ? customState(kind, object) : builtinState(kind, object)
@@ -176,7 +176,7 @@ export function scaleOf(kind: Kind, object: KubeObject): KubeObject {
   }
 }
 
-/** What a Scale tells of an object; `replicas` is undefined where the object says nothing. */
+/** The values that a Scale reports. `replicas` is undefined if the object does not set it. */
 interface ScaleState {
   readonly replicas: number | undefined
   readonly current: number
@@ -189,7 +189,7 @@ function builtinState(kind: Kind, { spec, status }: KubeObject): ScaleState {
   return { replicas: replicas || undefined, current, selector: selectorText(kind, selector) }
 }
 
-/** A custom resource's definition says where its replicas are. Throws the 500 for values of another type. */
+/** Reads the fields at the CRD's scale paths. Throws 500 if one has the wrong type. */
 function customState(kind: Kind, object: KubeObject): ScaleState {
   const { specReplicasPath = '', statusReplicasPath = '', labelSelectorPath } = customScaleOf(kind) ?? {}
   const read = (path: string, type: 'int64' | 'string'): unknown => {
@@ -223,26 +223,26 @@ function replicasPaths(kind: Kind): ReplicasPaths {
   return Object.fromEntries([...kind.versions.scales].map(([version, { specReplicasPath }]) => [version, stepsOf(specReplicasPath)]))
 }
 
-function schemaOf(world: World) {
-  const schema = world.registry.schemaOf(scaleGvk)
+function schemaOf(scope: RequestScope) {
+  const schema = scope.registry.schemaOf(scaleGvk)
   if (!schema) throw new ApiError(404, 'NotFound', 'the server could not find the requested resource', {})
   return schema
 }
 
-/** A Scale as clients get it; who manages the replicas is told by the object. */
-function answer(world: World, { metadata: { managedFields: _records, ...metadata }, ...scale }: KubeObject): Answer {
+/** Responds with the Scale, without managedFields, which only the parent shows. */
+function scaleResult(scope: RequestScope, { metadata: { managedFields: _records, ...metadata }, ...scale }: KubeObject): HandlerResult {
   const object = { ...scale, metadata } as KubeObject
-  return { type: 'object', code: 200, served: serve(object, schemaOf(world)), columns: scaleColumns }
+  return { type: 'object', code: 200, served: serve(object, schemaOf(scope)), columns: scaleColumns }
 }
 
-const scaleColumns = printedAs(
+const scaleColumns = tablePrinterWithColumns(
   [
     ['Desired', 'integer'],
     ['Available', 'integer'],
     ['Age', 'string'],
   ],
-  (object, now) => {
-    const { spec, status } = object as { spec?: { replicas?: number }; status?: { replicas?: number } }
+  (object: Scale, now) => {
+    const { spec, status } = object
     return [object.metadata.name, spec?.replicas ?? 0, status?.replicas ?? 0, createdAgo(object, now)]
   },
 )

@@ -1,6 +1,6 @@
 /**
- * Subresources whose body is the whole object, of which they write one part: namespaces/finalize,
- * certificatesigningrequests/approval, pods/ephemeralcontainers, pods/resize. All else stays as it is.
+ * Subresources that take the whole object as their body but update only one part of it: namespaces/finalize,
+ * certificatesigningrequests/approval, pods/ephemeralcontainers and pods/resize.
  */
 
 import { keepMetadata } from '../../api/kinds/carry-over.js'
@@ -14,34 +14,34 @@ import { validateEphemeralContainersUpdate, validatePodResize } from '../../api/
 import { field, invalid } from '../../api/validation/field-path.js'
 import { isQualifiedName } from '../../api/validation/names.js'
 import { putAll } from '../../base/records.js'
-import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
+import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { patch } from '../resource/patch.js'
 import type { UpdateRules } from '../resource/prepare.js'
 import { present } from '../resource/present.js'
 import { put } from '../resource/put.js'
 import { resourceOf } from '../resource/read.js'
-import type { World } from '../resource/world.js'
+import type { RequestScope } from '../resource/request-scope.js'
 
-/** A handler that reads the object, and writes it by these rules. */
+/** Returns a handler for get, update and patch with the given update rules. */
 export function wholeObject(rulesOf: () => UpdateRules) {
-  return async (world: World, call: ApiCall, target: ResourceTarget): Promise<Answer> => {
+  return async (scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> => {
     const { kind } = target
     switch (target.verb) {
       case 'get':
-        return { type: 'object', code: 200, served: present(kind, await world.reader.get(target, call.query, call)), kind }
+        return { type: 'object', code: 200, served: present(kind, await scope.reader.get(target, call.query, call)), kind }
       case 'update':
-        return put(world, call, target, rulesOf())
+        return put(scope, call, target, rulesOf())
       case 'patch':
-        return patch(world, call, target, rulesOf())
+        return patch(scope, call, target, rulesOf())
       default:
         throw methodNotAllowed(resourceOf(kind), target.verb)
     }
   }
 }
 
-const never = { createsWhenAbsent: false, unconditional: true }
+const updateOnly = { createsWhenAbsent: false, unconditional: true }
 
-/** Everything of the old object but metadata that clients may write; then `write` sets the part. */
+/** Resets everything but metadata to the old object. `write` then copies the subresource's part from the object that was sent. */
 function onlyPart(write: (object: KubeObject, sent: KubeObject) => void): UpdateRules['prepare'] {
   return (object, old) => {
     const sent = { ...object }
@@ -52,15 +52,15 @@ function onlyPart(write: (object: KubeObject, sent: KubeObject) => void): Update
   }
 }
 
-/** namespaces/finalize: spec.finalizers; the namespace goes with the last of them. */
+/** namespaces/finalize updates spec.finalizers. Removing the last one deletes a terminating namespace. */
 export const finalizeRules = (): UpdateRules => ({
-  ...never,
+  ...updateOnly,
   prepare: onlyPart((object, sent) => {
     object.spec = structuredClone(sent.spec ?? {})
   }),
   validate: (object) => {
     const path = field('spec', 'finalizers')
-    const finalizers = (object as unknown as Namespace).spec?.finalizers
+    const finalizers = (object as Namespace).spec?.finalizers
     return each(finalizers, path, (name, at) => [
       ...isQualifiedName(name).map((text) => invalid(at, name, text)),
       ...kubeFinalizer(name, at),
@@ -68,15 +68,15 @@ export const finalizeRules = (): UpdateRules => ({
   },
 })
 
-/** certificatesigningrequests/approval: status.conditions, with their times. */
+/** certificatesigningrequests/approval updates status.conditions and fills in their timestamps. */
 export const approvalRules = (): UpdateRules => ({
-  ...never,
+  ...updateOnly,
   prepare: (object, old, context) => {
     const now = formatTime(context.now)
     onlyPart((target, sent) => {
       const conditions = (sent.status as { conditions?: Condition[] } | undefined)?.conditions ?? []
       const before = (old.status as { conditions?: Condition[] } | undefined)?.conditions ?? []
-      target.status = { ...(target.status as object | undefined), conditions: conditions.map((one) => timed(one, before, now)) }
+      target.status = { ...(target.status as object | undefined), conditions: conditions.map((one) => withTimestamps(one, before, now)) }
     })(object, old, context)
   },
   validate: validateCertificateSigningRequestApproval,
@@ -90,7 +90,7 @@ interface Condition {
   readonly [name: string]: unknown
 }
 
-function timed(condition: Condition, before: readonly Condition[], now: string): Condition {
+function withTimestamps(condition: Condition, before: readonly Condition[], now: string): Condition {
   const old = before.find(({ type }) => type === condition.type)
   return {
     ...condition,
@@ -99,7 +99,7 @@ function timed(condition: Condition, before: readonly Condition[], now: string):
   }
 }
 
-/** As onlyPart(), of a Pod; its labels and the like stay too. */
+/** Like onlyPart(), but also keeps the Pod's old metadata, such as its labels. */
 function onlyPodPart(write: (object: KubeObject, sent: KubeObject) => void): UpdateRules['prepare'] {
   const prepare = onlyPart(write)
   return (object, old, context) => {
@@ -108,23 +108,23 @@ function onlyPodPart(write: (object: KubeObject, sent: KubeObject) => void): Upd
   }
 }
 
-/** pods/ephemeralcontainers: spec.ephemeralContainers. */
+/** pods/ephemeralcontainers updates spec.ephemeralContainers. */
 export const ephemeralContainersRules = (): UpdateRules => ({
-  ...never,
+  ...updateOnly,
   prepare: onlyPodPart((object, sent) => {
-    const { ephemeralContainers: _before, ...spec } = (object as unknown as Pod).spec ?? { containers: [] }
-    const containers = (sent as unknown as Pod).spec?.ephemeralContainers
+    const { ephemeralContainers: _before, ...spec } = (object as Pod).spec ?? { containers: [] }
+    const containers = (sent as Pod).spec?.ephemeralContainers
     object.spec = { ...spec, ...(containers ? { ephemeralContainers: structuredClone(containers) } : {}) }
   }),
   validate: validateEphemeralContainersUpdate,
 })
 
-/** pods/resize: the resources of containers and of the Pod, and how they take a change. */
+/** pods/resize updates the resources of the Pod and its containers, and the containers' resizePolicy. */
 export const resizeRules = (): UpdateRules => ({
-  ...never,
+  ...updateOnly,
   prepare: onlyPodPart((object, sent) => {
-    const { resources: _before, ...spec } = (object as unknown as Pod).spec ?? { containers: [] }
-    const wanted: PodSpec = structuredClone((sent as unknown as Pod).spec) ?? { containers: [] }
+    const { resources: _before, ...spec } = (object as Pod).spec ?? { containers: [] }
+    const wanted: PodSpec = structuredClone((sent as Pod).spec) ?? { containers: [] }
     object.spec = {
       ...spec,
       ...(wanted.resources ? { resources: wanted.resources } : {}),
@@ -137,7 +137,9 @@ export const resizeRules = (): UpdateRules => ({
   validate: validatePodResize,
 })
 
-/** The containers with the resources that are wanted; just what is wanted when other containers are, for validation to refuse. */
+/**
+ * Applies the requested resources. If the container names differ, returns the requested containers as they are, for validation to reject.
+ */
 function resized(containers: readonly Container[], wanted: readonly Container[]): Container[] {
   if (containers.length !== wanted.length || containers.some(({ name }, i) => wanted[i]?.name !== name)) return [...wanted]
   return containers.map(({ resources: _amounts, resizePolicy: _policy, ...rest }, i) => {

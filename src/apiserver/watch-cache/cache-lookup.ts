@@ -1,5 +1,6 @@
-/** The Lookup that reads a watch cache. */
+/** Implements Lookup on the watch cache. */
 import type { Kind } from '../../api/kind.js'
+import type { ApiObject, KubeObject } from '../../api/meta/object.js'
 import type { GroupResource } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import { prefixEnd } from '../../store/client.js'
@@ -8,7 +9,7 @@ import type { Reader } from '../resource/read.js'
 import type { Lookup } from './lookup.js'
 import type { WatchCache } from './watch-cache.js'
 
-/** A kind that is not served now has nothing: get gives undefined, list nothing. */
+/** For a kind that is not served, get() returns undefined and list() returns an empty array. */
 export function createLookup({ watchCache, reader, registry }: { watchCache: WatchCache; reader: Reader; registry: Registry }): Lookup {
   const known = new Map<string, Kind>()
   const kindOf = ({ group, resource }: GroupResource): Kind | undefined => {
@@ -27,18 +28,18 @@ export function createLookup({ watchCache, reader, registry }: { watchCache: Wat
     get revision() {
       return watchCache.revision
     },
-    get(resource, namespace, name) {
+    get<T extends ApiObject>(resource: GroupResource, namespace: string, name: string) {
       const kind = kindOf(resource)
-      return kind && watchCache.resource(kind).get(keyOf(kind, namespace, name))?.object
+      return kind && (watchCache.resource(kind).get(keyOf(kind, namespace, name))?.object as T | undefined)
     },
-    list(resource, namespace = '') {
+    list<T extends ApiObject>(resource: GroupResource, namespace = '') {
       const kind = kindOf(resource)
       if (!kind) return []
       const prefix = prefixOf(kind, namespace)
       return watchCache
         .resource(kind)
         .range(prefix, prefixEnd(prefix))
-        .map(({ object }) => object)
+        .map(({ object }) => object as KubeObject & T)
     },
     refresh: () => reader.fresh(''),
     subscribe(resource, listener) {

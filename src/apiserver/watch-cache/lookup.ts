@@ -1,12 +1,10 @@
 /**
- * What the rest of the API server may read of the cluster's state without waiting: the watch cache of the store, by kind.
- * Authorization, authentication and admission judge by it. What it gives is shared with every other reader: it must
- * never be changed. Next: watch-cache.ts, which is behind it.
+ * Synchronous reads from the watch cache, like client-go's listers. Authentication, authorization and admission use them. The returned
+ * objects are shared and must not be mutated.
  */
-import type { KubeObject } from '../../api/meta/object.js'
+import type { ApiObject, KubeObject } from '../../api/meta/object.js'
 import type { GroupResource } from '../../api/meta/status.js'
 
-/** A change of one object as the watch cache saw it. */
 export interface Change {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
   readonly object: KubeObject
@@ -14,15 +12,16 @@ export interface Change {
   readonly previous?: () => KubeObject | undefined
 }
 
+/** The type parameter of get() and list() names the resource's generated type, such as Pod. It is not checked at run time. */
 export interface Lookup {
-  /** The object as last seen, in its storage version; '' as namespace for cluster-scoped kinds. */
-  get(resource: GroupResource, namespace: string, name: string): KubeObject | undefined
-  /** All objects of the kind (of one namespace when given), in order of key. */
-  list(resource: GroupResource, namespace?: string): readonly KubeObject[]
-  /** The store's revision that the watch cache has reached. */
+  /** Returns the cached object in its storage version. `namespace` is '' for a cluster-scoped kind. */
+  get<T extends ApiObject = KubeObject>(resource: GroupResource, namespace: string, name: string): NoInfer<T> | undefined
+  /** Returns the objects of a resource in key order, optionally only those in one namespace. */
+  list<T extends ApiObject = KubeObject>(resource: GroupResource, namespace?: string): readonly NoInfer<T>[]
+  /** The store revision that the watch cache has reached. */
   readonly revision: number
-  /** Waits until the watch cache shows every write that was acknowledged before the call. Rejects with an ApiError when it cannot within 3 s. */
+  /** Waits until the watch cache has every write that was acknowledged before the call. Rejects with ApiError 504 after a minute. */
   refresh(): Promise<void>
-  /** Calls `listener` after each change of the kind, in order; also after the watch cache was rebuilt, with the differences. */
+  /** Calls `listener` after each change to the resource, in order. After a rebuild of the cache, it receives the differences. */
   subscribe(resource: GroupResource, listener: (change: Change) => void): { cancel(): void }
 }

@@ -13,7 +13,7 @@ import type { Form } from '../resource/wire-form.js'
 import type { StoredItem } from './stored-item.js'
 import { type IndexKey, WatcherIndex } from './watcher-index.js'
 
-/** A change of one object. For 'DELETED' `item` is the last object with the revision of its deletion. */
+/** A change to one object. For 'DELETED', `item` is the object's last state with the revision of the deletion. */
 export interface CacheEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
   readonly revision: number
@@ -21,19 +21,19 @@ export interface CacheEvent {
   readonly previous?: StoredItem
 }
 
-/** Somebody who follows the log. */
+/** A watcher's subscription to the log. */
 export interface Follower {
-  /** The place in the log of the next event it has not seen. */
+  /** The log position of the next unseen event. */
   cursor: number
-  /** Whether it has something to say about this event. */
-  readonly concerns: (event: CacheEvent) => boolean
-  /** Set while it waits: called when an event concerns it, or when the resource cache was replaced or the kind retired. */
+  /** Whether the event matches the watcher's selectors. */
+  readonly matches: (event: CacheEvent) => boolean
+  /** Set while the watcher waits. Called on a matching event, when the cache is replaced, and when the kind is retired. */
   wake: (() => void) | undefined
 }
 
-/** Changes of one kind that are remembered for watchers that come back, however young they are. */
-export const historyEventsMax = 4_096
-/** And however old they are, as upstream's watch cache has it. */
+/** The log is cut back to this many events when it reaches twice this length, however recent they are. */
+const historyEventsMax = 4_096
+/** Age-based trimming keeps at least this many events, like upstream's watch cache. */
 const historyEventsMin = 100
 
 const byKey = (a: StoredItem, b: StoredItem): number => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)
@@ -42,9 +42,9 @@ export class ResourceCache {
   readonly storage: string
   readonly namespaced: boolean
   readonly form: Form
-  /** Watches can start after any revision from here on. */
+  /** The oldest revision from which a watch can start. */
   start: number
-  /** Counts rebuilds: a watcher of an earlier one must end. */
+  /** Counts rebuilds. A watch from an earlier generation must end. */
   generation = 0
   /** Bytes of the replaced and deleted versions in the log. */
   historyBytes = 0
@@ -72,15 +72,15 @@ export class ResourceCache {
     return item?.key === key ? item : undefined
   }
 
-  /** The items from `from` (included) to `to` (excluded), in order of key. */
+  /** Returns the items with keys in [from, to), in key order. */
   range(from: string, to: string): StoredItem[] {
     return this.#items.slice(this.#position(from), this.#position(to))
   }
 
-  /** The same range as it was at `revision`, which must not be below `start`. */
+  /** Like range(), but as of `revision`, which must not be below `start`. */
   rangeAt(from: string, to: string, revision: number): StoredItem[] {
     const then = new Map<string, StoredItem | undefined>()
-    for (const { item, previous } of this.#log.slice(this.placeAfter(revision) - this.#first))
+    for (const { item, previous } of this.#log.slice(this.positionAfter(revision) - this.#first))
       if (item.key >= from && item.key < to && !then.has(item.key)) then.set(item.key, previous)
     if (then.size === 0) return this.range(from, to)
     const items = this.range(from, to).filter((item) => item.revision <= revision)
@@ -88,23 +88,23 @@ export class ResourceCache {
     return items.sort(byKey)
   }
 
-  /** The place after the newest event. */
+  /** The log position after the newest event. */
   get end(): number {
     return this.#first + this.#log.length
   }
 
-  /** The event at a place; undefined when it is forgotten or has not come yet. */
-  event(place: number): CacheEvent | undefined {
-    return this.#log[place - this.#first]
+  /** Returns undefined if the position has been trimmed or is still in the future. */
+  event(position: number): CacheEvent | undefined {
+    return this.#log[position - this.#first]
   }
 
-  /** Whether the event at this place is no longer known. */
-  forgotten(place: number): boolean {
-    return place < this.#first
+  /** Whether the position has been trimmed from the log. */
+  isTrimmed(position: number): boolean {
+    return position < this.#first
   }
 
-  /** The place of the first event after `revision`, which must not be below `start`. */
-  placeAfter(revision: number): number {
+  /** The position of the first event after `revision`, which must not be below `start`. */
+  positionAfter(revision: number): number {
     let low = 0
     let high = this.#log.length
     while (low < high) {
@@ -115,24 +115,24 @@ export class ResourceCache {
     return this.#first + low
   }
 
-  /** The events of one key after `revision`, oldest first; undefined when they may be forgotten. */
+  /** Returns one key's events after `revision`, oldest first, or undefined if some may have been trimmed. */
   eventsOf(key: string, revision: number): CacheEvent[] | undefined {
     if (revision < this.start) return undefined
-    return this.#log.slice(this.placeAfter(revision) - this.#first).filter(({ item }) => item.key === key)
+    return this.#log.slice(this.positionAfter(revision) - this.#first).filter(({ item }) => item.key === key)
   }
 
-  /** Takes the object in without an event: the state that the log starts from. */
+  /** Adds an item to the initial state, without logging an event. */
   fill(item: StoredItem): void {
     const at = this.#position(item.key)
     this.#items.splice(at, this.#items[at]?.key === item.key ? 1 : 0, item)
   }
 
-  /** Has every object read again from what is stored: its schema is another. Nobody is told. */
+  /** Discards all decoded objects after a schema change. Logs no events. */
   renew(): void {
     this.#items = this.#items.map((item) => item.renewed())
   }
 
-  /** Takes a new value of an object in. */
+  /** Adds or replaces an item and logs the event. */
   put(item: StoredItem): void {
     const at = this.#position(item.key)
     const found = this.#items[at]
@@ -143,7 +143,7 @@ export class ResourceCache {
     this.#append({ type: previous ? 'MODIFIED' : 'ADDED', revision: item.revision, item, ...(previous ? { previous } : {}) })
   }
 
-  /** Takes a deletion in; of an unknown key it is ignored. */
+  /** Removes an item and logs the event. An unknown key is ignored. */
   delete(key: string, revision: number): void {
     const at = this.#position(key)
     const previous = this.#items[at]
@@ -152,9 +152,9 @@ export class ResourceCache {
     this.#append({ type: 'DELETED', revision, item: previous.at(revision), previous })
   }
 
-  /** Forgets the changes up to a revision, but for the last few. */
-  forget(revision: number): void {
-    const count = Math.min(this.placeAfter(revision) - this.#first, this.#log.length - historyEventsMin)
+  /** Trims the events up to `revision`, but keeps at least historyEventsMin. */
+  trim(revision: number): void {
+    const count = Math.min(this.positionAfter(revision) - this.#first, this.#log.length - historyEventsMin)
     if (count > 0) this.#cut(count)
   }
 
@@ -165,13 +165,13 @@ export class ResourceCache {
     if (count > 0) this.#cut(count)
   }
 
-  /** Wakes the waiting followers that new events concern. Called once after a batch of changes. */
+  /** Wakes the waiting watchers that new events match. Call it once after a batch of changes. */
   notify(): void {
-    if (this.forgotten(this.#dispatched)) this.#wakeAll()
+    if (this.isTrimmed(this.#dispatched)) this.#wakeAll()
     for (this.#dispatched = Math.max(this.#dispatched, this.#first); this.#dispatched < this.end; this.#dispatched++) {
       const event = this.event(this.#dispatched) as CacheEvent
       this.#followers.forCandidates(event.item, event.previous, (follower) => {
-        if (follower.wake && follower.cursor <= this.#dispatched && follower.concerns(event)) follower.wake()
+        if (follower.wake && follower.cursor <= this.#dispatched && follower.matches(event)) follower.wake()
       })
       event.previous?.release()
       if (event.type === 'DELETED') event.item.release()
@@ -182,7 +182,7 @@ export class ResourceCache {
     return this.#followers.add(follower, key)
   }
 
-  /** Ends a follower's wait, and moves its cursor past the events that did not concern it. */
+  /** Ends a watcher's wait, and moves its cursor past the events that did not match. */
   resume(follower: Follower): void {
     if (follower.wake) follower.cursor = Math.max(follower.cursor, this.#dispatched)
     follower.wake = undefined
@@ -214,7 +214,7 @@ export class ResourceCache {
     return differences
   }
 
-  /** Has those end who watch by this kind: its objects are read by another one now, or by none. */
+  /** Ends the watches that use this Kind object, after its CRD was changed or deleted. */
   retire(kind: object): void {
     this.#retired.add(kind)
     this.#wakeAll()
@@ -231,12 +231,12 @@ export class ResourceCache {
   #append(event: CacheEvent): void {
     this.#log.push(event)
     this.historyBytes += event.previous?.size ?? 0
-    // Cut by halves so that forgetting costs the same, whatever the size.
+    // Trimming half at a time keeps the amortized cost per event constant.
     if (this.#log.length >= historyEventsMax * 2) this.#cut(historyEventsMax)
     this.publish(event)
   }
 
-  /** Forgets so many changes. */
+  /** Drops the `count` oldest events. */
   #cut(count: number): void {
     const gone = this.#log.splice(0, count)
     this.#first += gone.length
@@ -244,12 +244,11 @@ export class ResourceCache {
     this.start = (gone.at(-1) as CacheEvent).revision
   }
 
-  /** Calls the listeners. */
   publish(event: CacheEvent): void {
     for (const listener of this.#listeners) listener(event)
   }
 
-  /** Where the key is or would be. */
+  /** Binary search: the index at which the key is or would be inserted. */
   #position(key: string): number {
     let low = 0
     let high = this.#items.length

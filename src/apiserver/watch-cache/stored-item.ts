@@ -44,14 +44,14 @@ export class StoredItem implements Served, Evictable {
   #converted: Map<string, StoredItem> | undefined
 
   constructor(
-    place: { readonly key: string; readonly namespace: string; readonly name: string },
+    location: { readonly key: string; readonly namespace: string; readonly name: string },
     revision: number,
     value: Uint8Array | string,
     form: Form,
   ) {
-    this.key = place.key
-    this.namespace = place.namespace
-    this.name = place.name
+    this.key = location.key
+    this.namespace = location.namespace
+    this.name = location.name
     this.revision = revision
     this.#form = form
     this.#value = value

@@ -1,13 +1,13 @@
 /**
- * The watch cache holds every object of the store. One list and then one watch feed it, for all resources together. It answers reads and
- * watches; a linearizable read fetches only the store's revision and waits for the cache to reach it. limits.ts has its memory bounds.
+ * The watch cache holds every object in the store. One list followed by one watch feeds it, for all resources together. It serves reads and
+ * watches. A linearizable read fetches only the store's revision and waits for the cache to reach it. limits.ts has the memory bounds.
  *
- * The first list is taken somewhat in the past, so that watchers of the previous server can resume after a restart.
+ * The first list is taken at a past revision, so that the previous server's watchers can resume after a restart.
  *
  * Invariants:
- * 1. At `revision` R the resource caches show exactly the store's state at R.
+ * 1. At `revision` R, the resource caches show exactly the store's state at R.
  * 2. `revision` decreases only if the store's does. The cache is then rebuilt and every watch ends with 410.
- * 3. Keys of unknown resources are kept, with their changes, until a resource claims them (custom resources after a start).
+ * 3. Keys of unknown resources are kept, with their events, until a resource claims them, as custom resources do after startup.
  */
 
 import type { Timer } from '../../base/clock.js'
@@ -24,42 +24,42 @@ import { createPacer } from './pacer.js'
 import { ResourceCache } from './resource-cache.js'
 import { StoredItem } from './stored-item.js'
 
-/** How far below the current revision the list is taken. */
+/** How far below the current revision the first list is taken. */
 const historyRevisions = 5_000
 const listPageKeys = 2_000
 const retryMs = 100
 /**
- * Changes are remembered for so long at least, as upstream's watch cache does it: bookmarks come every minute, so a watcher that comes back
- * seldom knows less. What many objects were is most of a busy server's memory.
+ * The minimum age before events are trimmed, as in upstream's watch cache. Bookmarks are sent every minute, so a reconnecting watcher is
+ * rarely further behind. Old object versions take most of a busy server's memory.
  */
-const rememberedMs = 75_000
-/** How often it is looked what is older. */
-const forgetEveryMs = 15_000
-/** Changes of unclaimed keys that are remembered one by one. */
+const historyMs = 75_000
+/** The interval between age-based trims. */
+const trimEveryMs = 15_000
+/** The number of unclaimed events kept individually. Older ones are folded into #unclaimed. */
 const unclaimedEventsMax = 4_096
 
 export interface WatchCache {
   readonly revision: number
   /** The number of objects of all served resources. */
   readonly size: number
-  /** The store has forgotten what was before this revision; nobody is to read it here either, be it as it was. */
+  /** The store's compaction revision. Reads of earlier revisions must fail, even if the cache could serve them. */
   compacted: number
-  /** The kind's part; made, and filled with what is there, at the first call. */
+  /** Returns the kind's cache. The first call creates it and fills it with the existing objects. */
   resource(kind: StorageOf): ResourceCache
-  /** True when the watch cache has reached `revision`, false when it did not within `timeoutMs`. Rejects when the signal is aborted. */
+  /** Resolves to true when the cache reaches `revision`, or false after `timeoutMs`. Rejects if the signal is aborted. */
   reached(revision: number, timeoutMs: number, signal?: AbortSignal): Promise<boolean>
   /** The store's linearizable revision. Starts a rebuild if it has gone backwards. */
   storeRevision(): Promise<number>
   has(revision: number): boolean
   /** Whether the store once had this revision and has since been rolled back to before it. */
   wasLost(revision: number): boolean
-  /** Follows the store until the context's signal is aborted. */
+  /** Lists and watches the store until the context's signal is aborted. */
   run(): Promise<void>
-  /** Resolves when the watch cache is as new as the store was when run() began. */
+  /** Resolves when the cache has caught up with the store's revision at the start of run(). */
   readonly filled: Promise<void>
 }
 
-/** A listed key: an item if its resource is known. */
+/** A listed key. It is a StoredItem if its resource is known. */
 type Listed = StoredItem | KeyValue
 
 interface Waiter {
@@ -79,11 +79,11 @@ class StoreWatchCache implements WatchCache {
   readonly #waiters = new Set<Waiter>()
   readonly #unclaimed = new Map<string, KeyValue>()
   #unclaimedEvents: StoreEvent[] = []
-  /** Unclaimed changes up to this revision are in #unclaimed only. */
+  /** Unclaimed events up to this revision have been folded into #unclaimed. */
   #folded = 0
   #start = 0
-  /** The revision at some times of the recent past, oldest first. */
-  #notes: { readonly atMs: number; readonly revision: number }[] = []
+  /** Recent samples of the revision, oldest first, for age-based trimming. */
+  #samples: { readonly atMs: number; readonly revision: number }[] = []
   #unclaimedBytes = 0
   #rebuilds = 0
   /** True from a lost watch or a rollback until the rebuild. */
@@ -174,7 +174,7 @@ class StoreWatchCache implements WatchCache {
           const goal = await this.#list()
           void this.reached(goal, Number.MAX_SAFE_INTEGER, signal).then(this.#markFilled, () => {})
         }
-        // All keys, not only ours: so every revision is seen to pass, whoever wrote it.
+        // Watch all keys, not only /registry/, so that the cache sees every revision regardless of its writer.
         for await (const item of this.#store.watch({ key: '\0', end: '\0', startRevision: this.revision + 1 }, { signal: watching.signal }))
           this.#take(item)
       } catch (error) {
@@ -187,7 +187,7 @@ class StoreWatchCache implements WatchCache {
     }
   }
 
-  /** Fills the resource caches and gives the revision the store had reached. */
+  /** Fills the resource caches. Returns the store's current revision. */
   async #list(): Promise<number> {
     const current = await this.#store.readRevision({ signal: this.#context.signal })
     if (current < this.revision) {
@@ -234,7 +234,7 @@ class StoreWatchCache implements WatchCache {
     const perResource = new Map([...this.#resources.values()].map((one) => [one, [] as StoredItem[]]))
     this.#unclaimed.clear()
     this.#unclaimedEvents = []
-    this.#notes = []
+    this.#samples = []
     this.#folded = this.#unclaimedBytes = this.compacted = 0
     for (const listed of items) {
       // Its resource may have become known while the list was read.
@@ -271,10 +271,10 @@ class StoreWatchCache implements WatchCache {
     this.#advance(revision)
     for (const resourceCache of touched) resourceCache.notify()
     if (touched.size > 0) this.#boundHistory()
-    this.#forget()
+    this.#trimHistory()
   }
 
-  /** The resource with the largest history pays, so that one busy resource does not expire the watches of the others. */
+  /** Trims the resource with the largest history, so that one busy resource does not expire the watches of the others. */
   #boundHistory(): void {
     for (;;) {
       let total = 0
@@ -288,17 +288,17 @@ class StoreWatchCache implements WatchCache {
     }
   }
 
-  /** Called for everything the store tells, which it does every second, be it that nothing has changed. */
-  #forget(): void {
+  /** Trims old events. It needs no timer, because the store sends a progress notification every second. */
+  #trimHistory(): void {
     const now = this.#context.clock.monotonic()
-    const last = this.#notes.at(-1)
-    if (last && now < last.atMs + forgetEveryMs) return
-    this.#notes.push({ atMs: now, revision: this.revision })
-    const old = this.#notes.findLastIndex(({ atMs }) => atMs <= now - rememberedMs)
-    const note = this.#notes[old]
-    if (!note) return
-    this.#notes = this.#notes.slice(old + 1)
-    for (const resourceCache of this.#resources.values()) resourceCache.forget(note.revision)
+    const last = this.#samples.at(-1)
+    if (last && now < last.atMs + trimEveryMs) return
+    this.#samples.push({ atMs: now, revision: this.revision })
+    const old = this.#samples.findLastIndex(({ atMs }) => atMs <= now - historyMs)
+    const sample = this.#samples[old]
+    if (!sample) return
+    this.#samples = this.#samples.slice(old + 1)
+    for (const resourceCache of this.#resources.values()) resourceCache.trim(sample.revision)
   }
 
   #apply(resourceCache: ResourceCache, { type, item }: StoreEvent): void {
@@ -314,12 +314,12 @@ class StoreWatchCache implements WatchCache {
   }
 
   #itemOf(resourceCache: ResourceCache, { key, value, modRevision }: KeyValue): StoredItem | undefined {
-    const place = splitKey(key.slice(prefixOf(resourceCache).length), resourceCache.namespaced)
+    const location = splitKey(key.slice(prefixOf(resourceCache).length), resourceCache.namespaced)
     // A copy, because the value is a view of a whole message.
-    return place && new StoredItem({ key, ...place }, modRevision, new Uint8Array(value), resourceCache.form)
+    return location && new StoredItem({ key, ...location }, modRevision, new Uint8Array(value), resourceCache.form)
   }
 
-  /** The resource cache whose prefix the key has; the longest, as one storage may lie below another. */
+  /** Finds the resource cache with the longest matching prefix. One resource's prefix may be nested in another's. */
   #resourceOf(key: string): ResourceCache | undefined {
     let found: ResourceCache | undefined
     let slash = key.indexOf('/', registryPrefix.length)
@@ -342,7 +342,7 @@ class StoreWatchCache implements WatchCache {
     }
   }
 
-  /** Gives a new resource cache the keys below its prefix that nobody had claimed. */
+  /** Moves the unclaimed keys and events under a new resource cache's prefix into it. */
   #claim(resourceCache: ResourceCache): void {
     const mine = (key: string): boolean => this.#resourceOf(key) === resourceCache
     resourceCache.start = Math.max(this.#start, this.#folded)

@@ -1,6 +1,6 @@
-/** Faults of actors themselves. Killing is done by the stage, the rest by the actor's own message loop. */
+/** Actor faults. The FaultTarget performs kills, and the actor's own message loop applies the other faults. */
 import type { FaultSpec } from '../../kernel/faults.js'
-import { actorsParameter, both, type FaultKind, type Order, type Pick, pickParameter } from '../vocabulary.js'
+import { actorsParameter, bothModes, type FaultCommand, type FaultKind, type Pick, pickParameter } from '../vocabulary.js'
 
 interface OnActors {
   /** Globs of names or roles. */
@@ -22,7 +22,7 @@ const target = { actors: actorsParameter, pick: pickParameter }
 const kind = (about: string, more: Partial<FaultKind> = {}): FaultKind => ({
   layer: 'actor',
   about,
-  stages: both,
+  stages: bothModes,
   within: 'safe',
   lasts: false,
   parameters: target,
@@ -55,12 +55,12 @@ export const actorFaults: Readonly<Record<ActorFault['type'], FaultKind>> = {
   'out-of-memory': kind('Allocates memory until the actor reaches its heap limit. The simulator terminates it with the same exit reason.'),
 }
 
-/** The kernel's own orders; a kill and a storm are the stage's. */
-export function actorOrders(
+/** Returns the commands for the faults that the kernel applies. */
+export function actorCommands(
   fault: Exclude<ActorFault, { type: 'kill' | 'restart-storm' }>,
   id: string,
   chosen: readonly string[],
-): Order[] {
+): FaultCommand[] {
   return chosen.map((actor) => ({ actor, spec: { ...withoutTarget(fault), id, layer: 'actor' } as FaultSpec }))
 }
 

@@ -1,6 +1,14 @@
-/** Faults at the API: of requests, and of the view that a client has of the cluster. Every API server is told all of them. */
+/** API faults, which affect requests or a client's view of the cluster. Each is sent to every API server. */
 import type { RequestSelector, ViewScope } from '../../apiserver/faults/protocol.js'
-import { both, type FaultKind, type Order, type Parameter, probabilityParameter, type StageActor, type Within } from '../vocabulary.js'
+import {
+  bothModes,
+  type FaultCommand,
+  type FaultKind,
+  type FaultSafety,
+  type Parameter,
+  probabilityParameter,
+  type TargetActor,
+} from '../vocabulary.js'
 
 export type { RequestSelector } from '../../apiserver/faults/protocol.js'
 
@@ -42,16 +50,16 @@ const scope: Parameter = {
   choices: ['allowed', 'all'],
   default: 'allowed',
 }
-const kind = (about: string, parameters: FaultKind['parameters'] = {}, within: Within = 'safe'): FaultKind => ({
+const kind = (about: string, parameters: FaultKind['parameters'] = {}, within: FaultSafety = 'safe'): FaultKind => ({
   layer: 'api',
   about,
-  stages: both,
+  stages: bothModes,
   within,
   lasts: true,
   parameters: { ...target, ...parameters },
 })
 
-/** Status codes that an API server may answer with and a client must bear. */
+/** The status codes that an API server can return at any time, and that clients must tolerate. */
 export const errorCodes = [409, 410, 429, 500, 503, 504] as const
 
 export const apiFaults: Readonly<Record<ApiFault['type'], FaultKind>> = {
@@ -102,9 +110,9 @@ export const apiFaults: Readonly<Record<ApiFault['type'], FaultKind>> = {
   ),
 }
 
-export function apiOrders({ type, ...rest }: ApiFault, id: string, actors: readonly StageActor[]): Order[] {
+export function apiCommands({ type, ...rest }: ApiFault, id: string, actors: readonly TargetActor[]): FaultCommand[] {
   const own = type.replace(/^(api|view)-/, '')
   return actors
     .filter(({ role }) => role === 'apiserver')
-    .map(({ name }) => ({ actor: name, spec: { ...rest, type: own, id, layer: 'api' } as Order['spec'] }))
+    .map(({ name }) => ({ actor: name, spec: { ...rest, type: own, id, layer: 'api' } as FaultCommand['spec'] }))
 }

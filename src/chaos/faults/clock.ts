@@ -1,5 +1,5 @@
-/** Faults of the time an actor reads. */
-import { actorsParameter, both, type FaultKind, type Order, type Pick, pickParameter } from '../vocabulary.js'
+/** Clock faults, which change the time that an actor reads. */
+import { actorsParameter, bothModes, type FaultCommand, type FaultKind, type Pick, pickParameter } from '../vocabulary.js'
 
 interface OnActors {
   readonly actors: readonly string[]
@@ -18,7 +18,7 @@ const yearMs = 365 * 86_400_000
 const kind = (about: string, parameters: FaultKind['parameters'], lasts = true): FaultKind => ({
   layer: 'clock',
   about,
-  stages: both,
+  stages: bothModes,
   within: 'safe',
   lasts,
   parameters: { ...target, ...parameters },
@@ -38,6 +38,9 @@ export const clockFaults: Readonly<Record<ClockFault['type'], FaultKind>> = {
   }),
 }
 
-export function clockOrders({ actors, pick, type, ...rest }: ClockFault, id: string, chosen: readonly string[]): Order[] {
-  return chosen.map((actor) => ({ actor, spec: { ...rest, type: type.slice('clock-'.length), id, layer: 'clock' } as Order['spec'] }))
+export function clockCommands({ actors, pick, type, ...rest }: ClockFault, id: string, chosen: readonly string[]): FaultCommand[] {
+  return chosen.map((actor) => ({
+    actor,
+    spec: { ...rest, type: type.slice('clock-'.length), id, layer: 'clock' } as FaultCommand['spec'],
+  }))
 }

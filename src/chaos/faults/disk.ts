@@ -1,13 +1,13 @@
-/** Faults of store replicas' disks. Nobody else of the cast keeps anything on a disk of the Disk port's. */
+/** Disk faults. They apply only to store replicas, the only actors that use the Disk port. */
 import {
   actorsParameter,
-  both,
+  bothModes,
+  type FaultCommand,
   type FaultKind,
-  type Order,
+  type FaultSafety,
   type Pick,
   pickParameter,
   probabilityParameter,
-  type Within,
 } from '../vocabulary.js'
 
 interface OnReplicas {
@@ -32,10 +32,10 @@ export type DiskFault = OnReplicas &
 
 const target = { actors: { ...actorsParameter, about: 'Store replicas, by name or role' }, pick: pickParameter }
 const some = { probability: { ...probabilityParameter, about: 'Probability that an append is affected', default: 1 } }
-const kind = (about: string, within: Within, parameters: FaultKind['parameters'] = {}): FaultKind => ({
+const kind = (about: string, within: FaultSafety, parameters: FaultKind['parameters'] = {}): FaultKind => ({
   layer: 'disk',
   about,
-  stages: both,
+  stages: bothModes,
   within,
   lasts: true,
   parameters: { ...target, ...parameters },
@@ -62,6 +62,6 @@ export const diskFaults: Readonly<Record<DiskFault['type'], FaultKind>> = {
   }),
 }
 
-export function diskOrders({ actors, pick, type, ...rest }: DiskFault, id: string, chosen: readonly string[]): Order[] {
-  return chosen.map((actor) => ({ actor, spec: { ...rest, type: type.slice('disk-'.length), id, layer: 'disk' } as Order['spec'] }))
+export function diskCommands({ actors, pick, type, ...rest }: DiskFault, id: string, chosen: readonly string[]): FaultCommand[] {
+  return chosen.map((actor) => ({ actor, spec: { ...rest, type: type.slice('disk-'.length), id, layer: 'disk' } as FaultCommand['spec'] }))
 }

@@ -1,9 +1,17 @@
 /**
- * Faults of messages between actors. Only casts (Raft's messages) may be lost, repeated or overtaken: the protocol
- * allows nothing else of calls and streams, which are late or stand still instead.
+ * Message faults. Only casts, such as Raft messages, can be dropped, duplicated or reordered. Calls and streams are reliable, so they can
+ * only be delayed or blocked.
  */
 import { matchesActor } from '../../kernel/faults.js'
-import { actorsParameter, both, type FaultKind, type Order, type Parameter, probabilityParameter, type StageActor } from '../vocabulary.js'
+import {
+  actorsParameter,
+  bothModes,
+  type FaultCommand,
+  type FaultKind,
+  type Parameter,
+  probabilityParameter,
+  type TargetActor,
+} from '../vocabulary.js'
 
 interface OneWay {
   readonly from: readonly string[]
@@ -31,7 +39,7 @@ const ms = (about: string, more: Partial<Parameter> = {}): Parameter => ({ type:
 const kind = (about: string, parameters: FaultKind['parameters']): FaultKind => ({
   layer: 'message',
   about,
-  stages: both,
+  stages: bothModes,
   within: 'safe',
   lasts: true,
   parameters,
@@ -59,18 +67,18 @@ export const messageFaults: Readonly<Record<MessageFault['type'], FaultKind>> = 
   }),
 }
 
-/** Who is told what: the senders, since messages are hurt where they leave. */
-export function messageOrders(fault: MessageFault, id: string, actors: readonly StageActor[]): Order[] {
+/** Returns commands for the senders, because message faults are applied on send. */
+export function messageCommands(fault: MessageFault, id: string, actors: readonly TargetActor[]): FaultCommand[] {
   const senders = (globs: readonly string[]) => actors.filter((actor) => matchesActor(globs, actor)).map(({ name }) => name)
-  const orders = (from: readonly string[], spec: object): Order[] =>
-    senders(from).map((actor) => ({ actor, spec: { id, layer: 'message', ...spec } as Order['spec'] }))
+  const commands = (from: readonly string[], spec: object): FaultCommand[] =>
+    senders(from).map((actor) => ({ actor, spec: { id, layer: 'message', ...spec } as FaultCommand['spec'] }))
   if (fault.type === 'partition') {
     const { a, b, direction } = fault
     return [
-      ...(direction === 'b-to-a' ? [] : orders(a, { type: 'cut', peers: b })),
-      ...(direction === 'a-to-b' ? [] : orders(b, { type: 'cut', peers: a })),
+      ...(direction === 'b-to-a' ? [] : commands(a, { type: 'cut', peers: b })),
+      ...(direction === 'a-to-b' ? [] : commands(b, { type: 'cut', peers: a })),
     ]
   }
   const { from, to, ...rest } = fault
-  return orders(from, { ...rest, peers: to })
+  return commands(from, { ...rest, peers: to })
 }

@@ -1,6 +1,6 @@
 /** Faults of pods and of whole nodes. The parameters of pod faults have Chaos Mesh's names. pods/inject.ts applies them. */
 import type { DnsEffect, HttpEffect, Stressors, TrafficEffects } from '../../base/pod-effects.js'
-import { type PlanReader, refusePlan } from '../plan-reader.js'
+import { type PlanReader, refusePlan } from '../plan/plan-reader.js'
 import {
   parseBandwidth,
   parseDelay,
@@ -13,7 +13,7 @@ import {
   parseStressors,
 } from '../pods/parse-effects.js'
 import { modes, type PodTarget, parseSample, parseSelector, type Sample } from '../pods/selector.js'
-import { both, type FaultKind, type Parameter } from '../vocabulary.js'
+import { bothModes, type FaultKind, type Parameter } from '../vocabulary.js'
 
 export interface Peers {
   readonly direction: 'to' | 'from' | 'both'
@@ -80,7 +80,7 @@ const nodeKind = (about: string): FaultKind => ({
 export const podFaults: Readonly<Record<(PodFault | NodeFault)['type'], FaultKind>> = {
   'pod-kill': {
     ...podKind('Deletes the pod.', { gracePeriod: { type: 'integer', about: 'Grace period in seconds', default: 0, min: 0 } }),
-    stages: both,
+    stages: bothModes,
     lasts: false,
   },
   'container-kill': {
@@ -125,7 +125,7 @@ export const podFaults: Readonly<Record<(PodFault | NodeFault)['type'], FaultKin
     patch: object('A JSON merge patch for the body, and queries or headers to append', parsePatch),
   }),
   'node-stop': nodeKind('Powers the node off, which ends its containers and actors. It starts again when healed.'),
-  'node-partition': { ...nodeKind('Cuts the node off from the API servers. Its containers keep running.'), stages: both },
+  'node-partition': { ...nodeKind('Cuts the node off from the API servers. Its containers keep running.'), stages: bothModes },
 }
 
 /** Refuses combinations of parameters that would have no effect. */

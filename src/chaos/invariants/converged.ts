@@ -2,9 +2,9 @@
 import { conditionIs } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Node, Pod, ReplicationController } from '../../api/types/core-v1.js'
+import { type ClusterState, describeObject, uidOf } from './cluster-state.js'
 import { isActive, isReady, isTerminal } from './kubernetes/pods.js'
 import type { Violation } from './violation.js'
-import { describeObject, uidOf, type World } from './world.js'
 
 /** The status fields that count a workload's pods, and its ready pods. */
 const statusFields: Readonly<Record<string, readonly [string, string]>> = {
@@ -16,15 +16,15 @@ const statusFields: Readonly<Record<string, readonly [string, string]>> = {
   'batch/Job': ['active', 'ready'],
 }
 
-export function convergenceProblems(world: World): Violation[] {
-  const nodes = world
+export function convergenceProblems(cluster: ClusterState): Violation[] {
+  const nodes = cluster
     .all<Node & KubeObject>('Node')
     .filter(({ status }) => !conditionIs(status?.conditions, 'Ready', 'True'))
     .map((node) => ({ invariant: 'NodesReady', objects: [describeObject(node)], message: 'is not Ready' }))
   const workloads = Object.entries(statusFields).flatMap(([kind, fields]) =>
-    world.all(kind).flatMap((one) => wrongStatus(one, fields, world)),
+    cluster.all(kind).flatMap((one) => wrongStatus(one, fields, cluster)),
   )
-  return [...nodes, ...workloads, ...world.all<ReplicationController & KubeObject>('ReplicationController').flatMap(missingReplicas)]
+  return [...nodes, ...workloads, ...cluster.all<ReplicationController & KubeObject>('ReplicationController').flatMap(missingReplicas)]
 }
 
 /** The invariant Converges does this for the other kinds. */
@@ -34,15 +34,15 @@ function missingReplicas(controller: ReplicationController & KubeObject): Violat
   return [{ invariant: 'Converges', objects: [describeObject(controller)], message: `wants ${wanted}, has ${available} available` }]
 }
 
-function podsOf(workload: KubeObject, world: World): Pod[] {
-  const owners = workload.kind === 'Deployment' ? world.dependents(uidOf(workload), 'apps/ReplicaSet') : [workload]
-  return owners.flatMap((owner) => world.dependents<Pod>(uidOf(owner), 'Pod')).filter((pod) => !isTerminal(pod))
+function podsOf(workload: KubeObject, cluster: ClusterState): Pod[] {
+  const owners = workload.kind === 'Deployment' ? cluster.dependents(uidOf(workload), 'apps/ReplicaSet') : [workload]
+  return owners.flatMap((owner) => cluster.dependents<Pod>(uidOf(owner), 'Pod')).filter((pod) => !isTerminal(pod))
 }
 
-function wrongStatus(workload: KubeObject, [allField, readyField]: readonly [string, string], world: World): Violation[] {
+function wrongStatus(workload: KubeObject, [allField, readyField]: readonly [string, string], cluster: ClusterState): Violation[] {
   if (workload.metadata.deletionTimestamp) return []
   const { [allField]: all = 0, [readyField]: ready = 0, numberMisscheduled = 0 } = (workload['status'] ?? {}) as Record<string, number>
-  const pods = podsOf(workload, world).filter(isActive)
+  const pods = podsOf(workload, cluster).filter(isActive)
   const found = pods.filter(isReady).length
   // A DaemonSet leaves its misscheduled pods out of both counts.
   if (pods.length === all + numberMisscheduled && found >= ready && found <= ready + numberMisscheduled) return []

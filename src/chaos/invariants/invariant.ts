@@ -1,19 +1,17 @@
 /**
- * What an invariant of a Kubernetes cluster is, to write one of one's own: a name, a sentence, a source, and a checker that is told
- * every change of every object in the order of their resourceVersions. The monitor (monitor.ts) feeds it; kubernetes/catalogue.ts
- * lists those there are.
+ * The Invariant interface. An invariant has a name, a description, a source and a checker. The monitor (monitor.ts) passes the checker
+ * every object change in resourceVersion order. kubernetes/catalog.ts lists the built-in invariants.
  *
- * Two kinds. *Always*: what no fault may break is reported from observe(), at the event that breaks it. *Soon*: what a controller
- * has to mend is marked in an Overdue, and reported from tick() when it has been wrong for too long without a fault.
+ * A safety property must hold under any fault, and observe() reports it at the event that breaks it. A liveness property may be broken
+ * until a controller repairs it. The checker marks it in an Overdue, and tick() reports it once it has been broken for too long with no
+ * active fault.
  */
 import type { KubeObject } from '../../api/meta/object.js'
+import type { ClusterState } from './cluster-state.js'
 import type { ObjectEvent } from './observed.js'
-import type { World } from './world.js'
-
-export type { ObjectEvent, Observed } from './observed.js'
 
 /** A change to an object. `previous` is undefined if the object had not been seen before. */
-export interface ObjectChange extends ObjectEvent {
+interface ObjectChange extends ObjectEvent {
   readonly previous: KubeObject | undefined
 }
 
@@ -24,15 +22,15 @@ export interface Finding {
   readonly message: string
 }
 
-export interface Checker {
-  /** Called for each change. `world` already includes it. */
-  observe?(change: ObjectChange, world: World): readonly Finding[] | undefined
+interface Checker {
+  /** Called for each change. `cluster` already includes it. */
+  observe?(change: ObjectChange, cluster: ClusterState): readonly Finding[] | undefined
   /** Called after every event of any kind. */
-  tick?(world: World): readonly Finding[] | undefined
-  /** What is wrong now, and becomes a violation unless it is repaired in time. */
+  tick?(cluster: ClusterState): readonly Finding[] | undefined
+  /** Returns the current problems that become violations unless they are repaired in time. */
   pending?(): readonly Finding[]
   /** Called once, at the end of the run. */
-  finish?(world: World): readonly Finding[] | undefined
+  finish?(cluster: ClusterState): readonly Finding[] | undefined
 }
 
 /** Limits used by the checkers. Time limits run only while no fault is active. */
@@ -68,24 +66,24 @@ export interface Invariant {
   begin(bounds: Bounds): Checker
 }
 
-/** What has been wrong for how long. Time under a fault does not count: it starts anew when the last fault ends. */
+/** Tracks how long each problem has lasted. The clock restarts when the last active fault ends. */
 export class Overdue {
   readonly #boundMs: number
-  readonly #since = new Map<string, { readonly sinceMs: number; readonly finding: Finding; told: boolean }>()
+  readonly #since = new Map<string, { readonly sinceMs: number; readonly finding: Finding; reported: boolean }>()
 
   constructor(boundMs: number) {
     this.#boundMs = boundMs
   }
 
-  /** Says what is wrong with `key` now; undefined: nothing. It counts from when it was first wrong. */
-  mark(key: string, world: World, finding: Finding | undefined): void {
+  /** Sets the current problem of `key`, or clears it if `finding` is undefined. Updating a problem keeps its start time. */
+  mark(key: string, cluster: ClusterState, finding: Finding | undefined): void {
     const known = this.#since.get(key)
     if (!finding) this.#since.delete(key)
     else if (known) this.#since.set(key, { ...known, finding })
-    else this.#since.set(key, { sinceMs: world.timeMs, finding, told: false })
+    else this.#since.set(key, { sinceMs: cluster.timeMs, finding, reported: false })
   }
 
-  /** Starts the time of `key` anew, because something else is asked for now. */
+  /** Clears the problem of `key`, so that the next mark starts a new clock. */
   restart(key: string): void {
     this.#since.delete(key)
   }
@@ -94,14 +92,14 @@ export class Overdue {
     return [...this.#since.values()].map(({ finding }) => finding)
   }
 
-  /** What has become overdue, each once. */
-  due(world: World): Finding[] {
-    if (world.faults > 0) return []
+  /** Returns the problems that have exceeded the time limit. Each is returned only once. */
+  due(cluster: ClusterState): Finding[] {
+    if (cluster.faults > 0) return []
     const found: Finding[] = []
     for (const entry of this.#since.values()) {
-      const waitedMs = world.timeMs - Math.max(entry.sinceMs, world.calmSinceMs)
-      if (entry.told || waitedMs <= this.#boundMs) continue
-      entry.told = true
+      const waitedMs = cluster.timeMs - Math.max(entry.sinceMs, cluster.calmSinceMs)
+      if (entry.reported || waitedMs <= this.#boundMs) continue
+      entry.reported = true
       found.push({ ...entry.finding, message: `${entry.finding.message} (for ${waitedMs} ms with no active fault)` })
     }
     return found

@@ -1,22 +1,22 @@
-/** Keys and ranges as the store's protocol means them: in the order of their UTF-8 bytes, which is that of code points. */
+/** Key ranges as in the store's protocol. Keys are ordered by their UTF-8 bytes, which is the same as code point order. */
 
 export interface KeyRange {
   readonly key: string
   readonly end?: string | undefined
 }
 
-/** Whether a key lies in a range: just `key` without `end`; to the last key with `end` '\0'; else up to `end`, excluded. */
+/** Without `end` the range is the single key, and with `end` '\0' it has no upper bound. Otherwise `end` is exclusive. */
 export function isInRange(key: string, { key: low, end }: KeyRange): boolean {
   if (end === undefined) return key === low
   return compareKeys(key, low) >= 0 && (end === '\0' || compareKeys(key, end) < 0)
 }
 
-/** Negative, zero or positive, as the UTF-8 bytes of the keys are ordered. */
+/** Compares keys by their UTF-8 bytes. */
 export function compareKeys(a: string, b: string): number {
   const length = Math.min(a.length, b.length)
   for (let i = 0; i < length; i++) {
     const [left, right] = [a.charCodeAt(i), b.charCodeAt(i)]
-    // Surrogates stand for code points above all that one unit can hold.
+    // A surrogate pair encodes a code point above that of any single UTF-16 unit.
     if (left !== right) return Number(isSurrogate(left)) - Number(isSurrogate(right)) || left - right
   }
   return a.length - b.length

@@ -1,61 +1,60 @@
 /**
- * Whether a history is linearizable (Herlihy and Wing, 1990): whether there is one order of all its operations in which a sequential
- * model gives every answer that was seen, and in which no operation comes before another that had returned before it was called.
+ * The linearizability checker (Herlihy and Wing, 1990). A history is linearizable if some total order of its operations respects real time
+ * and makes a sequential model return every observed response.
  *
- * The search is Wing and Gong's, with Lowe's cache of what has been tried ("Testing for linearizability", 2017): entries of calls and
- * returns in order of time; take any call before the first return, apply it, take its entries out, go on; at a return whose call is
- * still there, go back. A pair (set of operations taken, state) is never tried twice. Parts of the model are judged apart (Horn and
- * Kroening, "Faster linearizability checking via P-compositionality", 2015).
+ * The search is Wing and Gong's, with Lowe's memoization ("Testing for linearizability", 2017). Calls and returns form a list in time
+ * order. The search picks a call that precedes the first return, applies it to the model, and removes its entries. It backtracks when it
+ * reaches a return. No pair of linearized set and state is tried twice. Partitions are checked separately (Horn and Kroening, "Faster
+ * linearizability checking via P-compositionality", 2015).
  *
- * Operations of unknown outcome have no return: they may be taken at any time from their call on, and need not be taken at all.
+ * An operation with an unknown outcome has no return. It can be linearized at any point after its call, or not at all.
  *
- * Two rules shorten the search and leave the verdict as it is. An operation that answers rightly and, with that answer, changes nothing
- * wherever it stands is taken at once, for it can stand first in any order that exists; and one of unknown outcome that would change
- * nothing now is left.
+ * Two rules prune the search without changing the verdict. A read-only operation whose response matches is never backtracked over, because
+ * it can come first in any valid order. An operation with an unknown outcome is skipped where it would change nothing.
  *
- * The question is NP-complete, so the search is bounded: beyond `stepsMax` the verdict is 'unknown'.
+ * The problem is NP-complete, so the verdict is 'unknown' after `stepsMax` steps.
  */
 import type { Operation } from '../history.js'
 import type { Model } from './model.js'
 
 export interface LinearizableOptions {
-  /** Operations that the model is asked to do, over the whole history, before the search gives up. */
+  /** The maximum number of model steps for the whole history. */
   readonly stepsMax?: number
 }
 
-/** An operation that could not be placed, and why. */
-export interface Unplaced<Input, Output> {
+/** An operation that could not be linearized. */
+interface Unplaced<Input, Output> {
   readonly operation: Operation<Input, Output>
-  /** What it would have answered after the prefix; absent when only its call is too late. */
+  /** The model's response to it after the prefix. */
   readonly expected: Output
 }
 
-/** What people need to see of a history that is not linearizable. */
+/** Explains why a history is not linearizable. */
 export interface Counterexample<Input, Output> {
-  /** The part that is not, of a model with parts. */
+  /** The partition that is not linearizable. */
   readonly partition: string
-  /** The longest order found that starts the history rightly. */
+  /** The longest valid partial order found. */
   readonly prefix: readonly Operation<Input, Output>[]
-  /** The operations that had to come next, none of which could. */
+  /** One of these operations had to come next, and none was valid. */
   readonly unplaced: readonly Unplaced<Input, Output>[]
-  /** The state after the prefix, in words. */
+  /** A description of the state after the prefix. */
   readonly state: string
 }
 
 export type Linearizability<Input, Output> =
-  /** `order`: one such order, for each part. */
+  /** `order` has one valid order for each partition. */
   | { readonly verdict: 'ok'; readonly steps: number; readonly order: ReadonlyMap<string, readonly Operation<Input, Output>[]> }
   | { readonly verdict: 'illegal'; readonly steps: number; readonly counterexample: Counterexample<Input, Output> }
-  /** `reached`: operations in the longest order found in the part that was too hard. */
+  /** `reached` is the length of the longest valid order found in the unfinished partition. */
   | { readonly verdict: 'unknown'; readonly steps: number; readonly partition: string; readonly reached: number }
 
-/** Default bound of the search: some seconds for small states. */
-export const linearizableStepsMax = 2_000_000
+/** The default step limit, which takes a few seconds with small states. */
+const linearizableStepsMax = 2_000_000
 
-/** Steps of a part's first turn. */
+/** The step budget of each partition in the first round. */
 const turnStepsMin = 4096
 
-/** Judges a history. Operations that failed are known to have done nothing, and do not count. */
+/** Checks a history. Failed operations had no effect and are ignored. */
 export function checkLinearizable<State, Input, Output>(
   model: Model<State, Input, Output>,
   operations: readonly Operation<Input, Output>[],
@@ -72,7 +71,7 @@ export function checkLinearizable<State, Input, Output>(
   let searches = [...parts].map(([partition, part]) => ({ partition, part, search: new Search(model, part) }))
   const order = new Map<string, readonly Operation<Input, Output>[]>()
   let steps = 0
-  // All parts take turns, which grow: one that is easily seen to be illegal need not wait for one that is hard.
+  // Search the partitions round-robin with a doubling budget, so that a hard one cannot hide an easy violation in another.
   for (let turn = turnStepsMin; searches.length > 0; turn *= 2) {
     const hard: typeof searches = []
     for (const one of searches) {
@@ -96,25 +95,25 @@ export function checkLinearizable<State, Input, Output>(
   return { verdict: 'ok', steps, order }
 }
 
-/** A history that is not linearizable, told in a few lines. */
+/** Formats a counterexample in a few lines. */
 export function describeCounterexample<State, Input, Output>(
   model: Model<State, Input, Output>,
   { partition, prefix, unplaced, state }: Counterexample<Input, Output>,
 ): string {
-  const answer = (output: Output): string => model.describeOutput?.(output) ?? JSON.stringify(output)
+  const describeOutput = (output: Output): string => model.describeOutput?.(output) ?? JSON.stringify(output)
   const line = ({ client, input, output }: Operation<Input, Output>): string =>
-    `${client}: ${model.describe(input)} -> ${output === undefined ? 'unknown' : answer(output)}`
+    `${client}: ${model.describe(input)} -> ${output === undefined ? 'unknown' : describeOutput(output)}`
   const shown = prefix.slice(-10)
   return [
     `not linearizable as ${model.name}${partition === '' ? '' : `, part "${partition}"`}`,
     `after ${prefix.length} operations${prefix.length > shown.length ? `, of which the last ${shown.length} are` : ''}:`,
     ...shown.map((operation) => `  ${line(operation)}`),
     `${state}; one of these operations must come next, but none is valid:`,
-    ...unplaced.map(({ operation, expected }) => `  ${line(operation)}, but the model returns ${answer(expected)}`),
+    ...unplaced.map(({ operation, expected }) => `  ${line(operation)}, but the model returns ${describeOutput(expected)}`),
   ].join('\n')
 }
 
-/** The search over one part. Entry 0 is the head of a doubly linked list of calls and returns that are still there. */
+/** The search over one partition. Entry 0 is the head of a doubly linked list of the remaining calls and returns. */
 class Search<State, Input, Output> {
   readonly taken: number[] = []
   longest: readonly number[] = []
@@ -123,14 +122,14 @@ class Search<State, Input, Output> {
   readonly #operations: readonly Operation<Input, Output>[]
   readonly #next: Int32Array
   readonly #previous: Int32Array
-  /** Of each entry, its operation; of each operation, its two entries (no return: 0). */
+  /** These map each entry to its operation, and each operation to its call and return entries. 0 means no return. */
   readonly #operationOf: Int32Array
   readonly #callOf: Int32Array
   readonly #returnOf: Int32Array
   readonly #tried: TriedSet<State, Input, Output>
-  /** Operations that must be taken and are not yet. */
+  /** The number of completed operations that are not linearized yet. */
   #left = 0
-  /** Of each operation taken: the state before it, and whether it was taken by force. */
+  /** For each linearized operation: the state before it, and whether it was read-only and so needs no alternative. */
   readonly #before: State[] = []
   readonly #forced: boolean[] = []
   #state: State
@@ -146,7 +145,7 @@ class Search<State, Input, Output> {
       entries.push({ instant: operation.return, isReturn: true, at })
       this.#left++
     }
-    // At the same instant calls come first: what is not known to be in order counts as concurrent.
+    // On a tie, calls sort before returns, so that the operations count as concurrent.
     entries.sort((a, b) => a.instant - b.instant || Number(a.isReturn) - Number(b.isReturn) || a.at - b.at)
     const size = entries.length + 1
     this.#next = Int32Array.from({ length: size }, (_, at) => (at + 1) % size)
@@ -164,7 +163,7 @@ class Search<State, Input, Output> {
     this.#cursor = this.#next[0] as number
   }
 
-  /** Goes on for at most so many steps; 'unknown': there is more to try. */
+  /** Continues the search for at most `stepsMax` steps. 'unknown' means that it has not finished. */
   run(stepsMax: number): 'ok' | 'illegal' | 'unknown' {
     const model = this.#model
     const end = this.steps + stepsMax
@@ -178,15 +177,15 @@ class Search<State, Input, Output> {
       this.steps++
       const { input, output, outcome } = this.#operations[at] as Operation<Input, Output>
       const step = model.apply(this.#state, input)
-      const isAnswered = outcome === 'ok'
-      const fits = isAnswered ? model.accepts(step.output, output as Output) : step.state !== this.#state
+      const isCompleted = outcome === 'ok'
+      const fits = isCompleted ? model.accepts(step.output, output as Output) : step.state !== this.#state
       const permitted = fits && (model.permits?.(this.#state, step.state) ?? true)
       if (!permitted || !this.#tried.add(at, step.state)) {
         this.#cursor = this.#next[this.#cursor] as number
         continue
       }
       this.#before.push(this.#state)
-      this.#forced.push(isAnswered && model.changesNothing(input, output as Output))
+      this.#forced.push(isCompleted && model.changesNothing(input, output as Output))
       this.#state = step.state
       this.#take(at)
       if (this.taken.length > this.longest.length) this.longest = [...this.taken]
@@ -195,10 +194,7 @@ class Search<State, Input, Output> {
     return 'ok'
   }
 
-  /**
-   * At a return whose call is still there: something taken before it was wrong. Puts back the last one that had an alternative,
-   * which what was taken by force had not. False: there is none.
-   */
+  /** Backtracks to the most recent choice that has an alternative, skipping forced ones. Returns false if there is none. */
   #goBack(): boolean {
     for (;;) {
       if (this.taken.length === 0) return false
@@ -219,7 +215,7 @@ class Search<State, Input, Output> {
     this.#left--
   }
 
-  /** Undoes the last #take and gives the entry of its call. */
+  /** Undoes the last #take and returns its call entry. */
   #putBack(): number {
     const at = this.taken.pop() as number
     this.#tried.remove(at)
@@ -263,17 +259,17 @@ class Search<State, Input, Output> {
 }
 
 interface Tried<State> {
-  /** Words of the set before this one are all ones. */
+  /** The words of the bit set before this index are all ones, and are not stored. */
   readonly from: number
   readonly words: Int32Array
   readonly state: State
 }
 
-/** The set of operations taken, as bits, and all pairs of such a set and a state that were tried. */
+/** The current set of linearized operations, as a bit set, and the cache of all (set, state) pairs tried. */
 class TriedSet<State, Input, Output> {
   readonly #model: Model<State, Input, Output>
   readonly #bits: Int32Array
-  /** A sum over the set that tells sets apart, nearly always: of one pseudo-random word for each member. */
+  /** An incremental hash of the set: the XOR of one pseudorandom word per member. */
   #hash = 0
   readonly #seen = new Map<string, Tried<State>[]>()
 
@@ -282,7 +278,7 @@ class TriedSet<State, Input, Output> {
     this.#bits = new Int32Array((size >>> 5) + 1)
   }
 
-  /** Adds an operation to the set, unless that set was tried with this state: then nothing is changed, and the answer is false. */
+  /** Adds an operation to the set. If the new set was already tried with this state, it changes nothing and returns false. */
   add(at: number, state: State): boolean {
     this.#flip(at)
     const key = `${this.#hash} ${this.#model.key(state)}`
@@ -322,7 +318,7 @@ class TriedSet<State, Input, Output> {
   }
 }
 
-/** A word that looks random for each number (the finalizer of MurmurHash3). */
+/** Hashes a number with the finalizer of MurmurHash3. */
 function scatter(at: number): number {
   let word = Math.imul(at + 1, 0x9e3779b1)
   word = Math.imul(word ^ (word >>> 16), 0x85ebca6b)

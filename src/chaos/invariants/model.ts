@@ -1,10 +1,7 @@
-/**
- * A sequential model: what a system that does one operation after the other would answer. linearizable.ts asks whether some order of
- * a concurrent history's operations is one in which the model answers what was seen. Models are in models/.
- */
+/** A sequential specification, against which linearizable.ts checks a concurrent history. The models are in models/. */
 
 export interface Step<State, Output> {
-  /** The very same as before when nothing has changed. */
+  /** Must be the same object as before if nothing changed. */
   readonly state: State
   readonly output: Output
 }
@@ -13,20 +10,20 @@ export interface Model<State, Input, Output> {
   readonly name: string
   /** The state before the first operation. */
   readonly initial: State
-  /** Does one operation. It must not change `state`, and must be able to do any operation in any state. */
+  /** Applies one operation. It must not mutate `state`, and must accept any operation in any state. */
   apply(state: State, input: Input): Step<State, Output>
-  /** Whether the answer that was seen is the one the model gives. */
+  /** Reports whether an observed response matches the model's. */
   accepts(expected: Output, seen: Output): boolean
-  /** What is known besides the answers: whether this step can have been taken. Absent: any can. */
+  /** Rules out state transitions, using knowledge from outside the responses. By default all are permitted. */
   permits?(before: State, after: State): boolean
-  /** Whether an operation with this answer changes nothing, in any state in which it can be given: the order of such ones does not matter. */
+  /** Reports whether an operation with this response is read-only in every state that can produce the response. */
   changesNothing(input: Input, output: Output): boolean
-  /** Equal for equal states. States with equal keys count as equal, unless `equal` says otherwise. */
+  /** Must be equal for equal states. States with equal keys count as equal, unless `equal` returns false. */
   key(state: State): string | number
   equal?(a: State, b: State): boolean
-  /** Operations of different parts do not know each other, and are judged apart (P-compositionality). Absent: all are of one part. */
+  /** Assigns an operation to an independent partition, which is checked separately (P-compositionality). Default: one partition. */
   partition?(input: Input): string
-  /** For people. */
+  /** The `describe` methods format counterexamples. */
   describeState?(state: State): string
   describe(input: Input): string
   describeOutput?(output: Output): string

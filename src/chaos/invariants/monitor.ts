@@ -1,67 +1,68 @@
 /**
- * Feeds a stream of changes to invariants, while it happens or afterwards: keeps the world, and turns what checkers find into
- * violations, each told once.
+ * Feeds a live or recorded stream of events to invariants. It maintains the current cluster state, and turns the checkers' findings into
+ * deduplicated violations.
  */
+
+import { ClusterState } from './cluster-state.js'
 import { type Bounds, defaultBounds, type Finding, type Invariant } from './invariant.js'
-import { kubernetesInvariants } from './kubernetes/catalogue.js'
+import { kubernetesInvariants } from './kubernetes/catalog.js'
 import type { ObjectEvent, Observed } from './observed.js'
 import type { Violation } from './violation.js'
-import { World } from './world.js'
 
 export interface MonitorOptions {
-  /** Default: all of the catalogue. */
+  /** Default: all built-in invariants. */
   readonly invariants?: readonly Invariant[]
   readonly bounds?: Partial<Bounds>
 }
 
 export interface Monitor {
-  /** Takes one event in; returns the violations that are new. Object events come in the order of their resourceVersions. */
+  /** Processes one event and returns the new violations. Object events must arrive in resourceVersion order. */
   observe(event: Observed): readonly Violation[]
-  /** Ends the stream; returns the violations that only show at the end. */
+  /** Ends the stream and returns the violations of the final checks. */
   finish(): readonly Violation[]
-  /** What the liveness invariants are still waiting for. */
+  /** Returns the problems that the liveness invariants are still waiting on. */
   pending(): readonly Violation[]
-  /** All so far. */
+  /** All violations so far. */
   readonly violations: readonly Violation[]
-  readonly world: World
+  readonly cluster: ClusterState
 }
 
-/** Violations of one invariant that are kept: more of the same help nobody. */
+/** The most violations kept for one invariant. */
 const violationsOfOneMax = 100
 
 export function createMonitor({ invariants = kubernetesInvariants, bounds = {} }: MonitorOptions = {}): Monitor {
   const limits = { ...defaultBounds, ...bounds }
-  const world = new World()
-  const checkers = invariants.map(({ name, begin }) => ({ name, checker: begin(limits), told: new Set<string>() }))
+  const cluster = new ClusterState()
+  const checkers = invariants.map(({ name, begin }) => ({ name, checker: begin(limits), reported: new Set<string>() }))
   const violations: Violation[] = []
 
   function report(one: (typeof checkers)[number], findings: readonly Finding[] | undefined, resourceVersion?: string): void {
     for (const { objects, message } of findings ?? []) {
       const about = objects.join(', ')
-      if (one.told.has(about) || one.told.size >= violationsOfOneMax) continue
-      one.told.add(about)
+      if (one.reported.has(about) || one.reported.size >= violationsOfOneMax) continue
+      one.reported.add(about)
       const at = resourceVersion === undefined ? {} : { resourceVersion }
-      violations.push({ invariant: one.name, objects, message, ...at, timeMs: world.timeMs })
+      violations.push({ invariant: one.name, objects, message, ...at, timeMs: cluster.timeMs })
     }
   }
 
   return {
-    world,
+    cluster,
     violations,
     observe(event) {
       const before = violations.length
-      const previous = world.apply(event)
+      const previous = cluster.apply(event)
       const change = isObjectEvent(event) ? { ...event, previous } : undefined
       for (const one of checkers) {
-        if (change) report(one, one.checker.observe?.(change, world), change.object.metadata.resourceVersion)
-        report(one, one.checker.tick?.(world))
+        if (change) report(one, one.checker.observe?.(change, cluster), change.object.metadata.resourceVersion)
+        report(one, one.checker.tick?.(cluster))
       }
       return violations.slice(before)
     },
     pending: () => checkers.flatMap(({ name, checker }) => (checker.pending?.() ?? []).map((finding) => ({ invariant: name, ...finding }))),
     finish() {
       const before = violations.length
-      for (const one of checkers) report(one, one.checker.finish?.(world))
+      for (const one of checkers) report(one, one.checker.finish?.(cluster))
       return violations.slice(before)
     },
   }
@@ -72,8 +73,8 @@ function isObjectEvent(event: Observed): event is ObjectEvent {
 }
 
 /**
- * Events of many watches as one stream: by resourceVersion, which is one sequence for all kinds, with times that never fall; what is
- * no change of an object keeps its place in time. For streams that were recorded kind by kind.
+ * Merges events that were recorded per kind into one stream. Object events are sorted by resourceVersion, which is one sequence across all
+ * kinds, and their times are made monotonic. Other events are placed by time.
  */
 export function inOrder(events: readonly Observed[]): Observed[] {
   const changes = events.filter(isObjectEvent).sort((a, b) => versionOf(a) - versionOf(b))

@@ -1,7 +1,7 @@
 /**
- * What a watch of the Kubernetes API promises its client (KEP-365 and the API concepts, "Efficient detection of changes"): a
- * resourceVersion that only rises, no change of what is not there, no older state of an object after a newer one, and everything
- * that happened since the list it goes on from.
+ * Checks the guarantees of a Kubernetes watch (KEP-365, and "Efficient detection of changes" in the API concepts): resourceVersion only
+ * increases, events are consistent with the object's existence, no object goes back to an older state, and no change since the list is
+ * missing.
  */
 import type { WatchRecord } from '../history.js'
 import type { Violation } from './violation.js'
@@ -14,31 +14,31 @@ export interface ObjectVersion {
   readonly resourceVersion: string
 }
 
-/** An event of a watch; a BOOKMARK has a resourceVersion only. */
+/** A watch event. A BOOKMARK has only a resourceVersion. */
 export type ObjectWatchEvent =
   | ({ readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' } & ObjectVersion)
   | { readonly type: 'BOOKMARK'; readonly resourceVersion: string }
 
 export interface ObjectWatchRequest {
-  /** `pods`, `deployments.apps`. */
+  /** Such as `pods` or `deployments.apps`. */
   readonly resource: string
-  /** Absent: all namespaces. */
+  /** Absent for all namespaces. */
   readonly namespace?: string
-  /** Whether it selects by labels or fields: then objects come and go as they change. */
+  /** Whether the watch has a label or field selector, so that objects can enter and leave it as they change. */
   readonly selects?: boolean
-  /** The list that the watch goes on from; absent when the watch itself gives what was there as ADDED. */
+  /** The list that the watch continues from. Absent if the watch starts with ADDED events for the existing objects. */
   readonly list?: { readonly resourceVersion: string; readonly items: readonly ObjectVersion[] }
 }
 
-/** Batches of one event each are fine; a batch's `revision` is not looked at. */
+/** A batch may hold a single event, and its `revision` is ignored. */
 export type ObjectWatch = WatchRecord<ObjectWatchRequest, ObjectWatchEvent>
 
-/** Every change of one resource there was, by whoever knows (the store, or the union of all watches), in order. */
+/** The complete, ordered changes of each resource, taken from the store or from the union of all watches. */
 export type ObjectChanges = ReadonlyMap<string, readonly ObjectChange[]>
 
 export type ObjectChange = { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' } & ObjectVersion
 
-/** Names, meanings and sources of what checkObjectWatches() finds. */
+/** The guarantees that checkObjectWatches() checks. */
 export const objectWatchGuarantees = [
   {
     name: 'WatchResourceVersionRises',
@@ -64,7 +64,7 @@ export const objectWatchGuarantees = [
 
 type GuaranteeName = (typeof objectWatchGuarantees)[number]['name']
 
-/** Judges watches; `changes` by resource, of those resources that are fully known. Of each watch, the first of each kind. */
+/** Returns each watch's first violation of each guarantee. `changes` has only the resources whose changes are all known. */
 export function checkObjectWatches(watches: readonly ObjectWatch[], changes: ObjectChanges = new Map()): Violation[] {
   return watches.flatMap((watch) => {
     const found = new Map<GuaranteeName, Violation>()
@@ -92,7 +92,7 @@ const idOf = ({ namespace, name }: { readonly namespace: string; readonly name: 
 function follow({ request, batches }: ObjectWatch, report: Report): void {
   const there = new Map((request.list?.items ?? []).map((item) => [idOf(item), item]))
   const newest = new Map([...there].map(([id, { resourceVersion }]) => [id, Number(resourceVersion)]))
-  /** What was there when the watch began comes as ADDED in any order. */
+  /** False during the initial ADDED events, which can come in any order. */
   let began = request.list !== undefined
   let last = Number(request.list?.resourceVersion ?? 0)
   for (const { events, instant } of batches)

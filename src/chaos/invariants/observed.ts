@@ -1,23 +1,22 @@
-/** What a monitor of a cluster is told: the changes of its objects, and what else happens in a run. Plain data. */
+/** The input of a monitor, as plain data: object changes and the other events of a run. */
 import type { KubeObject } from '../../api/meta/object.js'
 
-/** One change of one object, as a watch of everything gives it. */
+/** One watch event for one object. */
 export interface ObjectEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
-  /** Its newest version; of a DELETED one its last, with the resourceVersion of its deletion. */
+  /** The new version. For DELETED, the last version with the resourceVersion of the deletion. */
   readonly object: KubeObject
-  /** When it was seen, in milliseconds of the run's clock. Never falls from event to event. */
+  /** When it was observed, in milliseconds on the run's clock. It never decreases between events. */
   readonly timeMs: number
   /** The object existed before monitoring began, so its earlier changes are unknown. */
   readonly isInitial?: boolean
 }
 
-/** All that a monitor is told. */
 export type Observed =
   | ObjectEvent
-  /** A fault begins or ends. `id` joins the two; a fault of an instant (a crash) may do both at once. */
+  /** A fault begins or ends, and `id` pairs the two events. An instantaneous fault, such as a crash, may report both at the same time. */
   | { readonly type: 'FAULT'; readonly id: string; readonly phase: 'begin' | 'end'; readonly timeMs: number }
-  /** Time passed and nothing happened. */
+  /** Time has passed without any other event. */
   | { readonly type: 'TIME'; readonly timeMs: number }
-  /** From here on nothing is asked of the cluster, and all controllers look at everything again: nothing may be written. */
+  /** The cluster is declared idle. The desired state no longer changes, so reconciling everything again must cause no writes. */
   | { readonly type: 'QUIET'; readonly timeMs: number }

@@ -53,7 +53,7 @@ export function recentCrashMs(pod: Pod): number | undefined {
 }
 
 /** Why a pod is not up, such as `pod web-0 is not ready: container "app" is in CrashLoopBackOff, last exit code 1`. */
-export function describeTrouble(pod: Pod): string {
+export function describeProblem(pod: Pod): string {
   const name = `pod ${pod.metadata.name} ${pod.status?.phase === 'Failed' ? 'failed' : 'is not ready'}`
   const container = containersOf(pod).find((one) => !one.ready && !hasSucceeded(one))
   if (!container) return pod.spec?.nodeName ? name : `${name}: it is not scheduled`

@@ -1,46 +1,46 @@
 /**
- * Raft's promises, watched while a cluster runs: over what each member can be seen to hold, in the order in which it is seen. What is
- * told here may come from inside (a simulator looks after every step) or from samples of live replicas: nothing is needed but what is
- * known, and what is not known is not judged. The names are those of the paper (figure 3) and of etcd's TLA+ model (MCetcdraft.cfg).
+ * Checks Raft's safety properties on a stream of observations of the members. The simulator observes every step, and a live cluster is
+ * sampled. A check is skipped if the observations lack its data. The names come from the Raft paper (figure 3) and etcd's TLA+ model
+ * (MCetcdraft.cfg).
  *
- * Terms: an *incarnation* is one life of a member between two starts. *Durable* is what the member has written and synced. What lives in
- * memory may be forgotten between incarnations (commit, applied, a term or a vote not yet written); what is durable may not.
+ * An incarnation is one run of a member, from a start to the next. Durable state has been written and synced, and must survive a restart.
+ * Volatile state may be lost: the commit and applied indexes, and a term or vote that is not yet durable.
  */
 import type { ReplicaStatus } from '../../store/protocol.js'
 import type { Violation } from './violation.js'
 
-/** The name of a log entry, and a hash of its content: of its type and its bytes. */
+/** A log entry's position, and a hash of its type and data. */
 export interface RaftEntry {
   readonly index: number
   readonly term: number
   readonly hash: number | string
 }
 
-/** One member as it is at one moment. */
+/** A snapshot of one member's state. */
 export interface RaftObservation {
   readonly timeMs: number
   readonly id: number
-  /** Rises with each start; default always the same. */
+  /** Increases with each start. If it is absent, the member is assumed never to restart. */
   readonly incarnation?: number
   readonly role: 'follower' | 'preCandidate' | 'candidate' | 'leader' | 'learner'
   readonly term: number
-  /** 0: nobody, or not known. */
+  /** 0 if the member has not voted or the vote is unknown. */
   readonly vote?: number
   readonly commit: number
   readonly applied: number
   /** The first and last indexes of its log. */
   readonly firstIndex: number
   readonly lastIndex: number
-  /** Any part of its log, without gaps: what is new suffices. `previousTerm`: that of the entry before the first. */
+  /** Any contiguous part of the log, such as the new entries. `previousTerm` is the term of the entry before the first. */
   readonly entries?: readonly RaftEntry[]
   readonly previousTerm?: number
   /** The hash of its state machine, at `applied`. */
   readonly stateHash?: number | string
-  /** Index and term of its last snapshot. */
+  /** The index and term of its latest snapshot. */
   readonly snapshot?: { readonly index: number; readonly term: number }
-  /** What is on its disk: the last index, and the term and vote. */
+  /** The last index, term and vote on its disk. */
   readonly durable?: { readonly lastIndex: number; readonly term: number; readonly vote: number }
-  /** Of a leader: who votes (both halves, when joint), and how far it knows each member to match. */
+  /** For a leader: the voters (two sets in a joint configuration), and each member's match index. */
   readonly voters?: readonly (readonly number[])[]
   readonly match?: Readonly<Record<number, number>>
 }
@@ -53,7 +53,7 @@ export interface RaftInvariant {
 
 const paper = 'Raft paper, figure 3'
 
-/** All that the monitor judges. */
+/** The invariants that the monitor checks. */
 export const raftInvariants = [
   { name: 'ElectionSafety', description: 'Each term has at most one leader.', source: paper },
   {
@@ -97,21 +97,21 @@ export const raftInvariants = [
   },
 ] as const satisfies readonly RaftInvariant[]
 
-export type RaftInvariantName = (typeof raftInvariants)[number]['name']
+type RaftInvariantName = (typeof raftInvariants)[number]['name']
 
 export interface RaftMonitor {
-  /** Takes one observation in; returns the violations that are new. */
+  /** Processes one observation and returns the new violations. */
   observe(seen: RaftObservation): readonly Violation[]
   readonly violations: readonly Violation[]
 }
 
 interface Member {
   readonly seen: RaftObservation
-  /** What is known of its log, by index; what was replaced is overwritten. */
+  /** The known entries of its log, by index. */
   readonly log: Map<number, RaftEntry>
 }
 
-/** Committed entries, with who was first seen to have it committed. */
+/** A committed entry, with the member and term in which it was first seen committed. */
 interface Committed {
   readonly entry: RaftEntry
   readonly term: number
@@ -119,10 +119,10 @@ interface Committed {
 }
 
 export function createRaftMonitor(): RaftMonitor {
-  return new Watcher()
+  return new SafetyMonitor()
 }
 
-class Watcher implements RaftMonitor {
+class SafetyMonitor implements RaftMonitor {
   readonly violations: Violation[] = []
   readonly #members = new Map<number, Member>()
   readonly #leaders = new Map<number, number>()
@@ -132,11 +132,11 @@ class Watcher implements RaftMonitor {
     { readonly hash: RaftEntry['hash']; readonly previousTerm: number | undefined; readonly by: number }
   >()
   readonly #committed = new Map<number, Committed>()
-  /** Their indexes in the order in which they were seen to be committed, and how many of these each leader was judged by. */
+  /** The committed indexes in the order observed, and how many of them each leader has been checked against. */
   readonly #commits: number[] = []
-  readonly #judged = new Map<string, number>()
+  readonly #checkedCommits = new Map<string, number>()
   readonly #states = new Map<number, { readonly hash: number | string; readonly by: number }>()
-  readonly #told = new Set<string>()
+  readonly #reported = new Set<string>()
 
   observe(seen: RaftObservation): readonly Violation[] {
     const start = this.violations.length
@@ -151,7 +151,7 @@ class Watcher implements RaftMonitor {
     this.#checkCommitted(seen, before?.seen, log)
     this.#checkState(seen)
     if (seen.role === 'leader') this.#checkCompleteness(seen, log)
-    // Whoever leads without anything new to be seen of it is judged by what others commit.
+    // Check the other leaders against the new commits too, because an idle leader produces no observations.
     if (this.#commits.length > commits)
       for (const other of this.#members.values())
         if (other.seen.role === 'leader' && other.seen.id !== seen.id)
@@ -159,17 +159,17 @@ class Watcher implements RaftMonitor {
     return this.violations.slice(start)
   }
 
-  /** Each thing once, of one member and one place. */
-  #report(invariant: RaftInvariantName, { id, timeMs }: RaftObservation, place: number | string, message: string): void {
-    const key = `${invariant} ${id} ${place}`
-    if (this.#told.has(key)) return
-    this.#told.add(key)
+  /** Reports a violation once per invariant, member and `position`. */
+  #report(invariant: RaftInvariantName, { id, timeMs }: RaftObservation, position: number | string, message: string): void {
+    const key = `${invariant} ${id} ${position}`
+    if (this.#reported.has(key)) return
+    this.#reported.add(key)
     this.violations.push({ invariant, objects: [`replica ${id}`], message, timeMs })
   }
 
   #checkMarks(seen: RaftObservation, before: RaftObservation | undefined): void {
     const { term, commit, applied, lastIndex, snapshot, durable, match, role } = seen
-    // A term that was not on disk yet is forgotten in a crash, and nobody was told of it.
+    // A crash may lose a term that was not durable, because no message has been sent in that term.
     const floor = before && (before.incarnation === seen.incarnation ? before.term : (before.durable?.term ?? 0))
     if (floor !== undefined && term < floor) this.#report('MonotoneTerm', seen, term, `term decreased from ${floor} to ${term}`)
     if (durable && before?.durable && durable.term < before.durable.term)
@@ -195,7 +195,7 @@ class Watcher implements RaftMonitor {
   }
 
   #checkVote(seen: RaftObservation): void {
-    // A vote that was not on disk yet is forgotten in a crash, and nobody was told of it: it binds one incarnation.
+    // A crash may lose a vote that was not durable, because it was never sent. Such a vote binds only one incarnation.
     const votes = [
       { life: `${seen.incarnation ?? ''}`, term: seen.term, vote: seen.vote ?? 0 },
       ...(seen.durable ? [{ life: 'disk', ...seen.durable }] : []),
@@ -224,7 +224,7 @@ class Watcher implements RaftMonitor {
       this.#report('LeaderAppendOnly', seen, replaced.index, `replaced entry ${replaced.index} while leader of term ${seen.term}`)
   }
 
-  /** Takes in the entries; a log that was cut or replaced is known anew from there. */
+  /** Records the observed entries. A conflicting entry or a shorter log discards the known entries after it. */
   #learnLog(seen: RaftObservation, before: Member | undefined, log: Map<number, RaftEntry>): void {
     let previousTerm = seen.previousTerm
     for (const entry of seen.entries ?? []) {
@@ -251,7 +251,7 @@ class Watcher implements RaftMonitor {
     for (let index = seen.lastIndex + 1; index <= wasLast; index++) log.delete(index)
   }
 
-  /** What is newly committed here is what is committed elsewhere, and was durable on a majority when a leader committed it. */
+  /** Checks that each newly committed entry matches what others committed, and was durable on a majority if this leader committed it. */
   #checkCommitted(seen: RaftObservation, before: RaftObservation | undefined, log: ReadonlyMap<number, RaftEntry>): void {
     const from = before && before.incarnation === seen.incarnation ? before.commit + 1 : seen.firstIndex
     for (let index = Math.max(from, seen.firstIndex); index <= seen.commit; index++) {
@@ -278,13 +278,13 @@ class Watcher implements RaftMonitor {
       const durable = member?.seen.durable
       if (!member || !durable) return undefined
       if ((member.seen.snapshot?.index ?? 0) >= entry.index) return true
-      // An observation of another member may be older than its disk: only a leader's own commit must be seen in order.
+      // This is the member's latest observation, which can lag behind its disk.
       return durable.lastIndex >= entry.index && !isOther(member.log.get(entry.index), entry)
     }
     for (const half of seen.voters ?? []) {
-      const answers = half.map(has)
-      if (half.length === 0 || answers.includes(undefined)) continue
-      const count = answers.filter((answer) => answer === true).length
+      const durable = half.map(has)
+      if (half.length === 0 || durable.includes(undefined)) continue
+      const count = durable.filter((isDurable) => isDurable === true).length
       if (2 * count <= half.length)
         this.#report(
           'CommittedIsDurable',
@@ -303,10 +303,10 @@ class Watcher implements RaftMonitor {
       this.#report('StateMachineSafety', seen, `state ${seen.applied}`, `state at index ${seen.applied} differs from replica ${known.by}`)
   }
 
-  /** A leader has all that was committed in earlier terms; each entry is judged once for each leader. */
+  /** Checks that a leader has every entry committed in earlier terms. Each entry is checked once per leader. */
   #checkCompleteness(seen: RaftObservation, log: ReadonlyMap<number, RaftEntry>): void {
     const leader = `${seen.id} ${seen.incarnation ?? ''} ${seen.term}`
-    for (let at = this.#judged.get(leader) ?? 0; at < this.#commits.length; at++) {
+    for (let at = this.#checkedCommits.get(leader) ?? 0; at < this.#commits.length; at++) {
       const index = this.#commits[at] as number
       const { entry, term, by } = this.#committed.get(index) as Committed
       if (term >= seen.term || index < seen.firstIndex) continue
@@ -318,15 +318,15 @@ class Watcher implements RaftMonitor {
           `is leader of term ${seen.term} without entry ${index}, which replica ${by} committed in term ${term}`,
         )
     }
-    this.#judged.set(leader, this.#commits.length)
+    this.#checkedCommits.set(leader, this.#commits.length)
   }
 }
 
-/** What a replica of the store tells of itself, as an observation: fit for live clusters, where nobody sees its log. */
-export function observationOf(status: ReplicaStatus, place: { readonly incarnation: number; readonly timeMs: number }): RaftObservation {
+/** Converts a replica's status to an observation without log entries, for live clusters. */
+export function observationOf(status: ReplicaStatus, position: { readonly incarnation: number; readonly timeMs: number }): RaftObservation {
   const { id, role, term, commitIndex, appliedIndex, lastIndex, hash } = status
   return {
-    ...place,
+    ...position,
     id,
     role: role === 'pre-candidate' ? 'preCandidate' : role,
     term,
@@ -338,7 +338,7 @@ export function observationOf(status: ReplicaStatus, place: { readonly incarnati
   }
 }
 
-/** Whether what is known at an index is another entry; what is not known is none. */
+/** Reports whether a known entry differs from `entry`. An unknown entry does not. */
 function isOther(known: RaftEntry | undefined, entry: RaftEntry): boolean {
   return known !== undefined && (known.term !== entry.term || known.hash !== entry.hash)
 }

@@ -1,4 +1,4 @@
-/** A client of the store that writes down what it asks and what it is answered, for store-judge.ts. */
+/** Wraps a store client to record its requests and responses, for check-store.ts. */
 import { codeOf } from '../../base/errors.js'
 import type { StoreClient } from '../../store/client.js'
 import type { WatchItem } from '../../store/protocol.js'
@@ -7,13 +7,15 @@ import { type RecordedEvent, recorded, type StoreInput, type StoreOutput, type S
 
 export type StoreRecorder = HistoryRecorder<StoreInput, StoreOutput, StoreWatchRequest, RecordedEvent>
 
-/** What of a store is recorded. */
+/** The methods that are recorded. */
 export type RecordedStore = Pick<StoreClient, 'range' | 'txn' | 'watch'>
 
-/** Codes with which the store, or the way to it, says that nothing was done. Any other leaves the outcome unknown. */
+/** The error codes that guarantee that the request had no effect. Any other error leaves the outcome unknown. */
 const refusals = new Set(['NoLeader', 'InvalidRequest', 'Compacted', 'FutureRevision', 'ActorNotRunning', 'Overloaded'])
 
-/** The same store, recorded as `client`. Calls and watches under way when the history is taken count as unknown and open. */
+/**
+ * Returns a wrapper that records under the name `client`. In a history, pending calls have an unknown outcome and pending watches are open.
+ */
 export function recordStore(store: RecordedStore, client: string, recorder: StoreRecorder): RecordedStore {
   return {
     async range(params, options) {
@@ -23,7 +25,7 @@ export function recordStore(store: RecordedStore, client: string, recorder: Stor
         operation.ok({ type: 'range', ...recorded(result) })
         return result
       } catch (error) {
-        // A read that was not answered did nothing.
+        // A failed read has no effect.
         operation.failed()
         throw error
       }

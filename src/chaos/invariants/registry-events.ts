@@ -1,18 +1,17 @@
 /**
- * The stream of all changes of all kinds, from one watch of the store over everything the API server keeps (`/registry/`, with previous
- * values): in order of revision and without a gap, so that it needs no putting in order and sees what no other client may miss. The
- * stored form is the object's JSON without its resourceVersion, which is the revision.
+ * Converts one store watch on `/registry/`, with previous values, into object events of all kinds. The stream is in revision order and has
+ * no gaps. The store holds each object's JSON without its resourceVersion, which is the revision.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { StoreEvent, WatchItem } from '../../store/protocol.js'
 import type { ObjectEvent } from './observed.js'
 
-/** What to watch. Add `startRevision`; from 1 on it gives what was there before, while the store remembers it. */
+/** The watch request. Add `startRevision`: with 1 it replays all history, unless that has been compacted. */
 export const registryWatch = { key: '/registry/', end: '/registry0', previous: true } as const
 
 const decoder = new TextDecoder()
 
-/** The changes of objects in what such a watch sent, in order. What is no object of the API (counters, allocations) is left out. */
+/** Returns the object events in a watch response, in order. Keys that hold no API object, such as allocations, are skipped. */
 export function registryEvents({ events }: WatchItem, timeMs: number): ObjectEvent[] {
   return events.flatMap((event) => {
     const change = registryEvent(event, timeMs)

@@ -1,6 +1,6 @@
 /**
- * What watches know about revisions. Answers alone leave open which of several writes of unknown outcome took place; a watch that saw a
- * revision knows. With these facts the search for an order finds the one that was, and finds it sooner.
+ * Constrains the linearizability search with what watches observed. Responses alone do not show which writes with an unknown outcome took
+ * effect, but a watch that covered a revision does. This leads the search to the real order, and makes it faster.
  */
 import { isInRange, type KeyRange } from './key-range.js'
 import { changesBetween, type StoreState } from './models/store.js'
@@ -9,7 +9,7 @@ import { firstRevisionOf, type StoreWatch } from './watch-guarantees.js'
 
 interface Coverage {
   readonly range: KeyRange
-  /** Everything after `from` up to `to` was sent. */
+  /** The watch delivered every event in the revisions (from, to]. */
   readonly from: number
   readonly to: number
 }
@@ -35,7 +35,7 @@ export class WatchedFacts {
     else this.#events.set(modRevision, new Map([[key, event]]))
   }
 
-  /** Whether a write that leads from one state to the next can be what the watches saw at that revision. */
+  /** Reports whether a write from `before` to `after` is consistent with what the watches saw at that revision. */
   permits(before: StoreState, after: StoreState): boolean {
     if (after.revision === before.revision) return true
     const seen = this.#events.get(after.revision)

@@ -1,6 +1,6 @@
 /**
- * What clients asked the store and what it answered, in a form that JSON holds: values as texts. Recording an answer turns it into this
- * form at once, so that a history keeps no message alive. Read next: models/store.ts, watch-guarantees.ts.
+ * The JSON form of store requests and responses, with strings in place of byte values. Messages are converted as they are recorded, so that
+ * a history does not keep them in memory.
  */
 import type {
   Compare,
@@ -15,7 +15,7 @@ import type {
 } from '../../store/protocol.js'
 import type { History } from '../history.js'
 
-/** The protocol's own types with values as texts. */
+/** A protocol type with strings in place of bytes. */
 type Textual<T> = T extends Uint8Array
   ? string
   : T extends readonly (infer Item)[]
@@ -31,12 +31,12 @@ export type RecordedResult = Textual<OperationResult>
 export type RecordedEvent = Textual<StoreEvent>
 export type RecordedRange = Textual<RangeResult>
 
-/** A read is a range of its own; 'compact' and 'readRevision' are not recorded. */
+/** A recorded request. 'compact' and 'readRevision' are not recorded. */
 export type StoreInput = ({ readonly type: 'txn' } & Textual<TxnParams>) | ({ readonly type: 'range' } & RangeParams)
 
 export type StoreOutput = ({ readonly type: 'txn' } & Textual<TxnResult>) | ({ readonly type: 'range' } & RecordedRange)
 
-/** A watch as it was asked for. `startRevision` 0: from when it was opened. */
+/** A watch request. `startRevision` 0 means the current revision. */
 export interface StoreWatchRequest {
   readonly key: string
   readonly end?: string | undefined
@@ -46,12 +46,12 @@ export interface StoreWatchRequest {
 
 export type StoreHistory = History<StoreInput, StoreOutput, StoreWatchRequest, RecordedEvent>
 
-/** Values up to this size are kept as they are; of longer ones, their length and a hash. */
+/** A longer value is recorded as its length and a hash. */
 const valueBytesMax = 64
 
 /**
- * The text that stands for a value: each byte a character, or `<length>:<hash>` of a long one. Equal for equal values; of two long
- * ones, different for different ones with a probability of 1 - 2^-64 unless somebody wants it otherwise.
+ * Converts a value to a string: one character per byte, or `<length>:<hash>` for a long value. The hash has 64 bits and is not
+ * cryptographic.
  */
 export function recordValue(value: Uint8Array): string {
   if (value.length <= valueBytesMax) return String.fromCharCode(...value)
@@ -64,7 +64,7 @@ export function recordValue(value: Uint8Array): string {
   return `${value.length}:${hex(a)}${hex(b)}`
 }
 
-/** A message of the store, or a part of one, in recorded form. */
+/** Converts a store message, or a part of one, to its recorded form. */
 export function recorded<T>(message: T): Textual<T> {
   return textual(message) as Textual<T>
 }

@@ -1,23 +1,23 @@
-/** What a checker says when a promise was broken: which one, of what, when, and why, in words. Plain data. */
+/** A violation of an invariant, as plain data. */
 
 export interface Violation {
   /** The invariant's name. */
   readonly invariant: string
-  /** What it is about: `Pod default/web-0`, `replica 2`, `client a`. */
+  /** The objects involved, such as `Pod default/web-0`, `replica 2` or `client a`. */
   readonly objects: readonly string[]
-  /** One line: what was seen, and what should have been. */
+  /** Describes what was observed and what was expected. */
   readonly message: string
-  /** resourceVersion (or revision of the store) of the first event that breaks it, where there is one. */
+  /** The resourceVersion or store revision of the first violating event, if there is one. */
   readonly resourceVersion?: string
-  /** When that was, in milliseconds of the history's or the stream's clock. */
+  /** The time of the violation, in milliseconds on the clock of the history or stream. */
   readonly timeMs?: number
 }
 
-/** A violation in one line, for logs and reports. */
+/** Formats a violation for logs and reports. */
 export function describeViolation({ invariant, objects, message, resourceVersion, timeMs }: Violation): string {
-  const place = [
+  const position = [
     ...(resourceVersion === undefined ? [] : [`at resourceVersion ${resourceVersion}`]),
     ...(timeMs === undefined ? [] : [`at ${timeMs} ms`]),
   ]
-  return `${invariant}: ${objects.join(', ')}: ${message}${place.length > 0 ? ` (${place.join(', ')})` : ''}`
+  return `${invariant}: ${objects.join(', ')}: ${message}${position.length > 0 ? ` (${position.join(', ')})` : ''}`
 }

@@ -1,25 +1,24 @@
 /**
- * The nine guarantees of the store's watches, which are etcd's (https://etcd.io/docs/v3.6/learning/api_guarantees/; its robustness
- * tests check the same nine in validate/watch.go): each over the recorded watches, against the timeline of what was really written.
+ * Checks recorded store watches against the history of writes. The nine guarantees are etcd's
+ * (https://etcd.io/docs/v3.6/learning/api_guarantees/), and its robustness tests check the same ones in validate/watch.go.
  *
- * A watch promises from its first batch's revision on (or from the revision it asked for), and up to its last batch's.
- * Read next: store-judge.ts, which makes the timeline.
+ * A watch covers the revisions from its start revision, or from its first batch, up to its last batch.
  */
 import type { WatchRecord } from '../history.js'
 import { isInRange } from './key-range.js'
 import type { RecordedEvent, RecordedItem, StoreWatchRequest } from './store-history.js'
 import type { Violation } from './violation.js'
 
-/** All changes after revision `from` up to revision `to`, in order. What lies outside is not known. */
+/** All changes in the revisions (from, to], in order. Other revisions are unknown. */
 export interface Timeline {
   readonly from: number
   readonly to: number
   readonly events: readonly RecordedEvent[]
-  /** What was there at revision `from`. */
+  /** The items at revision `from`. */
   readonly before?: readonly RecordedItem[]
 }
 
-/** The first revision that a watch answers for: the one it asked for, or the one after its first answer, which tells that it is open. */
+/** Returns the first revision that a watch must deliver: the requested one, or else the one after the response that confirmed the watch. */
 export function firstRevisionOf(startRevision: number, opening: StoreWatch['batches'][number]): number {
   if (startRevision > 0) return startRevision
   return opening.events[0]?.item.modRevision ?? opening.revision + 1
@@ -34,7 +33,7 @@ export interface WatchGuarantee {
   check(watch: StoreWatch, timeline: IndexedTimeline): Finding | undefined
 }
 
-/** The first thing that breaks a guarantee. */
+/** The first violation of a guarantee. */
 interface Finding {
   readonly message: string
   readonly revision: number
@@ -43,7 +42,7 @@ interface Finding {
 
 const source = 'etcd API guarantees, Watch APIs'
 
-/** The nine, in etcd's order. */
+/** The guarantees, in etcd's order. */
 export const watchGuarantees: readonly WatchGuarantee[] = [
   {
     name: 'WatchFilter',
@@ -127,7 +126,7 @@ export const watchGuarantees: readonly WatchGuarantee[] = [
   },
 ]
 
-/** Judges watches by all nine; of each watch, the first thing that breaks each guarantee. */
+/** Returns each watch's first violation of each guarantee. */
 export function checkWatches(watches: readonly StoreWatch[], timeline: Timeline): Violation[] {
   const indexed = new IndexedTimeline(timeline)
   return watches.flatMap((watch) =>
@@ -140,8 +139,8 @@ export function checkWatches(watches: readonly StoreWatch[], timeline: Timeline)
   )
 }
 
-/** A timeline by key and revision. */
-export class IndexedTimeline {
+/** Indexes a Timeline by key and revision. */
+class IndexedTimeline {
   readonly timeline: Timeline
   readonly #at = new Map<string, RecordedEvent>()
   readonly #previous = new Map<RecordedEvent, RecordedItem | undefined>()
@@ -158,12 +157,12 @@ export class IndexedTimeline {
     }
   }
 
-  /** The change of a key at a revision, as it was written. */
+  /** Returns the write with the same key and revision as this event. */
   at({ item }: RecordedEvent): RecordedEvent | undefined {
     return this.#at.get(`${item.modRevision} ${item.key}`)
   }
 
-  /** What the key was before; 'unknown' when that is older than what is known. */
+  /** Returns the key's item before this event, or 'unknown' if the timeline does not reach back far enough. */
   previous(event: RecordedEvent): RecordedItem | undefined | 'unknown' {
     const own = this.at(event)
     if (!own) return 'unknown'
@@ -181,20 +180,20 @@ function first(batches: StoreWatch['batches'], check: (event: RecordedEvent) => 
 }
 
 function checkBookmarkable({ batches }: StoreWatch): Finding | undefined {
-  let told = 0
+  let progress = 0
   for (const { events, revision, instant } of batches) {
-    const early = events.find(({ item }) => item.modRevision <= told)
+    const early = events.find(({ item }) => item.modRevision <= progress)
     if (early)
       return {
-        message: `event at revision ${early.item.modRevision} after progress to ${told}`,
+        message: `event at revision ${early.item.modRevision} after progress to ${progress}`,
         revision: early.item.modRevision,
         instant,
       }
     const late = events.find(({ item }) => item.modRevision > revision)
     if (late)
       return { message: `event at revision ${late.item.modRevision} in a response that ends at revision ${revision}`, revision, instant }
-    if (revision < told) return { message: `progress to ${revision} after progress to ${told}`, revision, instant }
-    told = revision
+    if (revision < progress) return { message: `progress to ${revision} after progress to ${progress}`, revision, instant }
+    progress = revision
   }
   return undefined
 }
@@ -235,7 +234,7 @@ function checkReliable({ request, batches }: StoreWatch, indexed: IndexedTimelin
   const last = batches.at(-1)
   if (!opening || !last) return undefined
   const received = new Set<RecordedEvent>()
-  const strange = first(batches, (event) => {
+  const mismatch = first(batches, (event) => {
     const written = indexed.at(event)
     if (written) received.add(written)
     const { modRevision, key } = event.item
@@ -244,7 +243,7 @@ function checkReliable({ request, batches }: StoreWatch, indexed: IndexedTimelin
     const isSame = written.type === event.type && (event.type === 'delete' || written.item.value === event.item.value)
     return isSame ? undefined : `event for "${key}" at revision ${modRevision} differs from the write`
   })
-  if (strange) return strange
+  if (mismatch) return mismatch
   const start = firstRevisionOf(request.startRevision ?? 0, opening)
   const lost = timeline.events.find((event) => {
     const { modRevision, key } = event.item

@@ -5,16 +5,18 @@
  * An uptime is a stretch in which a pod is ready and none of its containers restarts. Once an uptime of a workload has been
  * interrupted, its newer pods are on probation until they have outlived the interrupted ones. A crash loop never does.
  */
+
 import { conditionIs } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Job } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
-import { formatDuration } from '../duration.js'
+import { formatDuration } from '../plan/duration.js'
+import { type ClusterState, describeObject, groupKindOf, uidOf } from './cluster-state.js'
+import { ofKind } from './kinds.js'
 import { isActive } from './kubernetes/pods.js'
 import type { ObjectEvent } from './observed.js'
-import { describeTrouble, hasCompleted, isService, isUp, recentCrashMs, restartsOf, upForMs } from './pod-health.js'
+import { describeProblem, hasCompleted, isService, isUp, recentCrashMs, restartsOf, upForMs } from './pod-health.js'
 import type { Violation } from './violation.js'
-import { describeObject, groupKindOf, uidOf, type World } from './world.js'
 
 export interface RecoveryLimits {
   readonly settleMs?: number
@@ -83,7 +85,7 @@ const upCount = ({ members }: Workload): number => [...members.values()].filter(
 const problem = (invariant: string, { name }: Workload, message: string): Violation => ({ invariant, objects: [name], message })
 
 export class WorkloadHealth {
-  readonly #world: World
+  readonly #cluster: ClusterState
   readonly #clock: HealthClock
   readonly #limits: RecoveryLimits
   /** By describeObject() of the workload, of its ReplicaSets and Jobs, and of its pods. */
@@ -94,21 +96,22 @@ export class WorkloadHealth {
   readonly #interruptedJobs = new Map<string, Workload>()
   readonly #crashLoops: Violation[] = []
 
-  constructor(world: World, clock: HealthClock, limits: RecoveryLimits) {
-    this.#world = world
+  constructor(cluster: ClusterState, clock: HealthClock, limits: RecoveryLimits) {
+    this.#cluster = cluster
     this.#clock = clock
     this.#limits = limits
   }
 
-  /** Call it after the world has taken the event in. */
+  /** Call it after the event has been applied to the cluster state. */
   observe(event: ObjectEvent, previous: KubeObject | undefined): void {
     const kind = groupKindOf(event.object)
-    if (kind === 'Pod') this.#observePod(event)
+    const [pod, job] = [ofKind('Pod', event.object), ofKind('batch/Job', event.object)]
+    if (pod) this.#observePod(event, pod)
     if (event.type === 'ADDED' && replicated.some((one) => kind === one || kind === `apps/${one}`)) {
       const name = describeObject(event.object)
       this.#byName.set(name, kind === 'apps/ReplicaSet' ? this.#workloadOf(event.object) : this.#named(name, event.object.kind, undefined))
     }
-    if (kind === 'batch/Job' && !isFinished(previous as Job | undefined)) this.#observeJob(event.object)
+    if (job && !isFinished(ofKind('batch/Job', previous))) this.#observeJob(job)
   }
 
   /** Marks the workloads that these problems name as broken before the run. Returns the crash loops that are up at the moment. */
@@ -154,13 +157,13 @@ export class WorkloadHealth {
       if (failure && kind !== 'Pod') found.push(problem('JobSucceeds', workload, failure))
       if (replicated.includes(kind)) continue
       const down = [...members.values()].find((member) => isDown(member) && (member.hasRun || workload.outliveMs !== undefined))
-      if (down) found.push(problem('PodsReady', workload, describeTrouble(down.pod)))
+      if (down) found.push(problem('PodsReady', workload, describeProblem(down.pod)))
       else if (this.#awaitsReplacement(workload)) found.push(problem('PodsReady', workload, 'has not replaced the pods that it lost'))
     }
     for (const [uid, workload] of this.#interruptedJobs) {
-      const job = this.#world.byUid<Job>(uid)
+      const job = this.#cluster.byUid<Job>(uid)
       if (!job || isFinished(job)) this.#interruptedJobs.delete(uid)
-      else if (!job.spec?.suspend && job.spec?.parallelism !== 0 && !this.#world.dependents<Pod>(uid, 'Pod').some(isUp))
+      else if (!job.spec?.suspend && job.spec?.parallelism !== 0 && !this.#cluster.dependents<Pod>(uid, 'Pod').some(isUp))
         found.push(problem('JobSucceeds', workload, `Job ${job.metadata.name} lost a pod, and has none running`))
     }
     return found
@@ -188,7 +191,7 @@ export class WorkloadHealth {
     return [...this.#workloads].flatMap((workload) => {
       const { name, upAtStart, failure, lastInterruption, relapses, members, brokenAtMs } = workload
       const down = [...members.values()].find(isDown)
-      const cause = down ? describeTrouble(down.pod) : lastInterruption
+      const cause = down ? describeProblem(down.pod) : lastInterruption
       const up = upCount(workload)
       if (up < upAtStart) return `${name}: ready pods went from ${upAtStart} to ${up}${cause ? ` (${cause})` : ''}`
       if (brokenAtMs !== undefined) return []
@@ -216,8 +219,7 @@ export class WorkloadHealth {
     return this.#workloads.size
   }
 
-  #observePod({ type, object, isInitial = false }: ObjectEvent): void {
-    const pod = object as unknown as Pod
+  #observePod({ type, object, isInitial = false }: ObjectEvent, pod: Pod): void {
     const uid = uidOf(object)
     const known = this.#members.get(uid)
     const workload = this.#workloadOf(object)
@@ -252,7 +254,7 @@ export class WorkloadHealth {
   #observePhase(workload: Workload, pod: Pod): void {
     const { kind, uid = '' } = controllerOf(pod) ?? {}
     const phase = pod.status?.phase
-    if (workload.kind === 'Pod') workload.failure = phase === 'Failed' && workload.lastInterruption ? describeTrouble(pod) : undefined
+    if (workload.kind === 'Pod') workload.failure = phase === 'Failed' && workload.lastInterruption ? describeProblem(pod) : undefined
     if (kind === 'Job' && phase === 'Failed') this.#interruptedJobs.set(uid, workload)
     if (phase !== 'Succeeded' || isService(pod)) return
     // A pod that ran to its end has shown that the workload works, however short it was.
@@ -260,11 +262,10 @@ export class WorkloadHealth {
     workload.outliveMs = undefined
   }
 
-  #observeJob(object: KubeObject): void {
-    const job = object as unknown as Job
+  #observeJob(job: KubeObject & Job): void {
     if (!isFinished(job)) return
     const failed = job.status?.conditions?.find(({ type, status }) => type === 'Failed' && status === 'True')
-    this.#workloadOf(object).failure = failed && `Job ${job.metadata.name} failed: ${failed.reason ?? failed.message}`
+    this.#workloadOf(job).failure = failed && `Job ${job.metadata.name} failed: ${failed.reason ?? failed.message}`
   }
 
   #interrupt(workload: Workload, uptime: Uptime, pod: Pod, isDeleted: boolean): void {
@@ -303,7 +304,7 @@ export class WorkloadHealth {
   /** An operator's pods. Their number is expected to stay while the owner's spec does. */
   #awaitsReplacement(workload: Workload): boolean {
     const { owner, kind, upAtStart } = workload
-    const current = owner && kind !== 'Pod' ? this.#world.byUid(uidOf(owner)) : undefined
+    const current = owner && kind !== 'Pod' ? this.#cluster.byUid(uidOf(owner)) : undefined
     if (!current || current.metadata.deletionTimestamp || current.metadata.generation !== owner?.metadata.generation) return false
     return upCount(workload) < upAtStart
   }
@@ -320,7 +321,7 @@ export class WorkloadHealth {
     if (!reference || reference.kind === 'Node' || (object.kind === 'ReplicaSet' && reference.kind !== 'Deployment'))
       return this.#named(describeObject(object), object.kind, object)
     const name = describeObject({ kind: reference.kind, metadata: { ...object.metadata, name: reference.name } })
-    const owner = this.#world.byUid(reference.uid)
+    const owner = this.#cluster.byUid(reference.uid)
     if (!owner || object.kind !== 'Pod' || !['ReplicaSet', 'Job'].includes(owner.kind)) return this.#named(name, reference.kind, owner)
     const workload = this.#workloadOf(owner)
     this.#byName.set(name, workload)

@@ -1,6 +1,6 @@
 /** A Chaos Mesh experiment that selects actors, as the nearest actor faults. docs/guides/chaos-mesh.md has the table. */
-import { parseDuration } from '../duration.js'
-import { type PlanReader, refusePlan, show } from '../plan-reader.js'
+import { parseDuration } from '../plan/duration.js'
+import { type PlanReader, refusePlan, show } from '../plan/plan-reader.js'
 import { percent } from '../pods/parse-effects.js'
 import { parseSample, type Sample } from '../pods/selector.js'
 

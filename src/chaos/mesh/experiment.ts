@@ -1,11 +1,11 @@
 /** Decides whether a Chaos Mesh experiment targets pods or actors, and turns it into steps. */
 import { codeOf, messageOf } from '../../base/errors.js'
-import { catalogue, type Fault } from '../catalogue.js'
-import { parseFault } from '../parse-fault.js'
-import type { Step } from '../plan.js'
-import { PlanReader, refusePlan } from '../plan-reader.js'
+import { type Fault, faultCatalog } from '../catalog.js'
+import { parseFault } from '../plan/parse-fault.js'
+import type { Step } from '../plan/plan.js'
+import { PlanReader, refusePlan } from '../plan/plan-reader.js'
+import { intervalOf, type StepSchedule } from '../plan/schedule.js'
 import { type PodNames, parsePodNames } from '../pods/selector.js'
-import { intervalOf, type StepSchedule } from '../schedule.js'
 import { actorFaultsOf, actorLabels } from './actor-faults.js'
 import { podFaultOf } from './pod-faults.js'
 
@@ -82,7 +82,7 @@ function actorSteps(kind: string, spec: PlanReader, slot: Slot): Timed {
 }
 
 function timed(parts: readonly { readonly fault: Fault }[], spec: PlanReader, { name, atMs, endMs, openEndMs, deadlineMs }: Slot): Timed {
-  const lasts = ({ fault }: { readonly fault: Fault }): boolean => catalogue[fault.type].lasts
+  const lasts = ({ fault }: { readonly fault: Fault }): boolean => faultCatalog[fault.type].lasts
   const durationMs = spec.duration('duration', { min: 1 }, parts.some(lasts) ? openEndMs : oneTimeMs)
   const lengthMs = Math.max(0, Math.min(deadlineMs ?? durationMs, endMs - atMs))
   const steps = parts.map((part, i) => ({

@@ -1,8 +1,8 @@
 /** A Chaos Mesh experiment as a pod fault. Every field is either used or refused. */
-import type { Fault } from '../catalogue.js'
+import type { Fault } from '../catalog.js'
 import { netemFields } from '../faults/pods.js'
-import { parseFault } from '../parse-fault.js'
-import { type PlanReader, refusePlan, show } from '../plan-reader.js'
+import { parseFault } from '../plan/parse-fault.js'
+import { type PlanReader, refusePlan, show } from '../plan/plan-reader.js'
 import { parseSample } from '../pods/selector.js'
 
 export function podFaultOf(kind: string, spec: PlanReader, namespace: string): Fault {

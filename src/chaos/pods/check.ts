@@ -4,24 +4,24 @@ import { messageOf } from '../../base/errors.js'
 import type { PodEffect } from '../../base/pod-effects.js'
 import { keyOf } from '../../client/resources.js'
 import { reasonOf } from '../../client/status-error.js'
+import type { FaultTarget } from '../fault-target.js'
 import { ociFaultTypes, type PodFault } from '../faults/pods.js'
-import { refusePlan } from '../plan-reader.js'
-import type { Stage } from '../stage.js'
+import { refusePlan } from '../plan/plan-reader.js'
 import { candidatesOf, clientOf, remotePodRefusal } from './inject.js'
 import type { PodTarget } from './selector.js'
 
 /** Throws code 'InvalidPlan'. A selector that matches nothing yet is accepted: its pods may come later. */
-export async function checkPodFault(stage: Stage, fault: PodFault, path: string): Promise<void> {
+export async function checkPodFault(cluster: FaultTarget, fault: PodFault, path: string): Promise<void> {
   const refuse = (cause: string): never => refusePlan(path, `cannot inject ${fault.type}${cause}`)
   const effect = effectOf(fault)
-  const lack = effect && (await stage.nodes?.whyUnsupported(effect))
+  const lack = effect && (await cluster.nodes?.whyUnsupported(effect))
   if (lack) refuse(`: ${lack}`)
   for (const { target, isAffected } of sidesOf(fault)) {
-    const candidates = await candidatesOf(clientOf(stage), fault, target).catch((error: unknown) =>
+    const candidates = await candidatesOf(clientOf(cluster), fault, target).catch((error: unknown) =>
       // The API server may be down on purpose. The injection then reports what it finds.
       reasonOf(error) === 'BadRequest' ? refuse(`: ${messageOf(error)}`) : [],
     )
-    const remote = remotePodRefusal(stage, fault, candidates)
+    const remote = remotePodRefusal(cluster, fault, candidates)
     if (remote) refuse(` into ${remote}`)
     const unfit = isAffected ? candidates.flatMap((pod) => whyUnfit(fault, pod) ?? []) : []
     if (unfit[0] && (target.mode === 'all' || unfit.length === candidates.length)) refuse(` into ${unfit[0]}`)

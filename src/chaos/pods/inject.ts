@@ -7,30 +7,30 @@ import { type Client, createClient } from '../../client/client.js'
 import { keyOf, pods } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
 import { matchesGlob } from '../../kernel/faults.js'
-import { messageOrders } from '../faults/message.js'
+import type { FaultTarget, NodeControl, Undo } from '../fault-target.js'
+import { messageCommands } from '../faults/message.js'
 import type { NodeFault, Peers, PodFault } from '../faults/pods.js'
 import { hasRunningContainer } from '../invariants/kubernetes/pods.js'
 import { userAgent } from '../probes.js'
-import type { NodeControl, Stage, Undo } from '../stage.js'
-import type { Order, StageActor } from '../vocabulary.js'
+import type { FaultCommand, TargetActor } from '../vocabulary.js'
 import { matchingPods, type PodTarget, sample } from './selector.js'
 
 /** The part of a fault for one pod or node. It resolves with false if there was nothing to act on. */
 type Action = readonly [target: string, apply: () => Promise<Undo | boolean>]
 
-export const clientOf = ({ transport, clock }: Stage): Client => createClient({ transport, clock, userAgent })
+export const clientOf = ({ transport, clock }: FaultTarget): Client => createClient({ transport, clock, userAgent })
 
-export const nodeNames = (actors: readonly StageActor[]): string[] =>
+export const nodeNames = (actors: readonly TargetActor[]): string[] =>
   actors.filter(({ role }) => role === 'kubelet').map(({ name }) => name.slice('kubelet-'.length))
 
 /** If one target fails, the others are healed and it rejects with code 'InjectionFailed'. */
 export async function applyToTargets(
-  stage: Stage,
+  cluster: FaultTarget,
   fault: PodFault | NodeFault,
   id: string,
   random: Random,
 ): Promise<{ targets: string[]; undo: Undo }> {
-  const actions = 'nodes' in fault ? nodeActions(stage, fault, id, random) : await podActions(stage, fault, id, random)
+  const actions = 'nodes' in fault ? nodeActions(cluster, fault, id, random) : await podActions(cluster, fault, id, random)
   const results = await Promise.allSettled(actions.map(async ([, apply]) => apply()))
   const values = results.map((result) => result.status === 'fulfilled' && result.value)
   const undo = () => Promise.all(values.map((value) => typeof value === 'function' && value()))
@@ -42,36 +42,36 @@ export async function applyToTargets(
   return { targets: actions.filter((_, i) => values[i]).map(([target]) => target), undo }
 }
 
-function controlOf({ nodes }: Stage): NodeControl {
+function controlOf({ nodes }: FaultTarget): NodeControl {
   if (!nodes) throw new CodedError('InvalidPlan', 'this fault needs a live cluster')
   return nodes
 }
 
-async function send({ faults }: Stage, orders: readonly Order[]): Promise<Undo> {
-  await Promise.all(orders.map(({ actor, spec }) => faults.fault(actor, spec)))
-  return () => Promise.all(orders.map(({ actor, spec }) => faults.heal(actor, spec.id)))
+async function send({ faults }: FaultTarget, commands: readonly FaultCommand[]): Promise<Undo> {
+  await Promise.all(commands.map(({ actor, spec }) => faults.fault(actor, spec)))
+  return () => Promise.all(commands.map(({ actor, spec }) => faults.heal(actor, spec.id)))
 }
 
-function nodeActions(stage: Stage, fault: NodeFault, id: string, random: Random): Action[] {
-  const actors = stage.actors()
+function nodeActions(cluster: FaultTarget, fault: NodeFault, id: string, random: Random): Action[] {
+  const actors = cluster.actors()
   const matching = nodeNames(actors).filter((node) => fault.nodes.some((glob) => matchesGlob(glob, node)))
   const cut = (node: string) =>
-    messageOrders(
+    messageCommands(
       { type: 'partition', a: [`kubelet-${node}`, `proxy-${node}`], b: ['apiserver'], direction: 'both' },
       `${id}/${node}`,
       actors,
     )
   return sample(matching, fault, random).map((node) => [
     node,
-    () => (fault.type === 'node-stop' ? controlOf(stage).powerOff(node) : send(stage, cut(node))),
+    () => (fault.type === 'node-stop' ? controlOf(cluster).powerOff(node) : send(cluster, cut(node))),
   ])
 }
 
-async function podActions(stage: Stage, fault: PodFault, id: string, random: Random): Promise<Action[]> {
-  const client = clientOf(stage)
+async function podActions(cluster: FaultTarget, fault: PodFault, id: string, random: Random): Promise<Action[]> {
+  const client = clientOf(cluster)
   const select = async (target: PodTarget) => {
     const candidates = await candidatesOf(client, fault, target)
-    const refusal = remotePodRefusal(stage, fault, candidates)
+    const refusal = remotePodRefusal(cluster, fault, candidates)
     if (refusal) throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${refusal}`)
     return sample(candidates, target, random)
   }
@@ -79,15 +79,15 @@ async function podActions(stage: Stage, fault: PodFault, id: string, random: Ran
   const each = (apply: (pod: Pod) => Promise<Undo | boolean>, among = selected): Action[] =>
     among.map((pod) => [keyOf(pod), () => apply(pod)])
   const affect = (effect: (pod: Pod) => PodEffect, among = selected) =>
-    each((pod) => controlOf(stage).affectPod(pod.metadata.uid ?? '', effect(pod)), among)
+    each((pod) => controlOf(cluster).affectPod(pod.metadata.uid ?? '', effect(pod)), among)
   switch (fault.type) {
     case 'pod-kill':
       return each((pod) => deletePod(client, pod, fault.gracePeriod))
     case 'container-kill':
-      return each((pod) => controlOf(stage).killContainers(pod.spec?.nodeName ?? '', containerIds(pod, fault.containerNames)))
+      return each((pod) => controlOf(cluster).killContainers(pod.spec?.nodeName ?? '', containerIds(pod, fault.containerNames)))
     case 'pod-failure':
       return each(({ spec, metadata: { uid = '' } }) =>
-        send(stage, [{ actor: `kubelet-${spec?.nodeName}`, spec: { id: `${id}/${uid}`, layer: 'pod', type: 'failure', uid } }]),
+        send(cluster, [{ actor: `kubelet-${spec?.nodeName}`, spec: { id: `${id}/${uid}`, layer: 'pod', type: 'failure', uid } }]),
       )
     case 'pod-stress':
       return affect((pod) => ({ type: 'stress', stressors: fault.stressors, containerIds: containerIds(pod, fault.containerNames) }))
@@ -115,8 +115,8 @@ export async function candidatesOf(client: Client, { type }: PodFault, { selecto
 }
 
 /** Checked before sampling, so that the result does not depend on which pod the mode picks. */
-export function remotePodRefusal(stage: Stage, { type }: PodFault, candidates: readonly Pod[]): string | undefined {
-  const local = new Set(nodeNames(stage.actors()))
+export function remotePodRefusal(cluster: FaultTarget, { type }: PodFault, candidates: readonly Pod[]): string | undefined {
+  const local = new Set(nodeNames(cluster.actors()))
   const remote = type === 'pod-kill' ? undefined : candidates.find(({ spec }) => !local.has(spec?.nodeName ?? ''))
   return (
     remote &&

@@ -5,7 +5,7 @@ import type { Random } from '../../base/random.js'
 import type { Client } from '../../client/client.js'
 import { nodes, pods } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { PlanReader, refusePlan, show } from '../plan-reader.js'
+import { PlanReader, refusePlan, show } from '../plan/plan-reader.js'
 
 type Labels = Readonly<Record<string, string>>
 /** Pod names by namespace. */

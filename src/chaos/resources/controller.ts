@@ -1,13 +1,13 @@
 /**
- * Carries out what is applied: an object of a chaos kind is a plan, run on the stage while the object is there. Its status
- * tells how it goes; a finalizer keeps it until its faults are healed. Level-triggered, as every controller: a look at an
- * object starts its run, ends it, or writes down how far it is.
+ * The controller for chaos custom resources. It converts each object to a plan, runs the plan while the object exists, and reports progress
+ * in the status. A finalizer keeps the object until its faults are healed. It is level-triggered: each reconcile starts a run, ends one, or
+ * updates the status.
  *
  *   kubectl apply ──> object ──> plan ──> runPlan() ──events──> status
- *   kubectl delete ─> deletionTimestamp ──> everything healed ──> finalizer gone
+ *   kubectl delete ─> deletionTimestamp ──> faults healed ──> finalizer removed
  *
- * It has no actor of its own: what carries faults out is the stage, and that is beside all actors. It runs where the stage
- * is, as the cluster's administrator.
+ * The controller is not an actor, because it needs the FaultTarget, which is outside all actors. It runs on the supervisor's thread, with
+ * administrator rights.
  */
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
@@ -21,23 +21,23 @@ import { isAlreadyExists, isConflict, isNotFound } from '../../client/status-err
 import { createWorkQueue, type WorkQueue } from '../../client/workqueue.js'
 import type { Context } from '../../kernel/context.js'
 import type { ActiveRuns } from '../active-runs.js'
-import { checkPlan } from '../check-plan.js'
-import { resolvePlan } from '../resolve-plan.js'
+import type { FaultTarget } from '../fault-target.js'
+import { checkPlan } from '../plan/check-plan.js'
+import { resolvePlan } from '../plan/resolve-plan.js'
 import type { ChaosResult } from '../result.js'
-import type { Stage } from '../stage.js'
 import { chaosDefinitions, chaosKinds, chaosVersion } from './definitions.js'
 import { type ChaosObject, type ChaosStatus, healedStatus, isOver, isPaused, Progress, planOf, refusedStatus } from './experiment.js'
 import { type HealedRecord, healedId } from './healed.js'
 
-export const chaosFinalizer = 'chaos-mesh/records'
+const chaosFinalizer = 'chaos-mesh/records'
 const userAgent = 'chaos-controller'
 const pollMs = 50
 
 const customResourceDefinitions = resourceType('apiextensions.k8s.io/v1', 'customresourcedefinitions', 'CustomResourceDefinition', false)
 
-/** Makes the kinds known to the API, and resolves when they are served. Idempotent. Rejects with the API's refusal. */
-export async function installChaosKinds(context: Context, stage: Stage): Promise<void> {
-  const client = createClient({ transport: stage.transport, clock: stage.clock, userAgent })
+/** Creates or updates the CRDs, and resolves when they are served. Idempotent. Rejects with the API error if one is refused. */
+export async function installChaosKinds(context: Context, cluster: FaultTarget): Promise<void> {
+  const client = createClient({ transport: cluster.transport, clock: cluster.clock, userAgent })
   for (const definition of chaosDefinitions()) {
     await client.create(customResourceDefinitions, definition).catch((error: unknown) => {
       if (!isAlreadyExists(error)) throw error
@@ -46,19 +46,19 @@ export async function installChaosKinds(context: Context, stage: Stage): Promise
   }
   for (const { group, plural } of chaosKinds) {
     const path = `/apis/${group}/${chaosVersion}/${plural}?limit=1`
-    while ((await stage.transport.request({ method: 'GET', path })).status !== 200) await sleep(stage.clock, pollMs, context.signal)
+    while ((await cluster.transport.request({ method: 'GET', path })).status !== 200) await sleep(cluster.clock, pollMs, context.signal)
   }
 }
 
-/** An object's run. */
+/** The run of one object. */
 interface Run {
   readonly uid: string
-  /** The spec it was begun with. */
+  /** The generation that the run started from. */
   readonly generation: number
   readonly abort: AbortController
   readonly progress: Progress
   result?: ChaosResult
-  /** It cannot go on: why. */
+  /** Why the run cannot continue. */
   problem?: string
 }
 
@@ -67,23 +67,23 @@ export interface ChaosController {
   activeIds(): string[]
 }
 
-/** Follows the objects until the context's signal is aborted; then all their faults are healed. The kinds are served. */
-export function startChaosController(context: Context, stage: Stage, runs: ActiveRuns, healed: HealedRecord): ChaosController {
-  const client = createClient({ transport: stage.transport, clock: stage.clock, userAgent })
+/** Starts the controller. When the context's signal aborts, it stops and heals all its faults. The CRDs must already be served. */
+export function startChaosController(context: Context, cluster: FaultTarget, runs: ActiveRuns, healed: HealedRecord): ChaosController {
+  const client = createClient({ transport: cluster.transport, clock: cluster.clock, userAgent })
   const events = createEventRecorder({ context, client, component: userAgent })
-  const queue = createWorkQueue(stage.clock, { itemDelayMsMax: 5_000 })
+  const queue = createWorkQueue(cluster.clock, { itemDelayMsMax: 5_000 })
   const watched = chaosKinds.map(({ group, kind, plural }) => {
     const resource = resourceType<ChaosObject>(`${group}/${chaosVersion}`, plural, kind)
     const informer = createInformer<ChaosObject>(context, client, resource)
     const enqueue = (object: ChaosObject): void => queue.add(`${plural} ${keyOf(object)}`)
     informer.addHandler({ add: enqueue, update: (_old, object) => enqueue(object), delete: enqueue })
-    // It shares its thread with the supervisor: what fails here must not end that.
+    // This is the supervisor's thread, so a failed watch must not crash it.
     context.spawn(`watch ${plural}`, () =>
       informer.run().catch((error: unknown) => context.log.error('watch failed', { error: messageOf(error) })),
     )
     return [plural, { resource, informer }] as const
   })
-  const controller = new Controller({ stage, runs, healed, client, events, queue, watched: new Map(watched) })
+  const controller = new Controller({ cluster, runs, healed, client, events, queue, watched: new Map(watched) })
   const end = (): void => {
     queue.shutDown()
     controller.abortAll()
@@ -119,7 +119,7 @@ export function startChaosController(context: Context, stage: Stage, runs: Activ
 interface Parts {
   readonly runs: ActiveRuns
   readonly healed: HealedRecord
-  readonly stage: Stage
+  readonly cluster: FaultTarget
   readonly client: Client
   readonly events: EventRecorder
   readonly queue: WorkQueue
@@ -145,20 +145,20 @@ class Controller {
     const object = watched.informer.cache.get(name)
     const run = this.#runs.get(key)
     if (run && run.uid !== object?.metadata.uid) {
-      // Gone without waiting for its finalizer: all the more must it be healed.
+      // The object was removed without waiting for the finalizer, and its faults must still be healed.
       run.abort.abort()
       this.#runs.delete(key)
     }
     if (!object) return
     if (object.metadata.deletionTimestamp) return this.#remove(key, object, watched.resource)
-    return this.#follow(key, object, watched.resource)
+    return this.#sync(key, object, watched.resource)
   }
 
-  /** The object is to go: its faults are healed first. */
+  /** Heals the faults of an object that is being deleted, and then removes the finalizer. */
   async #remove(key: string, object: ChaosObject, resource: ResourceType<ChaosObject>): Promise<void> {
     const run = this.#runs.get(key)
     run?.abort.abort()
-    // Its own events bring the key back here.
+    // The run's events requeue the key.
     if (run && !isDone(run)) return
     const finalizers = object.metadata.finalizers ?? []
     if (!finalizers.includes(chaosFinalizer)) return
@@ -166,7 +166,7 @@ class Controller {
     this.#runs.delete(key)
   }
 
-  async #follow(key: string, object: ChaosObject, resource: ResourceType<ChaosObject>): Promise<void> {
+  async #sync(key: string, object: ChaosObject, resource: ResourceType<ChaosObject>): Promise<void> {
     const generation = object.metadata.generation ?? 0
     const paused = isPaused(object)
     const run = this.#runs.get(key)
@@ -174,35 +174,39 @@ class Controller {
       run.abort.abort()
       if (!isDone(run)) return
       this.#runs.delete(key)
-      if (paused) return this.#tell(object, resource, run.progress.status({ paused, result: run.result }))
+      if (paused) return this.#updateStatus(object, resource, run.progress.status({ paused, result: run.result }))
     } else if (run)
-      return this.#tell(object, resource, run.problem ? refusedStatus(run.problem) : run.progress.status({ paused, result: run.result }))
+      return this.#updateStatus(
+        object,
+        resource,
+        run.problem ? refusedStatus(run.problem) : run.progress.status({ paused, result: run.result }),
+      )
     if (paused || isOver(object)) return
-    if (this.#parts.healed.has(healedId(object))) return this.#tell(object, resource, healedStatus())
-    return this.#begin(key, object, resource)
+    if (this.#parts.healed.has(healedId(object))) return this.#updateStatus(object, resource, healedStatus())
+    return this.#start(key, object, resource)
   }
 
-  async #begin(key: string, object: ChaosObject, resource: ResourceType<ChaosObject>): Promise<void> {
-    const { stage, events, queue } = this.#parts
-    let meant: ReturnType<typeof planOf>
+  async #start(key: string, object: ChaosObject, resource: ResourceType<ChaosObject>): Promise<void> {
+    const { cluster, events, queue } = this.#parts
+    let parsed: ReturnType<typeof planOf>
     try {
-      meant = planOf(object)
-      meant = { ...meant, plan: await resolvePlan(stage, meant.plan) }
-      checkPlan(meant.plan, stage.name, stage.actors())
+      parsed = planOf(object)
+      parsed = { ...parsed, plan: await resolvePlan(cluster, parsed.plan) }
+      checkPlan(parsed.plan, cluster.name, cluster.actors())
     } catch (error) {
       if (!(error instanceof CodedError) || error.code !== 'InvalidPlan') throw error
       events.event(object, 'Warning', 'InvalidSpec', error.message)
-      return this.#tell(object, resource, refusedStatus(error.message))
+      return this.#updateStatus(object, resource, refusedStatus(error.message))
     }
-    // First the promise that it will be healed, then the fault.
+    // Add the finalizer before injecting, so that a deletion always waits for the heal.
     const finalizers = object.metadata.finalizers ?? []
     if (!finalizers.includes(chaosFinalizer)) {
       await this.#patch(object, resource, { finalizers: [...finalizers, chaosFinalizer] })
       return
     }
-    // It can have been healed while its pods were looked up.
+    // `troupe chaos heal` may have stopped the object during the pod lookup.
     if (this.#parts.healed.has(healedId(object))) return queue.add(key)
-    const { plan, writes } = meant
+    const { plan, writes } = parsed
     for (const warning of plan.steps.flatMap(({ warnings = [] }) => warnings)) events.event(object, 'Warning', 'UnusedField', warning)
     const run: Run = {
       uid: object.metadata.uid ?? '',
@@ -211,7 +215,7 @@ class Controller {
       progress: new Progress(plan),
     }
     this.#runs.set(key, run)
-    const going = this.#parts.runs.run(stage, plan, {
+    const running = this.#parts.runs.run(cluster, plan, {
       checks: object.kind === 'ChaosPlan',
       signal: run.abort.signal,
       ...(writes ? {} : { workload: false }),
@@ -222,7 +226,7 @@ class Controller {
         if (event.type === 'injected' || event.type === 'healed' || event.type === 'phase') queue.add(key)
       },
     })
-    going
+    running
       .then(
         (result) => {
           run.result = result
@@ -236,14 +240,14 @@ class Controller {
         },
       )
       .finally(() => queue.add(key))
-    return this.#tell(object, resource, run.progress.status({ paused: false }))
+    return this.#updateStatus(object, resource, run.progress.status({ paused: false }))
   }
 
-  async #tell(object: ChaosObject, resource: ResourceType<ChaosObject>, told: ChaosStatus): Promise<void> {
-    const status: ChaosStatus = { ...told, observedGeneration: object.metadata.generation ?? 0 }
+  async #updateStatus(object: ChaosObject, resource: ResourceType<ChaosObject>, reported: ChaosStatus): Promise<void> {
+    const status: ChaosStatus = { ...reported, observedGeneration: object.metadata.generation ?? 0 }
     if (semanticallyEqual(status, object.status)) return
     const { name, namespace = '' } = object.metadata
-    // Lists are replaced whole; a field that is no more must be said to be gone.
+    // A merge patch replaces lists, but removes a field only if it is set to null.
     const gone = object.status?.verdict && !status.verdict ? { verdict: null } : {}
     await ignoreGone(
       this.#parts.client.patch(resource, name, 'merge', { status: { ...status, ...gone } }, { namespace, subresource: 'status' }),
@@ -256,7 +260,7 @@ class Controller {
   }
 }
 
-/** No fault of it is in force any more. */
+/** Reports whether the run has no active fault left. */
 function isDone({ progress, result, problem }: Run): boolean {
   return progress.healed || result !== undefined || problem !== undefined
 }

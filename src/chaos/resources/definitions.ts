@@ -1,7 +1,6 @@
 /**
- * The kinds by which chaos is caused with `kubectl apply`: Chaos Mesh's own, as far as chaos-mesh.ts understands them, and
- * ChaosPlan for a whole plan of ours. As CustomResourceDefinitions; what a schema can refuse is refused by the API server.
- * Names, short names and columns are Chaos Mesh's (config/crd/bases).
+ * The CustomResourceDefinitions for injecting faults with `kubectl apply`: the Chaos Mesh kinds that mesh/chaos-mesh.ts supports, and
+ * ChaosPlan for a Troupe plan. Names, short names and columns follow Chaos Mesh (config/crd/bases).
  */
 import type { CustomResourceDefinition, JSONSchemaProps } from '../../api/types/apiextensions-v1.js'
 
@@ -9,7 +8,6 @@ export const meshGroup = 'chaos-mesh.org'
 export const planGroup = 'troupe.dev'
 export const chaosVersion = 'v1alpha1'
 
-/** A kind that causes chaos. */
 export interface ChaosKind {
   readonly group: string
   readonly kind: string
@@ -23,7 +21,7 @@ const free: JSONSchemaProps = { type: 'object', 'x-kubernetes-preserve-unknown-f
 const choice = (...values: string[]): JSONSchemaProps => ({ type: 'string', enum: values })
 const duration: JSONSchemaProps = { type: 'string', pattern: '^[0-9]+(\\.[0-9]+)?(ms|s|m|h)([0-9]+(\\.[0-9]+)?(ms|s|m))*$' }
 
-/** A spec with these fields and whatever else Chaos Mesh has; the plan's reader judges that. */
+/** A spec schema that validates these fields and preserves all others. The plan parser validates the rest. */
 const specOf = (properties: Record<string, JSONSchemaProps>, required: string[] = []): JSONSchemaProps => ({
   ...free,
   properties,
@@ -67,7 +65,7 @@ function mesh(kind: string, shortNames: readonly string[], spec: JSONSchemaProps
   return { group: meshGroup, kind, plural: `${kind.toLowerCase()}${kind.endsWith('Chaos') ? '' : 's'}`, shortNames, spec }
 }
 
-/** All of them as objects for the API. */
+/** Returns the CRD of each chaos kind. */
 export function chaosDefinitions(): CustomResourceDefinition[] {
   return chaosKinds.map(({ group, kind, plural, shortNames, spec }) => ({
     apiVersion: 'apiextensions.k8s.io/v1',

@@ -1,12 +1,12 @@
 /**
- * One object of a chaos kind: the plan that it means, and the status that tells how it goes, in Chaos Mesh's words
- * (api/v1alpha1/common_types.go: ChaosStatus). Functions of their arguments; controller.ts carries them out.
+ * Converts a chaos object to a plan, and a run's progress to a status in Chaos Mesh's format (ChaosStatus in api/v1alpha1/common_types.go).
+ * There is no I/O here: controller.ts does that.
  */
 import type { ApiObject } from '../../client/resources.js'
-import { catalogue } from '../catalogue.js'
-import { planOfChaosMesh } from '../chaos-mesh.js'
-import { parsePlan } from '../parse-plan.js'
-import type { Plan } from '../plan.js'
+import { faultCatalog } from '../catalog.js'
+import { planOfChaosMesh } from '../mesh/chaos-mesh.js'
+import { parsePlan } from '../plan/parse-plan.js'
+import type { Plan } from '../plan/plan.js'
 import type { ChaosEvent, ChaosResult } from '../result.js'
 import { planGroup } from './definitions.js'
 
@@ -15,16 +15,16 @@ export interface ChaosObject extends ApiObject {
   status?: ChaosStatus
 }
 
-export type ConditionType = 'Selected' | 'AllInjected' | 'AllRecovered' | 'Paused'
+type ConditionType = 'Selected' | 'AllInjected' | 'AllRecovered' | 'Paused'
 
-export interface ChaosCondition {
+interface ChaosCondition {
   type: ConditionType
   status: 'True' | 'False'
   reason?: string
   message?: string
 }
 
-/** One actor that a fault of the object is, or was, in force on. */
+/** The injection state of one target. */
 export interface ChaosRecord {
   /** An actor's name, or a pod's `namespace/name`. */
   id: string
@@ -37,9 +37,9 @@ export interface ChaosRecord {
 export interface ChaosStatus {
   conditions: ChaosCondition[]
   experiment: { desiredPhase: 'Run' | 'Stop'; containerRecords: ChaosRecord[] }
-  /** metadata.generation of the spec that this is the status of. */
+  /** The metadata.generation that this status describes. */
   observedGeneration?: number
-  /** Of a ChaosPlan that is over. */
+  /** Set when a ChaosPlan has finished. */
   verdict?: {
     outcome: string
     within: string
@@ -54,39 +54,39 @@ export interface ChaosStatus {
   }
 }
 
-/** `kubectl annotate podchaos x experiment.chaos-mesh.org/pause=true` heals it until the annotation goes. */
+/** `kubectl annotate podchaos x experiment.chaos-mesh.org/pause=true` heals the faults until the annotation is removed. */
 const pauseAnnotation = 'experiment.chaos-mesh.org/pause'
-/** A fault without a duration stays until its object goes; no longer than a plan can be. */
+/** A fault without a duration lasts until its object is deleted, up to the maximum length of a plan. */
 const openEndMs = 86_400_000
 
 export const isPaused = ({ metadata }: ApiObject): boolean => metadata.annotations?.[pauseAnnotation] === 'true'
 
-/** The plan that an object means, and whether a client writes while it goes on. Throws code 'InvalidPlan'. */
+/** Returns the object's plan, and whether the write workload runs during it. Throws code 'InvalidPlan'. */
 export function planOf(object: ChaosObject): { readonly plan: Plan; readonly writes: boolean } {
   const { apiVersion, kind, metadata, spec } = object
-  // Faults are told apart by their plan's name.
+  // Fault ids start with the plan's name, so it must be unique.
   const name = `${kind.toLowerCase()}/${metadata.namespace ?? ''}/${metadata.name}`
   const seed = metadata.uid ?? name
   if (apiVersion.startsWith(`${planGroup}/`)) {
     const { workload = true, ...rest } = (spec ?? {}) as { workload?: unknown }
     return { plan: parsePlan({ seed, ...rest, name }), writes: workload !== false }
   }
-  const meant = planOfChaosMesh(
+  const input = planOfChaosMesh(
     [{ apiVersion, kind, metadata: { name: metadata.name, namespace: metadata.namespace }, spec: spec ?? {} }],
     { openEndMs },
   ) as object
-  return { plan: parsePlan({ ...meant, name, seed }), writes: false }
+  return { plan: parsePlan({ ...input, name, seed }), writes: false }
 }
 
-/** What is known of a run, fed by its events. */
+/** Tracks a run's progress from its events. */
 export class Progress {
   readonly #plan: Plan
   readonly #records = new Map<string, ChaosRecord>()
   readonly #open = new Map<string, readonly string[]>()
   readonly #begun = new Set<string>()
-  /** A step meant nobody when its time came. */
+  /** The name of a step that matched no target when it was injected. */
   #missed = ''
-  /** No fault of it is in force, and none will be. */
+  /** True once all faults are healed and no more will be injected. */
   healed = false
 
   constructor(plan: Plan) {
@@ -110,8 +110,8 @@ export class Progress {
         const step = this.#plan.steps.find(({ name }) => name === event.step)
         const actors = this.#open.get(event.id) ?? []
         this.#open.delete(event.id)
-        // What happens once has happened: there is nothing to take back.
-        if (step && !catalogue[step.fault.type].lasts) return
+        // A one-shot fault has nothing to recover from.
+        if (step && !faultCatalog[step.fault.type].lasts) return
         for (const actor of actors) {
           const record = this.#record(actor)
           record.recoveredCount++
@@ -132,10 +132,10 @@ export class Progress {
     return record
   }
 
-  /** The status while it goes on, or after it; `result` when it is over. */
+  /** Returns the object's status. Pass `result` once the run has finished. */
   status({ paused, result }: { readonly paused: boolean; readonly result?: ChaosResult | undefined }): ChaosStatus {
     const records = [...this.#records.values()].map((record) => ({ ...record }))
-    const lasting = this.#plan.steps.some(({ fault }) => catalogue[fault.type].lasts)
+    const lasting = this.#plan.steps.some(({ fault }) => faultCatalog[fault.type].lasts)
     const all = this.#begun.size === this.#plan.steps.length && this.#missed === ''
     const over = result !== undefined || this.healed
     const nobody = this.#missed === '' ? {} : { reason: 'NobodySelected', message: `${this.#missed}: nothing matched at injection time` }
@@ -174,7 +174,7 @@ function verdictOf({
   }
 }
 
-/** The status of an object that means nothing that can be done. */
+/** Returns the status of an object whose spec cannot be executed. */
 export function refusedStatus(message: string): ChaosStatus {
   return {
     conditions: [
@@ -199,7 +199,7 @@ export function healedStatus(): ChaosStatus {
   }
 }
 
-/** Whether the object was carried out before, as its status tells: a cluster that starts again does not do it twice. */
+/** Reports whether the status shows a finished run of this generation, so that a restarted cluster does not run it again. */
 export function isOver({ status, metadata }: ChaosObject): boolean {
   if (!status || status.observedGeneration !== metadata.generation) return false
   const paused = status.conditions.some(({ type, status }) => type === 'Paused' && status === 'True')

@@ -1,27 +1,26 @@
-/** `troupe chaos run`, `validate` and `list-faults`: plans of faults on a live cluster. */
-
+/** `troupe chaos`: runs and validates fault plans, heals faults and lists the fault types. */
 import { access, constants } from 'node:fs/promises'
 import { dirname, extname, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { catalogue, faultTypes } from '../../chaos/catalogue.js'
-import { reportJunit } from '../../chaos/junit.js'
-import { parsePlan, parsePlanText } from '../../chaos/parse-plan.js'
-import { formatPlan, type Plan, summarize } from '../../chaos/plan.js'
-import { inPlanFile } from '../../chaos/plan-reader.js'
-import { describeFault } from '../../chaos/random-plan.js'
-import { reportHtml } from '../../chaos/report.js'
-import { reportText } from '../../chaos/report-text.js'
+import { faultCatalog, faultTypes } from '../../chaos/catalog.js'
+import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
+import { formatPlan, type Plan, summarize } from '../../chaos/plan/plan.js'
+import { inPlanFile } from '../../chaos/plan/plan-reader.js'
+import { describeFault } from '../../chaos/plan/random-plan.js'
+import { reportHtml } from '../../chaos/report/html.js'
+import { reportJunit } from '../../chaos/report/junit.js'
+import { reportText } from '../../chaos/report/text.js'
 import type { ChaosEvent, ChaosResult, Verdict } from '../../chaos/result.js'
 import type { FaultKind } from '../../chaos/vocabulary.js'
 import { readTextFile } from '../../client/drivers/user-file.js'
 import { type Cluster, createCluster } from '../../index.js'
 import { writeText } from '../../trace/drivers/save.js'
-import type { ChaosLine } from '../chaos-socket.js'
-import { sendCommand, streamCommand } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
 import { registrationOf } from '../registry.js'
+import type { ChaosLine } from '../socket/chaos.js'
+import { send } from '../socket/client.js'
 
 export interface ChaosOptions {
   readonly name: string
@@ -33,7 +32,7 @@ export interface ChaosOptions {
   readonly seed?: string
 }
 
-/** Carries a plan out on a cluster that runs, or on a fresh one. The exit code is the verdict's. */
+/** Runs a plan on a running cluster or a temporary one. The exit code reflects the verdict. */
 export async function run(options: ChaosOptions, path: string): Promise<number> {
   const plan = await readPlan(path, options.seed)
   // Fail before the run instead of after it.
@@ -52,7 +51,7 @@ function unwritable(path: string): (error: unknown) => never {
   }
 }
 
-/** Reads a plan and says what is wrong with it; what only a cluster can tell (who is there) is told when it runs. */
+/** Parses a plan and prints its warnings. Checks that need a cluster, such as whether an actor exists, happen when it runs. */
 export async function validate({ json = false, seed }: Pick<ChaosOptions, 'json' | 'seed'>, path: string): Promise<number> {
   const plan = await readPlan(path, seed)
   for (const warning of new Set(plan.steps.flatMap(({ warnings = [] }) => warnings))) process.stderr.write(`Warning: ${warning}\n`)
@@ -60,22 +59,22 @@ export async function validate({ json = false, seed }: Pick<ChaosOptions, 'json'
   return exitCodes.ok
 }
 
-/** Makes Chaos Mesh's kinds and ChaosPlan known to a running cluster. */
+/** Installs the CRDs of Chaos Mesh and ChaosPlan in a running cluster. */
 export async function install({ name }: Pick<ChaosOptions, 'name'>): Promise<number> {
   const registration = await registrationOf(name)
-  await sendCommand(registration.socket, 'POST', '/chaos/install')
+  await send(registration.socket, 'POST /chaos/install').json()
   return exitCodes.ok
 }
 
 export async function heal({ name, json = false }: Pick<ChaosOptions, 'name' | 'json'>): Promise<number> {
   const { socket } = await registrationOf(name)
-  const healed = await sendCommand<string[]>(socket, 'POST', '/chaos/heal')
+  const healed = await send(socket, 'POST /chaos/heal').json<string[]>()
   print({ healed }, json, () => healed.map((one) => `${one} healed`).join('\n') || 'No fault was active')
   return exitCodes.ok
 }
 
 export async function listFaults({ json = false }: { readonly json?: boolean }): Promise<number> {
-  const rows = faultTypes.map((type) => ({ type, ...catalogue[type] }))
+  const rows = faultTypes.map((type) => ({ type, ...faultCatalog[type] }))
   print(rows, json, (all) =>
     table(
       ['FAULT', 'LAYER', 'MODES', 'SAFETY', 'PARAMETERS', 'DESCRIPTION'],
@@ -98,7 +97,7 @@ function parametersOf(parameters: FaultKind['parameters']): string {
     .join(' ')
 }
 
-/** A plan of a YAML or JSON file, or what a JavaScript or TypeScript module exports as `plan`. */
+/** Reads a plan from a YAML or JSON file, or from the `plan` or default export of a JavaScript or TypeScript module. */
 async function readPlan(path: string, seed: string | undefined): Promise<Plan> {
   const module = ['.js', '.mjs', '.ts', '.mts'].includes(extname(path))
   const given = module ? await planOfModule(path) : textOf(path)
@@ -130,9 +129,9 @@ async function onFreshCluster({ nodes }: ChaosOptions, plan: Plan): Promise<Chao
   const interrupt = interruption()
   const cluster: Cluster = await createCluster({ name: 'chaos', nodes, runtime: 'sim', signal: interrupt })
   try {
-    const going = cluster.chaos.run(plan, { signal: interrupt })
-    for await (const event of going) tell(event)
-    return await going.result
+    const running = cluster.chaos.run(plan, { signal: interrupt })
+    for await (const event of running) printProgress(event)
+    return await running.result
   } finally {
     await cluster.stop()
   }
@@ -145,12 +144,19 @@ async function onRunningCluster({ name }: ChaosOptions, plan: Plan): Promise<Cha
   const [interrupt, disconnect] = [interruption(), new AbortController()]
   // A cancelled run still sends its result. Until its id is known, only disconnecting can end it.
   interrupt.addEventListener('abort', () => {
-    if (run) sendCommand(registration.socket, 'POST', `/chaos/cancel/${run}`).catch(() => disconnect.abort())
+    if (run)
+      send(registration.socket, `POST /chaos/cancel/${run}`)
+        .json()
+        .catch(() => disconnect.abort())
     else disconnect.abort()
   })
-  for await (const line of streamCommand<ChaosLine>(registration.socket, '/chaos', plan, disconnect.signal)) {
+  for await (const line of send(registration.socket, 'POST /chaos', {
+    body: plan,
+    timeoutMs: 0,
+    signal: disconnect.signal,
+  }).lines<ChaosLine>()) {
     if ('run' in line) run = line.run
-    if ('event' in line) tell(line.event)
+    if ('event' in line) printProgress(line.event)
     else if ('result' in line) result = line.result
     else throw new CodedError(line.code, line.message)
   }
@@ -161,7 +167,7 @@ function lost(name: string): never {
   throw new CodedError('NotRunning', `Cluster "${name}" stopped before the plan finished`)
 }
 
-/** Aborted at the first Ctrl-C: faults are healed before the command ends. The second one does not wait. */
+/** The first Ctrl-C aborts the signal, so that faults are healed before the command ends. The second exits at once. */
 function interruption(): AbortSignal {
   const controller = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
@@ -172,13 +178,12 @@ function interruption(): AbortSignal {
   return controller.signal
 }
 
-/** Progress, on stderr. */
-function tell(event: ChaosEvent): void {
-  const words = wordsOf(event)
+function printProgress(event: ChaosEvent): void {
+  const words = describeEvent(event)
   if (words) process.stderr.write(`${(event.atMs / 1_000).toFixed(3).padStart(9)}  ${words}\n`)
 }
 
-function wordsOf(event: ChaosEvent): string | undefined {
+function describeEvent(event: ChaosEvent): string | undefined {
   switch (event.type) {
     case 'injected':
       return `${event.step}: ${describeFault(event.fault)} → ${event.actors.join(', ') || 'nothing matched'}`

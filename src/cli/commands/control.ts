@@ -1,8 +1,9 @@
 /** `troupe checkpoint`, `reset`, `clock`, `node` and `instance`. */
-import { type Controls, sendControl } from '../control-socket.js'
+
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
 import { registrationOf } from '../registry.js'
+import { type Controls, sendControl } from '../socket/control.js'
 
 export interface ControlOptions {
   readonly name: string

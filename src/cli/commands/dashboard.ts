@@ -1,10 +1,10 @@
 /** `troupe dashboard`. The cluster's own process serves the page, so the command returns at once. */
 import { openBrowser } from '../../dashboard/drivers/browser.js'
-import { sendControl } from '../control-socket.js'
-import type { DashboardAddress } from '../dashboard-control.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 import { registrationOf } from '../registry.js'
+import { sendControl } from '../socket/control.js'
+import type { DashboardAddress } from '../socket/dashboard.js'
 
 interface DashboardFlags {
   readonly name: string

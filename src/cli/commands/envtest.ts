@@ -1,15 +1,17 @@
 /** `troupe envtest`: writes the `etcd`, `kube-apiserver` and `kubectl` launchers and prints their directory. */
+
 import { createHash } from 'node:crypto'
 import { existsSync, lstatSync } from 'node:fs'
-import { open, rename, writeFile } from 'node:fs/promises'
-import { homedir } from 'node:os'
+import { open } from 'node:fs/promises'
 import { delimiter, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
 import { makeDirectory } from '../../cluster/drivers/data-dir.js'
+import { writeAtomically } from '../../kernel/drivers/atomic-write.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
+import { home } from '../registry.js'
 
 export interface EnvtestOptions {
   readonly controllers?: boolean
@@ -38,7 +40,7 @@ export async function envtest({ nodes, controllers = nodes > 0, dir, json = fals
     kubectl: kubectl ? launcher(kubectl) : `${header}echo 'kubectl was not on PATH when "troupe envtest" ran' >&2\nexit 127\n`,
   }
   const digest = createHash('sha256').update(JSON.stringify(scripts)).digest('hex').slice(0, 12)
-  const path = resolve(dir ?? join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'troupe', 'envtest', digest))
+  const path = resolve(dir ?? join(process.env['XDG_CACHE_HOME'] || join(home('XDG_CACHE_HOME'), '.cache'), 'troupe', 'envtest', digest))
   await writeLaunchers(path, scripts).catch((cause: unknown) => {
     throw new CodedError('FileUnusable', `Cannot write envtest launchers to "${path}": ${messageOf(cause)}`, { cause, details: { path } })
   })
@@ -51,12 +53,8 @@ async function writeLaunchers(directory: string, scripts: Readonly<Record<string
     if (isBrokenLink(join(directory, name)) || (await isOtherProgram(join(directory, name))))
       throw new Error(`its "${name}" was not written by Troupe; choose another --dir`)
   await makeDirectory(directory)
-  for (const [name, script] of Object.entries(scripts)) {
-    // Replaced by a rename, because another test run may be executing the file.
-    const aside = join(directory, `.${name}.${process.pid}`)
-    await writeFile(aside, script, { mode: 0o755 })
-    await rename(aside, join(directory, name))
-  }
+  // Another test run may be executing the file.
+  for (const [name, script] of Object.entries(scripts)) await writeAtomically(join(directory, name), script, { mode: 0o755 })
 }
 
 async function findKubectl(): Promise<string | undefined> {

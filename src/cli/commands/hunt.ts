@@ -1,16 +1,18 @@
 /** `troupe hunt`: runs a hunt, shows its progress, and writes the report and the plan files. */
+
 import { access, constants, mkdir } from 'node:fs/promises'
 import { constants as os } from 'node:os'
 import { dirname, join } from 'node:path'
 import { toYaml } from '../../api/codec/yaml-text.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { type HuntOptions, type HuntProgress, type HuntResult, htmlReport, hunt, textReport } from '../../hunt/drivers/hunt.js'
+import { type HuntOptions, type HuntProgress, type HuntResult, htmlReport, hunt, textReport } from '../../entry/hunt.js'
 import type { Cluster, RuntimePreference } from '../../index.js'
 import { writeText } from '../../trace/drivers/save.js'
-import { serveCommands } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
+import { progressBar } from '../progress.js'
 import { commandSocket, find, register, unregister } from '../registry.js'
+import { serveCommands } from '../socket/server.js'
 
 export interface HuntFlags extends Pick<HuntOptions, 'manifests' | 'serviceAccount' | 'faults' | 'ignore' | 'plan'> {
   readonly workload?: string
@@ -102,6 +104,6 @@ async function publish(cluster: Cluster, down: () => void): Promise<() => Promis
 function showProgress({ phase, done, of, findings, description }: HuntProgress): void {
   const { stderr } = process
   const line = `${phase} ${done + 1}/${of}${findings > 0 ? `, ${findings} found` : ''}: ${description}`
-  const bar = '█'.repeat(Math.floor((barWidth * done) / of)).padEnd(barWidth, '░')
+  const bar = progressBar(done / of, barWidth)
   stderr.write(stderr.isTTY ? `\r\x1b[2K${`${bar} ${line}`.slice(0, (stderr.columns || 80) - 1)}` : `${line}\n`)
 }

@@ -1,12 +1,15 @@
-/** `troupe image`: works on the image store directly, whether or not a cluster is running. */
-import { CodedError, messageOf } from '../../base/errors.js'
-import { openImageStore } from '../../images/drivers/store.js'
-import type { Image, ImageRemoval, ImageStore, TransferOptions } from '../../images/types.js'
+/** `troupe image`: works on this machine's image store, whether or not a cluster is running, or on that of a cluster in a container. */
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { withPullAdvice } from '../../images/advice.js'
+import type { Image, ImageRemoval, TransferOptions } from '../../images/types.js'
+import { imageStoreOf } from '../container/image-store.js'
 import { exitCodeOf, exitCodes } from '../exit-codes.js'
 import { ImageProgressView, shortId } from '../image-progress.js'
 import { megabytes, print, table } from '../output.js'
+import type { ImageCommands } from '../socket/images.js'
 
 interface Options {
+  readonly name?: string
   readonly json?: boolean
   readonly quiet?: boolean
 }
@@ -14,7 +17,9 @@ interface Options {
 export async function pull(references: readonly string[], options: Options): Promise<number> {
   const { results, code } = await forEach(references, options, async (store, reference, transfer) => {
     if (!options.quiet) process.stderr.write(`Pulling ${reference}\n`)
-    const image = await store.pull(reference, transfer)
+    const image = await store.pull(reference, transfer).catch((cause: unknown) => {
+      throw new CodedError(codeOf(cause) ?? 'Internal', withPullAdvice(cause, reference), { cause })
+    })
     if (image.imported && !options.quiet) process.stderr.write('An imported name is never pulled; "troupe image rm" frees it.\n')
     return image
   })
@@ -33,7 +38,7 @@ export async function importArchives(files: readonly string[], options: Options 
 }
 
 export async function list(options: Options): Promise<number> {
-  print(await openImageStore().list(), options.json === true, imageTable)
+  print(await (await imageStoreOf(options.name)).list(), options.json === true, imageTable)
   return exitCodes.ok
 }
 
@@ -49,7 +54,7 @@ export async function remove(references: readonly string[], options: Options): P
 }
 
 export async function prune(options: Options & { readonly all?: boolean }): Promise<number> {
-  const store = openImageStore()
+  const store = await imageStoreOf(options.name)
   print(await store.prune({ all: options.all }).finally(() => store.close()), options.json === true, removalText)
   return exitCodes.ok
 }
@@ -57,10 +62,10 @@ export async function prune(options: Options & { readonly all?: boolean }): Prom
 /** A failure is reported and does not stop the other items. The exit code is that of the first failure. */
 async function forEach<T>(
   items: readonly string[],
-  { quiet }: Options,
-  work: (store: ImageStore, item: string, transfer: TransferOptions) => Promise<T>,
+  { name, quiet }: Options,
+  work: (store: ImageCommands, item: string, transfer: TransferOptions) => Promise<T>,
 ): Promise<{ results: T[]; code: number }> {
-  const store = openImageStore()
+  const store = await imageStoreOf(name)
   const view = quiet ? undefined : new ImageProgressView(process.stderr)
   const results: T[] = []
   let code: number = exitCodes.ok

@@ -1,18 +1,21 @@
-/** `troupe status`, `ps`, `kubeconfig`, `kill` and `down`: questions and orders to a cluster that runs. */
+/** `troupe status`, `ps`, `kubeconfig`, `kill` and `down`. */
 import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isAlive, isSuspended } from '../../cluster/drivers/process-identity.js'
 import type { ActorInfo } from '../../index.js'
-import { type ClusterStatus, sendCommand } from '../command-socket.js'
+import { fullTable, terminalTable } from '../actor-table.js'
 import { exitCodes } from '../exit-codes.js'
-import { megabytes, print, table } from '../output.js'
-import { find, findStarting, ownKubeconfigOf, processOf, registrationOf, unregister } from '../registry.js'
-import { receiveText } from '../socket-client.js'
+import { print } from '../output.js'
+import { find, findStarting, ownKubeconfigOf, processOf, registrationOf, stoppingStep, unregister } from '../registry.js'
+import { send } from '../socket/client.js'
+import type { ClusterStatus } from '../socket/status.js'
 
 export interface InspectOptions {
   readonly name: string
   readonly json?: boolean
   readonly check?: boolean
+  readonly gracePeriod?: number
+  readonly all?: boolean
 }
 
 /** Longer than the cluster's own checks take when a part of it is silent. */
@@ -21,14 +24,15 @@ const crashesShownMax = 5
 
 export async function status({ name, json = false, check }: InspectOptions): Promise<number> {
   const { socket } = await registrationOf(name)
-  const found = JSON.parse(await receiveText(socket, { method: 'GET', path: '/status', timeoutMs: statusTimeoutMs })) as ClusterStatus
-  print(found, json, ({ state, server, kubeconfig, dataDir, etcd, pid, startedAt, actors, problems = [], crashes = [] }) =>
+  const found = await send(socket, 'GET /status', { timeoutMs: statusTimeoutMs }).json<ClusterStatus>()
+  print(found, json, ({ state, server, kubeconfig, dataDir, container, etcd, pid, startedAt, actors, problems = [], crashes = [] }) =>
     [
       `Name         ${name}`,
       `State        ${state}`,
       `API server   ${server}`,
       `Kubeconfig   ${kubeconfig}`,
       `Data         ${dataDir}`,
+      ...(container ? [`Container    ${container.name}, in ${container.engine}`] : []),
       ...(etcd
         ? [`etcd         ${etcd.endpoints.join(',')}`, `             --cacert ${etcd.ca} --cert ${etcd.certificate} --key ${etcd.key}`]
         : []),
@@ -44,27 +48,11 @@ export async function status({ name, json = false, check }: InspectOptions): Pro
   return check && (found.state !== 'running' || found.problems?.length) ? exitCodes.failed : exitCodes.ok
 }
 
-export async function ps({ name, json = false }: InspectOptions): Promise<number> {
+export async function ps({ name, json = false, all = false }: InspectOptions): Promise<number> {
   const { socket } = await registrationOf(name)
-  const actors = await sendCommand<ActorInfo[]>(socket, 'GET', '/actors')
-  print(actors, json, (all) =>
-    table(
-      ['ACTOR', 'ROLE', 'SUPERVISOR', 'STATE', 'INCARNATION', 'RESTARTS', 'MAILBOX', 'HEAP', 'CPU', 'LAST EXIT', 'NOTES'],
-      all.map((actor) => [
-        actor.name,
-        actor.role,
-        actor.path.slice(1).join('/') || '-',
-        actor.state,
-        String(actor.incarnation),
-        String(actor.restarts),
-        actor.mailbox === undefined ? '-' : String(actor.mailbox),
-        megabytes(actor.heapBytes),
-        actor.load === undefined ? '-' : `${(actor.load * 100).toFixed(1)}%`,
-        actor.lastExit ?? '-',
-        actor.dormant ? 'dormant' : (actor.problems?.join('; ') ?? '-'),
-      ]),
-    ),
-  )
+  const actors = await send(socket, 'GET /actors').json<ActorInfo[]>()
+  const { isTTY, columns } = process.stdout
+  print(actors, json, () => (isTTY ? terminalTable(actors, columns || 80, all) : fullTable(actors)))
   return exitCodes.ok
 }
 
@@ -75,20 +63,20 @@ export async function kubeconfig({ name }: InspectOptions): Promise<number> {
 
 export async function kill({ name }: InspectOptions, actor: string): Promise<number> {
   const { socket } = await registrationOf(name)
-  const response = await sendCommand<{ killed: boolean } | undefined>(socket, 'POST', `/actors/${encodeURIComponent(actor)}/kill`)
+  const response = await send(socket, `POST /actors/${encodeURIComponent(actor)}/kill`).json<{ killed: boolean } | undefined>()
   process.stderr.write(
     response?.killed === false ? `Nothing was killed: "${actor}" is not running\n` : `Killed "${actor}"; its supervisor starts it again\n`,
   )
   return exitCodes.ok
 }
 
-/** Stops a cluster and waits until its process is gone; nothing to do is success. */
-export async function down({ name }: InspectOptions): Promise<number> {
+/** Stops a cluster and waits for its process to exit. Succeeds if the cluster is not running. */
+export async function down({ name, gracePeriod }: InspectOptions): Promise<number> {
   const registration = await find(name)
   if (!registration) return cancelStart(name)
   const { localPid, isRunning } = processOf(registration)
   if (localPid && isSuspended(localPid)) process.kill(localPid, 'SIGCONT')
-  await sendCommand(registration.socket, 'POST', '/down')
+  await send(registration.socket, `POST /down${gracePeriod === undefined ? '' : `?graceMs=${gracePeriod}`}`).json()
   // The process of `troupe up -- COMMAND` lives as long as its command, which may be waiting for us.
   const outlivesCluster = name.endsWith(`.${registration.pid}`)
   while (outlivesCluster ? await find(name) : await isRunning()) await sleep(20)
@@ -96,11 +84,11 @@ export async function down({ name }: InspectOptions): Promise<number> {
   return exitCodes.ok
 }
 
-/** Ends a start that is in progress, and forgets a process that was killed. */
+/** Cancels a start in progress, waits for a stop in progress, and removes the record of a killed process. */
 async function cancelStart(name: string): Promise<number> {
   const starting = findStarting(name)
   if (starting) {
-    process.kill(starting.pid, 'SIGTERM')
+    if (starting.step !== stoppingStep) process.kill(starting.pid, 'SIGTERM')
     if (isSuspended(starting.pid)) process.kill(starting.pid, 'SIGCONT')
     while (isAlive(starting.pid, starting.processStart)) await sleep(20)
   }

@@ -1,14 +1,14 @@
 /** `troupe join` and `troupe leave`. */
 import { CodedError } from '../../base/errors.js'
-import { type JoinedNode, type JoinOptions, joinCluster, leaveCluster } from '../../join/drivers/join.js'
-import { storedNodeName } from '../../join/drivers/lifecycle.js'
-import { defaultNodeName } from '../../join/drivers/settings.js'
-import { componentOptions } from '../cluster-options.js'
-import { serveCommands } from '../command-socket.js'
+import { type JoinedNode, type JoinOptions, joinCluster, leaveCluster } from '../../entry/join.js'
+import { storedNodeName } from '../../join/lifecycle.js'
+import { defaultNodeName } from '../../join/settings.js'
+import { mergeComponentFlags } from '../component-flags.js'
 import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
 import { print } from '../output.js'
 import { commandSocket, defaultDataDir, find, noteStarting, register, unregister } from '../registry.js'
+import { serveCommands } from '../socket/server.js'
 
 interface JoinFlags extends JoinOptions {
   readonly kubeletArg: readonly string[]
@@ -24,7 +24,7 @@ const dataDirOf = ({ dataDir, nodeName = defaultNodeName() }: JoinOptions): stri
 export async function join(flags: JoinFlags, servers: string | undefined): Promise<number> {
   const { kubeletArg, timeout, json = false, quiet, verbose, ...options } = flags
   const { signal, stopped } = onInterrupt()
-  const { kubelet } = await componentOptions({ kubeletArg }, {})
+  const kubelet = kubeletArg.length > 0 && (await mergeComponentFlags(kubeletArg, {}, 'kubelet'))
   const name = options.nodeName ?? (await storedNodeName(dataDirOf(options))) ?? defaultNodeName()
   let isStarting = true
   const node = await joinCluster({

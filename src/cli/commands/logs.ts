@@ -1,10 +1,9 @@
 /** `troupe logs` and `troupe events`. */
 import { CodedError } from '../../base/errors.js'
 import type { JournalEntry, JournalQuery } from '../../index.js'
-import { sendCommand, streamCommand } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
 import { registrationOf } from '../registry.js'
-import { isCutOff } from '../socket-client.js'
+import { isCutOff, send } from '../socket/client.js'
 
 export interface LogsOptions extends JournalQuery {
   readonly name: string
@@ -23,13 +22,13 @@ export async function logs({ name, json, ...query }: LogsOptions): Promise<numbe
   return exitCodes.ok
 }
 
-const read = (socket: string, query: JournalQuery) => streamCommand<JournalEntry>(socket, '/journal', query, new AbortController().signal)
+const read = (socket: string, query: JournalQuery) => send(socket, 'POST /journal', { body: query, timeoutMs: 0 }).lines<JournalEntry>()
 
 /** A removed actor still has entries, and a dormant one may have none. */
 async function requireActor(socket: string, actor: string): Promise<void> {
   if (actor.includes('*')) return
   for await (const _ of read(socket, { actor, tail: 1 })) return
-  const actors = await sendCommand<{ name: string }[]>(socket, 'GET', '/actors')
+  const actors = await send(socket, 'GET /actors').json<{ name: string }[]>()
   if (!actors.some(({ name }) => name === actor))
     throw new CodedError('NoSuchActor', `No actor is named "${actor}". Use "troupe ps" to list actors, or "kubectl logs" for a pod`)
 }

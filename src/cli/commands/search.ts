@@ -1,8 +1,8 @@
 /** `troupe search`. */
 import type { CollectedLog, LogQuery, LogSearchResult } from '../../index.js'
-import { sendControl } from '../control-socket.js'
 import { exitCodes } from '../exit-codes.js'
 import { registrationOf } from '../registry.js'
+import { sendControl } from '../socket/control.js'
 
 const timeoutMs = 300_000
 

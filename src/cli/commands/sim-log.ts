@@ -1,20 +1,20 @@
-/** The log of one simulated run: every actor's lines, faults and violations, as columns or as lines of JSON. */
+/** Collects the log of one simulated run, with its faults and violations, and formats it as columns or NDJSON. */
 import type { LogRecord } from '../../base/log.js'
 import { formatLogColumns, type LogLine } from '../../trace/log-columns.js'
 import { createTraceRecorder, type TraceRecorder } from '../../trace/recorder.js'
 
 export type LogForm = 'columns' | 'ndjson'
 
-export interface KeptLog {
+export interface RunLog {
   onLog(record: LogRecord): void
-  /** To be told of what the run's trace is. */
+  /** Pass it to the run, so that faults and violations are logged. */
   readonly trace: TraceRecorder
-  /** All that was kept, in the form that was asked for. */
+  /** The formatted log. */
   text(): string
 }
 
-/** `epochMs`: when the run's world begins. */
-export function keepLog(form: LogForm, epochMs: number): KeptLog {
+/** `epochMs` is the simulated time at which the run starts. */
+export function createRunLog(form: LogForm, epochMs: number): RunLog {
   const lines: LogLine[] = []
   let last = 0
   const trace = createTraceRecorder(({ kind, at, actor, detail = '' }) => {
@@ -27,7 +27,7 @@ export function keepLog(form: LogForm, epochMs: number): KeptLog {
     onLog({ at, level, actor, message, fields }) {
       const shown = Object.entries(fields ?? {}).filter(([, value]) => value !== undefined)
       lines.push({
-        // Logs tell whole milliseconds, rounded down; what came before stands before.
+        // Log times are rounded down to milliseconds, so a line could appear to precede the last trace record.
         at: Math.max(last, at - epochMs),
         level,
         actor,

@@ -1,4 +1,4 @@
-/** What `troupe sim` prints: runs, the lines that replay them, and what a sweep went through. */
+/** The output of `troupe sim`: results, replay commands and coverage tables. */
 
 import { type Coverage, missing } from '../../sim/coverage.js'
 import { replayLine } from '../../sim/replay-line.js'
@@ -6,14 +6,14 @@ import type { RunResult, RunSpec } from '../../sim/run.js'
 import { hasCrashed, isInconclusive } from '../../sim/tally.js'
 import { print, table } from '../output.js'
 
-export interface Played {
+export interface CompletedRun {
   readonly spec: RunSpec
   readonly result: RunResult
 }
 
-export function show({ spec, result }: Played, json: boolean): void {
-  const { coverage: _, ...told } = result
-  print(told, json, ({ seed, ok, hash, events, virtualMs, message, strategy, about, faults, judged }) =>
+export function show({ spec, result }: CompletedRun, json: boolean): void {
+  const { coverage: _, ...shown } = result
+  print(shown, json, ({ seed, ok, hash, events, virtualMs, message, strategy, about, faults, judged }) =>
     [
       `seed ${seed}  ${verdictOf(result)}  hash ${hash}  ${events} events  ${(virtualMs / 1000).toFixed(3)} s virtual${
         judged === undefined ? '' : `  ${judged} operations checked`
@@ -47,7 +47,7 @@ export function remarksOn({ message = '', crashes = [], warnings = [], unchecked
   ]
 }
 
-/** Tables of what a sweep went through, and what it never saw. */
+/** Tables of the messages, exits and faults that a sweep covered, and of the messages that it never delivered. */
 export function describeCoverage(coverage: Coverage): string {
   const { delivered, ended, faults } = coverage
   const rows = Object.entries(delivered)

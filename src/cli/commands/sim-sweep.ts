@@ -1,73 +1,73 @@
-/** Many simulated runs over all cores, shown in their own order whatever order they finish in. */
+/** Runs many simulations on all cores, and reports them in the order of their specs. */
 import { availableParallelism } from 'node:os'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
-import { jobsEntry } from '../../cluster/entries.js'
+import { jobsEntry } from '../../cluster/topology/entries.js'
 import { createJobPool } from '../../kernel/thread/pool.js'
 import { type Coverage, mergeCoverage } from '../../sim/coverage.js'
 import { replayLine } from '../../sim/replay-line.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
 import { hasCrashed, isInconclusive } from '../../sim/tally.js'
-import type { Played } from './sim-show.js'
+import type { CompletedRun } from './sim-show.js'
 
 export interface SweepOptions {
-  /** The runs; an endless one ends at the first failure, with `untilFail`. */
+  /** May be infinite if `untilFail` is set. */
   readonly specs: Iterable<RunSpec>
-  /** How many there are, where that is known: for progress. */
+  /** The number of specs, if known, for the progress line. */
   readonly of?: number
-  /** 'seeds', 'points'. */
+  /** The noun for a run in messages: 'seeds' or 'points'. */
   readonly what: string
   readonly untilFail: boolean
-  readonly onRun: (played: Played) => void
+  readonly onRun: (completed: CompletedRun) => void
 }
 
-export interface Swept {
-  readonly failed: readonly Played[]
+export interface SweepResult {
+  readonly failed: readonly CompletedRun[]
   readonly runs: number
   /** The number of runs that neither failed nor passed. */
   readonly inconclusive: number
   readonly coverage: Coverage | undefined
-  /** Whether Ctrl-C ended it: the rest was not played. */
+  /** Whether Ctrl-C ended the sweep early. */
   readonly interrupted: boolean
 }
 
-/** Runs begun beyond the one that is shown next, for each thread: one that takes long must leave the others enough to do. */
+/** How many runs per thread may start ahead of the next one to report, so that one slow run does not leave the other threads idle. */
 const aheadMax = 32
 
-/** How often progress is told where lines do not redraw themselves. */
+/** The interval between progress lines when stderr is not a terminal. */
 const progressEveryMs = 10_000
 
-export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions): Promise<Swept> {
+export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions): Promise<SweepResult> {
   const threads = Math.min(availableParallelism(), of ?? Number.POSITIVE_INFINITY)
   const pool = createJobPool({ entry: jobsEntry, threadsMax: threads, queueMax: aheadMax * threads })
-  const enough = new AbortController()
-  const ended = new Promise<undefined>((resolve) => enough.signal.addEventListener('abort', () => resolve(undefined), { once: true }))
+  const cancel = new AbortController()
+  const ended = new Promise<undefined>((resolve) => cancel.signal.addEventListener('abort', () => resolve(undefined), { once: true }))
   let interrupted = false
-  // The second one finds nobody who listens, and ends the process.
+  // The listener runs once, so a second Ctrl-C ends the process.
   const interrupt = (): void => {
     interrupted = true
-    enough.abort()
+    cancel.abort()
   }
   process.once('SIGINT', interrupt)
   const startedAt = performance.now()
-  const failed: Played[] = []
+  const failed: CompletedRun[] = []
   const progress = createProgress(what, of)
   let coverage: Coverage | undefined
   let [runs, inconclusive, crashed, events, virtualMs] = [0, 0, 0, 0, 0]
   let judged: number | undefined
   try {
-    const underWay: Promise<Played>[] = []
+    const inFlight: Promise<CompletedRun>[] = []
     const next = specs[Symbol.iterator]()
     for (let more = true; ; ) {
-      while (more && underWay.length < aheadMax * threads) {
+      while (more && inFlight.length < aheadMax * threads) {
         const { done, value: spec } = next.next()
         if (done) more = false
-        else underWay.push(pool.run<RunResult>('simulate', spec, enough.signal).then((result) => ({ spec, result }), lost(spec)))
-        // What is begun beyond the first that cannot be played is nobody's surprise.
-        underWay.at(-1)?.catch(() => {})
+        else inFlight.push(pool.run<RunResult>('simulate', spec, cancel.signal).then((result) => ({ spec, result }), lost(spec)))
+        // Only the first error is reported. Later ones must not become unhandled rejections.
+        inFlight.at(-1)?.catch(() => {})
       }
-      const played = await Promise.race([ended, underWay.shift()])
-      if (!played) break
-      const { result } = played
+      const completed = await Promise.race([ended, inFlight.shift()])
+      if (!completed) break
+      const { result } = completed
       runs++
       if (isInconclusive(result)) inconclusive++
       if (hasCrashed(result)) crashed++
@@ -76,14 +76,14 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
       if (result.judged !== undefined) judged = (judged ?? 0) + result.judged
       if (result.coverage) coverage = coverage ? mergeCoverage(coverage, result.coverage) : result.coverage
       progress.clear()
-      onRun(played)
-      if (!result.ok) failed.push(played)
+      onRun(completed)
+      if (!result.ok) failed.push(completed)
       progress.show(runs, failed.length)
       if (failed.length > 0 && untilFail) break
     }
-    // What was begun beyond the first failure that was looked for.
-    enough.abort()
-    await Promise.allSettled(underWay)
+    // Cancel the runs that are still in flight.
+    cancel.abort()
+    await Promise.allSettled(inFlight)
   } finally {
     process.off('SIGINT', interrupt)
     progress.clear()
@@ -114,13 +114,13 @@ const lost =
 
 function createProgress(what: string, of: number | undefined): { show(runs: number, failed: number): void; clear(): void } {
   const live = process.stderr.isTTY === true
-  let toldAt = performance.now()
+  let printedAt = performance.now()
   return {
     show(runs, failed) {
       const line = `${runs}${of === undefined ? '' : ` of ${of}`} ${what}, ${failed} failed`
       if (live) process.stderr.write(`\r\x1b[2K${line}`)
-      else if (performance.now() > toldAt + progressEveryMs) {
-        toldAt = performance.now()
+      else if (performance.now() > printedAt + progressEveryMs) {
+        printedAt = performance.now()
         process.stderr.write(`${line}\n`)
       }
     },

@@ -1,11 +1,11 @@
-/** `troupe sim`: simulated runs, decided by their seeds: one, many over all cores, one for each point where faults may be, one for each order. */
+/** `troupe sim`: runs one seed, many seeds, every fault injection point (directed) or every interleaving (exhaustive). */
 import { setMaxListeners } from 'node:events'
 import { constants } from 'node:os'
 import { CodedError } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
-import { parsePlanText } from '../../chaos/parse-plan.js'
-import { formatPlan, type Plan } from '../../chaos/plan.js'
-import { inPlanFile } from '../../chaos/plan-reader.js'
+import { parsePlanText } from '../../chaos/plan/parse-plan.js'
+import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
+import { inPlanFile } from '../../chaos/plan/plan-reader.js'
 import { readTextFile } from '../../client/drivers/user-file.js'
 import { nextTurn } from '../../kernel/thread/platform.js'
 import type { Coverage } from '../../sim/coverage.js'
@@ -15,32 +15,32 @@ import { isInconclusive, isNotable } from '../../sim/tally.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { table } from '../output.js'
-import { type KeptLog, keepLog, type LogForm } from './sim-log.js'
-import { describeCoverage, type Played, remarksOn, show } from './sim-show.js'
+import { createRunLog, type LogForm, type RunLog } from './sim-log.js'
+import { type CompletedRun, describeCoverage, remarksOn, show } from './sim-show.js'
 import { sweep } from './sim-sweep.js'
 
 export interface SimOptions {
   readonly seed: string
   readonly seeds?: number
   readonly scenario?: string
-  /** The module of a user's own. */
+  /** Path of a user's scenario module. */
   readonly scenarioFile?: string
   readonly strategy: string
   readonly target?: readonly string[]
   readonly points?: number
   readonly orders?: number
   readonly depth?: number
-  /** Where to, or to stdout. */
+  /** A file path, or true for stdout. */
   readonly coverage?: string | true
   readonly schedule?: string
-  /** A file, or JSON. */
+  /** A file path, or JSON text. */
   readonly plan?: string
   readonly mutant?: readonly string[]
   readonly untilFail?: boolean
   readonly shrink?: boolean
   readonly json?: boolean
   readonly verbose?: boolean
-  /** Of one run: its log on stdout, before its verdict. */
+  /** Print the log before the verdict. Only for a single run. */
   readonly log?: LogForm
 }
 
@@ -70,12 +70,12 @@ async function search(options: SimOptions): Promise<number> {
   if (options.strategy === 'exhaustive') return exhaustive(options, spec, scenario)
   const { seeds, untilFail = false, json = false, verbose = false } = options
   if ((seeds ?? 1) === 1 && !untilFail) {
-    const log = options.log && keepLog(options.log, (await import('../../sim/world.js')).simulatedEpochMs)
-    const played = await here(spec, own, verbose, log)
+    const log = options.log && createRunLog(options.log, (await import('../../sim/simulation.js')).simulatedEpochMs)
+    const completed = await runOnThisThread(spec, own, verbose, log)
     if (log) process.stdout.write(log.text())
-    show(played, json)
-    await tellCoverage(options, played.result.coverage)
-    return ended([played], options, own, { inconclusive: isInconclusive(played.result) })
+    show(completed, json)
+    await reportCoverage(options, completed.result.coverage)
+    return finish([completed], options, own, { inconclusive: isInconclusive(completed.result) })
   }
   const specs = function* () {
     for (let n = 0; seeds === undefined || n < seeds; n++) yield specOf(options, n, plan)
@@ -85,14 +85,14 @@ async function search(options: SimOptions): Promise<number> {
     ...(seeds === undefined ? {} : { of: seeds }),
     what: 'seeds',
     untilFail,
-    onRun: (played) => show(played, json),
+    onRun: (completed) => show(completed, json),
   })
-  await tellCoverage(options, coverage)
+  await reportCoverage(options, coverage)
   // Seeds are samples, and a fault need not act in each of them.
-  return ended(failed, options, own, { interrupted, inconclusive: inconclusive === runs })
+  return finish(failed, options, own, { interrupted, inconclusive: inconclusive === runs })
 }
 
-/** Options that contradict each other, or that mean nothing together. */
+/** Rejects options that conflict or would have no effect. */
 function checkOptions({
   strategy,
   scenario,
@@ -128,7 +128,7 @@ function checkOptions({
     refuse(seeds === undefined ? 'until-fail' : 'seeds', `--strategy ${strategy} explores a single seed`)
 }
 
-/** The plan in a file, or in JSON. */
+/** `text` is a file path or JSON. */
 export async function planOf(text: string | undefined): Promise<Plan | undefined> {
   if (text === undefined) return undefined
   if (text.trimStart().startsWith('{')) return parsePlanText(text)
@@ -137,7 +137,7 @@ export async function planOf(text: string | undefined): Promise<Plan | undefined
 
 function specOf(options: SimOptions, number: number, plan: Plan | undefined): RunSpec {
   const { seed, scenario, scenarioFile, strategy, schedule, mutant, target, coverage } = options
-  // Numbers count up; any other text is a seed of its own and, repeated, is numbered.
+  // A numeric seed is incremented. Any other seed gets the suffix /1, /2 and so on.
   const own = /^\d+$/.test(seed) ? String(BigInt(seed) + BigInt(number)) : number === 0 ? seed : `${seed}/${number}`
   return {
     seed: own,
@@ -152,9 +152,9 @@ function specOf(options: SimOptions, number: number, plan: Plan | undefined): Ru
   }
 }
 
-/** One run on this thread, where its log can be read along. */
-async function here(spec: RunSpec, scenario: Scenario | undefined, verbose: boolean, kept?: KeptLog): Promise<Played> {
-  const { playRun } = await import('../../sim/run.js')
+/** Runs on this thread, so that the log can be printed as it is written. */
+async function runOnThisThread(spec: RunSpec, scenario: Scenario | undefined, verbose: boolean, kept?: RunLog): Promise<CompletedRun> {
+  const { executeRun } = await import('../../sim/run.js')
   const log = (record: LogRecord): void => {
     kept?.onLog(record)
     const { at, level, actor, message, fields } = record
@@ -162,7 +162,7 @@ async function here(spec: RunSpec, scenario: Scenario | undefined, verbose: bool
   }
   return {
     spec,
-    result: await playRun(spec, {
+    result: await executeRun(spec, {
       turn: nextTurn,
       scenario,
       ...(verbose || kept ? { onLog: log } : {}),
@@ -171,10 +171,10 @@ async function here(spec: RunSpec, scenario: Scenario | undefined, verbose: bool
   }
 }
 
-/** What a cluster at work has one of each kind of; on two cores it takes some minutes. */
+/** Enough for one point of each kind in a busy cluster. It takes a few minutes on two cores. */
 const pointsDefault = 250
 
-/** A run for each point where faults may be, or for the most telling ones. */
+/** One run for each fault injection point, up to --points. The most informative points come first. */
 async function directed(options: SimOptions, spec: RunSpec, own: Scenario | undefined): Promise<number> {
   const { directedPoints } = await import('../../sim/run.js')
   const { json = false, untilFail = false, points: most = pointsDefault } = options
@@ -190,26 +190,26 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
     of: points.length,
     what: 'points',
     untilFail,
-    onRun(played) {
-      const { ok, inconclusive = false } = played.result
-      const pattern = byStrategy.get(played.spec.strategy ?? '')?.pattern ?? ''
+    onRun(completed) {
+      const { ok, inconclusive = false } = completed.result
+      const pattern = byStrategy.get(completed.spec.strategy ?? '')?.pattern ?? ''
       const count = counts.get(pattern) ?? { points: 0, failed: 0, never: 0 }
       counts.set(pattern, { points: count.points + 1, failed: count.failed + (ok ? 0 : 1), never: count.never + (inconclusive ? 1 : 0) })
-      if (isNotable(played.result) || played.result.warnings || json) show(played, json)
+      if (isNotable(completed.result) || completed.result.warnings || json) show(completed, json)
     },
   })
   const rows = [...counts].map(([pattern, count]) => [pattern, `${count.points}`, `${count.failed}`, `${count.never}`])
   process.stderr.write(`${table(['PATTERN', 'POINTS', 'FAILED', 'NOT TRIGGERED'], rows)}\n`)
-  await tellCoverage(options, coverage)
+  await reportCoverage(options, coverage)
   if (points.length < all.length)
     process.stderr.write(`Not checked: ${all.length - points.length} of ${all.length} points. Raise --points to run them.\n`)
   // Points are derived from one run, and some never trigger even on a correct system. Each of those has been printed.
-  return ended(failed, options, own, { interrupted, inconclusive: inconclusive === points.length })
+  return finish(failed, options, own, { interrupted, inconclusive: inconclusive === points.length })
 }
 
-/** A run for each order of a small scenario. */
+/** One run for each interleaving of a small scenario. */
 async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario): Promise<number> {
-  const { exhaust } = await import('../../sim/exhaust.js')
+  const { exhaust } = await import('../../sim/exhaustive.js')
   const { json = false, orders: ordersMax, depth = 12 } = options
   const { failed, ...found } = await exhaust(
     { scenario, seed: spec.seed, mutants: spec.mutants, depth, ...(ordersMax === undefined ? {} : { ordersMax }) },
@@ -226,31 +226,39 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
       process.stderr.write('Not checked: the remaining interleavings. Lower --depth or raise --orders to complete the search.\n')
     return unchecked ? exitCodes.inconclusive : exitCodes.ok
   }
-  // Judged once more as the run that its replay line plays.
-  const { calm } = await import('../../sim/exhaust.js')
-  const played = await here({ ...spec, strategy: 'random', schedule: failed.schedule, plan: calm(spec.seed) }, scenario, false)
-  if (played.result.ok)
+  // Run the failure again exactly as the printed replay command would.
+  const { planWithoutFaults } = await import('../../sim/exhaustive.js')
+  const completed = await runOnThisThread(
+    { ...spec, strategy: 'random', schedule: failed.schedule, plan: planWithoutFaults(spec.seed) },
+    scenario,
+    false,
+  )
+  if (completed.result.ok)
     throw new CodedError(
       'NotDeterministic',
       `An interleaving failed, but its replay passed. Check for real timers, I/O, Date.now(), Math.random() or state in module variables.\n${failed.result.message}`,
     )
-  show(played, json)
-  return ended([played], options, scenario, { inconclusive: false })
+  show(completed, json)
+  return finish([completed], options, scenario, { inconclusive: false })
 }
 
-/** Makes the first failure smaller where that was asked for. */
-async function ended(
-  played: readonly Played[],
+/** Returns the exit code. With --shrink, it first minimizes the first failure. */
+async function finish(
+  completed: readonly CompletedRun[],
   { json = false, shrink = false }: SimOptions,
   own: Scenario | undefined,
   { interrupted = false, inconclusive }: { readonly interrupted?: boolean; readonly inconclusive: boolean },
 ): Promise<number> {
-  const first = played.find(({ result }) => !result.ok)
+  const first = completed.find(({ result }) => !result.ok)
   if (!first && interrupted) return 128 + constants.signals.SIGINT
   if (!first) return inconclusive ? exitCodes.inconclusive : exitCodes.ok
   if (shrink) {
     const { minimize } = await import('../../sim/minimize.js')
-    const { spec, result, tries } = await minimize(first.spec, first.result, async (spec) => (await here(spec, own, false)).result)
+    const { spec, result, tries } = await minimize(
+      first.spec,
+      first.result,
+      async (spec) => (await runOnThisThread(spec, own, false)).result,
+    )
     process.stderr.write(`Smallest failing run after ${tries} attempts:\n`)
     show({ spec, result }, json)
     if (result.plan && !json) process.stdout.write(`${formatPlan(result.plan)}\n`)
@@ -258,7 +266,7 @@ async function ended(
   return exitCodes.failed
 }
 
-async function tellCoverage({ coverage: where }: SimOptions, coverage: Coverage | undefined): Promise<void> {
+async function reportCoverage({ coverage: where }: SimOptions, coverage: Coverage | undefined): Promise<void> {
   if (where === undefined || !coverage) return
   if (where === true) return void process.stdout.write(`${describeCoverage(coverage)}\n`)
   await writeText(where, `${JSON.stringify(coverage, null, 2)}\n`)

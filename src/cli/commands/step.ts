@@ -1,4 +1,4 @@
-/** `troupe step`: a simulated run, walked through by hand or by a script on stdin. */
+/** `troupe step`: steps through a simulated run, interactively or with a script on stdin. */
 import { setMaxListeners } from 'node:events'
 import { createInterface } from 'node:readline'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
@@ -15,11 +15,11 @@ export interface StepOptions {
   /** Default '1', or the lesson's own. */
   readonly seed?: string
   readonly scenario?: string
-  /** The module of a user's own. */
+  /** Path of a user's scenario module. */
   readonly scenarioFile?: string
   readonly strategy?: string
   readonly schedule?: string
-  /** A file, or JSON. */
+  /** A file path, or JSON text. */
   readonly plan?: string
   readonly mutant?: readonly string[]
   /** A lesson's name, in place of a scenario. */
@@ -29,11 +29,11 @@ export interface StepOptions {
   readonly json?: boolean
 }
 
-/** Reads commands from stdin until it ends or says "quit". A script in which a command was refused ends with exit code 1. */
+/** Reads commands from stdin until its end or "quit". A script exits with 1 if any of its commands was refused. */
 export async function step(options: StepOptions): Promise<number> {
   const { createStepper } = await import('../../sim/stepper/stepper.js')
   const { parseCommand, perform } = await import('../../sim/stepper/commands.js')
-  const { formatAnswer } = await import('../../sim/stepper/text.js')
+  const { formatResult } = await import('../../sim/stepper/format.js')
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
   ignoreAbandonedCalls()
@@ -49,10 +49,10 @@ export async function step(options: StepOptions): Promise<number> {
   if (interactive) lines.prompt()
   for await (const line of lines) {
     try {
-      // An empty line of a script is no step.
+      // In a script, empty lines are skipped.
       if (interactive || line.trim() !== '') {
         const answer = await perform(stepper, parseCommand(line), saveTrace)
-        show(answer, formatAnswer(answer))
+        show(answer, formatResult(answer))
         if (answer.type === 'quit') break
       }
     } catch (error) {
@@ -86,9 +86,9 @@ async function simulation(options: StepOptions): Promise<Opened> {
   const spec: RunSpec = { seed, scenario, scenarioFile, strategy, plan: await planOf(plan), mutants: mutant }
   const run = steppableRun(spec, { turn: nextTurn, scenario: own, replay: replayLine })
   if (schedule !== undefined || strategy === undefined) return { run, schedule: schedule ?? '' }
-  // What a strategy decides is known when it has decided: the run is played once, and its decisions are the script.
-  const { playRun } = await import('../../sim/run.js')
-  return { run, schedule: (await playRun(spec, { turn: nextTurn, scenario: own })).deviations }
+  // A strategy's decisions are known only afterwards. Run it once, and use its decisions as the schedule.
+  const { executeRun } = await import('../../sim/run.js')
+  return { run, schedule: (await executeRun(spec, { turn: nextTurn, scenario: own })).deviations }
 }
 
 async function lesson(
@@ -98,8 +98,8 @@ async function lesson(
   for (const [option, value] of Object.entries({ scenario, 'scenario-file': scenarioFile, strategy, plan, mutant }))
     if (value !== undefined)
       throw new CodedError('InvalidOption', `Cannot use --${option} with --lesson: a lesson defines its own actors and bug`)
-  const { steppableLesson } = await import('../../study/play.js')
-  const { lessonOf } = await import('../../study/catalogue.js')
+  const { steppableLesson } = await import('../../study/run-lesson.js')
+  const { lessonOf } = await import('../../study/catalog.js')
   const found = lessonOf(name)
   return { run: steppableLesson(found, { seed, fixed: fixed ?? false }, nextTurn), schedule: schedule ?? '' }
 }

@@ -1,17 +1,18 @@
-/** `troupe store`, of a cluster that does not run: verify, dump, defrag, snapshot save, restore and status read and write its files. */
+/** The `troupe store` commands that work on a stopped cluster's files: verify, dump, defrag, and snapshot save, restore and status. */
 import { createReadStream } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
-import { writeSnapshot } from '../../cluster/drivers/backup-files.js'
 import { openDataDir } from '../../cluster/drivers/data-dir.js'
-import { stateOfSnapshot } from '../../cluster/restored.js'
+import { writeSnapshot } from '../../cluster/store/drivers/backup-files.js'
+import { stateOfSnapshot } from '../../cluster/store/restored.js'
 import { mostUpToDate, type ReplicaCopy, readReplica, replay, type StateCopy, snapshotBytes } from '../../store/backup/replica-copy.js'
 import { stateAt } from '../../store/backup/rewind.js'
 import { defragment, writeReplica } from '../../store/backup/write-replica.js'
 import { openDisk } from '../../store/drivers/disk.js'
 import { createSnapshotReceiver } from '../../store/snapshot-file.js'
 import { readWal } from '../../store/wal.js'
+import { containerOf } from '../container/record.js'
 import { exitCodes } from '../exit-codes.js'
 import { megabytes, print, table } from '../output.js'
 
@@ -22,14 +23,24 @@ interface Point {
 
 const isReplica = (name: string): boolean => /^store-\d+$/.test(name)
 
-/** What a state is, for people and for comparing it with another. */
+/** A summary of a state, for display and comparison. */
 function describe({ state, marker }: StateCopy) {
   const { revision, compactRevision, keys, hash, bytes } = state.keyspace
   return { index: marker.index, term: marker.term, revision, compactRevision, keys, bytes, hash, leases: state.leases.size }
 }
 
-/** The names of the replicas' folders, in a directory that nobody else uses meanwhile. */
+function refuseContainer(dir: string): void {
+  const container = containerOf(dir)
+  if (container)
+    throw new CodedError(
+      'InvalidOption',
+      `Cannot use the store files of a cluster that was started with --in: they are in the ${container.engine} volume "${container.name}"`,
+    )
+}
+
+/** Locks the data directory and calls `work` with the names of the replicas' folders. */
 async function withStore<T>(dir: string, work: (names: readonly string[]) => Promise<T>): Promise<T> {
+  refuseContainer(dir)
   const names = await readdir(dir).catch((error) => {
     throw new CodedError('FileUnusable', `Cannot read "${dir}": ${messageOf(error)}`)
   })
@@ -62,7 +73,7 @@ async function readAll(dir: string, names: readonly string[]): Promise<Found[]> 
   return all
 }
 
-/** The replica that is the most up to date, of a majority that can be read: it has all that was acknowledged. */
+/** The most up-to-date readable replica. If a majority is readable, it has every acknowledged write. */
 async function best(dir: string, names: readonly string[], replica?: string): Promise<ReplicaCopy> {
   if (replica !== undefined && !names.includes(replica))
     throw new CodedError('InvalidOption', `Unknown replica "${replica}"; available replicas: ${names.join(', ')}`)
@@ -76,7 +87,16 @@ async function best(dir: string, names: readonly string[], replica?: string): Pr
   return copy
 }
 
-/** Reads everything; the code says whether all is well. */
+/** For each prefix, the rest of the stopped cluster's keys that start with it. */
+export function storedKeys(dir: string, prefixes: readonly string[]): Promise<string[][]> {
+  return withStore(dir, async (names) => {
+    const { keyspace } = (await replay(await best(dir, names))).state
+    const itemsOf = (key: string) => keyspace.range({ key, end: `${key}\x7f` }, Number.POSITIVE_INFINITY).items
+    return prefixes.map((prefix) => itemsOf(prefix).map(({ key }) => key.slice(prefix.length)))
+  })
+}
+
+/** Replays and checks every replica. Exits with `badFile` if any is damaged. */
 export async function verify({ json = false }: { readonly json?: boolean }, dir: string): Promise<number> {
   return withStore(dir, async (names) => {
     const rows = []
@@ -177,9 +197,10 @@ export async function restore(options: RestoreOptions, file: string): Promise<nu
   return exitCodes.ok
 }
 
-/** Writes the replicas of a new cluster that begins with a snapshot. Throws 'NotEmpty' where there is a store. */
+/** Creates a new cluster's replicas from a snapshot. Throws 'NotEmpty' if the directory already has a store. */
 export async function restoreFile(file: string, { dataDir, replicas, revision, startsNext }: RestoreOptions): Promise<void> {
   if (![1, 3, 5].includes(replicas)) throw new CodedError('InvalidOption', `Cannot restore: replicas must be 1, 3 or 5, got ${replicas}`)
+  refuseContainer(dataDir)
   const whole = await readFile(file)
   const copy = { state: revision === undefined ? whole.state : stateAt(whole.state, revision), marker: whole.marker }
   const dir = resolve(dataDir)

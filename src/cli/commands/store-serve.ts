@@ -1,4 +1,4 @@
-/** `troupe store serve`: the replicas alone, with etcd's API, until a signal comes. */
+/** `troupe store serve`: runs only the store, behind the etcd API, until it is interrupted. */
 
 import { resolve } from 'node:path'
 import { createStore } from '../../index.js'
@@ -13,7 +13,6 @@ export interface ServeOptions {
   readonly json?: boolean
 }
 
-/** Runs the command; the promise is its exit code. */
 export async function serve({ etcdPort, dataDir, replicas, host, json = false }: ServeOptions): Promise<number> {
   const { signal, stopped } = onInterrupt()
   const store = await createStore({

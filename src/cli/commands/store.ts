@@ -1,12 +1,11 @@
-/** `troupe store`, of a cluster that runs: status, members, move-leader, defrag, snapshot save. Of one that does not: store-files.ts. */
+/** The `troupe store` commands for a running cluster: status, members, move-leader, defrag and snapshot save. See also store-files.ts. */
 import { CodedError } from '../../base/errors.js'
-import { writeSnapshot } from '../../cluster/drivers/backup-files.js'
-import type { StoreStatus } from '../../cluster/store.js'
-import { sendCommand } from '../command-socket.js'
+import type { StoreStatus } from '../../cluster/handle/store.js'
+import { writeSnapshot } from '../../cluster/store/drivers/backup-files.js'
 import { exitCodes } from '../exit-codes.js'
 import { megabytes, print, table } from '../output.js'
 import { registrationOf } from '../registry.js'
-import { receiveSnapshot } from '../store-socket.js'
+import { send } from '../socket/client.js'
 
 interface LiveOptions {
   readonly name: string
@@ -21,10 +20,10 @@ interface Member {
   readonly active?: boolean
 }
 
-/** The code says whether all replicas are well. */
+/** Exits with `refused` unless there is a leader and every replica is healthy. */
 export async function status({ name, json = false }: LiveOptions): Promise<number> {
   const { socket } = await registrationOf(name)
-  const found = await sendCommand<StoreStatus>(socket, 'GET', '/store/status')
+  const found = await send(socket, 'GET /store/status').json<StoreStatus>()
   print(found, json, ({ leader, term, commitIndex, revision, bytes, replicas }) =>
     [
       `Leader     ${leader ?? 'none'}, term ${term}`,
@@ -49,7 +48,7 @@ export async function status({ name, json = false }: LiveOptions): Promise<numbe
 
 export async function members({ name, json = false }: LiveOptions): Promise<number> {
   const { socket } = await registrationOf(name)
-  const found = await sendCommand<Member[]>(socket, 'GET', '/store/members')
+  const found = await send(socket, 'GET /store/members').json<Member[]>()
   print(found, json, (all) =>
     table(
       ['REPLICA', 'MEMBER', 'ROLE', 'MATCH', 'ACTIVE'],
@@ -67,7 +66,7 @@ export async function members({ name, json = false }: LiveOptions): Promise<numb
 
 export async function changeMember({ name }: LiveOptions, action: 'add' | 'remove' | 'promote', replica: string): Promise<number> {
   const { socket } = await registrationOf(name)
-  await sendCommand(socket, 'POST', `/store/members/${encodeURIComponent(replica)}/${action}`)
+  await send(socket, `POST /store/members/${encodeURIComponent(replica)}/${action}`).json()
   const done = {
     add: 'was added as a learner and will become a voter once it has caught up',
     remove: 'was removed',
@@ -80,14 +79,14 @@ export async function changeMember({ name }: LiveOptions, action: 'add' | 'remov
 export async function moveLeader({ name }: LiveOptions, replica: string | undefined): Promise<number> {
   const { socket } = await registrationOf(name)
   const to = replica === undefined ? '' : `?to=${encodeURIComponent(replica)}`
-  const { leader } = await sendCommand<{ leader: string }>(socket, 'POST', `/store/leader${to}`)
+  const { leader } = await send(socket, `POST /store/leader${to}`).json<{ leader: string }>()
   process.stdout.write(`${leader}\n`)
   return exitCodes.ok
 }
 
 export async function defrag({ name }: LiveOptions): Promise<number> {
   const { socket } = await registrationOf(name)
-  await sendCommand(socket, 'POST', '/store/defragment')
+  await send(socket, 'POST /store/defragment').json()
   process.stderr.write(`Defragmenting cluster "${name}": each replica takes a snapshot and discards its older log\n`)
   return exitCodes.ok
 }
@@ -96,7 +95,7 @@ export async function save({ name, revision, time }: LiveOptions & { readonly re
   if (revision !== undefined || time !== undefined)
     throw new CodedError('InvalidOption', 'Cannot save a snapshot: --revision and --time need --data-dir')
   const { socket } = await registrationOf(name)
-  const bytes = await writeSnapshot(file, receiveSnapshot(socket))
+  const bytes = await writeSnapshot(file, send(socket, 'GET /store/snapshot', { timeoutMs: 0 }).bytes())
   process.stderr.write(`Wrote ${megabytes(bytes)} to "${file}"\n`)
   return exitCodes.ok
 }

@@ -1,13 +1,13 @@
-/** `troupe study`: lists the lessons, plays one to its verdict, and draws its diagram. */
+/** `troupe study`: lists the lessons, runs one, or prints its sequence diagram. */
 import { setMaxListeners } from 'node:events'
 import { nextTurn } from '../../kernel/thread/platform.js'
-import type { LessonOptions } from '../../study/play.js'
+import type { LessonOptions } from '../../study/run-lesson.js'
 import { saveTrace, traceFormatOf } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
 
 export async function list({ json = false }: { readonly json?: boolean }): Promise<number> {
-  const { lessons } = await import('../../study/catalogue.js')
+  const { lessons } = await import('../../study/catalog.js')
   print(
     lessons.map(({ name, title, bug, question }) => ({ name, title, bug, question })),
     json,
@@ -26,17 +26,17 @@ export interface StudyRunOptions extends LessonOptions {
   readonly json?: boolean
 }
 
-/** Exit code 0 when what was promised held, 1 when it did not. */
+/** Exits with 0 if the lesson's invariant held, and with 1 otherwise. */
 export async function run(name: string, { trace, json = false, ...options }: StudyRunOptions): Promise<number> {
-  const { lessonOf } = await import('../../study/catalogue.js')
-  const { playLesson, recordLesson } = await import('../../study/play.js')
+  const { lessonOf } = await import('../../study/catalog.js')
+  const { runLesson, recordLesson } = await import('../../study/run-lesson.js')
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
   const lesson = lessonOf(name)
   if (trace !== undefined) traceFormatOf(trace)
-  const around = { turn: nextTurn }
-  const recorded = trace === undefined ? undefined : await recordLesson(lesson, options, around)
-  const result = recorded?.result ?? (await playLesson(lesson, options, around))
+  const environment = { turn: nextTurn }
+  const recorded = trace === undefined ? undefined : await recordLesson(lesson, options, environment)
+  const result = recorded?.result ?? (await runLesson(lesson, options, environment))
   if (trace !== undefined && recorded) await saveTrace(trace, recorded.file)
   const { title, bug, question, hints, repair } = lesson
   const { fixed = false, seed } = options
@@ -60,10 +60,10 @@ export async function run(name: string, { trace, json = false, ...options }: Stu
   return result.ok ? exitCodes.ok : exitCodes.failed
 }
 
-/** Prints the diagram of a lesson's page, of this run, for Mermaid. */
+/** Prints the run as a Mermaid diagram, as on the lesson's page. */
 export async function diagram(name: string, options: LessonOptions): Promise<number> {
-  const { lessonOf } = await import('../../study/catalogue.js')
-  const { diagramOf, recordLesson } = await import('../../study/play.js')
+  const { lessonOf } = await import('../../study/catalog.js')
+  const { diagramOf, recordLesson } = await import('../../study/run-lesson.js')
   setMaxListeners(0)
   const lesson = lessonOf(name)
   const { file } = await recordLesson(lesson, options, { turn: nextTurn })

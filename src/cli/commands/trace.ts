@@ -1,4 +1,4 @@
-/** `troupe trace`: the messages of a simulated run, of a running cluster or of a trace file, in whatever form; and where two runs part. */
+/** `troupe trace`: exports the messages of a simulated run, a running cluster or a trace file, and compares two traces. */
 import { setMaxListeners } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -11,13 +11,13 @@ import { keepTrace } from '../../trace/recorder.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 import { find } from '../registry.js'
-import { receiveText } from '../socket-client.js'
+import { send } from '../socket/client.js'
 import { planOf } from './sim.js'
 
 export interface TraceExportOptions {
   readonly format: TraceFormat
   readonly seed?: string
-  /** With a seed, as `troupe sim` takes them. */
+  /** This and the next five fields need `seed`, and are as in `troupe sim`. */
   readonly scenario?: string
   readonly scenarioFile?: string
   readonly plan?: string
@@ -26,16 +26,16 @@ export interface TraceExportOptions {
   readonly schedule?: string
   readonly input?: string
   readonly name?: string
-  /** Milliseconds a running cluster is recorded. */
+  /** How long to record a running cluster, in milliseconds. */
   readonly duration: number
   readonly output?: string
   /** html: a second trace to compare with. */
   readonly compare?: string
-  /** mermaid: arrows and notes at most. */
+  /** mermaid: the maximum number of arrows and notes. */
   readonly lines?: number
 }
 
-/** Exports one trace; data to stdout unless a file is named. */
+/** Writes to `output`, or to stdout. */
 export async function exportTrace(options: TraceExportOptions): Promise<number> {
   const { format, compare } = options
   if (compare !== undefined && format !== 'html')
@@ -71,14 +71,14 @@ function traceOf(word: string, { schedule: _, ...options }: Partial<TraceExportO
 
 async function recordSimulation(seed: string, options: Partial<TraceExportOptions>): Promise<TraceFile> {
   const { scenario, scenarioFile, strategy, schedule, mutant: mutants } = options
-  const { playRun } = await import('../../sim/run.js')
-  const { simulationHeader } = await import('../../sim/world.js')
+  const { executeRun } = await import('../../sim/run.js')
+  const { simulationHeader } = await import('../../sim/simulation.js')
   const own = scenarioFile === undefined ? undefined : await (await import('../../jobs/scenario-file.js')).loadScenario(scenarioFile)
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
   const trace = keepTrace()
   const spec = { seed, scenario, strategy, schedule, mutants, plan: await planOf(options.plan) }
-  const { ok, message } = await playRun(spec, { turn: nextTurn, trace, scenario: own })
+  const { ok, message } = await executeRun(spec, { turn: nextTurn, trace, scenario: own })
   if (!ok) process.stderr.write(`seed ${seed} FAILED: ${message}\n`)
   return { header: simulationHeader(seed, own?.presentation), records: trace.records }
 }
@@ -87,9 +87,7 @@ async function recordCluster(name: string, durationMs: number): Promise<TraceFil
   const registration = await find(name)
   if (!registration) throw new CodedError('NotRunning', `Cannot record cluster "${name}": it is not running`)
   process.stderr.write(`Recording cluster "${name}" for ${durationMs / 1000} s\n`)
-  return parseTrace(
-    await receiveText(registration.socket, { method: 'GET', path: `/trace?ms=${durationMs}`, timeoutMs: durationMs + 10_000 }),
-  )
+  return parseTrace(await send(registration.socket, `GET /trace?ms=${durationMs}`, { timeoutMs: durationMs + 10_000 }).text())
 }
 
 async function readTrace(path: string): Promise<TraceFile> {
@@ -106,11 +104,11 @@ async function readTrace(path: string): Promise<TraceFile> {
   }
 }
 
-/** Resolves when it has left this process: a pipe takes its time. */
+/** Resolves when the text has been written, which on a pipe waits for the reader. */
 function writeOut(text: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const done = (error?: Error | null) => {
-      // A reader that has seen enough, as `head` has, is no failure.
+      // It is no failure if the reader closes the pipe early, as `head` does.
       if (error && (error as NodeJS.ErrnoException).code !== 'EPIPE') reject(error)
       else resolve()
     }
@@ -121,11 +119,11 @@ function writeOut(text: string): Promise<void> {
 
 export interface TraceDiffOptions {
   readonly json?: boolean
-  /** Fields that do not count. */
+  /** Fields to leave out of the comparison. */
   readonly ignore: readonly ('at' | 'clock' | 'detail' | 'id')[]
 }
 
-/** Where two runs part: exit 0 when they do not, 1 when they do, as diff(1). */
+/** Shows the first difference between two traces. Like diff(1), it exits with 1 if there is one. */
 export async function diffTraces(a: string, b: string, { json = false, ignore }: TraceDiffOptions): Promise<number> {
   const [one, other] = [await traceOf(a), await traceOf(b)]
   const divergence = firstDivergence(one.records, other.records, ignore)

@@ -1,148 +1,159 @@
-/** `troupe up`: starts a cluster and keeps it up until it is told to stop; or runs one command on a fresh one. */
+/** `troupe up`: starts a cluster and runs it until it is stopped, or runs one command against a temporary cluster. */
 
-import { spawn } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import type { ConfigFile } from '../../cluster/arguments/config-file.js'
+import { clusterOptions } from '../../cluster/config/cluster-options.js'
+import type { ConfigFile } from '../../cluster/config/config-file.js'
+import { readArgumentFile } from '../../cluster/config/drivers/argument-files.js'
+import { withDefaults } from '../../cluster/config/option-table.js'
+import { checkRanges } from '../../cluster/config/options.js'
+import { shellImage } from '../../images/advice.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
-import { type AddonFlags, addonOptions } from '../addon-options.js'
-import { type ComponentWords, componentOptions, readConfig } from '../cluster-options.js'
-import { serveCommands } from '../command-socket.js'
+import { spawnCommand } from '../../kernel/drivers/spawn-command.js'
+import type { ContainerCluster } from '../container/cluster.js'
+import { containerBanner, containerOf } from '../container/record.js'
 import { type Launcher, launcherOfThisProcess, startDetached } from '../detach.js'
 import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
+import { addToIndex, dataDirOf } from '../known-clusters.js'
 import { print } from '../output.js'
+import { applyClusterFlags } from '../program/cluster-flags.js'
 import { createProgressView } from '../progress.js'
-import { commandSocket, defaultDataDir, find, noteStarting, ownKubeconfigOf, type Registration, register, unregister } from '../registry.js'
-import { runtimeBanner } from '../runtime-banner.js'
+import {
+  commandSocket,
+  defaultDataDir,
+  find,
+  findStarting,
+  noteStarting,
+  ownKubeconfigOf,
+  type Registration,
+  register,
+  stoppingStep,
+  unregister,
+} from '../registry.js'
+import { type Recalled, recall } from '../remembered.js'
+import { isReduced, runtimeBanner } from '../runtime-banner.js'
+import { dataDirBeside } from '../runtime-data-dir.js'
+import { serveCommands } from '../socket/server.js'
 
-export interface UpOptions extends ComponentWords, AddonFlags {
-  readonly name: string
-  readonly nodes: number
-  readonly runtime: NonNullable<ClusterOptions['runtime']> | 'cri'
-  readonly containerRuntimeEndpoint?: string
-  readonly port: number
-  readonly advertiseAddress?: string
-  readonly sharedThreads?: readonly string[]
-  readonly apiservers?: number
-  readonly etcdPort?: number
-  readonly store?: string
-  readonly etcdCafile?: string
-  readonly etcdCertfile?: string
-  readonly etcdKeyfile?: string
-  readonly federation?: boolean
-  readonly clusterFailureThreshold?: number
-  readonly pki?: string
-  readonly takeOver?: boolean
-  readonly tlsSan?: readonly string[]
+/** The flags that are not cluster options. */
+interface UpFlags {
+  readonly config?: string
+  readonly name?: string
   readonly dataDir?: string
+  readonly forget?: readonly string[]
   readonly ephemeral?: boolean
-  readonly kubeconfig?: string
-  readonly chaos?: boolean
-  readonly manifests?: readonly string[]
-  readonly startTimeout?: number
+  readonly containerRuntimeEndpoint?: string | undefined
   readonly restore?: string
-  readonly backupDir?: string
-  readonly backupInterval?: number
-  readonly backupKeep?: number
-  /** What the configuration file says, when there is one. */
-  readonly file?: ConfigFile
-  /** Whether an option came from the command line, not from its default. */
-  readonly isGiven?: (option: string) => boolean
   readonly detach?: boolean
   readonly json?: boolean
   readonly quiet?: boolean
   readonly verbose?: boolean
 }
 
-/** Runs the command; the promise is its exit code. */
-export async function up(given: UpOptions, command: readonly string[]): Promise<number> {
-  const options = given.config === undefined ? given : await withConfigFile(given)
-  if (options.dataDir && options.ephemeral)
-    throw new CodedError('InvalidOption', 'Cannot start a cluster: --data-dir and --ephemeral cannot be used together')
-  if (options.restore !== undefined && (options.ephemeral || command.length > 0))
-    throw new CodedError('InvalidOption', 'Cannot start a cluster: --restore needs a data directory to restore to')
-  if (options.restore !== undefined && options.store !== undefined)
-    throw new CodedError('InvalidOption', 'Cannot start a cluster: --restore works only with the built-in store, not with --store')
-  if (options.containerRuntimeEndpoint !== undefined && options.runtime !== 'cri')
-    throw new CodedError('InvalidOption', 'Cannot start a cluster: --container-runtime-endpoint needs --runtime cri')
+interface UpOptions extends UpFlags {
+  readonly name: string
+  /** The cri runtime exists only in the CLI, which builds it from createCluster() and joinCluster(). */
+  readonly isCri: boolean
+  /** The remembered options, overridden by the configuration file and then by the flags. */
+  readonly cluster: ClusterOptions
+  /** Present if a cluster with a data directory is to start. */
+  readonly recalled?: Recalled
+}
+
+/** Resolves with the exit code. `flags` also has the values of the cluster flags. */
+export async function up(flags: UpFlags, command: readonly string[]): Promise<number> {
+  const options = await readOptions(flags, command)
+  checkCombinations(options, command)
+  if (options.cluster.container) (await import('../container/options.js')).checkContainerOptions(startOptions(options, command.length > 0))
   if (command.length > 0) return runCommand(options, command)
   const running = await find(options.name)
   if (running && options.restore !== undefined)
     throw new CodedError('NotEmpty', `Cannot restore: cluster "${options.name}" is running. Choose another --name`)
   if (running) {
     process.stderr.write(`Cluster "${options.name}" is already running. Options for its start take effect only after "troupe down".\n`)
-    if (options.kubeconfig) await mergeRunning(running, options.kubeconfig)
+    if (options.cluster.kubeconfig) await mergeRunning(running, options.cluster.kubeconfig)
     announce(running, options)
     return exitCodes.ok
   }
   const launcher = launcherOfThisProcess()
-  if (options.restore !== undefined && !launcher) {
+  if (!launcher && !options.quiet) printRemembered(options)
+  if (options.restore !== undefined && !launcher && !options.cluster.container) {
     const { restoreFile } = await import('./store-files.js')
-    const replicas = options.file?.replicas ?? 3
-    await restoreFile(options.restore, { dataDir: options.dataDir ?? defaultDataDir(options.name), replicas, startsNext: true })
+    checkRanges(options.cluster)
+    const { replicas } = withDefaults(clusterOptions, options.cluster)
+    await restoreFile(options.restore, { dataDir: options.cluster.dataDir ?? defaultDataDir(options.name), replicas, startsNext: true })
   }
-  if (!launcher) return options.detach ? detach(options) : foreground(options)
-  return foreground(options, launcher).catch(async (error: unknown) => {
+  if (!launcher) return options.detach ? detach(options) : foregroundOrBeside(flags, options)
+  return foregroundOrBeside(flags, options, launcher).catch(async (error: unknown) => {
     await launcher.failed(messageOf(error))
     throw error
   })
 }
 
 async function mergeRunning(running: Registration, path: string): Promise<void> {
-  const { mergeKubeconfig } = await import('../../cluster/drivers/kubeconfig-file.js')
-  await mergeKubeconfig(path, await readFile(ownKubeconfigOf(running), 'utf8'))
+  const { mergeAndRecord } = await import('../../cluster/pki/drivers/merged-kubeconfigs.js')
+  await mergeAndRecord(running.dataDir, path, await readFile(ownKubeconfigOf(running), 'utf8'))
   if (running.ephemeral && running.kubeconfig !== path)
     process.stderr.write(`Warning: the cluster was not started with "${path}", so its entries stay there when it stops\n`)
 }
 
-/** The file's options where the command line says nothing. */
-async function withConfigFile(given: UpOptions): Promise<UpOptions> {
-  const file = await readConfig(given)
-  const names = ['name', 'nodes', 'runtime', 'port', 'dataDir', 'ephemeral', 'kubeconfig', 'chaos'] as const
-  const said = names.filter((name) => file[name] !== undefined && !given.isGiven?.(name))
-  return { ...given, ...Object.fromEntries(said.map((name) => [name, file[name]])), file }
+async function readConfig(path: string): Promise<ConfigFile> {
+  const { readConfigFile } = await import('../../cluster/config/config-file.js')
+  return readConfigFile(path, readArgumentFile('--config', path))
 }
 
-async function clusterOptions(options: UpOptions, fresh: boolean): Promise<ClusterOptions> {
-  const ephemeral = fresh || options.ephemeral === true
-  const { file = {} } = options
-  const { ephemeral: _, dataDir: __, ...rest } = file
+async function readOptions(flags: UpFlags, command: readonly string[]): Promise<UpOptions> {
+  const file: ConfigFile = flags.config === undefined ? {} : await readConfig(flags.config)
+  const { name, dataDir, ephemeral: isEphemeral } = withDefaults(clusterOptions, { ...file, ...flags } as ConfigFile)
+  while (command.length === 0 && findStarting(name)?.step === stoppingStep) await sleep(50)
+  const startsFromDisk = command.length === 0 && !isEphemeral && !(await find(name))
+  const directory = startsFromDisk ? (dataDir ?? (flags.restore === undefined ? dataDirOf(name) : defaultDataDir(name))) : undefined
+  const recalled = directory === undefined ? undefined : await recall(directory, { ...file, dataDir: directory }, flags)
+  // A cluster stays in its container, even after --forget.
+  const engine = directory === undefined ? undefined : containerOf(directory)?.engine
+  const given = recalled?.options ?? (await applyClusterFlags(file, flags))
+  const { ephemeral = false, ...cluster } = { ...(engine && { container: { engine } }), ...given }
+  const isCri = String(cluster.runtime) === 'cri'
+  const remembered = recalled && { recalled, containerRuntimeEndpoint: recalled.containerRuntimeEndpoint }
+  return { ephemeral, ...flags, ...remembered, name, isCri, cluster: isCri ? { ...cluster, runtime: 'auto' } : cluster }
+}
+
+function printRemembered({ name, dataDir, config, cluster, recalled }: UpOptions): void {
+  const isElsewhere = dataDir === undefined && config === undefined && cluster.dataDir !== defaultDataDir(name)
+  if (isElsewhere) process.stderr.write(`Remembered data directory: ${cluster.dataDir}\n`)
+  const flags = recalled?.remembered ?? []
+  if (flags.length > 0) process.stderr.write(`Remembered options (drop with --forget): ${flags.join(' ')}\n`)
+}
+
+function checkCombinations({ cluster, ephemeral, restore, containerRuntimeEndpoint, isCri }: UpOptions, command: readonly string[]): void {
+  const invalid = (problem: string) => new CodedError('InvalidOption', `Cannot start a cluster: ${problem}`)
+  if (cluster.dataDir && ephemeral) throw invalid('--data-dir and --ephemeral cannot be used together')
+  if (restore !== undefined && (ephemeral || command.length > 0)) throw invalid('--restore needs a data directory to restore to')
+  if (restore !== undefined && cluster.store) throw invalid('--restore works only with the built-in store, not with --store')
+  if (isCri && cluster.container) throw invalid('--runtime cri and --in cannot be used together')
+  if (containerRuntimeEndpoint !== undefined && !isCri) throw invalid('--container-runtime-endpoint needs --runtime cri')
+}
+
+/** Enough for a program to save a little on a hostPath, and short enough not to hold up a test. */
+const ephemeralGraceMs = 1_000
+
+function startOptions({ cluster, name, ephemeral, verbose }: UpOptions, fresh: boolean): ClusterOptions {
+  const { dataDir, ...rest } = cluster
   return {
+    ...(ephemeral && !fresh && { stopGraceMs: ephemeralGraceMs }),
     ...rest,
-    ...(await componentOptions(options, file)),
-    name: options.name,
-    ...(options.isGiven?.('nodes') === false ? {} : { nodes: options.nodes }),
-    ...(options.advertiseAddress === undefined ? {} : { advertiseAddress: options.advertiseAddress }),
-    runtime: options.runtime === 'cri' ? 'auto' : options.runtime,
-    port: options.port,
-    ...(options.apiservers === undefined ? {} : { apiServers: options.apiservers }),
-    ...(options.etcdPort === undefined ? {} : { etcdPort: options.etcdPort }),
-    ...(options.sharedThreads ? { sharedThreads: options.sharedThreads } : {}),
-    ...addonOptions(options, file),
-    ...storeOptions(options),
-    ...federationOptions(options.federation ?? file.federation, options.clusterFailureThreshold),
-    ...(options.pki === undefined ? {} : { pki: options.pki }),
-    ...(options.takeOver ? { takeOver: true } : {}),
-    ...(options.tlsSan?.length ? { tlsSans: options.tlsSan } : {}),
-    ...(ephemeral ? {} : { dataDir: options.dataDir ?? defaultDataDir(options.name) }),
-    ...(options.kubeconfig ? { kubeconfig: options.kubeconfig } : {}),
-    ...(options.chaos ? { chaos: true } : {}),
-    ...(options.manifests?.length ? { manifests: options.manifests } : {}),
-    ...(options.startTimeout === undefined ? {} : { startTimeoutMs: options.startTimeout }),
-    ...backupOptions(options),
-    ...(options.verbose
-      ? {
-          onLog: ({ at, level, actor, message, fields }) =>
-            void process.stderr.write(
-              `${new Date(at).toISOString()} ${level} ${actor} ${message} ${fields ? JSON.stringify(fields) : ''}\n`,
-            ),
-        }
-      : { onLog: printWarning }),
+    ...(fresh || ephemeral ? {} : { dataDir: dataDir ?? defaultDataDir(name) }),
+    onLog: verbose ? printLog : printWarning,
   }
+}
+
+const printLog: NonNullable<ClusterOptions['onLog']> = ({ at, level, actor, message, fields }) => {
+  process.stderr.write(`${new Date(at).toISOString()} ${level} ${actor} ${message} ${fields ? JSON.stringify(fields) : ''}\n`)
 }
 
 /** The cluster's own warnings, such as a failed backup, are printed without --verbose too. */
@@ -150,62 +161,61 @@ const printWarning: NonNullable<ClusterOptions['onLog']> = ({ level, actor, mess
   if (actor === 'cluster' && level === 'warn') process.stderr.write(`Warning: ${message}${fields ? ` ${JSON.stringify(fields)}` : ''}\n`)
 }
 
-function storeOptions({ store, etcdCafile, etcdCertfile, etcdKeyfile }: UpOptions): Pick<ClusterOptions, 'store'> {
-  if (store === undefined) {
-    if (etcdCafile !== undefined || etcdCertfile !== undefined || etcdKeyfile !== undefined)
-      throw new CodedError('InvalidOption', 'Cannot start a cluster: --etcd-cafile, --etcd-certfile and --etcd-keyfile need --store')
-    return {}
-  }
-  if (!store.startsWith('etcd='))
-    throw new CodedError('InvalidOption', `Cannot start a cluster: --store is "${store}", it must be etcd=URL[,URL...]`)
-  const files = [etcdCafile, etcdCertfile, etcdKeyfile].map((file) => (file === undefined ? undefined : resolve(file)))
-  const [ca, certificate, key] = files
-  const endpoints = store.slice('etcd='.length).split(',').filter(Boolean)
-  return {
-    store: { etcd: { endpoints, ...(ca ? { ca } : {}), ...(certificate ? { certificate } : {}), ...(key ? { key } : {}) } },
-  }
+type UpCluster = Cluster | ContainerCluster
+
+async function factoryOf({ cluster: { container }, isCri, containerRuntimeEndpoint, restore, quiet }: UpOptions) {
+  if (container) return (await import('../container/cluster.js')).containerClusterFactory({ ...container, restore, quiet })
+  return isCri ? (await import('../cri-cluster.js')).criClusterFactory(containerRuntimeEndpoint) : createCluster
 }
 
-function backupOptions({ backupDir, backupInterval, backupKeep }: UpOptions): Pick<ClusterOptions, 'backup'> {
-  if (backupDir === undefined) {
-    if (backupInterval !== undefined || backupKeep !== undefined)
-      throw new CodedError('InvalidOption', 'Cannot start a cluster: --backup-interval and --backup-keep need --backup-dir')
-    return {}
-  }
-  return {
-    backup: {
-      directory: resolve(backupDir),
-      ...(backupInterval === undefined ? {} : { intervalMs: backupInterval }),
-      ...(backupKeep === undefined ? {} : { keep: backupKeep }),
-    },
-  }
-}
-
-async function start(options: UpOptions, fresh: boolean): Promise<{ cluster: Cluster; stopped: Promise<number> }> {
+async function start(options: UpOptions, fresh: boolean): Promise<{ cluster: UpCluster; stopped: Promise<number> }> {
   const view = createProgressView(process.stderr, options.quiet === true)
   const { signal, stopped } = onInterrupt()
-  const create =
-    options.runtime === 'cri' ? (await import('../cri-cluster.js')).criClusterFactory(options.containerRuntimeEndpoint) : createCluster
-  const cluster = await create({ ...(await clusterOptions(options, fresh)), signal }, (progress) => view.show(progress))
+  const create = await factoryOf(options)
+  const cluster = await create({ ...startOptions(options, fresh), signal }, (progress) => view.show(progress)).catch((error: unknown) => {
+    view.clear()
+    throw error
+  })
   view.end(`Cluster "${options.name}" is up`)
-  return { cluster, stopped }
+  return { cluster, stopped: 'ended' in cluster ? Promise.race([stopped, cluster.ended]) : stopped }
 }
 
 /** Makes the cluster reachable by other `troupe` commands. `down` is called for `troupe down`. */
 async function publish(
-  cluster: Cluster,
+  cluster: UpCluster,
   entry: Pick<Registration, 'name' | 'ephemeral' | 'startedAt'>,
-  down: () => void,
+  down: (graceMs?: number) => void,
 ): Promise<{ registration: Registration; withdraw(): Promise<void> }> {
   const socket = await commandSocket(cluster.name)
   const commands = await serveCommands(socket, cluster, entry.startedAt, down)
   const { server, kubeconfigPath: kubeconfig, dataDir, runtime } = cluster
-  const registration = { ...entry, pid: process.pid, server, socket, kubeconfig, dataDir, runtime }
+  const registration = {
+    ...entry,
+    pid: process.pid,
+    server,
+    socket,
+    kubeconfig,
+    dataDir,
+    runtime,
+    ...('container' in cluster && { container: cluster.container }),
+  }
   await register(registration).catch(async (error: unknown) => {
     await commands.close()
     throw error
   })
   return { registration, withdraw: () => unregister(entry.name).then(commands.close) }
+}
+
+/** If the default data directory belongs to a runtime that is not wanted or does not work, starts in a directory beside it. */
+function foregroundOrBeside(flags: UpFlags, options: UpOptions, launcher?: Launcher): Promise<number> {
+  return foreground(options, launcher).catch(async (error: unknown) => {
+    const { dataDir, runtime, store } = options.cluster
+    const isDefault = flags.dataDir === undefined && dataDir === defaultDataDir(options.name)
+    const beside = isDefault && !store && dataDirBeside(dataDir, error)
+    if (!beside) throw error
+    const changed = { ...flags, dataDir: beside, runtime: String(runtime) }
+    return foreground(await readOptions(changed, []), launcher)
+  })
 }
 
 async function foreground(options: UpOptions, launcher?: Launcher): Promise<number> {
@@ -220,28 +230,33 @@ async function foreground(options: UpOptions, launcher?: Launcher): Promise<numb
   }
 }
 
-async function serve(options: UpOptions, cluster: Cluster, startedAt: number, stopped: Promise<number>): Promise<number> {
-  let askedDown: () => void = () => {}
-  const down = new Promise<number>((resolve) => {
-    askedDown = () => resolve(exitCodes.ok)
+async function serve(options: UpOptions, cluster: UpCluster, startedAt: number, stopped: Promise<number>): Promise<number> {
+  let requestDown: (graceMs?: number) => void = () => {}
+  const down = new Promise<{ code: number; graceMs: number | undefined }>((resolve) => {
+    requestDown = (graceMs) => resolve({ code: exitCodes.ok, graceMs })
   })
+  await options.recalled?.save()
+  if (!options.ephemeral) await addToIndex(options.name, cluster.dataDir)
   const { registration, withdraw } = await publish(
     cluster,
     { name: options.name, ephemeral: options.ephemeral === true, startedAt },
-    askedDown,
+    requestDown,
   )
   noteStarting(options.name, undefined)
   announce(registration, options)
-  const code = await Promise.race([stopped, down])
-  process.stderr.write(`Stopping cluster "${options.name}"\n`)
+  const { code, graceMs } = await Promise.race([stopped.then((code) => ({ code, graceMs: undefined })), down])
+  noteStarting(options.name, stoppingStep)
+  const hint = code === 128 + constants.signals.SIGINT ? '; press Ctrl-C again to kill its containers' : ''
+  process.stderr.write(`Stopping cluster "${options.name}"${hint}\n`)
   await withdraw()
+  await cluster.stop({ graceMs })
   return code
 }
 
 /** The first commands for a cluster that starts without nodes. */
-function setUpCommands({ federation, advertiseAddress, file, runtime }: UpOptions, nameFlag: string): string[] | undefined {
-  if (federation ?? file?.federation) return [`troupe federation join MEMBER --cluster-kubeconfig FILE${nameFlag}`, 'kubectl get clusters']
-  if (runtime === 'cri' || runtime === 'sim' || !(advertiseAddress ?? file?.advertiseAddress)) return undefined
+function setUpCommands({ cluster: { federation, advertiseAddress, runtime }, isCri }: UpOptions, nameFlag: string): string[] | undefined {
+  if (federation) return [`troupe federation join MEMBER --cluster-kubeconfig FILE${nameFlag}`, 'kubectl get clusters']
+  if (isCri || runtime === 'sim' || !advertiseAddress) return undefined
   return [`troupe token create --print-join-command${nameFlag}   # run the printed line on each worker`, 'kubectl get nodes']
 }
 
@@ -251,14 +266,15 @@ function announce(registration: Registration, options: UpOptions): void {
   const setUp = setUpCommands(options, nameFlag)
   const commands = setUp ?? [
     'kubectl get nodes',
-    "kubectl create deployment web --image=busybox -- sh -c 'while true; do echo hello; sleep 1; done'",
+    `kubectl create deployment web --image=${options.isCri ? 'busybox' : shellImage} -- sh -c 'while true; do echo hello; sleep 1; done'`,
   ]
   const stop = `"troupe down${nameFlag}"${options.detach ? '' : ' or Ctrl-C'}`
   print(registration, options.json ?? false, () =>
     [
       `API server   ${server}`,
       `Kubeconfig   ${kubeconfig}`,
-      ...(runtime && !setUp ? runtimeBanner(runtime) : []),
+      ...(registration.container ? containerBanner(registration.container) : []),
+      ...(runtime && !setUp ? runtimeBanner(runtime, registration.ephemeral ? undefined : nameFlag) : []),
       '',
       'Use it from another shell:',
       `  export KUBECONFIG=${kubeconfig}`,
@@ -270,8 +286,15 @@ function announce(registration: Registration, options: UpOptions): void {
 }
 
 async function detach(options: UpOptions): Promise<number> {
+  const { container } = options.cluster
+  // A build can take minutes, so its output belongs here and not in the log.
+  if (container)
+    await (await import('../container/image.js')).ensureImage({ ...container, quiet: options.quiet, signal: onInterrupt().signal })
   const view = createProgressView(process.stderr, options.quiet === true)
-  const logPath = join(options.dataDir ? `${resolve(options.dataDir)}.log` : defaultDataDir(`${options.name}.log`), 'up.log')
+  const logPath = join(
+    options.cluster.dataDir ? `${resolve(options.cluster.dataDir)}.log` : defaultDataDir(`${options.name}.log`),
+    'up.log',
+  )
   const outcome = await startDetached(options.name, logPath)
   if (typeof outcome === 'number') return outcome
   view.end(`Cluster "${options.name}" is up in the background, process ${outcome.pid}`)
@@ -281,16 +304,16 @@ async function detach(options: UpOptions): Promise<number> {
 
 /** A fresh ephemeral cluster for the life of one command, which finds it through KUBECONFIG and TROUPE_CLUSTER. */
 async function runCommand(options: UpOptions, [program = '', ...args]: readonly string[]): Promise<number> {
-  const given = { '--data-dir': options.dataDir, '--detach': options.detach, '--json': options.json }
+  const given = { '--data-dir': options.cluster.dataDir, '--detach': options.detach, '--json': options.json, '--forget': options.forget }
   const unused = Object.entries(given).flatMap(([flag, value]) => (value ? [flag] : []))
   // Not an error, because a released version accepted them.
   if (unused.length > 0)
     process.stderr.write(`Warning: a command runs on a temporary cluster, so these have no effect: ${unused.join(', ')}\n`)
   const { cluster, stopped } = await start({ ...options, quiet: options.quiet ?? !process.stderr.isTTY }, true)
-  if (cluster.runtime.skipped && !options.quiet) process.stderr.write(`${runtimeBanner(cluster.runtime).join('\n')}\n`)
+  if (isReduced(cluster.runtime) && !options.quiet) process.stderr.write(`${runtimeBanner(cluster.runtime).join('\n')}\n`)
   // Unique, so that several can run at once, also beside a cluster of the same name.
   const name = `${options.name}.${process.pid}`
-  const down = () => void cluster.stop().then(() => unregister(name))
+  const down = (graceMs?: number) => void cluster.stop({ graceMs }).then(() => unregister(name))
   const published = await publish(cluster, { name, ephemeral: true, startedAt: Date.now() }, down).catch((error: unknown) => {
     process.stderr.write(
       `Other troupe commands cannot reach this cluster: ${messageOf(error)}. Set TROUPE_STATE_DIR to a writable folder.\n`,
@@ -298,7 +321,7 @@ async function runCommand(options: UpOptions, [program = '', ...args]: readonly 
     return undefined
   })
   try {
-    const child = spawn(program, args, {
+    const child = spawnCommand(program, args, {
       stdio: 'inherit',
       env: { ...process.env, KUBECONFIG: cluster.kubeconfigPath, TROUPE_CLUSTER: name },
     })
@@ -318,13 +341,7 @@ async function runCommand(options: UpOptions, [program = '', ...args]: readonly 
 }
 
 /** Restarts hid these crashes from whatever used the cluster. */
-async function stop(cluster: Cluster): Promise<void> {
+async function stop(cluster: UpCluster): Promise<void> {
   await cluster.stop()
   if (cluster.crashes().length > 0) process.stderr.write(`${describeCrashes(cluster.crashes())}\n`)
-}
-
-function federationOptions(federation: ClusterOptions['federation'], failureThresholdMs?: number): Pick<ClusterOptions, 'federation'> {
-  if (failureThresholdMs === undefined) return federation ? { federation } : {}
-  if (!federation) throw new CodedError('InvalidOption', 'Cannot start a cluster: --cluster-failure-threshold needs --federation')
-  return { federation: { failureThresholdMs } }
 }

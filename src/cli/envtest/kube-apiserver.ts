@@ -2,8 +2,8 @@
 import { once } from 'node:events'
 import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError } from '../../base/errors.js'
-import { catalogue } from '../../cluster/arguments/catalogue.js'
-import { splitArguments } from '../../cluster/arguments/parse.js'
+import { flagCatalog } from '../../flags/catalog.js'
+import { splitArguments } from '../../flags/parse.js'
 import { type ClusterOptions, createCluster } from '../../index.js'
 import { launcherDataDir } from './etcd.js'
 
@@ -14,7 +14,7 @@ interface Extras {
 }
 
 export async function runApiServer(args: readonly string[], { controllers, nodes }: Extras, signal: AbortSignal): Promise<void> {
-  const given = splitArguments(catalogue.kubeApiServer, args)
+  const given = splitArguments(flagCatalog.kubeApiServer, args)
   const { 'etcd-servers': servers, 'etcd-cafile': ca, 'etcd-certfile': certificate, 'etcd-keyfile': key, ...flags } = given
   if (!servers) throw new CodedError('InvalidOption', '--etcd-servers is required')
   const dataDir = await launcherDataDir(servers)

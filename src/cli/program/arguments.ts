@@ -1,5 +1,7 @@
 /** Argument parsers and options shared by the commands. */
+
 import { InvalidArgumentError, Option } from 'commander'
+import { parseInterval } from '../../api/meta/duration.js'
 
 /** Runs a command's action and records its exit code. */
 export type Run = (work: () => Promise<number>) => Promise<void>
@@ -13,6 +15,9 @@ export function registeredName(name: string): string {
 /** Selects a running cluster. */
 export const clusterName = (): Option =>
   new Option('--name <name>', 'Cluster name').default('troupe').env('TROUPE_CLUSTER').argParser(registeredName)
+
+export const gracePeriod = (): Option =>
+  new Option('--grace-period <time>', "Time that containers get to exit (default: the cluster's --stop-grace-period)").argParser(duration)
 
 export function integer(text: string): number {
   const value = Number(text)
@@ -28,11 +33,11 @@ export function listed(text: string, before: readonly string[]): string[] {
   return [...before, ...text.split(',').filter((one) => one !== '')]
 }
 
-/** '5s', '500ms', '2m' to milliseconds. */
+/** A Go duration such as 1m30s, in whole milliseconds. A bare number is seconds. */
 export function duration(text: string): number {
-  const [, amount = '', unit = 's'] = /^(\d+(?:[.]\d+)?)(ms|s|m|h)?$/.exec(text) ?? []
-  if (amount === '') throw new InvalidArgumentError('It must be a duration such as 5s, 500ms or 2m.')
-  return Math.round(Number(amount) * { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[unit as 'ms' | 's' | 'm' | 'h'])
+  const ms = parseInterval(/^[\d.]+$/.test(text) ? `${text}s` : text)
+  if (ms === undefined) throw new InvalidArgumentError('It must be a duration such as 5s, 500ms or 1m30s.')
+  return Math.round(ms)
 }
 
 /** A list of some of these words, separated by commas. */

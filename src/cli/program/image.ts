@@ -1,17 +1,26 @@
 /** Subcommands of `troupe image`. */
-import type { Command } from 'commander'
-import type { Run } from './arguments.js'
+import { type Command, Option } from 'commander'
+import { type Run, registeredName } from './arguments.js'
 
 export function addImage(program: Command, run: Run): void {
   const image = program.command('image').description('Manage the container images that your clusters share under --runtime oci')
   const commands = () => import('../commands/image.js')
-  const subcommand = (name: string, description: string) => image.command(name).description(description).option('--json', 'Print JSON')
+  const subcommand = (name: string, description: string) =>
+    image
+      .command(name)
+      .description(description)
+      .addOption(
+        new Option('--name <name>', 'Cluster name; one that was started with --in has its own images')
+          .env('TROUPE_CLUSTER')
+          .argParser(registeredName),
+      )
+      .option('--json', 'Print JSON')
   subcommand('pull', 'Download images from their registries')
     .argument('<image...>', 'Image name, with an optional tag or digest')
     .option('-q, --quiet', 'Hide progress')
     .action((images: string[], options) => run(async () => (await commands()).pull(images, options)))
   subcommand('import', 'Add images from "docker save" or OCI archives; pods use them without a registry')
-    .argument('<file...>', 'Tar archive, optionally compressed with gzip or zstd; - reads stdin')
+    .argument('<file...>', 'Tar archive, optionally compressed with gzip or zstd, or OCI layout directory; - reads stdin')
     .option('-t, --tag <name>', 'Store the image under this name instead of the names in the archive')
     .option('-q, --quiet', 'Hide progress')
     .action((files: string[], options) => run(async () => (await commands()).importArchives(files, options)))

@@ -1,11 +1,13 @@
 /** Commands that inspect and control a running cluster. */
 import type { Command } from 'commander'
-import { clusterName, integer, type Run } from './arguments.js'
+import { clusterName, gracePeriod, integer, type Run } from './arguments.js'
 
 export function addInspect(program: Command, run: Run): void {
   const inspecting = (verb: 'down' | 'status' | 'ps' | 'kubeconfig', description: string) => {
     const command = program.command(verb).description(description).addOption(clusterName())
     if (verb === 'status' || verb === 'ps') command.option('--json', 'Print JSON')
+    if (verb === 'ps') command.option('-a, --all', 'On a terminal, list dormant actors too; piped output has every actor and column')
+    if (verb === 'down') command.addOption(gracePeriod())
     if (verb === 'status') command.option('--check', 'Exit with 1 if there is a problem')
     command.action((options) => run(async () => (await import('../commands/inspect.js'))[verb](options)))
   }

@@ -6,12 +6,15 @@ import type { Run } from './arguments.js'
 import { addChaos } from './chaos.js'
 import { addControl } from './control.js'
 import { addDashboard } from './dashboard.js'
+import { addDoctor } from './doctor.js'
 import { addEnvtest } from './envtest.js'
 import { addFederation } from './federation.js'
+import { addGroupsAndExamples } from './help.js'
 import { addHunt } from './hunt.js'
 import { addImage } from './image.js'
 import { addInspect } from './inspect.js'
 import { addJoin } from './join.js'
+import { addLifeCycle } from './life-cycle.js'
 import { addSearch } from './search.js'
 import { addSim } from './sim.js'
 import { addStore } from './store.js'
@@ -36,12 +39,14 @@ export function buildProgram(run: Run): Command {
     .enablePositionalOptions()
     .hook('preAction', (_, command) => warnAboutUnusedFlags(command))
   addUp(program, run)
+  addLifeCycle(program, run)
   addInspect(program, run)
   addDashboard(program, run)
   addSearch(program, run)
   addControl(program, run)
   addJoin(program, run)
   addImage(program, run)
+  addDoctor(program, run)
   addFederation(program, run)
   addEnvtest(program, run)
   addSim(program, run)
@@ -50,5 +55,6 @@ export function buildProgram(run: Run): Command {
   addTrace(program, run)
   addStudy(program, run)
   addStore(program, run)
+  addGroupsAndExamples(program)
   return program
 }

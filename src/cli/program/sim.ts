@@ -12,7 +12,7 @@ export function addSim(program: Command, run: Run): void {
     .option('--scenario-file <file>', 'JavaScript module that exports your own scenario')
     .option(
       '--strategy <name>',
-      'Search strategy. Event ordering: random, pct:D, fair-pct:D, delay:K or portfolio. swarm also varies faults and topology by seed; directed tries one fault point per run; exhaustive tries every event order',
+      'Search strategy. Event ordering: random, pct:D, fair-pct:D, delay:K or portfolio. swarm also varies faults and topology by seed; directed tries one fault point per run; exhaustive tries every order of events that are due within 5 ms of each other',
       'random',
     )
     .option('--target <actors...>', 'With directed: actor names or roles to inject faults into')

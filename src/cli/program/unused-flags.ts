@@ -12,6 +12,7 @@ const rules: Readonly<Record<string, readonly Rule[]>> = {
     [['--nodes'], ({ ephemeral }) => !ephemeral, 'without --ephemeral'],
     [['--name'], ({ ephemeral }) => ephemeral, 'with --ephemeral'],
   ],
+  delete: [stoppedCluster],
   federation: [[['--name'], ({ kubeconfig }) => kubeconfig, 'with --kubeconfig']],
   sim: [
     [['--verbose'], (options) => isSearch(options) || options['untilFail'] || options['seeds'] > 1, 'on several runs'],
@@ -23,6 +24,7 @@ const rules: Readonly<Record<string, readonly Rule[]>> = {
   ],
   'store defrag': [stoppedCluster],
   'store snapshot save': [stoppedCluster],
+  up: [[['--forget'], ({ ephemeral }) => ephemeral, 'with --ephemeral']],
   'trace export': [
     [['--duration'], ({ name }) => !name, 'without --name'],
     [['--lines'], ({ format }) => format !== 'mermaid', 'without --format mermaid'],

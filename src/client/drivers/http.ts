@@ -10,8 +10,6 @@ import type { ApiRequest, Transport } from '../transport.js'
 import { connectionError, type EndpointOptions, type HttpCredentials, type HttpEndpoint, isRead } from './http-endpoint.js'
 import { Failover, type FailoverOptions } from './http-failover.js'
 
-export type { HttpCredentials } from './http-endpoint.js'
-
 export interface HttpTransportOptions extends EndpointOptions, FailoverOptions {
   /** 'https://127.0.0.1:6443', optionally with a path prefix. A list names the API servers of one cluster, in the order to try. */
   readonly server: string | readonly string[]
@@ -72,7 +70,9 @@ export function createHttpTransport(options: HttpTransportOptions): HttpTranspor
   }
 }
 
-/** The pooled connections may be as dead as this one, and each would cost another timeout. Upstream's kubelet closes them too. */
+/**
+ * Builds the timeout error and closes idle connections, which may be dead too and would each cost a timeout. So does upstream's kubelet.
+ */
 function noResponse(failover: Failover, { method, path }: ApiRequest, timeoutMs: number): CodedError {
   failover.closeIdle()
   return new CodedError('DeadlineExceeded', `Cannot ${method} ${path}: no response within ${Math.round(timeoutMs)} ms`)

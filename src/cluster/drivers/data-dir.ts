@@ -1,20 +1,22 @@
 /**
- * The data directory: who may use it, what lies where, and how a kubeconfig is written.
+ * Opens, validates and locks a cluster's data directory. Its layout:
  *
- *   lock            held by the process that uses it (directory-lock.ts)
+ *   lock            held by the process that uses the directory (directory-lock.ts)
  *   pki/*.pem       keys and certificates, 0600
- *   front-proxy/    by what extension servers know the API server
+ *   front-proxy/    the certificate with which the API server authenticates to extension servers
  *   kubeconfig      for the administrator, 0600
  *   store-N/        one replica's log and snapshots
  *   nodes/<name>/   volumes and logs of one node
  *   temporary.json  only in a temporary directory: its owner, so that it can be removed after a kill
- *   version         format of all this: 1
+ *   version         the format version: 1. It is renamed to version.deleting while the directory is deleted
  */
 
-import { chmod, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { readFileSync } from 'node:fs'
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { isTemporaryFile, writeAtomically } from '../../kernel/drivers/atomic-write.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import { type DirectoryLock, isLockFile, lockDirectory } from './directory-lock.js'
 import { markPermanent, markTemporary, sweepTemporaryDirs } from './temporary-dirs.js'
@@ -22,25 +24,40 @@ import { markPermanent, markTemporary, sweepTemporaryDirs } from './temporary-di
 export interface DataDir {
   readonly path: string
   readonly ephemeral: boolean
-  /** Whether any replica of the store has ever had its folder here. */
+  /** Whether the directory holds any replica's folder. */
   hasStore(): Promise<boolean>
-  /** Small facts that outlive a run, as JSON. */
+  /** Reads state.json: small values that are kept across restarts. */
   readState(): Promise<Record<string, unknown>>
   writeState(state: Record<string, unknown>): Promise<void>
   /** Removes what was written since it was opened, if it was empty then. For a first start that has failed. */
   discardIfNew(): Promise<void>
-  /** Gives the directory free; an ephemeral one is removed. */
+  /** Releases the lock. An ephemeral directory is removed. */
   release(): Promise<void>
 }
 
-const formatVersion = '1'
+export const formatVersion = '1'
+export const deletingMarker = 'version.deleting'
 /** What a start writes before the API serves. Other entries may be the user's. */
-const ownEntry =
+const startEntry =
   /^(store-\d+|(pki|front-proxy|etcd)(\.new)?|(kubeconfig|state\.json)(\.\d+\.new)?|addons|nodes|network|runtime(\.sock.*)?)$/
+/** What a cluster writes once it runs. */
+const laterEntry = /^(volumes|instances\.json(\.\d+\.new)?|chaos-healed|merged-kubeconfigs|options\.json|temporary\.json)$/
+
+/** Whether Troupe writes an entry of this name in a data directory. The lock and the version do not count. */
+export const isOwnEntry = (name: string): boolean => startEntry.test(name) || laterEntry.test(name) || isTemporaryFile(name)
+
+/** Reads state.json without the lock. A missing or unreadable file counts as empty, so a cluster starts without values such as its last port. */
+export function peekState(dir: string): Record<string, unknown> {
+  try {
+    return Object(JSON.parse(readFileSync(join(dir, 'state.json'), 'utf8')))
+  } catch {
+    return {}
+  }
+}
 
 /**
- * Opens or makes a data directory and locks it. Throws 'DataDirInUse' when a living process has it, 'DataDirUnusable'
- * when it cannot be written or is something else.
+ * Opens or creates a data directory and locks it. Throws 'DataDirInUse' if a running process holds it, and 'DataDirUnusable' if it is not
+ * writable or holds other files.
  */
 export async function openDataDir(path: string | undefined): Promise<DataDir> {
   const ephemeral = path === undefined
@@ -52,7 +69,7 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
     await checkContents(dir)
     lock = await lockDirectory(dir)
     isNew = !(await readdir(dir)).includes('version')
-    if (isNew) await writeWhole(join(dir, 'version'), `${formatVersion}\n`, { flush: !ephemeral })
+    if (isNew) await writePrivateFile(join(dir, 'version'), `${formatVersion}\n`, { flush: !ephemeral })
     await (ephemeral ? markTemporary(dir) : markPermanent(dir))
   } catch (error) {
     lock?.release()
@@ -69,20 +86,14 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
     path: dir,
     ephemeral,
     hasStore: async () => (await readdir(dir)).some((name) => /^store-\d+$/.test(name)),
-    async readState() {
-      try {
-        return JSON.parse(await readFile(statePath, 'utf8')) as Record<string, unknown>
-      } catch {
-        // Only conveniences are kept there (the last port): without them the cluster starts as if new.
-        return {}
-      }
-    },
-    writeState: (state) => writeWhole(statePath, `${JSON.stringify(state)}\n`, { flush: !ephemeral }),
+    readState: async () => peekState(dir),
+    writeState: (state) => writePrivateFile(statePath, `${JSON.stringify(state)}\n`, { flush: !ephemeral }),
     async discardIfNew() {
       if (!isNew || ephemeral) return
       // In this order, a discard that is cut short leaves what an interrupted start would.
       await rm(join(dir, 'kubeconfig'), { force: true })
-      for (const name of (await readdir(dir)).sort().reverse()) if (ownEntry.test(name)) await removeTree(join(dir, name))
+      for (const name of (await readdir(dir)).sort().reverse())
+        if (startEntry.test(name) || isTemporaryFile(name)) await removeTree(join(dir, name))
       if ((await readdir(dir)).every((name) => name === 'version' || isLockFile(dir, name))) await rm(join(dir, 'version'))
       // Beside other files, only the state marks a data directory. An empty file needs no space.
       else await writeFile(statePath, '', { mode: 0o600 })
@@ -99,8 +110,8 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
 }
 
 /**
- * Makes a directory, 0700, and those above it; one that is there is left alone. Node's own `recursive` tries for ever
- * where a parent is there and yet nothing can be made in it: below /proc, or behind a link to nowhere.
+ * Creates a directory and its missing parents with mode 0700. Node's `recursive` option loops for ever where a parent exists but nothing
+ * can be created in it, as below /proc or behind a dangling link.
  */
 export async function makeDirectory(dir: string): Promise<void> {
   const make = () => mkdir(dir, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => (error.code === 'EEXIST' ? undefined : error))
@@ -113,8 +124,12 @@ export async function makeDirectory(dir: string): Promise<void> {
 }
 
 async function checkContents(dir: string): Promise<void> {
-  const names = (await readdir(dir)).filter((name) => !isLockFile(dir, name) && !/^(version\.\d+\.new|lost\+found)$/.test(name))
+  // Earlier releases named their temporary files NAME.PID.new.
+  const names = (await readdir(dir)).filter(
+    (name) => !isLockFile(dir, name) && !isTemporaryFile(name) && !/^(version\.\d+\.new|lost\+found)$/.test(name),
+  )
   if (names.length === 0) return
+  if (names.includes(deletingMarker)) throw new Error(`its deletion was interrupted. Finish it with "troupe delete --data-dir ${dir}"`)
   const version = await readFile(join(dir, 'version'), 'utf8').catch(() => undefined)
   // A user's folder can have a file named `version` too. A cluster or node writes its state or its keys first.
   const isBare = names.every((name) => name === 'version' || /^(state\.json\.\d+\.new|temporary\.json)$/.test(name))
@@ -133,16 +148,8 @@ async function checkContents(dir: string): Promise<void> {
     )
 }
 
-/** Writes a file so that readers see the old or the new whole of it, 0600. */
-export async function writeWhole(path: string, text: string, { flush = false } = {}): Promise<void> {
+/** Replaces a file atomically, with mode 0600. Creates its directory if needed. */
+export async function writePrivateFile(path: string, text: string, { flush = false } = {}): Promise<void> {
   await mkdir(dirname(path), { recursive: true })
-  const aside = `${path}.${process.pid}.new`
-  try {
-    await writeFile(aside, text, { mode: 0o600, flush })
-    await chmod(aside, 0o600)
-    await rename(aside, path)
-  } catch (error) {
-    await rm(aside, { force: true }).catch(() => {})
-    throw error
-  }
+  await writeAtomically(path, text, { mode: 0o600, flush })
 }

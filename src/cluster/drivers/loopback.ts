@@ -1,7 +1,6 @@
 /**
- * A cluster's share of this machine's loopback addresses. Without network namespaces all clusters of a machine have the
- * same 127.0.0.0/8, so each claims a number of its own by holding a port of an address that belongs to that number; the
- * kernel sees to it that nobody else can.
+ * Reserves a range of loopback addresses for a cluster. Without network namespaces, all clusters on a machine share 127.0.0.0/8. Each
+ * claims a number by listening on a fixed port of an address in that number's range, so the kernel enforces exclusivity.
  */
 import { randomInt } from 'node:crypto'
 import { createServer, type Server } from 'node:net'
@@ -17,10 +16,7 @@ const first = 128
 const count = 126
 const claimPort = 20_250
 
-/**
- * Claims `wanted`, which a data directory had before and its Services' addresses depend on, or any. Throws
- * 'ListenFailed' when it is taken, or when all are.
- */
+/** Claims any free number, or `wanted` for a data directory whose Service addresses depend on it. Throws 'ListenFailed' if none is free. */
 export async function claimLoopback(wanted: number | undefined): Promise<LoopbackShare> {
   const start = randomInt(count)
   const numbers = wanted === undefined ? Array.from({ length: count }, (_, i) => first + ((start + i) % count)) : [wanted]

@@ -1,9 +1,9 @@
 /** The parts of a cluster's address plan that depend on this machine and on the data directory. */
 import { chmod, mkdir, rm } from 'node:fs/promises'
 import { CodedError } from '../../base/errors.js'
-import { type NameServer, nameServerOf } from '../name-server.js'
-import { type ClusterSettings, withLoopbackShare } from '../options.js'
-import { dnsEndpointOf, podRangesOf, withPodNetwork } from '../pod-network.js'
+import { type ClusterSettings, withLoopbackShare } from '../config/options.js'
+import { type NameServer, nameServerOf } from '../topology/name-server.js'
+import { dnsEndpointOf, podRangesOf, withPodNetwork } from '../topology/pod-network.js'
 import type { DataDir } from './data-dir.js'
 import { claimLoopback, type LoopbackShare } from './loopback.js'
 import { probePort } from './port.js'
@@ -21,7 +21,7 @@ export async function planAddresses(
   const state = await dataDir.readState()
   checkPurpose(settings, dataDir, state)
   if (settings.advertiseAddress !== undefined) {
-    const planned = await keepRanges((await import('../multi-host.js')).withMultiHostNetwork(settings), dataDir)
+    const planned = await keepRanges((await import('../topology/multi-host.js')).withMultiHostNetwork(settings), dataDir)
     await dataDir.writeState({ ...(await dataDir.readState()), multiHost: true })
     return planned
   }
@@ -49,6 +49,8 @@ async function claim(known: number | undefined, restored: number | undefined, wa
 /** A cluster cannot move between one host and several, because its Services have addresses from different ranges. */
 function checkPurpose({ advertiseAddress }: ClusterSettings, { path }: DataDir, state: Record<string, unknown>): void {
   if (state['node']) throw new CodedError('DataDirUnusable', `The data directory ${path} belongs to a node. Start it with "troupe join".`)
+  if (state['container'])
+    throw new CodedError('DataDirUnusable', `The cluster in ${path} has its data in a container's volume. Start it with "troupe up".`)
   if (state['multiHost'] && !advertiseAddress)
     throw new CodedError('InvalidOption', `The cluster in ${path} spans hosts. Start it with --advertise-address.`)
   if (state['loopback'] !== undefined && advertiseAddress)

@@ -1,4 +1,4 @@
-/** Whether an address can be had, before a thread is started that needs it. */
+/** Checks that ports are free before the threads that listen on them start. */
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { CodedError } from '../../base/errors.js'
 
@@ -35,7 +35,7 @@ function reserve({ address: host, port }: AddressInfo, done: () => void): void {
   })
 }
 
-/** As many ports one behind the other, or as many free ones for 0; all different. Throws 'ListenFailed'. */
+/** Returns `count` consecutive ports starting at `from`, or distinct free ports if `from` is 0. Throws 'ListenFailed'. */
 export async function probePorts(host: string, from: number, count: number): Promise<number[]> {
   const ports = new Set<number>()
   while (ports.size < count) ports.add(await probePort(host, from === 0 ? 0 : from + ports.size))

@@ -1,5 +1,6 @@
 /** Identifies a process. A pid alone does not: pids are reused, and each PID namespace and each boot has its own. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { describeProcess, needsPs } from '../../kernel/drivers/process-table.js'
 
 function orEmpty(read: () => string): string {
   try {
@@ -11,17 +12,23 @@ function orEmpty(read: () => string): string {
 
 const readProc = (path: string): string => orEmpty(() => readFileSync(`/proc/${path}`, 'utf8'))
 
-/** The fields of /proc/PID/stat from the third on. The second is the command name, which may contain anything. */
-function statOf(pid: number): string[] {
+function statOf(pid: number): {
+  readonly state?: string | undefined
+  readonly threads?: string | undefined
+  readonly start?: string | undefined
+} {
   const stat = readProc(`${pid}/stat`)
-  return stat === '' ? [] : stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  if (stat === '') return (needsPs() && describeProcess(pid)) || {}
+  // The fields from the third on. The second is the command name, which may contain anything.
+  const { 0: state, 17: threads, 19: start } = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  return { state, threads, start }
 }
 
-/** Clock ticks between boot and the start of the process, or '' where that is unknown. */
-export const startOf = (pid: number): string => statOf(pid)[19] ?? ''
+/** When the process started, as digits: clock ticks since boot, or without /proc seconds since the epoch. It is '' where that is unknown. */
+export const startOf = (pid: number): string => statOf(pid).start ?? ''
 
 /** Whether a signal such as SIGSTOP has stopped the process. False where that is unknown. */
-export const isSuspended = (pid: number): boolean => statOf(pid)[0] === 'T'
+export const isSuspended = (pid: number): boolean => statOf(pid).state === 'T'
 
 /** The boot and the PID namespace in which this process's pids are valid, as one word. It is '' where that is unknown. */
 export const pidScope = (): string => readProc('sys/kernel/random/boot_id').trim() + orEmpty(() => readlinkSync('/proc/self/ns/pid'))
@@ -34,7 +41,7 @@ export function isAlive(pid: number, start: string): boolean {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false
   }
-  const { 0: state, 17: threads, 19: started } = statOf(pid)
+  const { state, threads = '1', start: started } = statOf(pid)
   // In a container without an init process, a killed orphan stays a zombie.
   if (state === 'Z' && threads === '1') return false
   return start === '' || started === undefined || started === start

@@ -2,16 +2,18 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { CodedError } from '../../base/errors.js'
+import { CodedError, messageOf } from '../../base/errors.js'
 import type { PodNetworkConfig } from '../../node/network/protocol.js'
 import type { RuntimeServer, ServerProcess } from '../../node/runtime/drivers/keep-server.js'
 import type { OciSetup } from '../../node/runtime/drivers/oci/probe.js'
 import { startRuntimeServer } from '../../node/runtime/drivers/process/launch.js'
-import type { ClusterOptions } from '../options.js'
-import { type ClusterRuntime, candidateRuntimes, parseRuntimes, type RuntimeName } from '../runtime-preference.js'
+import type { ClusterOptions } from '../config/options.js'
+import { type ClusterRuntime, candidateRuntimes, parseRuntimes, type RuntimeName } from '../config/runtime-preference.js'
 
 export interface RuntimeChoice extends ClusterRuntime {
   readonly setup?: OciSetup
+  /** Whether another runtime can be tried if this one fails to start. */
+  readonly hasFallback?: boolean
 }
 
 const withoutImages = {
@@ -23,23 +25,51 @@ const withoutImages = {
   sim: { name: 'sim', detail: 'pods are simulated', lacks: ['running containers'] },
 } as const
 
-/** The first runtime of the preference list that suits the data directory and the machine. Throws InvalidOption or RuntimeUnavailable. */
-export async function chooseRuntime({ runtime, dataDir }: ClusterOptions): Promise<RuntimeChoice> {
+/** A runtime whose server did not start, and why. */
+export interface StartFailure {
+  readonly name: RuntimeName
+  readonly problem: string
+}
+
+/**
+ * The first runtime of the preference list that suits the data directory and the machine, and is not among `failures`. Throws
+ * InvalidOption or RuntimeUnavailable.
+ */
+export async function chooseRuntime({ runtime, dataDir }: ClusterOptions, failures: readonly StartFailure[] = []): Promise<RuntimeChoice> {
   const wanted = parseRuntimes(runtime)
-  const candidates = candidateRuntimes(wanted, dataDir === undefined ? undefined : await storedRuntime(dataDir))
-  const [first = 'process'] = candidates
-  if (first !== 'oci') {
-    const skipped = `${wanted[0]}: an existing data directory keeps its runtime; use another --name for a new cluster`
-    return { ...withoutImages[first], ...(wanted.length && wanted[0] !== first ? { skipped } : {}) }
+  const stored = dataDir === undefined ? undefined : await storedRuntime(dataDir)
+  const candidates = candidateRuntimes(wanted, stored)
+  const skipped = wanted.length && wanted[0] !== candidates[0] ? [`${wanted[0]}: an existing data directory keeps its runtime`] : []
+  // A new data directory could use it.
+  const alternative = wanted.find((name) => !candidates.includes(name))
+  let remedy: { fix?: string } = {}
+  let problems: readonly string[] = []
+  for (const name of candidates) {
+    const isLast = name === candidates.at(-1)
+    const hasFallback = !isLast || alternative !== undefined
+    const chosen = () => ({ ...(skipped.length ? { skipped: skipped.join('; ') } : {}), ...remedy, hasFallback })
+    problems = failures.filter((failure) => failure.name === name).map(({ problem }) => problem)
+    // Without a fallback, a cluster that has no nodes can still start.
+    if (name === 'process' && process.platform === 'win32' && !isLast) problems = ['it does not work on Windows']
+    if (!problems.length && name !== 'oci') return { ...withoutImages[name], ...chosen() }
+    if (!problems.length) {
+      const { probeOci } = await import('../../node/runtime/drivers/oci/probe.js')
+      const { setup, fix, findings, ...probe } = await probeOci()
+      remedy = fix ? { fix } : {}
+      // The server reports missing egress, whatever its cause.
+      const lacks = findings.filter(({ check }) => check !== 'tun' && check !== 'egress').map(({ problem }) => problem)
+      if (setup) return { name, detail: `${setup.engine}, ${setup.rootless ? 'rootless' : 'as root'}`, lacks, setup, ...chosen() }
+      problems = probe.problems
+    }
+    skipped.push(`${name}: ${problems.join('; ')}`)
   }
-  const { probeOci } = await import('../../node/runtime/drivers/oci/probe.js')
-  const { setup, problems, ...remedy } = await probeOci()
-  if (setup)
-    return { name: 'oci', detail: `${setup.engine}, ${setup.rootless ? 'rootless' : 'as root'}`, lacks: problems, setup, ...remedy }
-  const fallback = candidates.find((name) => name !== 'oci')
-  if (fallback) return { ...withoutImages[fallback], skipped: `oci: ${problems.join('; ')}`, ...remedy }
-  const message = `Cannot use the oci runtime: ${problems.join('; ')}${remedy.fix ? `. To fix this, run: ${remedy.fix}` : ''}`
-  throw new CodedError('RuntimeUnavailable', message, { details: { problems, ...remedy } })
+  const otherwise =
+    process.platform === 'linux'
+      ? 'Run "troupe doctor" to see how to fix this'
+      : 'For real images, run "troupe up --in docker" or "troupe up --in podman"'
+  const advice = remedy.fix ? `To fix this, run: ${remedy.fix}` : otherwise
+  const message = `Cannot use the ${candidates.at(-1)} runtime: ${problems.join('; ')}. ${advice}`
+  throw new CodedError('RuntimeUnavailable', message, { details: { problems, ...remedy, ...(alternative && { stored, alternative }) } })
 }
 
 async function storedRuntime(dataDir: string): Promise<RuntimeName | 'unknown' | undefined> {
@@ -63,7 +93,7 @@ export interface RuntimeStart {
 }
 
 export async function startRuntime(
-  { setup }: RuntimeChoice,
+  { name, setup }: Pick<RuntimeChoice, 'name' | 'setup'>,
   { dataDir, cluster, socket, network, onLog, onCrash }: RuntimeStart,
 ): Promise<RuntimeServer> {
   const onEvent: ServerProcess['onEvent'] = ({ type, detail }) => {
@@ -77,12 +107,31 @@ export async function startRuntime(
       })
   }
   const common = { socket, directory: join(dataDir, 'runtime'), onEvent, onCrash }
-  // Containers of the process runtime see the machine's files, but must not see the cluster's keys.
-  if (!setup) return startRuntimeServer({ ...common, cluster, hidden: [dataDir] })
-  const { startOciServer } = await import('../../node/runtime/drivers/oci/launch.js')
-  return startOciServer({ ...common, setup, network })
+  try {
+    // Containers of the process runtime see the machine's files, but must not see the cluster's keys.
+    if (!setup) return await startRuntimeServer({ ...common, cluster, hidden: [dataDir] })
+    const { startOciServer } = await import('../../node/runtime/drivers/oci/launch.js')
+    return await startOciServer({ ...common, setup, network })
+  } catch (cause) {
+    throw new RuntimeStartError(name, cause)
+  }
 }
 
-export function describeRuntime({ setup: _, ...choice }: RuntimeChoice, server: RuntimeServer | undefined): ClusterRuntime {
+export class RuntimeStartError extends CodedError {
+  readonly failure: StartFailure
+
+  constructor(name: RuntimeName, cause: unknown) {
+    const output = messageOf(cause).trim()
+    super('StartFailed', `Cannot start the cluster: ${output}\nRun "troupe doctor" to check this machine.`, { cause })
+    // The output ends with a stack trace, or with the message of the program that failed.
+    const reason = /^\w*Error\b[^:\n]*: (.*)/m.exec(output)?.[1] ?? output.split('\n').at(-1)
+    this.failure = { name, problem: `it failed to start (${reason})` }
+  }
+}
+
+export function describeRuntime(
+  { setup: _, hasFallback: __, ...choice }: RuntimeChoice,
+  server: RuntimeServer | undefined,
+): ClusterRuntime {
   return { ...choice, lacks: [...choice.lacks, ...(server?.warnings ?? [])] }
 }

@@ -1,7 +1,7 @@
 /** Problems that the supervisor and the actors themselves know of. */
 import type { TreeNode } from '../../kernel/supervision/supervisor.js'
-import type { ActorInfo } from '../actor-info.js'
-import type { ActorCrash } from '../crashes.js'
+import type { ActorInfo } from '../handle/actor-info.js'
+import type { ActorCrash } from '../handle/crashes.js'
 import type { Problem } from './types.js'
 
 /** An actor that is up between its crashes is in a crash loop after this many in the window, until it has run for `quietMs`. */

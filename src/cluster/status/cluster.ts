@@ -8,7 +8,7 @@ import { messageOf } from '../../base/errors.js'
 import { createClient } from '../../client/client.js'
 import { nodes } from '../../client/resources.js'
 import { createSystemClock } from '../../kernel/thread/platform.js'
-import { type ActorInfo, describeActors } from '../actor-info.js'
+import { type ActorInfo, describeActors } from '../handle/actor-info.js'
 import type { Started } from '../lifecycle.js'
 import { actorProblems } from './actors.js'
 import { certificateProblems, dataDirProblems } from './drivers/host.js'
@@ -17,8 +17,8 @@ import { checkEtcd, lostQuorum, replicaProblems } from './store.js'
 import type { Problem } from './types.js'
 
 export async function clusterProblems(started: Started): Promise<Problem[]> {
-  const { supervisor, journal, dataDir, surroundings } = started
-  const { pki, frontProxy } = surroundings
+  const { supervisor, journal, dataDir, environment } = started
+  const { pki, frontProxy } = environment
   const clock = createSystemClock()
   const actors = await describeActors(supervisor)
   const replicas = actors.filter(({ role }) => role === 'store-replica')
@@ -43,11 +43,11 @@ export async function clusterProblems(started: Started): Promise<Problem[]> {
 
 /** Makes a request that needs the API server and the store. */
 async function requestProblems(
-  { context, transport, surroundings }: Started,
+  { context, transport, environment }: Started,
   actors: readonly ActorInfo[],
   clock: Clock,
 ): Promise<Problem[]> {
-  const { externalEtcd } = surroundings
+  const { externalEtcd } = environment
   const proxy = actors.find(({ role, state }) => role === 'store-proxy' && state === 'running')
   const client = createClient({ transport, clock, userAgent: 'troupe' })
   const listJoinedNodes = async (timeoutMs: number): Promise<Problem[]> => {

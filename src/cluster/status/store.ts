@@ -2,7 +2,7 @@
 import { messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import type { Alarm, ReplicaStatus, StoreProtocol } from '../../store/protocol.js'
-import type { ActorInfo } from '../actor-info.js'
+import type { ActorInfo } from '../handle/actor-info.js'
 import type { Problem } from './types.js'
 
 /** What a replica shows to inspection. One without a usable log gives only the reason. */
@@ -15,7 +15,7 @@ const alarmMessages: Readonly<Record<Alarm['type'], string>> = {
   corrupt: "Alarm CORRUPT: a member's data is corrupt",
 }
 
-export const alarmProblems = (alarms: readonly Alarm[]): Problem[] =>
+const alarmProblems = (alarms: readonly Alarm[]): Problem[] =>
   [...new Set(alarms.map(({ type }) => type))].map((type) => ({ actor: 'store', message: alarmMessages[type] }))
 
 /** A replica that is only slow to respond counts as working. */

@@ -1,20 +1,23 @@
 /**
- * Signs the ConfigMap kube-public/cluster-info with every bootstrap token, so that a machine that has one can tell the
- * cluster it joins from others (pkg/controller/bootstrap/bootstrapsigner.go).
+ * Signs the ConfigMap kube-public/cluster-info with every bootstrap token, so that a joining machine can use its token to verify the
+ * cluster's identity (pkg/controller/bootstrap/bootstrapsigner.go).
  */
+
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Secret } from '../../api/types/core-v1.js'
+import { toBase64Url } from '../../base/bytes.js'
 import { configMaps } from '../../client/resources.js'
 import { ignoreNotFound } from '../../client/status-error.js'
 import { tokenField, tokenLeftMs, watchBootstrapTokens } from '../framework/bootstrap-tokens.js'
 import type { Controller } from '../framework/controller.js'
 import type { ControllerCrypto } from '../framework/crypto.js'
+import { bootstrapSignerDefinition } from './definition.js'
 
 const [namespace, name] = ['kube-public', 'cluster-info']
 const signaturePrefix = 'jws-kubeconfig-'
 
 export const bootstrapSignerController: Controller = {
-  name: 'bootstrap-signer-controller',
+  name: bootstrapSignerDefinition.name,
   workers: 1,
   start(kit) {
     const infos = kit.watch(configMaps, { select: { namespace, fieldSelector: `metadata.name=${name}` } })
@@ -41,15 +44,13 @@ export const bootstrapSignerController: Controller = {
 
 function maySign(token: Secret, now: number): boolean {
   const [id, secret] = [tokenField(token, 'token-id'), tokenField(token, 'token-secret')]
-  const isWhole = /^[a-z0-9]{6}$/.test(id) && secret !== '' && token.metadata.name === `bootstrap-token-${id}`
-  return isWhole && tokenField(token, 'usage-bootstrap-signing') === 'true' && tokenLeftMs(token, now) > 0
+  const isWellFormed = /^[a-z0-9]{6}$/.test(id) && secret !== '' && token.metadata.name === `bootstrap-token-${id}`
+  return isWellFormed && tokenField(token, 'usage-bootstrap-signing') === 'true' && tokenLeftMs(token, now) > 0
 }
 
-/** A compact JWS (HS256) without its content (RFC 7515, appendix F). */
+/** Returns a compact JWS (HS256) with detached content (RFC 7515, appendix F). */
 export function detachedSignature(crypto: Pick<ControllerCrypto, 'authenticate'>, content: string, id: string, secret: string): string {
-  const encode = (bytes: Uint8Array) =>
-    btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')).replace(/[+/=]/g, (one) => ({ '+': '-', '/': '_' })[one] ?? '')
-  const text = (value: string) => encode(new TextEncoder().encode(value))
+  const text = (value: string) => toBase64Url(new TextEncoder().encode(value))
   const header = text(JSON.stringify({ alg: 'HS256', kid: id }))
-  return `${header}..${encode(crypto.authenticate(secret, `${header}.${text(content)}`))}`
+  return `${header}..${toBase64Url(crypto.authenticate(secret, `${header}.${text(content)}`))}`
 }

@@ -1,35 +1,39 @@
-/** Approves kubelets' client certificates (pkg/controller/certificates/approver) and joined nodes' serving ones, if RBAC allows it. */
+/**
+ * Approves CSRs for kubelet client certificates (pkg/controller/certificates/approver) and for the serving certificates of joined nodes, if
+ * RBAC allows the requester.
+ */
 
 import { type CertificateRequest, certificateRequestOf } from '../../api/meta/certificate-request.js'
 import { findCondition } from '../../api/meta/conditions.js'
 import { kubeletServerName } from '../../api/meta/joined-nodes.js'
 import type { CertificateSigningRequest } from '../../api/types/certificates-v1.js'
-import { dnsAlternativeNames } from '../../base/x509.js'
 import { certificateSigningRequests, subjectAccessReviews } from '../../client/resources.js'
+import { dnsAlternativeNames } from '../../pki/x509.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
-import { kubeletClientFault, kubeletServingFault } from '../framework/kubelet-certificates.js'
+import { validateKubeletClientCsr, validateKubeletServingCsr } from '../framework/kubelet-certificates.js'
+import { certificateApprovingDefinition } from './definition.js'
 
-/** Milliseconds after which who might not is asked about again. */
+/** Delay before a request that RBAC did not allow is checked again. */
 const retryMs = 10_000
 
-/** The subresources whose creation is the right to such a certificate. */
-const clientRights = [
+/** Each entry recognizes one kind of CSR. The requester needs the `create` verb on the entry's subresource. */
+const clientRecognizers = [
   {
     subresource: 'selfnodeclient',
-    isMeant: ({ spec }: CertificateSigningRequest, { commonName }: CertificateRequest) => spec.username === commonName,
+    recognizes: ({ spec }: CertificateSigningRequest, { commonName }: CertificateRequest) => spec.username === commonName,
     message: 'Auto approving self kubelet client certificate after SubjectAccessReview.',
   },
   {
     subresource: 'nodeclient',
-    isMeant: () => true,
+    recognizes: () => true,
     message: 'Auto approving kubelet client certificate after SubjectAccessReview.',
   },
 ] as const
 
-const servingRights = [
+const servingRecognizers = [
   {
     subresource: 'selfnodeserver',
-    isMeant: ({ spec }: CertificateSigningRequest, { commonName, alternativeNames }: CertificateRequest) =>
+    recognizes: ({ spec }: CertificateSigningRequest, { commonName, alternativeNames }: CertificateRequest) =>
       spec.username === commonName &&
       alternativeNames?.join() === dnsAlternativeNames([kubeletServerName(commonName.slice('system:node:'.length))]).join(),
     message: 'Auto approving self kubelet serving certificate after SubjectAccessReview.',
@@ -37,23 +41,23 @@ const servingRights = [
 ] as const
 
 const signers = [
-  { name: 'kubernetes.io/kube-apiserver-client-kubelet', faultOf: kubeletClientFault, rights: clientRights },
-  { name: 'kubernetes.io/kubelet-serving', faultOf: kubeletServingFault, rights: servingRights },
+  { name: 'kubernetes.io/kube-apiserver-client-kubelet', validate: validateKubeletClientCsr, recognizers: clientRecognizers },
+  { name: 'kubernetes.io/kubelet-serving', validate: validateKubeletServingCsr, recognizers: servingRecognizers },
 ]
 
 export const certificateApprovingController: Controller = {
-  name: 'certificatesigningrequest-approving-controller',
+  name: certificateApprovingDefinition.name,
   start(kit) {
     const requests = kit.watch(certificateSigningRequests)
     requests.addHandler(enqueueSelf(kit.queue))
     return async (key) => {
       const found = requests.cache.get(key)
       const signer = signers.find(({ name }) => name === found?.spec.signerName)
-      if (!found || !isOpen(found) || !signer) return undefined
+      if (!found || !isPending(found) || !signer) return undefined
       const request = certificateRequestOf(found.spec.request)
-      const rights = signer.rights.filter(({ isMeant }) => isMeant(found, request))
-      if (rights.length === 0 || signer.faultOf(request, found.spec.usages ?? [])) return undefined
-      for (const { subresource, message } of rights) {
+      const recognizers = signer.recognizers.filter(({ recognizes }) => recognizes(found, request))
+      if (recognizers.length === 0 || signer.validate(request, found.spec.usages ?? [])) return undefined
+      for (const { subresource, message } of recognizers) {
         if (!(await mayCreate(kit, found, subresource))) continue
         const condition = { type: 'Approved', status: 'True', reason: 'AutoApproved', message }
         const conditions = [...(found.status?.conditions ?? []), condition]
@@ -61,12 +65,12 @@ export const certificateApprovingController: Controller = {
         await kit.client.update(certificateSigningRequests, approved, { subresource: 'approval' })
         return undefined
       }
-      return { againAfterMs: retryMs }
+      return { requeueAfterMs: retryMs }
     }
   },
 }
 
-function isOpen({ status }: CertificateSigningRequest): boolean {
+function isPending({ status }: CertificateSigningRequest): boolean {
   return !status?.certificate && !findCondition(status?.conditions, 'Approved') && !findCondition(status?.conditions, 'Denied')
 }
 

@@ -1,19 +1,20 @@
-/** Deletes CertificateSigningRequests that nobody needs any more (pkg/controller/certificates/cleaner). */
+/** Deletes CertificateSigningRequests that are old or whose certificate has expired (pkg/controller/certificates/cleaner). */
 
 import type { CertificateSigningRequest } from '../../api/types/certificates-v1.js'
-import { derChildren, derElement, derOfPem, derTags, readTime } from '../../base/der.js'
 import { certificateSigningRequests } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { parseTime } from '../../client/time.js'
+import { derChildren, derElement, derOfPem, derTags, readTime } from '../../pki/der.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
+import { certificateCleanerDefinition } from './definition.js'
 
 const hourMs = 3_600_000
-/** Milliseconds that requests may stay: with a verdict, and without. */
-const decidedMs = hourMs
-const waitingMs = 24 * hourMs
+/** How long a CSR is kept after it is issued, denied or failed, and how long while it is pending or approved but not issued. */
+const decidedTtlMs = hourMs
+const pendingTtlMs = 24 * hourMs
 
 export const certificateCleanerController: Controller = {
-  name: 'certificatesigningrequest-cleaner-controller',
+  name: certificateCleanerDefinition.name,
   workers: 1,
   start(kit) {
     const requests = kit.watch(certificateSigningRequests, {
@@ -27,7 +28,7 @@ export const certificateCleanerController: Controller = {
       if (!request) return undefined
       const left = cleaningTime(request) - kit.now()
       if (left === Number.POSITIVE_INFINITY) return undefined
-      if (left > 0) return { againAfterMs: left }
+      if (left > 0) return { requeueAfterMs: left }
       const { name, uid } = request.metadata
       await kit.client.delete(certificateSigningRequests, name, { preconditions: uid ? { uid } : {} }).catch((error) => {
         if (!isNotFound(error)) throw error
@@ -37,20 +38,20 @@ export const certificateCleanerController: Controller = {
   },
 }
 
-/** When the request is to go, in milliseconds since the epoch. */
+/** Returns the time at which to delete the CSR, in milliseconds since the epoch. */
 export function cleaningTime({ metadata, status }: CertificateSigningRequest): number {
   const { certificate, conditions = [] } = status ?? {}
   const created = parseTime(metadata.creationTimestamp) ?? Number.POSITIVE_INFINITY
-  if (conditions.length === 0) return created + waitingMs
-  const verdicts = conditions.filter(({ type }) => ['Approved', 'Denied', 'Failed'].includes(type))
-  const times = verdicts.map(({ type, lastUpdateTime }) => {
+  if (conditions.length === 0) return created + pendingTtlMs
+  const decisions = conditions.filter(({ type }) => ['Approved', 'Denied', 'Failed'].includes(type))
+  const times = decisions.map(({ type, lastUpdateTime }) => {
     const since = parseTime(lastUpdateTime) ?? Number.POSITIVE_INFINITY
-    return since + (type === 'Approved' && !certificate ? waitingMs : decidedMs)
+    return since + (type === 'Approved' && !certificate ? pendingTtlMs : decidedTtlMs)
   })
   return Math.min(...times, certificate ? expiryOf(certificate) : Number.POSITIVE_INFINITY)
 }
 
-/** The end of a certificate in base64 of PEM; never, when it cannot be read. */
+/** Returns the notAfter time of a base64-encoded PEM certificate, or Infinity if it cannot be parsed. */
 function expiryOf(certificate: string): number {
   try {
     const der = derOfPem(atob(certificate), 'CERTIFICATE') ?? new Uint8Array()

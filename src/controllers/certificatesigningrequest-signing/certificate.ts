@@ -1,8 +1,10 @@
 /**
- * A certificate out of a request and a CA (pkg/controller/certificates/authority): subject, key and names as asked for,
- * usages and times as the policy has them.
+ * Issues an X.509 certificate from a certificate request and a CA (pkg/controller/certificates/authority). The subject, public key and
+ * alternative names come from the request. The signing policy sets the usages and validity.
  */
 import type { CertificateRequest } from '../../api/meta/certificate-request.js'
+import { CodedError } from '../../base/errors.js'
+import { formatTime } from '../../client/time.js'
 import {
   derBits,
   derBoolean,
@@ -22,13 +24,11 @@ import {
   pemOfDer,
   readOid,
   readTime,
-} from '../../base/der.js'
-import { CodedError } from '../../base/errors.js'
-import { formatTime } from '../../client/time.js'
+} from '../../pki/der.js'
 import type { ControllerCrypto } from '../framework/crypto.js'
 
 export interface Authority {
-  /** Its subject, DER. */
+  /** The CA's subject, DER-encoded. */
   readonly subject: Uint8Array
   readonly keyId?: Uint8Array
   /** Milliseconds since the epoch. */
@@ -43,10 +43,10 @@ export interface IssueOptions {
   readonly durationMs: number
 }
 
-/** Certificates are good from a while ago on, for clocks that are behind; the short-lived do not lose it from their end. */
+/** Certificates are backdated to tolerate clock skew. The backdating counts towards the duration unless that is below `shortMs`. */
 const backdateMs = 5 * 60_000
 const shortMs = 8 * 3_600_000
-/** Bits of keyUsage (RFC 5280 §4.2.1.3), from the left. */
+/** Bit positions in keyUsage, most significant first (RFC 5280 §4.2.1.3). */
 const keyUsages: Readonly<Record<string, number>> = {
   signing: 0,
   'digital signature': 0,
@@ -75,7 +75,7 @@ const extendedUsages: Readonly<Record<string, string>> = {
   'netscape sgc': '2.16.840.1.113730.4.1',
 }
 
-/** The CA of this certificate and key, both in PEM. Throws DerError where the certificate cannot be read. */
+/** Parses a CA from its PEM certificate and key. Throws DerError if the certificate is malformed. */
 export function authorityOf(certificate: string, key: string, crypto: ControllerCrypto): Authority {
   const der = derOfPem(certificate, 'CERTIFICATE') ?? new Uint8Array()
   const [tbs] = derChildren(der, derElement(der), derTags.sequence)
@@ -93,7 +93,7 @@ export function authorityOf(certificate: string, key: string, crypto: Controller
   }
 }
 
-/** The certificate in PEM. Throws 'InvalidRequest' for a wrong signature, an unknown usage or an expired CA. */
+/** Returns the signed certificate as PEM. Throws 'InvalidRequest' for a bad signature, an unknown usage or an expired CA. */
 export function issue(request: CertificateRequest, authority: Authority, crypto: ControllerCrypto, options: IssueOptions): string {
   if (!crypto.verify(request.publicKey, request.algorithm, request.signed, request.signature))
     throw new CodedError('InvalidRequest', 'unable to verify certificate request signature: verification failure')
@@ -123,7 +123,7 @@ function extensions({ alternativeNames, subject }: CertificateRequest, { keyId }
   return [
     ...(bits.length > 0 ? [extension('2.5.29.15', true, bitField(bits))] : []),
     ...(purposes.length > 0 ? [extension('2.5.29.37', false, derSequence(...purposes.map(derOid)))] : []),
-    extension('2.5.29.19', true, derSequence()), // basicConstraints: no CA
+    extension('2.5.29.19', true, derSequence()), // basicConstraints: not a CA
     ...(keyId ? [extension('2.5.29.35', false, derSequence(derValue(0x80, keyId)))] : []),
     ...(alternativeNames ? [extension('2.5.29.17', !hasSubject, alternativeNames)] : []),
   ]
@@ -133,7 +133,7 @@ function extension(id: string, critical: boolean, value: Uint8Array): Uint8Array
   return derSequence(derOid(id), ...(critical ? [derBoolean(true)] : []), derOctets(value))
 }
 
-/** A named bit list: no more bytes than it takes, and no trailing zeros (X.690 §11.2.2). */
+/** Encodes a named bit list, without trailing zero bits (X.690 §11.2.2). */
 function bitField(bits: readonly number[]): Uint8Array {
   const last = Math.max(...bits)
   const bytes = new Uint8Array(Math.floor(last / 8) + 1)

@@ -1,17 +1,21 @@
-/** Cluster roles with an aggregationRule get the rules of all that it selects (pkg/controller/clusterroleaggregation). */
+/**
+ * Fills each ClusterRole that has an aggregationRule with the rules of the roles that it selects (pkg/controller/clusterroleaggregation).
+ */
+
 import { canonicalJson } from '../../api/meta/equality.js'
 import type { ClusterRole, PolicyRule } from '../../api/types/rbac-v1.js'
 import { clusterRoles } from '../../client/resources.js'
 import type { Controller } from '../framework/controller.js'
 import { matcherOf } from '../framework/selector.js'
+import { clusterRoleAggregationDefinition } from './definition.js'
 
-const name = 'clusterrole-aggregation-controller'
+const { name } = clusterRoleAggregationDefinition
 
 export const clusterRoleAggregationController: Controller = {
   name,
   start(kit) {
     const roles = kit.watch(clusterRoles)
-    // Whoever changes may be a part of any other: there are few, and to look is cheap.
+    // Any role can contribute to any aggregated role. There are few of those, so enqueue them all.
     const enqueueAll = () => {
       for (const { metadata, aggregationRule } of roles.cache.list()) if (aggregationRule) kit.queue.add(metadata.name)
     }
@@ -22,19 +26,19 @@ export const clusterRoleAggregationController: Controller = {
       const rules = aggregatedRules(role, roles.cache.list())
       if (canonicalJson(rules) === canonicalJson(role.rules)) return undefined
       const { apiVersion, kind, metadata } = role
-      // Applied, so that the rules are known to be this controller's, and nothing else is.
-      const made = await kit.client.apply(
+      // Server-side apply makes this controller the manager of the rules and of no other field.
+      const applied = await kit.client.apply(
         clusterRoles,
         { apiVersion, kind, metadata: { name: metadata.name }, rules },
         { fieldManager: name, force: true },
       )
-      kit.writes.wrote(key, roles, made)
+      kit.writes.wrote(key, roles, applied)
       return undefined
     }
   },
 }
 
-/** The rules of all roles that one of its selectors takes, each once; selector after selector, and in each by name. */
+/** Returns the deduplicated rules of all selected roles, ordered by selector and then by role name. */
 export function aggregatedRules(role: ClusterRole, all: readonly ClusterRole[]): PolicyRule[] {
   const rules = new Map<string, PolicyRule>()
   const others = all

@@ -1,27 +1,29 @@
 /**
- * Publishes what vouches for the API server's certificate as the ClusterTrustBundle of the signer kubernetes.io/kube-apiserver-serving,
- * and takes away what vouched for it before (pkg/controller/certificates/clustertrustbundlepublisher).
+ * Publishes the CA bundle of the API server's serving certificate as the ClusterTrustBundle of the signer
+ * kubernetes.io/kube-apiserver-serving, and deletes that signer's other bundles (pkg/controller/certificates/clustertrustbundlepublisher).
  */
+
 import type { ClusterTrustBundle } from '../../api/types/certificates-v1beta1.js'
 import { clusterTrustBundles } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import type { Controller } from '../framework/controller.js'
+import { trustBundlePublisherDefinition } from './definition.js'
 
 const signerName = 'kubernetes.io/kube-apiserver-serving'
-/** Bytes of the bundle's hash that its name has. */
+/** How many bytes of the bundle's hash go into its name. */
 const hashBytes = 12
 
 export const trustBundlePublisherController: Controller = {
-  name: 'kube-apiserver-serving-clustertrustbundle-publisher-controller',
+  name: trustBundlePublisherDefinition.name,
   workers: 1,
   start(kit) {
     const { rootCa: trustBundle, apisOn = [] } = kit.settings
     const version = apisOn.includes('certificates.k8s.io/v1beta1') ? 'v1beta1' : 'v1alpha1'
     const resource = { ...clusterTrustBundles, version }
     const bundles = kit.watch(resource, { select: { fieldSelector: `spec.signerName=${signerName}` } })
-    const look = () => kit.queue.add(signerName)
-    bundles.addHandler({ add: look, update: look, delete: look })
-    look()
+    const enqueue = () => kit.queue.add(signerName)
+    bundles.addHandler({ add: enqueue, update: enqueue, delete: enqueue })
+    enqueue()
     return async (key) => {
       if (!trustBundle) return undefined
       const digest = (await kit.crypto()).digest(trustBundle).subarray(0, hashBytes)

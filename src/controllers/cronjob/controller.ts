@@ -1,6 +1,6 @@
 /**
- * The CronJob controller (pkg/controller/cronjob): a Job at each time of the schedule. A Job's name holds its minute, so that no
- * start is made twice, whatever is lost in between.
+ * The CronJob controller (pkg/controller/cronjob) creates a Job at each scheduled time. The Job's name contains the scheduled minute, so a
+ * crash or a lost response cannot start the same run twice.
  */
 
 import { parseSchedule, type Schedule } from '../../api/meta/cron.js'
@@ -14,12 +14,13 @@ import type { Informer } from '../../client/informer.js'
 import { cronJobs as cronJobsResource, jobs as jobsResource, keyOf } from '../../client/resources.js'
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../client/status-error.js'
 import { formatTime, parseTime } from '../../client/time.js'
-import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
+import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { createDependent, deleteDependent } from '../framework/dependents.js'
 import { finishedCondition } from '../framework/jobs.js'
 import { controllerOf, controllerReference } from '../framework/ownership.js'
-import { dueStart, nextStartMs } from './due.js'
+import { cronJobDefinition } from './definition.js'
+import { mostRecentSchedule, nextStartMs } from './schedule.js'
 import { zonedTime } from './zoned-time.js'
 
 interface Caches {
@@ -28,13 +29,13 @@ interface Caches {
 }
 
 export const cronJobController: Controller = {
-  name: 'cronjob-controller',
+  name: cronJobDefinition.name,
   start(kit) {
     const caches: Caches = {
       cronJobs: kit.watch(cronJobsResource, { indexes: namespaceIndexes }),
       jobs: kit.watch(jobsResource, {
         indexes: claimIndexes,
-        // Only how they fare is of interest, not what they run.
+        // Only a Job's metadata and status are read.
         trim: (job) => {
           delete job.spec
         },
@@ -44,9 +45,9 @@ export const cronJobController: Controller = {
     caches.cronJobs.addHandler({
       ...self,
       update(old, cronJob) {
-        const isMoved = old.spec?.schedule !== cronJob.spec?.schedule || old.spec?.timeZone !== cronJob.spec?.timeZone
-        const schedule = isMoved ? scheduleOf(cronJob) : undefined
-        // What a new schedule would have asked for in the past is not made up for.
+        const scheduleChanged = old.spec?.schedule !== cronJob.spec?.schedule || old.spec?.timeZone !== cronJob.spec?.timeZone
+        const schedule = scheduleChanged ? scheduleOf(cronJob) : undefined
+        // After a schedule change, wait for the next scheduled time instead of catching up on past ones.
         if (schedule) kit.queue.addAfter(keyOf(cronJob), nextStartMs(cronJob, schedule, kit.now()) ?? 0)
         else self.update(old, cronJob)
       },
@@ -63,8 +64,8 @@ function scheduleOf({ spec }: CronJob): Schedule | undefined {
   return scheduleError(schedule) === undefined && isTimeZone(timeZone ?? '') ? parseSchedule(schedule, timeZone || 'UTC') : undefined
 }
 
-/** A CronJob at work: its status as it is going to be. */
-interface Shift {
+/** The state of one reconcile. The mutable fields become the CronJob's new status. */
+interface SyncState {
   readonly kit: ControllerKit
   readonly caches: Caches
   readonly cronJob: CronJob
@@ -73,27 +74,27 @@ interface Shift {
   lastSuccessfulTime: string | undefined
 }
 
-async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promise<Settled | undefined> {
+async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promise<ReconcileResult | undefined> {
   const cronJob = caches.cronJobs.cache.get(key)
   if (!cronJob) {
     kit.writes.forget(key)
     return undefined
   }
   const { active = [], lastScheduleTime, lastSuccessfulTime } = cronJob.status ?? {}
-  const shift: Shift = { kit, caches, cronJob, active: [...active], lastScheduleTime, lastSuccessfulTime }
+  const sync: SyncState = { kit, caches, cronJob, active: [...active], lastScheduleTime, lastSuccessfulTime }
   const jobs = caches.jobs.cache.byIndex('claim', cronJob.metadata.uid ?? '')
-  await removeOld(shift, jobs)
+  await cleanupFinishedJobs(sync, jobs)
   try {
-    noteJobs(shift, jobs)
-    return await startDue(shift)
+    syncActiveJobs(sync, jobs)
+    return await startScheduledJob(sync)
   } finally {
-    await report(shift)
+    await updateStatus(sync)
   }
 }
 
-/** Deletes finished Jobs beyond the limits, the oldest first. */
-async function removeOld(shift: Shift, jobs: readonly Job[]): Promise<void> {
-  const { successfulJobsHistoryLimit, failedJobsHistoryLimit } = shift.cronJob.spec ?? {}
+/** Deletes finished Jobs beyond the history limits, oldest first. */
+async function cleanupFinishedJobs(sync: SyncState, jobs: readonly Job[]): Promise<void> {
+  const { successfulJobsHistoryLimit, failedJobsHistoryLimit } = sync.cronJob.spec ?? {}
   const started = ({ status, metadata }: Job) => `${status?.startTime ?? '~'}/${metadata.name}`
   for (const [type, limit] of [
     ['Complete', successfulJobsHistoryLimit],
@@ -102,29 +103,29 @@ async function removeOld(shift: Shift, jobs: readonly Job[]): Promise<void> {
     if (limit === undefined) continue
     const finished = jobs.filter((job) => !job.metadata.deletionTimestamp && finishedCondition(job)?.type === type)
     const sorted = finished.sort((a, b) => (started(a) < started(b) ? -1 : 1))
-    for (const job of sorted.slice(0, Math.max(0, sorted.length - limit))) await remove(shift, job)
+    for (const job of sorted.slice(0, Math.max(0, sorted.length - limit))) await deleteJob(sync, job)
   }
 }
 
-async function remove(shift: Shift, job: Job): Promise<boolean> {
-  const { kit, caches, cronJob } = shift
+async function deleteJob(sync: SyncState, job: Job): Promise<boolean> {
+  const { kit, caches, cronJob } = sync
   try {
     await deleteDependent(kit, keyOf(cronJob), caches.jobs, job, { propagationPolicy: 'Background' })
   } catch (error) {
     kit.events.event(cronJob, 'Warning', 'FailedDelete', `Deleted job: ${messageOf(error)}`)
     return false
   }
-  shift.active = shift.active.filter(({ uid }) => uid !== job.metadata.uid)
+  sync.active = sync.active.filter(({ uid }) => uid !== job.metadata.uid)
   kit.events.event(cronJob, 'Normal', 'SuccessfulDelete', `Deleted job ${job.metadata.name}`)
   return true
 }
 
-/** Brings the status' account of Jobs up to date: who has finished, who is missing, who came from nowhere. */
-function noteJobs(shift: Shift, jobs: readonly Job[]): void {
-  const { kit, cronJob } = shift
+/** Removes finished and missing Jobs from the active list, updates lastSuccessfulTime, and warns about unexpected Jobs. */
+function syncActiveJobs(sync: SyncState, jobs: readonly Job[]): void {
+  const { kit, cronJob } = sync
   for (const job of jobs) {
     const { uid, name } = job.metadata
-    const isKnown = shift.active.some((one) => one.uid === uid)
+    const isKnown = sync.active.some((one) => one.uid === uid)
     const end = finishedCondition(job)
     if (!end) {
       if (!isKnown && !job.metadata.deletionTimestamp)
@@ -132,21 +133,21 @@ function noteJobs(shift: Shift, jobs: readonly Job[]): void {
       continue
     }
     if (isKnown) {
-      shift.active = shift.active.filter((one) => one.uid !== uid)
+      sync.active = sync.active.filter((one) => one.uid !== uid)
       kit.events.event(cronJob, 'Normal', 'SawCompletedJob', `Saw completed job: ${name}, condition: ${end.type}`)
     }
     const completed = end.type === 'Complete' ? job.status?.completionTime : undefined
-    if (completed && (parseTime(completed) ?? 0) > (parseTime(shift.lastSuccessfulTime) ?? 0)) shift.lastSuccessfulTime = completed
+    if (completed && (parseTime(completed) ?? 0) > (parseTime(sync.lastSuccessfulTime) ?? 0)) sync.lastSuccessfulTime = completed
   }
-  for (const { uid, name } of shift.active)
+  for (const { uid, name } of sync.active)
     if (!jobs.some(({ metadata }) => metadata.uid === uid)) {
-      shift.active = shift.active.filter((one) => one.uid !== uid)
+      sync.active = sync.active.filter((one) => one.uid !== uid)
       kit.events.event(cronJob, 'Normal', 'MissingJob', `Active job went missing: ${name}`)
     }
 }
 
-async function startDue(shift: Shift): Promise<Settled | undefined> {
-  const { kit, cronJob } = shift
+async function startScheduledJob(sync: SyncState): Promise<ReconcileResult | undefined> {
+  const { kit, cronJob } = sync
   const { schedule: text = '', timeZone, suspend, startingDeadlineSeconds } = cronJob.spec ?? {}
   const warn = (reason: string, message: string): undefined => void kit.events.event(cronJob, 'Warning', reason, message)
   if (cronJob.metadata.deletionTimestamp) return undefined
@@ -161,9 +162,9 @@ async function startDue(shift: Shift): Promise<Settled | undefined> {
   const schedule = scheduleOf(cronJob)
   if (!schedule) return warn('UnparseableSchedule', `unparseable schedule: ${JSON.stringify(text)} : ${scheduleError(text)}`)
   const now = kit.now()
-  let due: ReturnType<typeof dueStart>
+  let due: ReturnType<typeof mostRecentSchedule>
   try {
-    due = dueStart(cronJob, schedule, now)
+    due = mostRecentSchedule(cronJob, schedule, now)
   } catch (error) {
     return warn('InvalidSchedule', `invalid schedule: ${text} : ${messageOf(error)}`)
   }
@@ -173,45 +174,45 @@ async function startDue(shift: Shift): Promise<Settled | undefined> {
   if (at !== undefined) {
     const isLate = startingDeadlineSeconds !== undefined && at + Number(startingDeadlineSeconds) * 1000 < now
     if (isLate) warn('MissSchedule', `Missed scheduled time to start a job: ${new Date(at).toUTCString().replace('GMT', '+0000')}`)
-    else await start(shift, at)
+    else await start(sync, at)
   }
-  const again = nextStartMs({ ...cronJob, status: { ...cronJob.status, lastScheduleTime: shift.lastScheduleTime } }, schedule, now)
-  return again === undefined ? undefined : { againAfterMs: again }
+  const requeueAfterMs = nextStartMs({ ...cronJob, status: { ...cronJob.status, lastScheduleTime: sync.lastScheduleTime } }, schedule, now)
+  return requeueAfterMs === undefined ? undefined : { requeueAfterMs: requeueAfterMs }
 }
 
-/** Makes the Job of a time, as far as the concurrency policy lets it. */
-async function start(shift: Shift, at: number): Promise<void> {
-  const { kit, caches, cronJob } = shift
+/** Creates the Job for a scheduled time, subject to the concurrency policy. */
+async function start(sync: SyncState, at: number): Promise<void> {
+  const { kit, caches, cronJob } = sync
   const job = jobFor(cronJob, at)
   const { name, namespace = '' } = job.metadata
-  if (shift.active.some((one) => one.name === name) || parseTime(shift.lastScheduleTime) === at) return
+  if (sync.active.some((one) => one.name === name) || parseTime(sync.lastScheduleTime) === at) return
   const policy = cronJob.spec?.concurrencyPolicy
-  if (policy === 'Forbid' && shift.active.length > 0) {
+  if (policy === 'Forbid' && sync.active.length > 0) {
     const why = 'Not starting job because prior execution is running and concurrency policy is Forbid'
     kit.events.event(cronJob, 'Normal', 'JobAlreadyActive', why)
     return
   }
   if (policy === 'Replace')
-    for (const { name: before = '' } of shift.active) {
+    for (const { name: before = '' } of sync.active) {
       const running = caches.jobs.cache.get(`${namespace}/${before}`)
-      if (running && !(await remove(shift, running))) throw new Error(`could not replace job ${namespace}/${before}`)
+      if (running && !(await deleteJob(sync, running))) throw new Error(`could not replace job ${namespace}/${before}`)
     }
-  let made: Job
+  let created: Job
   try {
-    made = await createDependent(kit, keyOf(cronJob), caches.jobs, job)
+    created = await createDependent(kit, keyOf(cronJob), caches.jobs, job)
     kit.events.event(cronJob, 'Normal', 'SuccessfulCreate', `Created job ${name}`)
   } catch (error) {
     if (!isAlreadyExists(error)) {
       if (!isNamespaceTerminating(error)) kit.events.event(cronJob, 'Warning', 'FailedCreate', `Error creating job: ${messageOf(error)}`)
       throw error
     }
-    // Ours from before a crash, or a stranger that has the name.
-    made = await kit.client.get(jobsResource, name, { namespace })
-    kit.writes.wrote(keyOf(cronJob), caches.jobs, made)
-    if (controllerOf(made)?.uid !== cronJob.metadata.uid || shift.active.some(({ uid }) => uid === made.metadata.uid)) return
+    // Either this controller created the Job before a crash, or an unrelated Job has the same name.
+    created = await kit.client.get(jobsResource, name, { namespace })
+    kit.writes.wrote(keyOf(cronJob), caches.jobs, created)
+    if (controllerOf(created)?.uid !== cronJob.metadata.uid || sync.active.some(({ uid }) => uid === created.metadata.uid)) return
   }
-  if (!finishedCondition(made)) shift.active.push(referenceTo(made))
-  shift.lastScheduleTime = formatTime(at)
+  if (!finishedCondition(created)) sync.active.push(referenceTo(created))
+  sync.lastScheduleTime = formatTime(at)
 }
 
 function jobFor(cronJob: CronJob, at: number): Job {
@@ -231,7 +232,7 @@ function jobFor(cronJob: CronJob, at: number): Job {
   }
 }
 
-async function report({ kit, caches, cronJob, active, lastScheduleTime, lastSuccessfulTime }: Shift): Promise<void> {
+async function updateStatus({ kit, caches, cronJob, active, lastScheduleTime, lastSuccessfulTime }: SyncState): Promise<void> {
   const status: CronJobStatus = { active, lastScheduleTime, lastSuccessfulTime }
   if (semanticallyEqual(cronJob.status, status)) return
   try {

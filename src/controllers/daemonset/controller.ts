@@ -1,6 +1,6 @@
 /**
- * The DaemonSet controller (pkg/controller/daemon): one pod on every node that admits it. reconcile.ts plans, history.ts keeps the
- * revisions; pods are put on their nodes by the scheduler.
+ * The DaemonSet controller (pkg/controller/daemon) runs one pod on every eligible node. reconcile.ts computes the plan and history.ts
+ * manages the revisions. The scheduler binds the pods.
  */
 
 import type { ControllerRevision, DaemonSet, DaemonSetStatus } from '../../api/types/apps-v1.js'
@@ -14,19 +14,19 @@ import {
   pods as podsResource,
 } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
+import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { claim, controllerOf } from '../framework/ownership.js'
 import { pace } from '../framework/pace.js'
 import { createPods, deletePods } from '../framework/pod-control.js'
 import { availableInMs } from '../framework/pods.js'
 import { isEmptySelector, matcherOf } from '../framework/selector.js'
-import { mutated } from '../mutants.js'
-import { presentHistory, trimHistory } from './history.js'
-import { mayRun, nodeOf, podFor } from './placement.js'
+import { daemonSetDefinition } from './definition.js'
+import { constructHistory, trimHistory } from './history.js'
+import { nodeOf, nodeShouldRunPod, podFor } from './placement.js'
 import { daemonSetStatus, type Observed, type Plan, planDaemonSet } from './reconcile.js'
 
-/** Pods made or deleted in one reconcile (daemon_controller.go BurstReplicas). */
+/** The most pods to create, and to delete, in one reconcile (daemon_controller.go BurstReplicas). */
 const burst = 250
 const backoffMsMin = 1_000
 const backoffMsMax = 900_000
@@ -36,12 +36,12 @@ interface State {
   readonly pods: Informer<Pod>
   readonly revisions: Informer<ControllerRevision>
   readonly nodes: Informer<Node>
-  /** When a failed pod was last deleted, and how long the next one waits; by set, generation and node. */
+  /** Backoff for deleting failed pods, keyed by DaemonSet, generation and node: the last deletion and the delay before the next. */
   readonly failures: Map<string, { readonly at: number; readonly delayMs: number }>
 }
 
 export const daemonSetController: Controller = {
-  name: 'daemonset-controller',
+  name: daemonSetDefinition.name,
   // Upstream's --concurrent-daemonset-syncs.
   workers: 2,
   start(kit) {
@@ -49,7 +49,7 @@ export const daemonSetController: Controller = {
       sets: kit.watch(daemonSetsResource, { indexes: namespaceIndexes }),
       pods: kit.watch(podsResource, {
         indexes: claimIndexes,
-        // Only where they are is of interest, not what they run.
+        // Of a pod's spec, only the target node is read.
         trim: (pod) => {
           const { nodeName, affinity } = pod.spec ?? {}
           pod.spec = { containers: [], nodeName, ...(nodeName ? {} : { affinity }) }
@@ -72,7 +72,7 @@ export const daemonSetController: Controller = {
     const ofRevisions = dependentHandler<DaemonSet, ControllerRevision>(options)
     sets.addHandler(enqueueSelf(kit.queue))
     pods.addHandler(dependentHandler<DaemonSet, Pod>(options))
-    // One that is owned when it appears was made here, or is somebody's own business.
+    // Ignore a new revision that has a controller: this controller created it, or it belongs to another owner.
     revisions.addHandler({ ...ofRevisions, add: (revision) => (controllerOf(revision) ? undefined : ofRevisions.add?.(revision)) })
     const all = () => {
       for (const set of sets.cache.list()) options.enqueue(set)
@@ -82,7 +82,7 @@ export const daemonSetController: Controller = {
       delete: all,
       update(old, node) {
         for (const set of sets.cache.list()) {
-          const [before, after] = [mayRun(set, old), mayRun(set, node)]
+          const [before, after] = [nodeShouldRunPod(set, old), nodeShouldRunPod(set, node)]
           if (before.start !== after.start || before.stay !== after.stay) options.enqueue(set)
         }
       },
@@ -91,7 +91,7 @@ export const daemonSetController: Controller = {
   },
 }
 
-async function reconcile(kit: ControllerKit, state: State, key: string): Promise<Settled | undefined> {
+async function reconcile(kit: ControllerKit, state: State, key: string): Promise<ReconcileResult | undefined> {
   const set = state.sets.cache.get(key)
   if (!set) {
     kit.writes.forget(key)
@@ -101,62 +101,60 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     kit.events.event(set, 'Warning', 'SelectingAll', 'This daemon set is selecting all pods. A non-empty selector is required.')
     return undefined
   }
-  // Its revisions may be gone before it is, so that nothing could be said of its pods.
+  // The revisions may be deleted before the DaemonSet, and without them the status cannot be computed.
   if (set.metadata.deletionTimestamp) return undefined
   const matches = matcherOf(set.spec?.selector)
   const owned = { client: kit.client, writes: kit.writes, owner: set, ownerResource: daemonSetsResource, matches }
   const revisions = await claim({ ...owned, informer: state.revisions, candidates: claimable(state.revisions.cache, set) })
   const pods = await claim({ ...owned, informer: state.pods, candidates: claimable(state.pods.cache, set) })
-  const history = await presentHistory(kit, state, set, revisions, pods)
+  const history = await constructHistory(kit, state, set, revisions, pods)
   const waitMs = (node: string) => {
     const failure = state.failures.get(failureKey(set, node))
     return failure ? Math.max(0, failure.at + failure.delayMs - kit.now()) : 0
   }
   const observed: Observed = { set, pods, nodes: state.nodes.cache.list(), hash: history.hash, now: kit.now(), waitMs }
   const plan = planDaemonSet(observed)
-  const failure = await carryOut(kit, state, set, plan, history.hash)
+  const failure = await applyPlan(kit, state, set, plan, history.hash)
   if (failure === undefined) await trimHistory(kit, state, set, history, pods)
-  await report(kit, state, set, daemonSetStatus(observed))
+  await updateStatus(kit, state, set, daemonSetStatus(observed))
   if (failure !== undefined) throw failure
   const waits = pods.flatMap((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, observed.now) || [])
-  if (plan.againAfterMs !== undefined) waits.push(plan.againAfterMs)
+  if (plan.requeueAfterMs !== undefined) waits.push(plan.requeueAfterMs)
   await pace(kit, pods.length + observed.nodes.length)
-  return waits.length > 0 ? { againAfterMs: Math.min(...waits) + 1 } : undefined
+  return waits.length > 0 ? { requeueAfterMs: Math.min(...waits) + 1 } : undefined
 }
 
 function failureKey({ metadata, status }: DaemonSet, node: string): string {
   return `${metadata.uid}/${status?.observedGeneration ?? 0}/${node}`
 }
 
-/** Returns the first failure. */
-async function carryOut(kit: ControllerKit, state: State, set: DaemonSet, plan: Plan, hash: string): Promise<unknown> {
+/** Creates and deletes the plan's pods. Returns an error if any request failed. */
+async function applyPlan(kit: ControllerKit, state: State, set: DaemonSet, plan: Plan, hash: string): Promise<unknown> {
   for (const pod of plan.ended) {
     const { namespace, name } = pod.metadata
     const node = nodeOf(pod) ?? ''
     const what = `daemon pod ${namespace}/${name} on node ${node}, will try to`
     if (pod.status?.phase !== 'Failed') kit.events.event(set, 'Normal', 'SucceededDaemonPod', `Found succeeded ${what} delete it`)
     else {
-      noteFailure(state, failureKey(set, node), kit.now())
+      recordFailure(state, failureKey(set, node), kit.now())
       kit.events.event(set, 'Warning', 'FailedDaemonPod', `Found failed ${what} kill it`)
     }
   }
-  const once = plan.create.slice(0, burst)
-  const isDoubled = mutated(kit.settings.mutants, 'daemon-pods-doubled')
-  const create = isDoubled ? [...once, ...once] : once
-  const remove = isDoubled ? [] : plan.remove.slice(0, burst)
+  const create = plan.create.slice(0, burst)
+  const remove = plan.remove.slice(0, burst)
   const made = await createPods(kit, state.pods, set, create.length, (ordinal) => podFor(set, create[ordinal] ?? '', hash))
   return (await deletePods(kit, state.pods, set, remove)) ?? made
 }
 
-/** A node that refuses pods again and again is asked ever less often. */
-function noteFailure({ failures }: State, key: string, now: number): void {
+/** Doubles the backoff for a node on which pods keep failing. */
+function recordFailure({ failures }: State, key: string, now: number): void {
   const before = failures.get(key)
   for (const [old, { at }] of failures) if (now - at > 2 * backoffMsMax) failures.delete(old)
-  const isOver = !before || now - before.at > 2 * backoffMsMax
-  failures.set(key, { at: now, delayMs: isOver ? backoffMsMin : Math.min(backoffMsMax, 2 * before.delayMs) })
+  const isExpired = !before || now - before.at > 2 * backoffMsMax
+  failures.set(key, { at: now, delayMs: isExpired ? backoffMsMin : Math.min(backoffMsMax, 2 * before.delayMs) })
 }
 
-const reported = [
+const statusCounts = [
   'desiredNumberScheduled',
   'currentNumberScheduled',
   'numberMisscheduled',
@@ -166,9 +164,9 @@ const reported = [
   'numberUnavailable',
 ] as const
 
-async function report(kit: ControllerKit, { sets }: State, set: DaemonSet, status: DaemonSetStatus): Promise<void> {
+async function updateStatus(kit: ControllerKit, { sets }: State, set: DaemonSet, status: DaemonSetStatus): Promise<void> {
   const isKnown = (set.status?.observedGeneration ?? 0) >= (status.observedGeneration ?? 0)
-  if (isKnown && reported.every((count) => (set.status?.[count] ?? 0) === (status[count] ?? 0))) return
+  if (isKnown && statusCounts.every((count) => (set.status?.[count] ?? 0) === (status[count] ?? 0))) return
   try {
     kit.writes.wrote(keyOf(set), sets, await kit.client.updateStatus(daemonSetsResource, { ...set, status }))
   } catch (error) {

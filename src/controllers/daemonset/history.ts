@@ -1,4 +1,7 @@
-/** The revisions of a DaemonSet: one for the template it has, and those of templates it had (pkg/controller/daemon/update.go). */
+/**
+ * Manages a DaemonSet's ControllerRevisions: one for the current template and one for each earlier template
+ * (pkg/controller/daemon/update.go).
+ */
 import type { ControllerRevision, DaemonSet } from '../../api/types/apps-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { Informer } from '../../client/informer.js'
@@ -9,7 +12,7 @@ import { createRevision, isRevisionOf, renumberRevision, revisionLabel, sortRevi
 import { templateHash } from '../framework/template-hash.js'
 
 export interface History {
-  /** What pods of the present template bear. */
+  /** The controller-revision-hash label of pods with the current template. */
   readonly hash: string
   readonly old: readonly ControllerRevision[]
 }
@@ -20,12 +23,12 @@ interface Caches {
   readonly revisions: Informer<ControllerRevision>
 }
 
-export function hashOf({ metadata }: ControllerRevision): string {
+function hashOf({ metadata }: ControllerRevision): string {
   return metadata.labels?.[revisionLabel] ?? metadata.name
 }
 
-/** Finds the revision of the set's template or makes it; one from the past becomes the newest again. */
-export async function presentHistory(
+/** Finds or creates the revision of the current template. After a rollback, the matching revision gets the highest number. */
+export async function constructHistory(
   kit: ControllerKit,
   caches: Caches,
   set: DaemonSet,
@@ -40,37 +43,42 @@ export async function presentHistory(
   if (!current) {
     const collisionCount = set.status?.collisionCount
     const hash = templateHash(template, collisionCount)
-    const made = await createRevision(kit, caches.revisions, { owner: set, template, revision: next, hash, hashLabel: revisionLabel })
-    if (made) return { hash: hashOf(made), old }
+    const created = await createRevision(kit, caches.revisions, { owner: set, template, revision: next, hash, hashLabel: revisionLabel })
+    if (created) return { hash: hashOf(created), old }
     const status = { ...emptyStatus, ...set.status, collisionCount: (collisionCount ?? 0) + 1 }
     kit.writes.wrote(keyOf(set), caches.sets, await kit.client.updateStatus(daemonSets, { ...set, status }))
     throw tryAgain(`hash collision of revision "${set.metadata.name}-${hash}"`)
   }
-  if (same.length > 0) await mergeInto(kit, caches, set, { current, doubles: same, pods })
+  if (same.length > 0) await deduplicateRevisions(kit, caches, set, { current, doubles: same, pods })
   if (current.revision < next) await renumberRevision(kit, keyOf(set), caches.revisions, current, next)
   return { hash: hashOf(current), old }
 }
 
 const emptyStatus = { currentNumberScheduled: 0, desiredNumberScheduled: 0, numberMisscheduled: 0, numberReady: 0 }
 
-interface Doubles {
+interface Duplicates {
   readonly current: ControllerRevision
   readonly doubles: readonly ControllerRevision[]
   readonly pods: readonly Pod[]
 }
 
-/** Of several revisions of one template one stays; pods are given its label first, so that none seems old. */
-async function mergeInto(kit: ControllerKit, caches: Caches, set: DaemonSet, { current, doubles, pods }: Doubles): Promise<void> {
+/** Deletes duplicate revisions of the current template. Pods are relabelled first so that none appears outdated. */
+async function deduplicateRevisions(
+  kit: ControllerKit,
+  caches: Caches,
+  set: DaemonSet,
+  { current, doubles, pods }: Duplicates,
+): Promise<void> {
   const hash = hashOf(current)
   for (const { metadata } of pods.filter((pod) => pod.metadata.labels?.[revisionLabel] !== hash)) {
     const patch = { metadata: { uid: metadata.uid, labels: { [revisionLabel]: hash } } }
     const patched = await kit.client.patch(podsResource, metadata.name, 'merge', patch, { namespace: metadata.namespace ?? '' })
     kit.writes.wrote(keyOf(set), caches.pods, patched)
   }
-  for (const double of doubles) await deleteDependent(kit, keyOf(set), caches.revisions, double)
+  for (const duplicate of doubles) await deleteDependent(kit, keyOf(set), caches.revisions, duplicate)
 }
 
-/** Deletes the oldest revisions beyond the set's limit; those that pods are of stay. */
+/** Deletes the oldest revisions beyond revisionHistoryLimit, except those that pods still use. */
 export async function trimHistory(
   kit: ControllerKit,
   caches: Caches,

@@ -1,5 +1,5 @@
 /**
- * Where pods of a DaemonSet belong, and what ties each to its node (pkg/controller/daemon: NodeShouldRunDaemonPod, and
+ * Decides which nodes run a DaemonSet's pod, and builds the pod for a node (pkg/controller/daemon: NodeShouldRunDaemonPod and
  * util/daemonset_util.go).
  */
 import { matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
@@ -14,7 +14,7 @@ const generationAnnotation = 'deprecated.daemonset.template.generation'
 const generationLabel = 'pod-template-generation'
 const nodeNameField = 'metadata.name'
 
-/** What a DaemonSet's pods put up with, whatever their template says: they are not evicted from a node in trouble. */
+/** Adds the tolerations that every daemon pod gets, so that it starts and stays on unhealthy and cordoned nodes. */
 function tolerationsOf({ tolerations = [], hostNetwork }: PodSpec): Toleration[] {
   const added: Toleration[] = [
     ...[taintKeys.notReady, taintKeys.unreachable].map((key) => ({ key, operator: 'Exists', effect: 'NoExecute' })),
@@ -31,20 +31,20 @@ function tolerationsOf({ tolerations = [], hostNetwork }: PodSpec): Toleration[]
   return [...tolerations.filter((one) => !isReplaced(one)), ...added]
 }
 
-/** Whether a pod is to be started on the node, and whether one that is there may stay. */
-export function mayRun({ spec }: DaemonSet, node: Node): { start: boolean; stay: boolean } {
+/** Reports whether a pod should start on the node, and whether an existing pod may keep running there. */
+export function nodeShouldRunPod({ spec }: DaemonSet, node: Node): { start: boolean; stay: boolean } {
   const template: PodSpec = spec?.template.spec ?? { containers: [] }
   const pod: Pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: '' }, spec: template }
   if ((template.nodeName && template.nodeName !== node.metadata.name) || !matchesRequiredNodeAffinity(pod, node))
     return { start: false, stay: false }
   if (!node.spec?.taints?.length) return { start: true, stay: true }
   const tolerations = tolerationsOf(template)
-  const refused = node.spec.taints.filter((taint) => !tolerations.some((one) => tolerates(one, taint)))
-  const evicts = refused.some(({ effect }) => effect === 'NoExecute')
-  return { start: !evicts && !refused.some(({ effect }) => effect === 'NoSchedule'), stay: !evicts }
+  const untolerated = node.spec.taints.filter((taint) => !tolerations.some((one) => tolerates(one, taint)))
+  const evicts = untolerated.some(({ effect }) => effect === 'NoExecute')
+  return { start: !evicts && !untolerated.some(({ effect }) => effect === 'NoSchedule'), stay: !evicts }
 }
 
-/** A pod of the set's template for one node, not yet made; the scheduler puts it there. */
+/** Builds the pod for a node from the DaemonSet's template. Node affinity directs the scheduler to that node. */
 export function podFor(set: DaemonSet, node: string, hash: string): Pod {
   const { name, namespace = '' } = set.metadata
   const pod = podFromTemplate(set.spec?.template ?? {}, namespace, `${name}-`, controllerReference(set))
@@ -56,12 +56,12 @@ export function podFor(set: DaemonSet, node: string, hash: string): Pod {
       ...pod.metadata,
       labels: { ...pod.metadata.labels, ...(generation ? { [generationLabel]: generation } : {}), [revisionLabel]: hash },
     },
-    spec: { ...spec, tolerations: tolerationsOf(spec), affinity: boundTo(node, spec.affinity) },
+    spec: { ...spec, tolerations: tolerationsOf(spec), affinity: affinityForNode(node, spec.affinity) },
   }
 }
 
-/** No affinity of the template's is lost by this: only nodes that it admits are asked for. */
-function boundTo(node: string, affinity: Affinity = {}): Affinity {
+/** Replaces the required node affinity with one that selects the node. The node already matches the template's affinity. */
+function affinityForNode(node: string, affinity: Affinity = {}): Affinity {
   const nodeSelectorTerms = [{ matchFields: [{ key: nodeNameField, operator: 'In', values: [node] }] }]
   return {
     ...affinity,
@@ -69,7 +69,7 @@ function boundTo(node: string, affinity: Affinity = {}): Affinity {
   }
 }
 
-/** The node that a pod is on or meant for. */
+/** Returns the node that the pod is bound to, or else the node that its affinity targets. */
 export function nodeOf({ spec }: Pod): string | undefined {
   if (spec?.nodeName) return spec.nodeName
   const terms = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
@@ -77,7 +77,7 @@ export function nodeOf({ spec }: Pod): string | undefined {
   return field?.values?.length === 1 ? field.values[0] : undefined
 }
 
-/** Whether a pod is of the present template, by its hash or, for pods of old controllers, by the template's generation. */
+/** Reports whether a pod has the current template, by its hash or, for pods from older controllers, by the template generation. */
 export function isUpToDate(set: DaemonSet, { metadata }: Pod, hash: string): boolean {
   const generation = generationOf(set)
   return metadata.labels?.[revisionLabel] === hash || (generation !== undefined && metadata.labels?.[generationLabel] === generation)

@@ -1,33 +1,33 @@
 /**
- * What a DaemonSet needs, as functions of what is observed (pkg/controller/daemon): first every node gets its one pod, and
- * only when nothing is left to do there, pods of old templates are replaced.
+ * Pure functions that compute a DaemonSet's plan and status from observed state (pkg/controller/daemon). A plan first gives each eligible
+ * node exactly one pod. The rolling update proceeds only when that needs no change.
  */
 import { scaledValue } from '../../api/meta/int-or-string.js'
 import type { DaemonSet, DaemonSetStatus } from '../../api/types/apps-v1.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
 import { isPodAvailable, isPodReady, isPodTerminal } from '../framework/pods.js'
 import { revisionLabel } from '../framework/revisions.js'
-import { isUpToDate, mayRun, nodeOf } from './placement.js'
+import { isUpToDate, nodeOf, nodeShouldRunPod } from './placement.js'
 
 export interface Observed {
   readonly set: DaemonSet
-  /** Those it controls. */
+  /** The pods that the DaemonSet controls. */
   readonly pods: readonly Pod[]
   readonly nodes: readonly Node[]
-  /** The present revision's. */
+  /** The hash of the current revision. */
   readonly hash: string
   readonly now: number
-  /** Milliseconds until a failed pod on this node may be deleted: who fights a kubelet that refuses must be slow. */
+  /** Milliseconds until a failed pod on the node may be deleted. The backoff prevents a hot loop with a kubelet that rejects the pod. */
   readonly waitMs: (node: string) => number
 }
 
 export interface Plan {
-  /** Names of nodes that get a pod. */
+  /** Names of the nodes to create a pod on. */
   readonly create: readonly string[]
   readonly remove: readonly Pod[]
-  /** Of `remove`, those that have ended by themselves. */
+  /** The pods in `remove` that have succeeded or failed. */
   readonly ended: readonly Pod[]
-  readonly againAfterMs?: number
+  readonly requeueAfterMs?: number
 }
 
 interface Draft {
@@ -42,18 +42,18 @@ type ByNode = ReadonlyMap<string, readonly Pod[]>
 export function planDaemonSet(observed: Observed): Plan {
   const byNode = podsByNode(observed.pods)
   const draft: Draft = { create: [], remove: [], ended: [], waits: [] }
-  for (const node of observed.nodes) careFor(observed, node, byNode.get(node.metadata.name), draft)
-  // A pod for a node that is gone is never scheduled, and nobody else deletes it.
+  for (const node of observed.nodes) planNode(observed, node, byNode.get(node.metadata.name), draft)
+  // An unscheduled pod for a deleted node can never be scheduled, and no other controller deletes it.
   const known = new Set(observed.nodes.map(({ metadata }) => metadata.name))
   for (const [node, pods] of byNode) if (!known.has(node)) draft.remove.push(...pods.filter(({ spec }) => !spec?.nodeName))
   const { create, remove, ended, waits } = draft
-  const again = waits.length > 0 ? { againAfterMs: Math.min(...waits) } : {}
+  const again = waits.length > 0 ? { requeueAfterMs: Math.min(...waits) } : {}
   if (create.length + remove.length > 0 || observed.set.spec?.updateStrategy?.type === 'OnDelete')
     return { create, remove, ended, ...again }
   return { ...rollingUpdate(observed, byNode), ended: [], ...again }
 }
 
-/** Without pods that have ended and are on their way out: there is nothing more to do with them. */
+/** Groups pods by node, leaving out terminal pods that are already being deleted. */
 function podsByNode(pods: readonly Pod[]): Map<string, Pod[]> {
   const byNode = new Map<string, Pod[]>()
   for (const pod of pods) {
@@ -64,14 +64,14 @@ function podsByNode(pods: readonly Pod[]): Map<string, Pod[]> {
   return byNode
 }
 
-/** One node's pods (podsShouldBeOnNode). */
-function careFor(observed: Observed, node: Node, pods: readonly Pod[] | undefined, draft: Draft): void {
+/** Plans the pods of one node (upstream's podsShouldBeOnNode). */
+function planNode(observed: Observed, node: Node, pods: readonly Pod[] | undefined, draft: Draft): void {
   const { set } = observed
   const { name } = node.metadata
-  const may = mayRun(set, node)
+  const should = nodeShouldRunPod(set, node)
   const staying = (pods ?? []).filter(({ metadata }) => !metadata.deletionTimestamp)
-  if (!may.stay) return void draft.remove.push(...staying)
-  if (may.start && !pods) return void draft.create.push(name)
+  if (!should.stay) return void draft.remove.push(...staying)
+  if (should.start && !pods) return void draft.create.push(name)
   for (const pod of staying.filter(isPodTerminal)) {
     const wait = pod.status?.phase === 'Failed' ? observed.waitMs(name) : 0
     if (wait > 0) draft.waits.push(wait)
@@ -82,11 +82,11 @@ function careFor(observed: Observed, node: Node, pods: readonly Pod[] | undefine
   }
   const running = oldestFirst(staying.filter((pod) => !isPodTerminal(pod)))
   if (surgeOf(set, 1) === 0) return void draft.remove.push(...running.slice(1))
-  if (running.length === 0 && may.start) draft.create.push(name)
+  if (running.length === 0 && should.start) draft.create.push(name)
   if (running.length > 1) draft.remove.push(...surplusOf(observed, running))
 }
 
-/** Of several pods on a node of a set that surges, those too many: one old and one new may be there while one replaces the other. */
+/** Returns the excess pods on a node when maxSurge is set. One old and one new pod may coexist during a replacement. */
 function surplusOf({ set, hash, now }: Observed, running: readonly Pod[]): Pod[] {
   const fresh = running.find((pod) => pod.metadata.labels?.[revisionLabel] === hash)
   const old = running.find((pod) => pod.metadata.labels?.[revisionLabel] !== hash)
@@ -95,7 +95,7 @@ function surplusOf({ set, hash, now }: Observed, running: readonly Pod[]): Pod[]
   return isReplaced ? [...surplus, old] : surplus
 }
 
-/** Scheduled first, then by age and name. */
+/** Sorts scheduled pods first, then by creation time and name. */
 function oldestFirst(pods: readonly Pod[]): Pod[] {
   const text = ({ metadata }: Pod) => `${metadata.creationTimestamp ?? ''}/${metadata.name}`
   return [...pods].sort(
@@ -110,9 +110,9 @@ function surgeOf({ spec }: DaemonSet, count: number): number {
 
 type Changes = Pick<Plan, 'create' | 'remove'>
 
-interface Place {
+interface NodePods {
   readonly node: string
-  /** Of the present template, and of another; 'crowded' when there are several of one kind. */
+  /** The node's pods with the current and with an older template. `isCrowded` means that it has several of either. */
   readonly fresh?: Pod | undefined
   readonly old?: Pod | undefined
   readonly isCrowded: boolean
@@ -120,46 +120,49 @@ interface Place {
 
 function rollingUpdate(observed: Observed, byNode: ByNode): Changes {
   const { set, nodes, hash } = observed
-  const wanted = nodes.filter((node) => mayRun(set, node).start).map(({ metadata }) => metadata.name)
-  const places = [...new Set([...byNode.keys(), ...wanted])].map((node): Place => {
+  const wanted = nodes.filter((node) => nodeShouldRunPod(set, node).start).map(({ metadata }) => metadata.name)
+  const nodePods = [...new Set([...byNode.keys(), ...wanted])].map((node): NodePods => {
     const staying = (byNode.get(node) ?? []).filter(({ metadata }) => !metadata.deletionTimestamp)
     const fresh = staying.filter((pod) => isUpToDate(set, pod, hash))
     const old = staying.filter((pod) => !fresh.includes(pod))
     return { node, fresh: fresh[0], old: old[0], isCrowded: fresh.length > 1 || old.length > 1 }
   })
   const surge = surgeOf(set, wanted.length)
-  if (surge > 0) return replaceBySurge(observed, places, new Set(wanted), surge)
+  if (surge > 0) return replaceBySurge(observed, nodePods, new Set(wanted), surge)
   const unavailable = scaledValue(set.spec?.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1, wanted.length, true)
-  return replaceInPlace(observed, places, Math.max(1, unavailable))
+  return replaceInPlace(observed, nodePods, Math.max(1, unavailable))
 }
 
-/** Old pods are deleted, and their successors made later: those that are of no use at once, of the others as many as may be missing. */
-function replaceInPlace({ set, now }: Observed, places: readonly Place[], maxUnavailable: number): Changes {
+/**
+ * Rolling update without surge: deletes all unavailable old pods, and available ones up to maxUnavailable. A later reconcile creates the
+ * replacements.
+ */
+function replaceInPlace({ set, now }: Observed, nodePods: readonly NodePods[], maxUnavailable: number): Changes {
   const isAvailable = (pod: Pod) => isPodAvailable(pod, set.spec?.minReadySeconds ?? 0, now)
-  const useless: Pod[] = []
+  const unavailableOld: Pod[] = []
   const candidates: Pod[] = []
   let missing = 0
-  for (const { fresh, old, isCrowded } of places) {
+  for (const { fresh, old, isCrowded } of nodePods) {
     if (!isCrowded && old && !fresh && isAvailable(old)) {
       candidates.push(old)
       continue
     }
     if (isCrowded || !fresh || old || !isAvailable(fresh)) missing++
-    if (!isCrowded && old && !fresh) useless.push(old)
+    if (!isCrowded && old && !fresh) unavailableOld.push(old)
   }
-  return { create: [], remove: [...useless, ...candidates.slice(0, Math.max(0, maxUnavailable - missing))] }
+  return { create: [], remove: [...unavailableOld, ...candidates.slice(0, Math.max(0, maxUnavailable - missing))] }
 }
 
-/** New pods are made beside old ones, which go when their successors are available. */
-function replaceBySurge({ set, now }: Observed, places: readonly Place[], wanted: ReadonlySet<string>, maxSurge: number): Changes {
+/** Rolling update with surge: creates new pods beside old ones, and deletes an old pod once its replacement is available. */
+function replaceBySurge({ set, now }: Observed, nodePods: readonly NodePods[], wanted: ReadonlySet<string>, maxSurge: number): Changes {
   const isAvailable = (pod: Pod | undefined) => pod !== undefined && isPodAvailable(pod, set.spec?.minReadySeconds ?? 0, now)
   const remove: Pod[] = []
   const unwanted: Pod[] = []
-  const atOnce: string[] = []
+  const immediate: string[] = []
   const candidates: string[] = []
   let surging = 0
   let available = 0
-  for (const { node, fresh, old, isCrowded } of places) {
+  for (const { node, fresh, old, isCrowded } of nodePods) {
     if (isCrowded) {
       surging++
       continue
@@ -169,12 +172,12 @@ function replaceBySurge({ set, now }: Observed, places: readonly Place[], wanted
     if (fresh) {
       if (isAvailable(fresh)) remove.push(old)
       else surging++
-    } else if (wanted.has(node)) (isAvailable(old) ? candidates : atOnce).push(node)
+    } else if (wanted.has(node)) (isAvailable(old) ? candidates : immediate).push(node)
     else (isAvailable(old) ? unwanted : remove).push(old)
   }
-  // Who asks for a surge wants no gap: a pod where none belongs any more goes when there are enough without it.
+  // Surge must not reduce availability, so delete a pod on an ineligible node only when enough other pods are available.
   remove.push(...unwanted.slice(0, Math.max(0, available - wanted.size)))
-  return { create: [...atOnce, ...candidates.slice(0, Math.max(0, maxSurge - surging))], remove }
+  return { create: [...immediate, ...candidates.slice(0, Math.max(0, maxSurge - surging))], remove }
 }
 
 export function daemonSetStatus({ set, pods, nodes, hash, now }: Observed): DaemonSetStatus {
@@ -182,7 +185,7 @@ export function daemonSetStatus({ set, pods, nodes, hash, now }: Observed): Daem
   const counts = { desired: 0, current: 0, misscheduled: 0, ready: 0, updated: 0, available: 0 }
   for (const node of nodes) {
     const [pod] = oldestFirst(byNode.get(node.metadata.name) ?? [])
-    if (!mayRun(set, node).start) {
+    if (!nodeShouldRunPod(set, node).start) {
       if (pod) counts.misscheduled++
       continue
     }

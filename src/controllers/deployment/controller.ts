@@ -1,7 +1,8 @@
 /**
- * The Deployment controller: rolls ReplicaSets from one template to the next (pkg/controller/deployment). It observes,
- * lets reconcile.ts plan one step, carries the step out and reports; the changes it made bring the next step about.
+ * The Deployment controller (pkg/controller/deployment) rolls out a new template by scaling ReplicaSets. Each reconcile gets one step from
+ * reconcile.ts, applies it and updates the status. The resulting watch events trigger the next step.
  */
+
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../api/types/apps-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
@@ -14,14 +15,14 @@ import {
   replicaSets as replicaSetsResource,
 } from '../../client/resources.js'
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../client/status-error.js'
-import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
+import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { createDependent, deleteDependent, tryAgain } from '../framework/dependents.js'
 import { claim, controllerOf } from '../framework/ownership.js'
 import { isPodTerminal } from '../framework/pods.js'
 import { isEmptySelector, matcherOf } from '../framework/selector.js'
 import { trimPod } from '../framework/trim-pod.js'
-import { mutated } from '../mutants.js'
+import { deploymentDefinition } from './definition.js'
 import { type Action, type Plan, planDeployment } from './reconcile.js'
 import { revisionAnnotation, templateKey } from './revision.js'
 import { isRollingUpdate, replicasOf } from './rollout.js'
@@ -34,12 +35,12 @@ interface Caches {
 }
 
 export const deploymentController: Controller = {
-  name: 'deployment-controller',
+  name: deploymentDefinition.name,
   start(kit) {
     const caches: Caches = {
       deployments: kit.watch(deploymentsResource, { indexes: namespaceIndexes }),
       replicaSets: kit.watch(replicaSetsResource, { indexes: claimIndexes }),
-      // Only asked whether old pods still run: what they run is of no interest.
+      // Pods are watched only to check whether old ones still run, so most fields are dropped.
       pods: kit.watch(podsResource, {
         indexes: claimIndexes,
         trim: (pod) => {
@@ -57,7 +58,7 @@ export const deploymentController: Controller = {
         enqueue: (owner) => kit.queue.add(keyOf(owner)),
       }),
     )
-    const podEnded = (pod: Pod) => wakeRecreate(kit, caches, pod)
+    const podEnded = (pod: Pod) => enqueueRecreateOwner(kit, caches, pod)
     caches.pods.addHandler({
       delete: podEnded,
       update: (_old, pod) => {
@@ -68,21 +69,21 @@ export const deploymentController: Controller = {
   },
 }
 
-/** A Recreate rollout waits for the last old pod to be gone. */
-function wakeRecreate(kit: ControllerKit, { deployments, replicaSets }: Caches, pod: Pod): void {
+/** Enqueues the pod's Deployment if it uses the Recreate strategy, which waits for all old pods to terminate. */
+function enqueueRecreateOwner(kit: ControllerKit, { deployments, replicaSets }: Caches, pod: Pod): void {
   const { namespace } = pod.metadata
   const replicaSet = replicaSets.cache.get(`${namespace}/${controllerOf(pod)?.name}`)
   const deployment = deployments.cache.get(`${namespace}/${replicaSet && controllerOf(replicaSet)?.name}`)
   if (deployment && !isRollingUpdate(deployment)) kit.queue.add(keyOf(deployment))
 }
 
-async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promise<Settled | undefined> {
+async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promise<ReconcileResult | undefined> {
   const deployment = caches.deployments.cache.get(key)
   if (!deployment) {
     kit.writes.forget(key)
     return undefined
   }
-  if (isEmptySelector(deployment.spec?.selector)) return refuseEmptySelector(kit, caches, deployment)
+  if (isEmptySelector(deployment.spec?.selector)) return rejectEmptySelector(kit, caches, deployment)
   const replicaSets = await claim({
     client: kit.client,
     writes: kit.writes,
@@ -93,32 +94,21 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     matches: matcherOf(deployment.spec?.selector),
   })
   const hasRunningPods = (uid: string) => caches.pods.cache.byIndex('claim', uid).some((pod) => !isPodTerminal(pod))
-  const plan = planDeployment({
-    deployment: mutated(kit.settings.mutants, 'rollout-unbounded') ? unbounded(deployment) : deployment,
-    replicaSets,
-    hasRunningPods,
-    now: kit.now(),
-  })
-  for (const action of plan.actions) await carryOut(kit, caches, deployment, action, plan.status)
-  await report(kit, caches, deployment, plan)
-  return plan.againAfterMs === undefined ? undefined : { againAfterMs: plan.againAfterMs }
+  const plan = planDeployment({ deployment, replicaSets, hasRunningPods, now: kit.now() })
+  for (const action of plan.actions) await applyAction(kit, caches, deployment, action, plan.status)
+  await updateStatus(kit, caches, deployment, plan)
+  return plan.requeueAfterMs === undefined ? undefined : { requeueAfterMs: plan.requeueAfterMs }
 }
 
-/** What a controller sees that has the bug 'rollout-unbounded'. */
-function unbounded(deployment: Deployment): Deployment {
-  const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: '100%', maxUnavailable: '100%' } }
-  return { ...deployment, spec: { ...deployment.spec, strategy } as Deployment['spec'] }
-}
-
-async function refuseEmptySelector(kit: ControllerKit, caches: Caches, deployment: Deployment): Promise<undefined> {
+async function rejectEmptySelector(kit: ControllerKit, caches: Caches, deployment: Deployment): Promise<undefined> {
   kit.events.event(deployment, 'Warning', 'SelectingAll', 'This deployment is selecting all pods. A non-empty selector is required.')
   const { generation } = deployment.metadata
   if ((deployment.status?.observedGeneration ?? 0) < (generation ?? 0))
-    await report(kit, caches, deployment, { actions: [], status: { ...deployment.status, observedGeneration: generation } })
+    await updateStatus(kit, caches, deployment, { actions: [], status: { ...deployment.status, observedGeneration: generation } })
   return undefined
 }
 
-async function carryOut(
+async function applyAction(
   kit: ControllerKit,
   caches: Caches,
   deployment: Deployment,
@@ -129,7 +119,7 @@ async function carryOut(
   const { name } = action.replicaSet.metadata
   switch (action.type) {
     case 'create': {
-      await makeReplicaSet(kit, caches, deployment, action.replicaSet, status)
+      await createReplicaSet(kit, caches, deployment, action.replicaSet, status)
       const to = replicasOf(action.replicaSet)
       if (to > 0) kit.events.event(deployment, 'Normal', 'ScalingReplicaSet', `Scaled up replica set ${name} from 0 to ${to}`)
       return
@@ -151,7 +141,7 @@ async function carryOut(
   }
 }
 
-async function makeReplicaSet(
+async function createReplicaSet(
   kit: ControllerKit,
   caches: Caches,
   deployment: Deployment,
@@ -167,7 +157,7 @@ async function makeReplicaSet(
     if (hasProgressDeadline(deployment)) {
       const failed = condition('Progressing', 'False', 'ReplicaSetCreateError', message, kit.now())
       const conditions = withCondition(deployment.status?.conditions ?? [], failed)
-      await report(kit, caches, deployment, {
+      await updateStatus(kit, caches, deployment, {
         actions: [],
         status: { ...deployment.status, observedGeneration: status.observedGeneration, conditions },
       })
@@ -177,7 +167,7 @@ async function makeReplicaSet(
   }
 }
 
-/** The name is taken: by our own ReplicaSet of the same template, which the cache lacks, or by another, and the hash collides. */
+/** Handles AlreadyExists: either the cache does not have this Deployment's own ReplicaSet yet, or the template hash collides. */
 async function resolveCollision(kit: ControllerKit, caches: Caches, deployment: Deployment, replicaSet: ReplicaSet): Promise<void> {
   const { name, namespace = '' } = replicaSet.metadata
   const found = await kit.client.get(replicaSetsResource, name, { namespace })
@@ -189,23 +179,15 @@ async function resolveCollision(kit: ControllerKit, caches: Caches, deployment: 
     throw tryAgain(`replica set "${name}" already exists`)
   }
   const collisionCount = (deployment.status?.collisionCount ?? 0) + 1
-  await report(kit, caches, deployment, { actions: [], status: { ...deployment.status, collisionCount } })
+  await updateStatus(kit, caches, deployment, { actions: [], status: { ...deployment.status, collisionCount } })
   throw tryAgain(`hash collision of replica set "${name}"`)
 }
 
-/** Writes status and, through the same request, the revision annotation (the status strategy lets annotations through). */
-async function report(kit: ControllerKit, caches: Caches, deployment: Deployment, { status, revision }: Plan): Promise<void> {
-  const restless = mutated(kit.settings.mutants, 'status-never-settles')
-    ? { looked: String(kit.now()) }
-    : mutated(kit.settings.mutants, 'start-leaves-trace')
-      ? { starts: String(kit.context.self.incarnation) }
-      : undefined
-  if (!restless && revision === undefined && semanticallyEqual(withoutZeroes(deployment.status), withoutZeroes(status))) return
-  const annotations = restless
-    ? { ...deployment.metadata.annotations, ...(revision === undefined ? {} : { [revisionAnnotation]: revision }), ...restless }
-    : revision === undefined
-      ? deployment.metadata.annotations
-      : { ...deployment.metadata.annotations, [revisionAnnotation]: revision }
+/** Writes the status and the revision annotation in one request. A Deployment's status subresource accepts annotation changes. */
+async function updateStatus(kit: ControllerKit, caches: Caches, deployment: Deployment, { status, revision }: Plan): Promise<void> {
+  if (revision === undefined && semanticallyEqual(withoutZeroes(deployment.status), withoutZeroes(status))) return
+  const annotations =
+    revision === undefined ? deployment.metadata.annotations : { ...deployment.metadata.annotations, [revisionAnnotation]: revision }
   try {
     const next = { ...deployment, metadata: { ...deployment.metadata, ...(annotations ? { annotations } : {}) }, status }
     kit.writes.wrote(keyOf(deployment), caches.deployments, await kit.client.updateStatus(deploymentsResource, next))

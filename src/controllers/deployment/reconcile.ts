@@ -1,13 +1,11 @@
 /**
- * One step of a Deployment, as a function of what is observed: actions on its ReplicaSets, in order, and the status to
- * report (pkg/controller/deployment: deployment_controller.go syncDeployment, rolling.go, recreate.go, sync.go).
+ * A pure function that plans one step of a Deployment: ordered actions on its ReplicaSets, and its new status (pkg/controller/deployment:
+ * deployment_controller.go syncDeployment, rolling.go, recreate.go, sync.go).
  *
- *   paused ─────────────> scale, clean up
- *   scale has changed ──> scale (in proportion, in the middle of a rollout)
- *   Recreate ───────────> old to 0, wait for their pods to be gone, new to its size
- *   RollingUpdate ──────> new up as surge allows, else old down as availability allows
- *
- * Read next: rollout.ts for the arithmetic, status.ts for the conditions, revision.ts for the annotations.
+ * - Paused: scale, and clean up old ReplicaSets.
+ * - Replicas changed: scale, proportionally if a rollout is in progress.
+ * - Recreate: scale the old ReplicaSets to 0, wait for their pods to terminate, then scale up the new one.
+ * - RollingUpdate: scale the new ReplicaSet up within maxSurge, or else the old ones down within maxUnavailable.
  */
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Deployment, DeploymentCondition, DeploymentStatus, ReplicaSet } from '../../api/types/apps-v1.js'
@@ -42,28 +40,28 @@ import {
 
 export interface Observed {
   readonly deployment: Deployment
-  /** Those it controls. */
+  /** The ReplicaSets that the Deployment controls. */
   readonly replicaSets: readonly ReplicaSet[]
-  /** Whether a ReplicaSet of this uid has pods that have not ended. */
+  /** Reports whether the ReplicaSet with this UID has non-terminal pods. */
   readonly hasRunningPods: (replicaSetUid: string) => boolean
   readonly now: number
 }
 
 export type Action =
   | { readonly type: 'create'; readonly replicaSet: ReplicaSet }
-  /** Annotations, minReadySeconds or size differ from what is there; `from` is the size that is there. */
+  /** Changes annotations, minReadySeconds or replicas. `from` is the current replica count. */
   | { readonly type: 'update'; readonly replicaSet: ReplicaSet; readonly from: number }
   | { readonly type: 'delete'; readonly replicaSet: ReplicaSet }
 
 export interface Plan {
   readonly actions: readonly Action[]
   readonly status: DeploymentStatus
-  /** The revision annotation the Deployment is to bear, when it is another. */
+  /** The Deployment's new revision annotation, if it changes. */
   readonly revision?: string
-  readonly againAfterMs?: number
+  readonly requeueAfterMs?: number
 }
 
-/** The state of a plan in the making: working copies of the ReplicaSets, and what was decided of them. */
+/** A plan under construction, with mutable copies of the ReplicaSets. */
 interface Draft {
   deployment: Deployment
   readonly observed: Observed
@@ -89,21 +87,21 @@ export function planDeployment(observed: Observed): Plan {
   }
   if (deployment.metadata.deletionTimestamp) {
     if (draft.newSet) syncRevision(draft, draft.newSet)
-    return { actions: [], status: baseStatus(deployment, all(draft), draft.newSet, now) }
+    return { actions: [], status: baseStatus(deployment, allReplicaSets(draft), draft.newSet, now) }
   }
   checkPaused(draft)
   if (deployment.spec?.paused || isScaling(draft)) {
     adoptNewSet(draft)
     rescale(draft)
     if (deployment.spec?.paused) cleanUp(draft)
-    return finish(draft, baseStatus(draft.deployment, all(draft), draft.newSet, now))
+    return finish(draft, baseStatus(draft.deployment, allReplicaSets(draft), draft.newSet, now))
   }
   if (isRollingUpdate(deployment)) roll(draft)
   else recreate(draft)
-  return finish(draft, rolloutStatus(draft.deployment, all(draft), draft.newSet, now))
+  return finish(draft, rolloutStatus(draft.deployment, allReplicaSets(draft), draft.newSet, now))
 }
 
-function all({ newSet, old }: Draft): ReplicaSet[] {
+function allReplicaSets({ newSet, old }: Draft): ReplicaSet[] {
   return newSet ? [...old, newSet] : old
 }
 
@@ -121,12 +119,12 @@ function finish(draft: Draft, status: DeploymentStatus): Plan {
       actions.push({ type: 'update', replicaSet, from: replicasOf(was) })
   }
   const { revision } = draft
-  const againAfterMs = progressCheckMs(draft.deployment, status, draft.observed.now)
+  const requeueAfterMs = progressCheckMs(draft.deployment, status, draft.observed.now)
   return {
     actions,
     status,
     ...(revision === undefined || revision === draft.deployment.metadata.annotations?.[revisionAnnotation] ? {} : { revision }),
-    ...(againAfterMs === undefined ? {} : { againAfterMs }),
+    ...(requeueAfterMs === undefined ? {} : { requeueAfterMs }),
   }
 }
 
@@ -134,7 +132,7 @@ function sizing(replicaSet: ReplicaSet): object {
   return { replicas: replicasOf(replicaSet), minReadySeconds: replicaSet.spec?.minReadySeconds || undefined }
 }
 
-/** While a Deployment is paused its progress is unknown, so that the deadline does not run. */
+/** Sets Progressing to Unknown on pause and on resume, so that paused time does not count towards the progress deadline. */
 function checkPaused(draft: Draft): void {
   const { deployment } = draft
   if (!hasProgressDeadline(deployment)) return
@@ -153,16 +151,16 @@ function addProgress(draft: Draft, status: string, reason: string, message: stri
   draft.deployment = { ...draft.deployment, status: { ...draft.deployment.status, conditions } }
 }
 
-/** Some ReplicaSet was last sized for another scale. */
+/** Reports whether spec.replicas has changed since an active ReplicaSet was last scaled. */
 function isScaling(draft: Draft): boolean {
   const desired = replicasOf(draft.deployment)
-  return all(draft).some((one) => {
-    const noted = one.metadata.annotations?.[desiredReplicasAnnotation]
-    return replicasOf(one) > 0 && noted !== undefined && Number(noted) !== desired
+  return allReplicaSets(draft).some((one) => {
+    const annotated = one.metadata.annotations?.[desiredReplicasAnnotation]
+    return replicasOf(one) > 0 && annotated !== undefined && Number(annotated) !== desired
   })
 }
 
-/** Brings annotations of the ReplicaSet that has the current template up to date; its revision is the newest. */
+/** Updates the annotations and minReadySeconds of the ReplicaSet with the current template, and gives it the highest revision. */
 function adoptNewSet(draft: Draft): void {
   const { newSet, deployment, old } = draft
   if (!newSet) return
@@ -180,16 +178,17 @@ function syncRevision(draft: Draft, newSet: ReplicaSet): void {
   draft.revision = newSet.metadata.annotations?.[revisionAnnotation]
 }
 
-/** adoptNewSet, or the plan for a ReplicaSet of the current template, at the size it may have at once. */
+/** Updates the ReplicaSet with the current template, or plans its creation with as many replicas as the strategy allows. */
 function ensureNewSet(draft: Draft): void {
   if (draft.newSet) return adoptNewSet(draft)
   const { deployment, old } = draft
-  const made = newReplicaSet(deployment, maxRevision(old) + 1n)
-  if (made.spec) made.spec.replicas = newReplicasOf(deployment, old, 0)
-  draft.newSet = made
+  const created = newReplicaSet(deployment, maxRevision(old) + 1n)
+  if (created.spec) created.spec.replicas = newReplicasOf(deployment, old, 0)
+  draft.newSet = created
   draft.created = true
-  syncRevision(draft, made)
-  if (hasProgressDeadline(deployment)) addProgress(draft, 'True', 'NewReplicaSetCreated', `Created new replica set "${made.metadata.name}"`)
+  syncRevision(draft, created)
+  if (hasProgressDeadline(deployment))
+    addProgress(draft, 'True', 'NewReplicaSetCreated', `Created new replica set "${created.metadata.name}"`)
 }
 
 function resize(draft: Draft, replicaSet: ReplicaSet, replicas: number): boolean {
@@ -205,7 +204,7 @@ function roll(draft: Draft): void {
   if (!newSet) return
   const size = replicasOf(newSet)
   const desired = replicasOf(deployment)
-  const target = size > desired ? desired : newReplicasOf(deployment, all(draft), size)
+  const target = size > desired ? desired : newReplicasOf(deployment, allReplicaSets(draft), size)
   if (resize(draft, newSet, target)) return
   const down = scaleDownOld(deployment, newSet, old)
   for (const { replicaSet, replicas } of down) resize(draft, replicaSet, replicas)
@@ -223,14 +222,14 @@ function recreate(draft: Draft): void {
   if (isComplete(draft.deployment, draft.deployment.status)) cleanUp(draft)
 }
 
-/** Brings the ReplicaSets to the Deployment's scale without moving the rollout on. */
+/** Scales the ReplicaSets to the Deployment's replicas without advancing the rollout. */
 function rescale(draft: Draft): void {
   const { deployment, newSet, old } = draft
   const desired = replicasOf(deployment)
-  const active = all(draft).filter((one) => replicasOf(one) > 0)
+  const active = allReplicaSets(draft).filter((one) => replicasOf(one) > 0)
   const only = active.length > 1 ? undefined : (active[0] ?? newSet ?? [...old].sort(compareCreation).at(-1))
   if (only) {
-    // The note is renewed even when the size fits already, lest the change of scale seem to last for ever.
+    // Update the desired-replicas annotation even if the size is right, or isScaling() would stay true forever.
     if (!resize(draft, only, desired) && replicasOf(only) > 0) annotateReplicas(deployment, only)
     return
   }
@@ -245,7 +244,7 @@ function rescale(draft: Draft): void {
   }
 }
 
-/** The new ReplicaSet has all the pods there should be, and they are available. */
+/** Reports whether the new ReplicaSet has all desired replicas and all of them are available. */
 function isSaturated(deployment: Deployment, newSet: ReplicaSet): boolean {
   const desired = replicasOf(deployment)
   return (
@@ -255,7 +254,7 @@ function isSaturated(deployment: Deployment, newSet: ReplicaSet): boolean {
   )
 }
 
-/** Deletes old ReplicaSets beyond revisionHistoryLimit, the oldest revisions first; never one that still has pods. */
+/** Deletes old ReplicaSets beyond revisionHistoryLimit, lowest revision first, except those that still have pods. */
 function cleanUp(draft: Draft): void {
   const limit = draft.deployment.spec?.revisionHistoryLimit
   if (limit === undefined || limit === 2 ** 31 - 1) return

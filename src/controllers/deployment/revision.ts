@@ -1,6 +1,6 @@
 /**
- * Revisions of a Deployment: which ReplicaSet has the current template, what its revision is, and the annotations that
- * `kubectl rollout history` and `undo` read (pkg/controller/deployment/util/deployment_util.go).
+ * Deployment revisions: finds or builds the ReplicaSet with the current template, and maintains the annotations that `kubectl rollout
+ * history` and `undo` read (pkg/controller/deployment/util/deployment_util.go).
  */
 import { canonicalJson } from '../../api/meta/equality.js'
 import type { Deployment, ReplicaSet } from '../../api/types/apps-v1.js'
@@ -10,14 +10,14 @@ import { templateHash } from '../framework/template-hash.js'
 import { compareCreation, desiredReplicasAnnotation, maxReplicasAnnotation, maxSurgeOf, replicasOf } from './rollout.js'
 
 export const revisionAnnotation = 'deployment.kubernetes.io/revision'
-export const revisionHistoryAnnotation = 'deployment.kubernetes.io/revision-history'
-export const hashLabel = 'pod-template-hash'
+const revisionHistoryAnnotation = 'deployment.kubernetes.io/revision-history'
+const hashLabel = 'pod-template-hash'
 
-/** Characters of revision history kept; the oldest go first. */
+/** The maximum length of the revision-history annotation. The oldest revisions are dropped first. */
 const revisionHistoryCharactersMax = 2000
 const nameLengthMax = 253
 
-/** A Deployment's annotations that are its own and not its ReplicaSets'. */
+/** Deployment annotations that are not copied to its ReplicaSets. */
 const ownAnnotations: ReadonlySet<string> = new Set([
   'kubectl.kubernetes.io/last-applied-configuration',
   revisionAnnotation,
@@ -27,7 +27,7 @@ const ownAnnotations: ReadonlySet<string> = new Set([
   'deprecated.deployment.rollback.to',
 ])
 
-/** The ReplicaSet with the Deployment's template, the oldest if there are several, and the others. */
+/** Separates the oldest ReplicaSet with the Deployment's current template from all the others. */
 export function splitByTemplate(
   deployment: Deployment,
   replicaSets: readonly ReplicaSet[],
@@ -38,7 +38,7 @@ export function splitByTemplate(
   return { newSet, old: sorted.filter((one) => one !== newSet) }
 }
 
-/** Equal for templates that differ in nothing but the hash label. */
+/** Returns a key for comparing templates that ignores the pod-template-hash label. */
 export function templateKey(template: PodTemplateSpec | undefined): string {
   return canonicalJson(withoutHash(template))
 }
@@ -48,7 +48,7 @@ function withoutHash(template: PodTemplateSpec | undefined): object {
   return { ...template, metadata: { ...template?.metadata, labels } }
 }
 
-/** 0 for none, or for what is no number. A revision has 64 bits: adopted ReplicaSets may bring more than a double can tell apart. */
+/** Returns 0 if the annotation is missing or invalid. Revisions are int64, and an adopted ReplicaSet's may exceed a double's precision. */
 export function revisionOf({ metadata }: ReplicaSet | Deployment): bigint {
   const revision = metadata.annotations?.[revisionAnnotation] ?? ''
   return /^-?\d+$/.test(revision) ? BigInt(revision) : 0n
@@ -60,7 +60,7 @@ export function maxRevision(replicaSets: readonly ReplicaSet[]): bigint {
   return most
 }
 
-/** The ReplicaSet for the Deployment's template, of size 0, not yet made. */
+/** Builds the ReplicaSet for the Deployment's template, with 0 replicas. */
 export function newReplicaSet(deployment: Deployment, revision: bigint): ReplicaSet {
   const { metadata, spec } = deployment
   const hash = templateHash(withoutHash(spec?.template), deployment.status?.collisionCount)
@@ -86,7 +86,7 @@ export function newReplicaSet(deployment: Deployment, revision: bigint): Replica
   return replicaSet
 }
 
-/** Gives a ReplicaSet of the current template the Deployment's annotations and a revision not below `revision`. Changes `replicaSet`. */
+/** Copies the Deployment's annotations to the ReplicaSet and raises its revision to at least `revision`. Mutates `replicaSet`. */
 export function annotateRevision(deployment: Deployment, replicaSet: ReplicaSet, revision: bigint): void {
   const annotations: Record<string, string> = { ...replicaSet.metadata.annotations }
   for (const [key, value] of Object.entries(deployment.metadata.annotations ?? {})) if (!ownAnnotations.has(key)) annotations[key] = value
@@ -98,7 +98,7 @@ export function annotateRevision(deployment: Deployment, replicaSet: ReplicaSet,
   replicaSet.metadata.annotations = annotations
 }
 
-/** Notes on a ReplicaSet the scale it was last sized for. Changes `replicaSet`. */
+/** Sets the desired-replicas and max-replicas annotations from the Deployment. Mutates `replicaSet`. */
 export function annotateReplicas(deployment: Deployment, replicaSet: ReplicaSet): void {
   const desired = replicasOf(deployment)
   replicaSet.metadata.annotations = {

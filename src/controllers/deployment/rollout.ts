@@ -1,6 +1,6 @@
 /**
- * Rolling-update arithmetic (pkg/controller/deployment/util/deployment_util.go): how many pods may be there too many,
- * how many too few, and how a change of scale is shared out among ReplicaSets in the middle of a rollout.
+ * Rolling-update arithmetic (pkg/controller/deployment/util/deployment_util.go): maxSurge, maxUnavailable, and proportional scaling of
+ * ReplicaSets during a rollout.
  */
 import { scaledValue } from '../../api/meta/int-or-string.js'
 import type { Deployment, ReplicaSet } from '../../api/types/apps-v1.js'
@@ -16,8 +16,8 @@ export function isRollingUpdate({ spec }: Deployment): boolean {
   return spec?.strategy?.type !== 'Recreate'
 }
 
-/** maxSurge and maxUnavailable as counts; both 0 would block every rollout, so one may then be unavailable. */
-export function resolveFenceposts(deployment: Deployment): { surge: number; unavailable: number } {
+/** Resolves maxSurge and maxUnavailable to counts. If both are 0, which would block the rollout, maxUnavailable becomes 1. */
+function resolveFenceposts(deployment: Deployment): { surge: number; unavailable: number } {
   const desired = replicasOf(deployment)
   const { maxSurge = '25%', maxUnavailable = '25%' } = deployment.spec?.strategy?.rollingUpdate ?? {}
   const surge = scaledValue(maxSurge, desired, true)
@@ -44,14 +44,14 @@ export function totalAvailable(replicaSets: readonly ReplicaSet[]): number {
 }
 
 /**
- * Available pods that a set can still count on. A set that was just made smaller reports more than it will keep until
- * its controller has caught up; those pods are as good as gone, and must not be spared a second time.
+ * Returns the available replicas, capped at spec.replicas. After a scale-down the status still counts pods that are about to be deleted,
+ * and those must not justify a second scale-down.
  */
 function availableOf(replicaSet: ReplicaSet): number {
   return Math.min(replicaSet.status?.availableReplicas ?? 0, replicasOf(replicaSet))
 }
 
-/** The size the new ReplicaSet may have now. `all` includes it, unless it is still to be made. */
+/** Returns the replica count that the new ReplicaSet may have. `all` includes the new ReplicaSet if it exists. */
 export function newReplicasOf(deployment: Deployment, all: readonly ReplicaSet[], newSize: number): number {
   const desired = replicasOf(deployment)
   if (!isRollingUpdate(deployment)) return desired
@@ -60,7 +60,7 @@ export function newReplicasOf(deployment: Deployment, all: readonly ReplicaSet[]
   return newSize + Math.min(room, desired - newSize)
 }
 
-/** Old ReplicaSets after the unhealthy pods among them, then as many healthy as can be spared, are taken away. */
+/** Returns new sizes for the old ReplicaSets. Unavailable replicas are removed first, then available ones up to maxUnavailable. */
 export function scaleDownOld(
   deployment: Deployment,
   newSet: ReplicaSet | undefined,
@@ -87,8 +87,8 @@ export function scaleDownOld(
 }
 
 /**
- * Sizes after a change of scale in the middle of a rollout: each active set gets a share in proportion to its size, the
- * first (the largest; the newer of equals when growing, the older when shrinking) also what rounding left over.
+ * Returns new sizes after a replica change during a rollout. Each active ReplicaSet changes in proportion to its size. The rounding
+ * remainder goes to the largest; ties go to the newer when scaling up and to the older when scaling down.
  */
 export function scaleProportionally(deployment: Deployment, active: readonly ReplicaSet[]): { replicaSet: ReplicaSet; replicas: number }[] {
   const desired = replicasOf(deployment)
@@ -121,7 +121,7 @@ function fractionOf(deployment: Deployment, replicaSet: ReplicaSet): number {
   return Math.floor(exact + 0.5) - size
 }
 
-/** Older first; equals by name. */
+/** Orders by creation time, then by name. */
 export function compareCreation(a: ReplicaSet, b: ReplicaSet): number {
   const [left, right] = [a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? '']
   if (left !== right) return left < right ? -1 : 1

@@ -1,10 +1,10 @@
-/** A Deployment's status and conditions (pkg/controller/deployment/sync.go, progress.go), pure. */
+/** Pure functions that compute a Deployment's status and conditions (pkg/controller/deployment/sync.go, progress.go). */
 import type { Deployment, DeploymentCondition, DeploymentStatus, ReplicaSet } from '../../api/types/apps-v1.js'
 import { formatTime, parseTime } from '../../client/time.js'
 import { maxUnavailableOf, replicasOf, totalAvailable, totalReplicas } from './rollout.js'
 
-/** "No deadline", as math.MaxInt32 is understood upstream. */
-const forever = 2 ** 31 - 1
+/** As upstream, a progressDeadlineSeconds of math.MaxInt32 means no deadline. */
+const noDeadline = 2 ** 31 - 1
 
 export function conditionOf(status: DeploymentStatus | undefined, type: string): DeploymentCondition | undefined {
   return status?.conditions?.find((condition) => condition.type === type)
@@ -14,7 +14,7 @@ export function condition(type: string, status: string, reason: string, message:
   return { type, status, reason, message, lastUpdateTime: formatTime(now), lastTransitionTime: formatTime(now) }
 }
 
-/** The conditions with `next` in place of the one of its type; unchanged when that one says the same. */
+/** Returns the conditions with `next` replacing the condition of its type, unless the status and reason are unchanged. */
 export function withCondition(conditions: readonly DeploymentCondition[], next: DeploymentCondition): DeploymentCondition[] {
   const current = conditions.find(({ type }) => type === next.type)
   if (current && current.status === next.status && current.reason === next.reason) return [...conditions]
@@ -22,18 +22,18 @@ export function withCondition(conditions: readonly DeploymentCondition[], next: 
   return [...withoutCondition(conditions, next.type), { ...next, lastTransitionTime }]
 }
 
-export function withoutCondition(conditions: readonly DeploymentCondition[], type: string): DeploymentCondition[] {
+function withoutCondition(conditions: readonly DeploymentCondition[], type: string): DeploymentCondition[] {
   return conditions.filter((one) => one.type !== type)
 }
 
 export function hasProgressDeadline({ spec }: Deployment): boolean {
-  return spec?.progressDeadlineSeconds !== undefined && spec.progressDeadlineSeconds !== forever
+  return spec?.progressDeadlineSeconds !== undefined && spec.progressDeadlineSeconds !== noDeadline
 }
 
 const sum = (replicaSets: readonly ReplicaSet[], count: (status: NonNullable<ReplicaSet['status']>) => number | undefined): number =>
   replicaSets.reduce((total, { status }) => total + ((status && count(status)) ?? 0), 0)
 
-/** Counts and the condition Available. */
+/** Computes the replica counts and the Available condition. */
 export function baseStatus(
   deployment: Deployment,
   all: readonly ReplicaSet[],
@@ -59,7 +59,7 @@ export function baseStatus(
   }
 }
 
-/** baseStatus with the conditions of a rollout: Progressing and ReplicaFailure. */
+/** Extends baseStatus with the Progressing and ReplicaFailure conditions. */
 export function rolloutStatus(
   deployment: Deployment,
   all: readonly ReplicaSet[],
@@ -94,7 +94,7 @@ function progressConditions(
     )
   if (isProgressing(deployment, status)) {
     const next = condition('Progressing', 'True', 'ReplicaSetUpdated', `${subject} is progressing.`, now)
-    // Replaced even when it says the same, so that lastUpdateTime tells when progress was last seen.
+    // Replace the condition even if it is unchanged, because lastUpdateTime records the last progress.
     return [
       ...withoutCondition(conditions, 'Progressing'),
       current?.status === 'True' ? { ...next, lastTransitionTime: current.lastTransitionTime } : next,
@@ -119,11 +119,11 @@ export function isComplete(deployment: Deployment, status: DeploymentStatus | un
 }
 
 function isProgressing({ status: old = {} }: Deployment, status: DeploymentStatus): boolean {
-  const oldOld = (old.replicas ?? 0) - (old.updatedReplicas ?? 0)
-  const newOld = (status.replicas ?? 0) - (status.updatedReplicas ?? 0)
+  const outdatedBefore = (old.replicas ?? 0) - (old.updatedReplicas ?? 0)
+  const outdatedNow = (status.replicas ?? 0) - (status.updatedReplicas ?? 0)
   return (
     (status.updatedReplicas ?? 0) > (old.updatedReplicas ?? 0) ||
-    newOld < oldOld ||
+    outdatedNow < outdatedBefore ||
     (status.readyReplicas ?? 0) > (old.readyReplicas ?? 0) ||
     (status.availableReplicas ?? 0) > (old.availableReplicas ?? 0)
   )
@@ -136,16 +136,16 @@ function isTimedOut(deployment: Deployment, status: DeploymentStatus, now: numbe
   return deadlineOf(deployment, current) < now
 }
 
-/** Milliseconds until the rollout must be looked at for having timed out; undefined: never. */
+/** Returns the milliseconds until the progress deadline must be checked, or undefined if no check is needed. */
 export function progressCheckMs(deployment: Deployment, status: DeploymentStatus, now: number): number | undefined {
   const current = conditionOf(status, 'Progressing')
   if (!hasProgressDeadline(deployment) || !current) return undefined
   if (isComplete(deployment, status) || current.reason === 'ProgressDeadlineExceeded') return undefined
-  // Neither can time out, so there is no deadline to wait for.
+  // A paused or completed rollout cannot time out.
   if (deployment.spec?.paused || current.reason === 'NewReplicaSetAvailable') return undefined
   return Math.max(1000, deadlineOf(deployment, current) - now + 1000)
 }
 
 function deadlineOf(deployment: Deployment, { lastUpdateTime }: DeploymentCondition): number {
-  return (parseTime(lastUpdateTime) ?? 0) + (deployment.spec?.progressDeadlineSeconds ?? forever) * 1000
+  return (parseTime(lastUpdateTime) ?? 0) + (deployment.spec?.progressDeadlineSeconds ?? noDeadline) * 1000
 }

@@ -1,4 +1,5 @@
-/** The device taint eviction controller: deletes pods whose devices have got NoExecute taints that their claims do not tolerate. */
+/** The device taint eviction controller deletes pods whose allocated devices have NoExecute taints that their claims do not tolerate. */
+
 import { isGroup } from '../../api/devices/pod-claims.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { ResourceClaim, ResourceSlice } from '../../api/types/resource-v1.js'
@@ -6,12 +7,13 @@ import { keyOf, pods as podsResource, resourceClaims, resourceSlices } from '../
 import type { Controller } from '../framework/controller.js'
 import { keysOfGroup } from '../framework/pods.js'
 import { createTimedEviction } from '../framework/timed-eviction.js'
+import { deviceTaintEvictionDefinition } from './definition.js'
 import { deviceEviction, type Observed } from './reconcile.js'
-import { followTaintRules } from './rules.js'
+import { watchTaintRules } from './rules.js'
 
 const disruption = { reason: 'DeletionByDeviceTaintManager', message: 'Device Taint manager: deleting due to NoExecute taint' }
 
-const name = 'device-taint-eviction-controller'
+const { name } = deviceTaintEvictionDefinition
 const poolKey = (driver: string, pool: string): string => `${driver}/${pool}`
 
 export const deviceTaintEvictionController: Controller = {
@@ -35,10 +37,10 @@ export const deviceTaintEvictionController: Controller = {
     const slices = kit.watch(resourceSlices, { indexes: { pool: ({ spec }) => [poolKey(spec.driver, spec.pool.name)] } })
     const evict = createTimedEviction(kit, pods, {
       eventReason: 'DeviceTaintManagerEviction',
-      words: () => ({ marked: 'Marking for deletion', cancelled: 'Cancelling deletion' }),
+      messages: () => ({ marked: 'Marking for deletion', cancelled: 'Cancelling deletion' }),
       disruption,
     })
-    const podThere = (pod: Pod): void => {
+    const enqueuePod = (pod: Pod): void => {
       if (pod.spec?.resourceClaims && pod.spec.nodeName) kit.queue.add(keyOf(pod))
     }
     const claimChanged = ({ metadata, status }: ResourceClaim): void => {
@@ -51,7 +53,7 @@ export const deviceTaintEvictionController: Controller = {
     const poolChanged = ({ spec }: ResourceSlice): void => {
       for (const claim of claims.cache.byIndex('pool', poolKey(spec.driver, spec.pool.name))) claimChanged(claim)
     }
-    pods.addHandler({ add: podThere, update: (_old, pod) => podThere(pod), delete: (pod) => kit.queue.add(keyOf(pod)) })
+    pods.addHandler({ add: enqueuePod, update: (_old, pod) => enqueuePod(pod), delete: (pod) => kit.queue.add(keyOf(pod)) })
     claims.addHandler({
       add: claimChanged,
       update(old, claim) {
@@ -61,24 +63,24 @@ export const deviceTaintEvictionController: Controller = {
       delete: claimChanged,
     })
     slices.addHandler({ add: poolChanged, update: (_old, slice) => poolChanged(slice), delete: poolChanged })
-    const seen: Omit<Observed, 'rules'> = {
+    const cached: Omit<Observed, 'rules'> = {
       claim: (key) => claims.cache.get(key),
       withGroups,
       slices: (driver, pool) => slices.cache.byIndex('pool', poolKey(driver, pool)),
     }
     const rules = gatesOn.includes('DRADeviceTaintRules')
-      ? followTaintRules(kit, { name, pods, claims, slices, observed: seen, changed: () => claims.cache.list().forEach(claimChanged) })
+      ? watchTaintRules(kit, { name, pods, claims, slices, observed: cached, changed: () => claims.cache.list().forEach(claimChanged) })
       : undefined
-    const observed = { ...seen, rules: () => rules?.evicting() ?? [] }
+    const observed = { ...cached, rules: () => rules?.evicting() ?? [] }
 
     return async (key) => {
-      const ruled = rules?.reconcile(key)
-      if (ruled) return ruled
+      const ruleResult = rules?.reconcile(key)
+      if (ruleResult) return ruleResult
       const pod = pods.cache.get(key)
       const eviction = pod && !pod.metadata.deletionTimestamp ? deviceEviction(pod, observed) : undefined
-      const later = await evict(key, eviction?.at)
-      if (eviction) rules?.told(eviction, !later)
-      return later
+      const result = await evict(key, eviction?.at)
+      if (eviction) rules?.recordEviction(eviction, !result)
+      return result
     }
   },
 }

@@ -1,4 +1,4 @@
-/** DeviceTaintRules where their feature gate is on: which evict pods now, and what their status tells of it. */
+/** Watches DeviceTaintRules and maintains their status. Used only with the DRADeviceTaintRules feature gate. */
 import { isRuleFor } from '../../api/devices/taint-rules.js'
 import { findCondition } from '../../api/meta/conditions.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
@@ -8,22 +8,22 @@ import type { DeviceTaintRule } from '../../api/types/resource-v1alpha3.js'
 import type { Informer } from '../../client/informer.js'
 import { deviceTaintRules } from '../../client/resources.js'
 import { formatTime, parseTime } from '../../client/time.js'
-import type { ControllerKit, Settled } from '../framework/controller.js'
-import { deviceEviction, type Eviction, newestOf, type Observed } from './reconcile.js'
-import { conditionOf, evictionInProgress, type Toll } from './rule-status.js'
+import type { ControllerKit, ReconcileResult } from '../framework/controller.js'
+import { currentDevices, deviceEviction, type Eviction, type Observed } from './reconcile.js'
+import { conditionOf, type EvictionCounts, evictionInProgress } from './rule-status.js'
 
-/** Of a rule's key in the queue; keys of pods have no colon. */
+/** Marks a rule's key in the work queue. Pod keys contain no colon. */
 const prefix = 'rule:'
-/** Milliseconds between two things that a status tells. */
+/** The minimum interval between status updates for one generation of a rule. */
 const statusPeriodMs = 10_000
 
 export interface TaintRules {
-  /** Those that drive pods away. */
+  /** Returns the rules with the effect NoExecute. */
   evicting(): readonly DeviceTaintRule[]
-  /** Pods are about to go because of these rules, or one just went. */
-  told(eviction: Eviction, isDone: boolean): void
-  /** Brings the status of the rule with this key up to date; undefined for a key that is a pod's. */
-  reconcile(key: string): Promise<Settled | undefined> | undefined
+  /** Records a pending or completed eviction, and schedules a status update for its rules. */
+  recordEviction(eviction: Eviction, isDone: boolean): void
+  /** Updates the status of the rule with this key. Returns undefined for a pod's key. */
+  reconcile(key: string): Promise<ReconcileResult | undefined> | undefined
 }
 
 export interface RulesOptions {
@@ -32,24 +32,24 @@ export interface RulesOptions {
   readonly claims: Informer<ResourceClaim>
   readonly slices: Informer<ResourceSlice>
   readonly observed: Omit<Observed, 'rules'>
-  /** Any pod with devices may have to go, or to stay, from now on. */
+  /** Called when a rule changes, which can affect any pod that uses devices. */
   readonly changed: () => void
 }
 
-export function followTaintRules(kit: ControllerKit, { name, pods, claims, slices, observed, changed }: RulesOptions): TaintRules {
+export function watchTaintRules(kit: ControllerKit, { name, pods, claims, slices, observed, changed }: RulesOptions): TaintRules {
   const rules = kit.watch(deviceTaintRules)
-  /** Pods that have gone because of a rule, by its uid. */
+  /** The number of evicted pods, by rule UID. */
   const evicted = new Map<string, number>()
   const evicting = () => rules.cache.list().filter(({ spec }) => spec.taint.effect === 'NoExecute')
   const keyOfRule = ({ metadata }: DeviceTaintRule): string => `${prefix}${metadata.name}`
   const uidOf = ({ metadata }: DeviceTaintRule): string => metadata.uid ?? ''
-  const ruleThere = (rule: DeviceTaintRule): void => {
+  const ruleChanged = (rule: DeviceTaintRule): void => {
     kit.queue.add(keyOfRule(rule))
     changed()
   }
   rules.addHandler({
-    add: ruleThere,
-    update: (old, rule) => void (semanticallyEqual(old.spec, rule.spec) || ruleThere(rule)),
+    add: ruleChanged,
+    update: (old, rule) => void (semanticallyEqual(old.spec, rule.spec) || ruleChanged(rule)),
     delete(rule) {
       evicted.delete(uidOf(rule))
       kit.writes.forget(keyOfRule(rule))
@@ -60,48 +60,48 @@ export function followTaintRules(kit: ControllerKit, { name, pods, claims, slice
   function publishedFor(rule: DeviceTaintRule): number {
     const pools = new Map(slices.cache.list().map(({ spec: { driver, pool } }) => [`${driver}/${pool.name}`, { driver, pool: pool.name }]))
     return [...pools.values()].flatMap((pool) =>
-      newestOf(observed.slices(pool.driver, pool.pool)).filter(({ name: device }) => isRuleFor(rule, { ...pool, device })),
+      currentDevices(observed.slices(pool.driver, pool.pool)).filter(({ name: device }) => isRuleFor(rule, { ...pool, device })),
     ).length
   }
 
-  function tollOf(rule: DeviceTaintRule): Toll {
-    // What has no effect is counted as if it had one.
-    const asked =
+  function countEvictions(rule: DeviceTaintRule): EvictionCounts {
+    // The effect None is a dry run: count the pods that NoExecute would evict.
+    const effective =
       rule.spec.taint.effect === 'None' ? { ...rule, spec: { ...rule.spec, taint: { ...rule.spec.taint, effect: 'NoExecute' } } } : rule
-    const going = pods.cache
+    const pending = pods.cache
       .list()
-      .filter((pod) => !pod.metadata.deletionTimestamp && deviceEviction(pod, { ...observed, rules: () => [asked] })?.rules.length)
+      .filter((pod) => !pod.metadata.deletionTimestamp && deviceEviction(pod, { ...observed, rules: () => [effective] })?.rules.length)
     return {
-      pods: going.length,
-      namespaces: new Set(going.map(({ metadata }) => metadata.namespace)).size,
+      pods: pending.length,
+      namespaces: new Set(pending.map(({ metadata }) => metadata.namespace)).size,
       selected: () => ({ published: publishedFor(rule), allocated: allocatedFor(rule, claims.cache.list()) }),
       evicted: evicted.get(uidOf(rule)) ?? 0,
     }
   }
 
-  async function update(key: string, rule: DeviceTaintRule | undefined): Promise<Settled | undefined> {
+  async function update(key: string, rule: DeviceTaintRule | undefined): Promise<ReconcileResult | undefined> {
     if (!rule) return undefined
     const { generation, uid } = rule.metadata
     const before = findCondition(rule.status?.conditions, evictionInProgress)
-    const early = (parseTime(before?.lastTransitionTime) ?? 0) + statusPeriodMs - kit.now()
-    if (before?.observedGeneration === generation && early > 0) return { againAfterMs: early }
-    const condition = conditionOf(rule, tollOf(rule))
+    const waitMs = (parseTime(before?.lastTransitionTime) ?? 0) + statusPeriodMs - kit.now()
+    if (before?.observedGeneration === generation && waitMs > 0) return { requeueAfterMs: waitMs }
+    const condition = conditionOf(rule, countEvictions(rule))
     if (before && semanticallyEqual({ ...condition, lastTransitionTime: before.lastTransitionTime }, before)) return undefined
-    const told = {
+    const applied = {
       apiVersion: 'resource.k8s.io/v1beta2',
       kind: 'DeviceTaintRule',
       metadata: { name: rule.metadata.name, uid },
       status: { conditions: [{ ...condition, lastTransitionTime: formatTime(kit.now()) }] },
     }
-    // Its spec is not told, and so stays.
+    // The apply configuration has no spec, so the spec is unchanged.
     const options = { subresource: 'status', fieldManager: name, force: true }
-    kit.writes.wrote(key, rules, await kit.client.apply(deviceTaintRules, told as unknown as DeviceTaintRule, options))
+    kit.writes.wrote(key, rules, await kit.client.apply(deviceTaintRules, applied as unknown as DeviceTaintRule, options))
     return undefined
   }
 
   return {
     evicting,
-    told(eviction, isDone) {
+    recordEviction(eviction, isDone) {
       for (const rule of eviction.rules) {
         if (isDone) evicted.set(uidOf(rule), (evicted.get(uidOf(rule)) ?? 0) + 1)
         kit.queue.addAfter(keyOfRule(rule), statusPeriodMs)

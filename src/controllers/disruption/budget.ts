@@ -1,4 +1,4 @@
-/** What a PodDisruptionBudget allows, as functions of what is observed (pkg/controller/disruption). */
+/** Pure functions that compute a PodDisruptionBudget's status (pkg/controller/disruption). */
 
 import { conditionIs, findCondition, setCondition } from '../../api/meta/conditions.js'
 import { scaledValue } from '../../api/meta/int-or-string.js'
@@ -8,23 +8,23 @@ import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/t
 import { formatTime, parseTime } from '../../client/time.js'
 import { isPodReady } from '../framework/pods.js'
 
-/** How long an evicted pod may take to begin to go before it counts again. */
-export const deletionTimeoutMs = 120_000
+/** An evicted pod that gets no deletion timestamp within this time counts as healthy again. */
+const deletionTimeoutMs = 120_000
 const allowedCondition = 'DisruptionAllowed'
 
 export interface Expectation {
-  /** How many pods there should be. */
+  /** The expected number of pods. */
   readonly expected: number
-  /** How many of them must be healthy. */
+  /** The number of pods that must be healthy. */
   readonly healthy: number
 }
 
-/** Whether a budget counts by the scale of its pods' controllers; else the pods that there are will do. */
+/** Reports whether the expected pod count comes from the scale of the pods' controllers instead of from the existing pods. */
 export function needsScale({ spec }: PodDisruptionBudget): boolean {
   return spec?.maxUnavailable !== undefined || typeof spec?.minAvailable === 'string'
 }
 
-/** `count`: the controllers' scale, or the number of pods. Throws Error for what is neither number nor percentage. */
+/** `count` is the controllers' total scale or the number of pods. Throws if a value is neither a number nor a percentage. */
 export function expectationOf({ spec }: PodDisruptionBudget, count: number): Expectation {
   const { maxUnavailable, minAvailable } = spec ?? {}
   if (maxUnavailable !== undefined) return { expected: count, healthy: Math.max(0, count - scaledValue(maxUnavailable, count, true)) }
@@ -32,24 +32,29 @@ export function expectationOf({ spec }: PodDisruptionBudget, count: number): Exp
   return { expected: 0, healthy: 0 }
 }
 
-export interface Verdict {
+export interface BudgetResult {
   readonly status: PodDisruptionBudgetStatus
-  /** Pods that were evicted and never went. */
+  /** Pods that were evicted but not deleted in time. */
   readonly lingering: readonly Pod[]
-  readonly againAfterMs?: number
+  readonly requeueAfterMs?: number
 }
 
-export function judge(budget: PodDisruptionBudget, pods: readonly Pod[], { expected, healthy }: Expectation, now: number): Verdict {
-  const staying = pods.filter(({ metadata }) => !metadata.deletionTimestamp)
+export function computeStatus(
+  budget: PodDisruptionBudget,
+  pods: readonly Pod[],
+  { expected, healthy }: Expectation,
+  now: number,
+): BudgetResult {
+  const live = pods.filter(({ metadata }) => !metadata.deletionTimestamp)
   const evictedAt = new Map(Object.entries(budget.status?.disruptedPods ?? {}))
   const leftMs = ({ metadata }: Pod): number | undefined => {
     const evicted = parseTime(evictedAt.get(metadata.name))
     return evicted === undefined ? undefined : evicted + deletionTimeoutMs - now
   }
-  const going = staying.filter((pod) => (leftMs(pod) ?? -1) >= 0)
-  const currentHealthy = staying.filter((pod) => (leftMs(pod) ?? -1) < 0 && isPodReady(pod)).length
+  const disrupted = live.filter((pod) => (leftMs(pod) ?? -1) >= 0)
+  const currentHealthy = live.filter((pod) => (leftMs(pod) ?? -1) < 0 && isPodReady(pod)).length
   const disruptionsAllowed = expected <= 0 ? 0 : Math.max(0, currentHealthy - healthy)
-  const waits = going.map((pod) => leftMs(pod) ?? 0)
+  const waits = disrupted.map((pod) => leftMs(pod) ?? 0)
   return {
     status: withCondition(
       {
@@ -59,27 +64,27 @@ export function judge(budget: PodDisruptionBudget, pods: readonly Pod[], { expec
         desiredHealthy: healthy,
         expectedPods: expected,
         disruptionsAllowed,
-        disruptedPods: Object.fromEntries(going.map(({ metadata }) => [metadata.name, evictedAt.get(metadata.name) ?? ''])),
+        disruptedPods: Object.fromEntries(disrupted.map(({ metadata }) => [metadata.name, evictedAt.get(metadata.name) ?? ''])),
       },
       now,
     ),
-    lingering: staying.filter((pod) => (leftMs(pod) ?? 0) < 0),
-    ...(waits.length > 0 ? { againAfterMs: Math.min(...waits) + 1 } : {}),
+    lingering: live.filter((pod) => (leftMs(pod) ?? 0) < 0),
+    ...(waits.length > 0 ? { requeueAfterMs: Math.min(...waits) + 1 } : {}),
   }
 }
 
 function withCondition(status: PodDisruptionBudgetStatus, now: number): PodDisruptionBudgetStatus {
   const isAllowed = (status.disruptionsAllowed ?? 0) > 0
-  return conditioned(status, isAllowed ? 'True' : 'False', isAllowed ? 'SufficientPods' : 'InsufficientPods', '', now)
+  return withAllowedCondition(status, isAllowed ? 'True' : 'False', isAllowed ? 'SufficientPods' : 'InsufficientPods', '', now)
 }
 
-/** The status of a budget that cannot be counted: nothing may be evicted. */
+/** Returns the fail-safe status, which allows no disruptions, for a budget that could not be computed. */
 export function failedStatus({ status }: PodDisruptionBudget, message: string, now: number): PodDisruptionBudgetStatus {
   const none = { currentHealthy: 0, desiredHealthy: 0, expectedPods: 0, ...status, disruptionsAllowed: 0 }
-  return conditioned(none, 'False', 'SyncFailed', message, now)
+  return withAllowedCondition(none, 'False', 'SyncFailed', message, now)
 }
 
-function conditioned(
+function withAllowedCondition(
   status: PodDisruptionBudgetStatus,
   is: 'True' | 'False',
   reason: string,
@@ -91,7 +96,10 @@ function conditioned(
   return { ...status, conditions: [...setCondition<Condition>(status.conditions, condition, formatTime(now))] }
 }
 
-/** Milliseconds until a pod's DisruptionTarget condition is void: it was to go and did not; undefined: it has none, or goes. */
+/**
+ * Returns the milliseconds until a pod's DisruptionTarget condition becomes stale because the pod was not deleted. Returns undefined if the
+ * pod has no such condition or is terminating.
+ */
 export function staleDisruptionMs({ metadata, status }: Pod, now: number): number | undefined {
   if (metadata.deletionTimestamp || status?.phase === 'Succeeded' || status?.phase === 'Failed') return undefined
   const condition = findCondition(status?.conditions, 'DisruptionTarget')

@@ -1,6 +1,6 @@
 /**
- * The disruption controller (pkg/controller/disruption): keeps the status of PodDisruptionBudgets, by which the eviction API judges.
- * budget.ts counts, scales.ts asks how many pods there are meant to be.
+ * The disruption controller (pkg/controller/disruption) maintains the status of PodDisruptionBudgets, which the eviction API checks.
+ * budget.ts computes the status, and scales.ts gets the expected pod count.
  */
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
@@ -11,11 +11,12 @@ import type { Informer } from '../../client/informer.js'
 import { keyOf, podDisruptionBudgets, pods as podsResource, splitKey } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
 import { formatTime } from '../../client/time.js'
-import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
+import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { namespaceIndexes } from '../framework/dependent-handler.js'
 import { pace } from '../framework/pace.js'
 import { matcherOf } from '../framework/selector.js'
-import { expectationOf, failedStatus, judge, needsScale, staleDisruptionMs } from './budget.js'
+import { computeStatus, expectationOf, failedStatus, needsScale, staleDisruptionMs } from './budget.js'
+import { disruptionDefinition } from './definition.js'
 import { scalesOf } from './scales.js'
 
 interface Caches {
@@ -23,13 +24,13 @@ interface Caches {
   readonly pods: Informer<Pod>
 }
 
-/** How soon a budget that could not be counted is counted again. */
+/** Delay before retrying a budget whose status could not be computed. */
 const retryMs = 30_000
-/** Keys of pods that were told to go; no budget's key has a colon. */
+/** Marks the queue key of a pod with a DisruptionTarget condition. Budget keys contain no colon. */
 const podPrefix = 'pod:'
 
 export const disruptionController: Controller = {
-  name: 'disruption-controller',
+  name: disruptionDefinition.name,
   component: 'controllermanager',
   // Upstream has one worker.
   workers: 1,
@@ -57,27 +58,27 @@ export const disruptionController: Controller = {
         changed(pod)
       },
     })
-    return (key) => (key.startsWith(podPrefix) ? forgetDisruption(kit, caches, key) : reconcile(kit, caches, key))
+    return (key) => (key.startsWith(podPrefix) ? clearStaleDisruption(kit, caches, key) : reconcile(kit, caches, key))
   },
 }
 
-async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promise<Settled | undefined> {
+async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promise<ReconcileResult | undefined> {
   const budget = caches.budgets.cache.get(key)
   if (!budget) {
     kit.writes.forget(key)
     return undefined
   }
   try {
-    return await count(kit, caches, budget)
+    return await syncBudget(kit, caches, budget)
   } catch (error) {
-    // An eviction was quicker, or there is no answer: nothing is known to be wrong with the budget.
+    // A conflict means that another write, such as an eviction, came first. Retry without marking the budget as failed.
     if (isConflict(error)) throw error
-    await report(kit, caches, budget, failedStatus(budget, messageOf(error), kit.now()))
-    return { againAfterMs: retryMs }
+    await updateStatus(kit, caches, budget, failedStatus(budget, messageOf(error), kit.now()))
+    return { requeueAfterMs: retryMs }
   }
 }
 
-async function count(kit: ControllerKit, caches: Caches, budget: PodDisruptionBudget): Promise<Settled | undefined> {
+async function syncBudget(kit: ControllerKit, caches: Caches, budget: PodDisruptionBudget): Promise<ReconcileResult | undefined> {
   const { namespace = '', name } = budget.metadata
   const matches = matcherOf(budget.spec?.selector)
   const pods = caches.pods.cache.byIndex('namespace', namespace).filter(({ metadata }) => matches(metadata.labels))
@@ -85,8 +86,8 @@ async function count(kit: ControllerKit, caches: Caches, budget: PodDisruptionBu
   let total = pods.length
   if (needsScale(budget)) {
     const scales = await scalesOf(kit.client, pods).catch((error: unknown) => {
-      const what = `Failed to calculate the number of expected pods: ${messageOf(error)}`
-      kit.events.event(budget, 'Warning', 'CalculateExpectedPodCountFailed', what)
+      const message = `Failed to calculate the number of expected pods: ${messageOf(error)}`
+      kit.events.event(budget, 'Warning', 'CalculateExpectedPodCountFailed', message)
       throw error
     })
     total = scales.count
@@ -98,15 +99,15 @@ async function count(kit: ControllerKit, caches: Caches, budget: PodDisruptionBu
         `Pods selected by this PodDisruptionBudget (selector: ${JSON.stringify(budget.spec?.selector)}) were found to be unmanaged. As a result, the status of the PDB cannot be calculated correctly, which may result in undefined behavior. To account for these pods please set ".spec.minAvailable" field of the PDB to an integer value.`,
       )
   }
-  const { status, lingering, againAfterMs } = judge(budget, pods, expectationOf(budget, total), kit.now())
+  const { status, lingering, requeueAfterMs } = computeStatus(budget, pods, expectationOf(budget, total), kit.now())
   for (const pod of lingering)
     kit.events.event(pod, 'Warning', 'NotDeleted', `Pod was expected by PDB ${namespace}/${name} to be deleted but it wasn't`)
-  await report(kit, caches, budget, status)
+  await updateStatus(kit, caches, budget, status)
   await pace(kit, pods.length)
-  return againAfterMs === undefined ? undefined : { againAfterMs }
+  return requeueAfterMs === undefined ? undefined : { requeueAfterMs }
 }
 
-async function report(
+async function updateStatus(
   kit: ControllerKit,
   { budgets }: Caches,
   budget: PodDisruptionBudget,
@@ -114,19 +115,19 @@ async function report(
 ): Promise<void> {
   if (semanticallyEqual(budget.status, status)) return
   try {
-    // With its resourceVersion: an eviction that was paid for meanwhile must not be forgotten.
+    // The update carries the resourceVersion, so it cannot overwrite an eviction that was charged to the budget meanwhile.
     kit.writes.wrote(keyOf(budget), budgets, await kit.client.updateStatus(podDisruptionBudgets, { ...budget, status }))
   } catch (error) {
     if (!isNotFound(error)) throw error
   }
 }
 
-/** A pod that was to be disrupted and still runs long after is told that it may stay. */
-async function forgetDisruption(kit: ControllerKit, { pods }: Caches, key: string): Promise<Settled | undefined> {
+/** Sets DisruptionTarget to False on a pod that was marked for disruption but never deleted. */
+async function clearStaleDisruption(kit: ControllerKit, { pods }: Caches, key: string): Promise<ReconcileResult | undefined> {
   const pod = pods.cache.get(key.slice(podPrefix.length))
   const left = pod && staleDisruptionMs(pod, kit.now())
   if (left === undefined) return undefined
-  if (left > 0) return { againAfterMs: left }
+  if (left > 0) return { requeueAfterMs: left }
   const { namespace, name } = splitKey(key.slice(podPrefix.length))
   const condition = { type: 'DisruptionTarget', status: 'False', reason: null, message: null, lastTransitionTime: formatTime(kit.now()) }
   const patch = { metadata: { uid: pod?.metadata.uid }, status: { conditions: [condition] } }

@@ -1,4 +1,4 @@
-/** How many pods the controllers of some pods are to have: the scale of each, once (disruption.go getExpectedScale). */
+/** Sums the desired replicas of the controllers that own a set of pods, counting each once (disruption.go getExpectedScale). */
 import type { Scale } from '../../api/types/autoscaling-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { OwnerReference } from '../../api/types/meta-v1.js'
@@ -12,11 +12,11 @@ import { resourceOfKind } from '../framework/scale-target.js'
 export interface Scales {
   /** The sum of all scales. */
   readonly count: number
-  /** Names of pods that nobody controls. */
+  /** Names of the pods without a controller. */
   readonly unmanaged: readonly string[]
 }
 
-/** Throws CodedError for a controller that is gone, or has no scale. */
+/** Throws CodedError if a controller does not exist or has no scale subresource. */
 export async function scalesOf(client: Client, pods: readonly Pod[]): Promise<Scales> {
   const references = new Map<string, { reference: OwnerReference; pod: Pod }>()
   for (const pod of pods) {
@@ -35,23 +35,23 @@ export async function scalesOf(client: Client, pods: readonly Pod[]): Promise<Sc
   }
 }
 
-/** The scale of a controller, or of the Deployment above it; undefined: it is gone. */
+/** Returns the scale of a controller, or of the Deployment that owns it. Returns undefined if it no longer exists. */
 async function scaleOf(client: Client, reference: OwnerReference, namespace: string): Promise<(Scale & ApiObject) | undefined> {
   const resource = await resourceOfKind(client, reference.apiVersion, reference.kind)
   try {
     if (reference.kind === replicaSets.kind) {
-      const above = controllerOf(await client.get(resource, reference.name, { namespace, metadataOnly: true }))
-      if (above?.kind === deployments.kind) return await scaleOf(client, above, namespace)
+      const owner = controllerOf(await client.get(resource, reference.name, { namespace, metadataOnly: true }))
+      if (owner?.kind === deployments.kind) return await scaleOf(client, owner, namespace)
     }
     const scales = resourceType<Scale & ApiObject>(reference.apiVersion, resource.resource, 'Scale')
     const scale = await client.get(scales, reference.name, { namespace, subresource: 'scale' })
     return scale.metadata.uid === reference.uid ? scale : undefined
   } catch (error) {
     if (!isNotFound(error)) throw error
-    // Either the object is not there, or its kind has no scale.
-    const there = await client.get(resource, reference.name, { namespace, metadataOnly: true }).catch(() => undefined)
+    // Either the object does not exist, or its kind has no scale subresource.
+    const existing = await client.get(resource, reference.name, { namespace, metadataOnly: true }).catch(() => undefined)
     const groupResource = resource.group ? `${resource.resource}.${resource.group}` : resource.resource
-    if (there) throw new CodedError('NoScale', `${groupResource} does not implement the scale subresource`)
+    if (existing) throw new CodedError('NoScale', `${groupResource} does not implement the scale subresource`)
     return undefined
   }
 }

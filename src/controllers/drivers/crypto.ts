@@ -1,8 +1,8 @@
-/** ControllerCrypto by Node's own cryptography. */
+/** Implements ControllerCrypto with node:crypto. */
 import { createHash, createHmac, createPrivateKey, createPublicKey, randomBytes, sign, verify } from 'node:crypto'
-import { derOid, derSequence, derValue } from '../../base/der.js'
 import { CodedError } from '../../base/errors.js'
-import { signatureDigests } from '../../base/signatures.js'
+import { derOid, derSequence, derValue } from '../../pki/der.js'
+import { signatureDigests } from '../../pki/signatures.js'
 import type { ControllerCrypto } from '../framework/crypto.js'
 
 const ecdsaWithSha256 = derSequence(derOid('1.2.840.10045.4.3.2'))

@@ -1,6 +1,6 @@
-/** Directories of the cluster's machine, for who looks after volumes. */
+/** Host file system access for the volume controllers. */
 
-/** Removes a directory and all in it; one that is not there is no error. */
+/** Removes a directory recursively. A missing directory is not an error. */
 export async function removeDirectory(path: string): Promise<void> {
   const { removeTree } = await import('../../kernel/drivers/user-namespace.js')
   await removeTree(path)

@@ -1,4 +1,4 @@
-/** The Endpoints controller: Services × Pods → Endpoints, the older form of EndpointSlices (pkg/controller/endpoint). */
+/** The Endpoints controller (pkg/controller/endpoint) maintains the Endpoints object of each Service that has a selector. */
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Endpoints } from '../../api/types/core-v1.js'
@@ -12,17 +12,18 @@ import { deleteDependent, tryAgain } from '../framework/dependents.js'
 import { pace } from '../framework/pace.js'
 import { matcherOfPairs } from '../framework/selector.js'
 import { isHeadless, lastTriggerTime, servicePodHandler, trimToEndpoint } from '../framework/service-endpoints.js'
+import { endpointsDefinition } from './definition.js'
 import { planEndpoints } from './reconcile.js'
 
 const headlessLabel = 'service.kubernetes.io/headless'
 const managedByLabel = 'endpoints.kubernetes.io/managed-by'
 const triggerTimeAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time'
 const overCapacityAnnotation = 'endpoints.kubernetes.io/over-capacity'
-/** An Endpoints object with it is a leader election's lock, not a Service's. */
+/** Marks an Endpoints object as a leader election lock, which belongs to no Service. */
 const leaderAnnotation = 'control-plane.alpha.kubernetes.io/leader'
 
 export const endpointsController: Controller = {
-  name: 'endpoints-controller',
+  name: endpointsDefinition.name,
   component: 'endpoint-controller',
   start(kit) {
     const services = kit.watch(servicesResource, { indexes: { namespace: byNamespace } })
@@ -30,7 +31,7 @@ export const endpointsController: Controller = {
     const endpoints = kit.watch(endpointsResource)
     services.addHandler(enqueueSelf(kit.queue))
     pods.addHandler(servicePodHandler(kit.queue, services))
-    // Left behind by a Service that went while nobody looked, or taken away by hand.
+    // Clean up Endpoints whose Service was deleted while the controller was down, and recreate Endpoints that a user deleted.
     endpoints.addHandler({ add: (one) => kit.queue.add(keyOf(one)), delete: (one) => kit.queue.add(keyOf(one)) })
 
     return async (key) => {

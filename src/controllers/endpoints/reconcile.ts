@@ -1,12 +1,12 @@
 /**
- * The subsets of a Service's Endpoints (pkg/controller/endpoint, pkg/api/v1/endpoints RepackSubsets), pure: addresses
- * that share their ports share a subset; all is sorted, so that equal endpoints are equal objects.
+ * A pure function that computes the subsets of a Service's Endpoints (pkg/controller/endpoint, pkg/api/v1/endpoints RepackSubsets).
+ * Addresses with the same ports share a subset. Everything is sorted so that results can be compared.
  */
 import type { EndpointAddress, EndpointPort, EndpointSubset, Pod, Service } from '../../api/types/core-v1.js'
 import { isPodReady } from '../framework/pods.js'
 import { endpointHostname, isEndpointPod, isHeadless, isIpv6, podIps, targetPortOf } from '../framework/service-endpoints.js'
 
-/** Addresses in one Endpoints object; the rest is left out, and the object says so. */
+/** The most addresses in one Endpoints object. Beyond that it is truncated and annotated as over capacity. */
 const addressesMax = 1000
 
 export interface EndpointsPlan {
@@ -14,19 +14,19 @@ export interface EndpointsPlan {
   readonly truncated: boolean
 }
 
-/** The subsets for `pods`, those that the Service's selector selects. */
+/** `pods` are the pods that the Service selects. */
 export function planEndpoints(service: Service, pods: readonly Pod[]): EndpointsPlan {
   const byPorts = new Map<string, { ports: EndpointPort[]; ready: EndpointAddress[]; notReady: EndpointAddress[] }>()
-  const everyone = service.spec?.publishNotReadyAddresses === true
+  const publishNotReady = service.spec?.publishNotReadyAddresses === true
   for (const pod of pods) {
     const address = addressOf(service, pod)
-    if (!address || !isEndpointPod(pod, everyone)) continue
+    if (!address || !isEndpointPod(pod, publishNotReady)) continue
     const ports = portsOf(service, pod)
     if (ports.length === 0 && (!isHeadless(service) || service.spec?.ports?.length)) continue
     const key = JSON.stringify(ports)
     const group = byPorts.get(key) ?? { ports, ready: [], notReady: [] }
     byPorts.set(key, group)
-    if (everyone || isPodReady(pod)) group.ready.push(address)
+    if (publishNotReady || isPodReady(pod)) group.ready.push(address)
     else group.notReady.push(address)
   }
   let left = addressesMax
@@ -38,7 +38,7 @@ export function planEndpoints(service: Service, pods: readonly Pod[]): Endpoints
     return taken
   }
   const groups = [...byPorts].sort(([a], [b]) => compare(a, b)).map(([, group]) => group)
-  // Ready addresses are the last to be left out.
+  // Truncation drops not-ready addresses first.
   const ready = groups.map((group) => take(group.ready))
   const subsets = groups.map((group, i) => {
     const notReady = take(group.notReady)
@@ -51,7 +51,7 @@ export function planEndpoints(service: Service, pods: readonly Pod[]): Endpoints
   return { subsets: subsets.filter(({ addresses, notReadyAddresses }) => addresses || notReadyAddresses), truncated }
 }
 
-/** The pod's address of the Service's first family. */
+/** Returns the pod's address in the Service's primary IP family. */
 function addressOf(service: Service, pod: Pod): EndpointAddress | undefined {
   const { spec } = service
   const wantsIpv6 = spec?.ipFamilies?.[0] === 'IPv6' || (!spec?.ipFamilies?.length && isIpv6(spec?.clusterIP ?? ''))

@@ -1,17 +1,19 @@
-/** Mirrors Endpoints that somebody writes by hand, for a Service without a selector, into EndpointSlices; planned in reconcile.ts. */
+/** Mirrors the user-managed Endpoints of Services without a selector into EndpointSlices. reconcile.ts computes the changes. */
+
 import type { Endpoints } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import { endpointSlices, endpoints as endpointsResource, services as servicesResource } from '../../client/resources.js'
 import { isNamespaceTerminating } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { createDependent, deleteDependent } from '../framework/dependents.js'
+import { endpointSliceMirroringDefinition } from './definition.js'
 import { addressesMax, type MirrorPlan, managedBy, managedByLabel, planMirror, serviceNameLabel } from './reconcile.js'
 
 const skipLabel = 'endpointslice.kubernetes.io/skip-mirror'
 const leaderAnnotation = 'control-plane.alpha.kubernetes.io/leader'
 
 export const endpointSliceMirroringController: Controller = {
-  name: 'endpointslice-mirroring-controller',
+  name: endpointSliceMirroringDefinition.name,
   start(kit) {
     const services = kit.watch(servicesResource, {
       trim(service) {

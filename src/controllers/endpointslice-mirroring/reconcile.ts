@@ -1,6 +1,6 @@
 /**
- * The EndpointSlices that say what somebody's own Endpoints say, and the least that turns those there are into them
- * (pkg/controller/endpointslicemirroring reconciler.go), pure: one slice for each subset and family.
+ * A pure function that computes the fewest changes that make EndpointSlices mirror an Endpoints object
+ * (pkg/controller/endpointslicemirroring reconciler.go). There is one slice for each set of ports and IP family.
  */
 import { canonicalJson, semanticallyEqual } from '../../api/meta/equality.js'
 import type { EndpointAddress, EndpointSubset, Endpoints } from '../../api/types/core-v1.js'
@@ -13,16 +13,16 @@ export const serviceNameLabel = 'kubernetes.io/service-name'
 export const managedBy = 'endpointslicemirroring-controller.k8s.io'
 /** --mirroring-max-endpoints-per-subset */
 export const addressesMax = 1000
-/** Annotations that are about the Endpoints object and not about its endpoints. */
+/** Annotations that describe the Endpoints object itself and are not mirrored. */
 const ownAnnotations = ['endpoints.kubernetes.io/last-change-trigger-time', 'kubectl.kubernetes.io/last-applied-configuration']
 
 export interface MirrorPlan {
   readonly create: readonly EndpointSlice[]
   readonly update: readonly EndpointSlice[]
   readonly remove: readonly EndpointSlice[]
-  /** Addresses that are none. */
+  /** The number of addresses that are not valid IPs. */
   readonly invalid: number
-  /** Addresses left out because their subset has too many. */
+  /** The number of addresses skipped because their subset exceeds `addressesMax`. */
   readonly skipped: number
 }
 
@@ -32,7 +32,7 @@ interface Group {
   readonly endpoints: Map<string, Endpoint>
 }
 
-/** `slices`: those that mirror these Endpoints already. */
+/** `slices` are the existing mirrors of `source`. */
 export function planMirror(source: Endpoints, slices: readonly EndpointSlice[]): MirrorPlan {
   const { groups, invalid, skipped } = wantedGroups(source.subsets ?? [])
   const create: EndpointSlice[] = []
@@ -42,16 +42,16 @@ export function planMirror(source: Endpoints, slices: readonly EndpointSlice[]):
     const slice = slices.find((one) => groupKey(one.addressType, one.ports ?? []) === key)
     const wanted = sliceOf(source, group)
     if (!slice) create.push(wanted)
-    else if (!saysTheSame(slice, wanted)) update.push(renewed(slice, wanted))
+    else if (!isUpToDate(slice, wanted)) update.push(updated(slice, wanted))
     if (slice) unused.delete(slice)
   }
-  // What would be deleted is used again: whoever watches sees a change and no gap.
+  // Reuse a slice that would be deleted, so that watchers see an update instead of a gap.
   for (const wanted of [...create]) {
     const old = [...unused].find(({ addressType }) => addressType === wanted.addressType)
     if (!old) continue
     unused.delete(old)
     create.splice(create.indexOf(wanted), 1)
-    update.push(renewed(old, wanted))
+    update.push(updated(old, wanted))
   }
   return { create, update, remove: [...unused], invalid, skipped }
 }
@@ -124,13 +124,13 @@ function sliceOf(source: Endpoints, { ports, addressType, endpoints }: Group): E
   }
 }
 
-function saysTheSame(slice: EndpointSlice, wanted: EndpointSlice): boolean {
+function isUpToDate(slice: EndpointSlice, wanted: EndpointSlice): boolean {
   const texts = ({ endpoints }: EndpointSlice) => (endpoints ?? []).map(canonicalJson).sort()
-  const about = ({ metadata }: EndpointSlice) => [metadata.labels, metadata.annotations, metadata.ownerReferences]
-  return semanticallyEqual(texts(slice), texts(wanted)) && semanticallyEqual(about(slice), about(wanted))
+  const metadataOf = ({ metadata }: EndpointSlice) => [metadata.labels, metadata.annotations, metadata.ownerReferences]
+  return semanticallyEqual(texts(slice), texts(wanted)) && semanticallyEqual(metadataOf(slice), metadataOf(wanted))
 }
 
-function renewed(slice: EndpointSlice, { metadata, endpoints, ports }: EndpointSlice): EndpointSlice {
+function updated(slice: EndpointSlice, { metadata, endpoints, ports }: EndpointSlice): EndpointSlice {
   const { labels, annotations, ownerReferences } = metadata
   return { ...slice, metadata: { ...slice.metadata, labels, annotations, ownerReferences }, endpoints, ports }
 }

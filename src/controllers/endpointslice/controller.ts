@@ -1,4 +1,7 @@
-/** The EndpointSlice controller: Services × Pods → EndpointSlices (pkg/controller/endpointslice); planned in reconcile.ts. */
+/**
+ * The EndpointSlice controller (pkg/controller/endpointslice) maintains the slices of each Service that has a selector. reconcile.ts
+ * computes the changes.
+ */
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Node, Pod, Service } from '../../api/types/core-v1.js'
@@ -20,7 +23,7 @@ import { createDependent, deleteDependent } from '../framework/dependents.js'
 import { pace } from '../framework/pace.js'
 import { matcherOfPairs } from '../framework/selector.js'
 import { lastTriggerTime, servicePodHandler, trimToEndpoint } from '../framework/service-endpoints.js'
-import { mutated } from '../mutants.js'
+import { endpointSliceDefinition } from './definition.js'
 import { managedBy, managedByLabel, planSlices, type SlicePlan, serviceNameLabel } from './reconcile.js'
 import { assignTopologyHints, wantsTopologyHints } from './topology-hints.js'
 
@@ -36,7 +39,7 @@ interface State {
 }
 
 export const endpointSliceController: Controller = {
-  name: 'endpointslice-controller',
+  name: endpointSliceDefinition.name,
   start(kit) {
     const services = kit.watch(servicesResource, {
       indexes: { namespace: byNamespace, topology: (service) => (wantsTopologyHints(service) ? ['auto'] : []) },
@@ -104,9 +107,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   const matches = matcherOfPairs(selector)
   const pods = state.pods.cache.byIndex('namespace', service.metadata.namespace ?? '').filter(({ metadata }) => matches(metadata.labels))
   const plan = planSlices({
-    service: mutated(kit.settings.mutants, 'endpoints-unready')
-      ? { ...service, spec: { ...service.spec, publishNotReadyAddresses: true } }
-      : service,
+    service,
     pods,
     nodeOf: (name) => state.nodes.cache.get(name),
     slices: state.slices.cache.byIndex('service', key),
@@ -125,7 +126,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     )
     throw error
   }
-  // Each pod is read, and so is its endpoint.
+  // The reconcile read each pod and its endpoint.
   await pace(kit, 2 * pods.length)
   return undefined
 }

@@ -1,9 +1,9 @@
 /**
- * The EndpointSlices a Service should have, and the least that turns those it has into them
- * (staging/src/k8s.io/endpointslice reconciler.go), pure.
+ * A pure function that computes the fewest changes that bring a Service's EndpointSlices up to date (staging/src/k8s.io/endpointslice
+ * reconciler.go).
  *
- * Endpoints are filed by address type and by the ports they are reached at, since named target ports may differ from
- * pod to pod. Endpoints stay in the slice they are in; new ones fill slices up; full ones are followed by new ones.
+ * Endpoints are grouped by address type and ports, because a named target port can differ between pods. An existing endpoint stays in its
+ * slice. New endpoints fill existing slices before new slices are created.
  */
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Node, Pod, Service } from '../../api/types/core-v1.js'
@@ -17,16 +17,16 @@ export const managedByLabel = 'endpointslice.kubernetes.io/managed-by'
 export const managedBy = 'endpointslice-controller.k8s.io'
 const headlessLabel = 'service.kubernetes.io/headless'
 export const zoneLabel = 'topology.kubernetes.io/zone'
-const endpointsPerSliceUsual = 100
+const endpointsPerSliceDefault = 100
 
 export interface ObservedService {
   readonly service: Service
-  /** Those its selector selects. */
+  /** The pods that the Service selects. */
   readonly pods: readonly Pod[]
   readonly nodeOf: (name: string) => Node | undefined
-  /** Those it has and this controller manages. */
+  /** The Service's slices that this controller manages. */
   readonly slices: readonly EndpointSlice[]
-  /** Endpoints that one has at most. */
+  /** The most endpoints per slice. */
   readonly endpointsMax?: number | undefined
   /** Replaces the hints of spec.trafficDistribution on the endpoints of one address type. */
   readonly assignHints?: ((endpoints: Endpoint[], addressType: string) => void) | undefined
@@ -40,14 +40,14 @@ export interface SlicePlan {
 
 type AddressType = 'IPv4' | 'IPv6'
 
-/** Endpoints that share their ports. */
+/** Endpoints that have the same ports. */
 interface PortGroup {
   readonly ports: EndpointPort[]
   readonly endpoints: Map<string, Endpoint>
 }
 
 export function planSlices(observed: ObservedService): SlicePlan {
-  const { service, endpointsMax = endpointsPerSliceUsual } = observed
+  const { service, endpointsMax = endpointsPerSliceDefault } = observed
   const live = observed.slices.filter(({ metadata }) => !metadata.deletionTimestamp)
   // The garbage collector is about to delete the slices of an earlier Service with this name, so they are not reused.
   const isOwned = ({ metadata }: EndpointSlice) => metadata.ownerReferences?.some(({ uid }) => uid === service.metadata.uid)
@@ -86,7 +86,7 @@ export function planSlices(observed: ObservedService): SlicePlan {
   return { create, update, remove }
 }
 
-/** Address types of the Service's families; a headless one without families gets IPv4. */
+/** Returns the address types of the Service's IP families. A headless Service without families gets IPv4. */
 function addressTypesOf({ spec }: Service): AddressType[] {
   if (spec?.type === 'ExternalName') return []
   const families = spec?.ipFamilies ?? []
@@ -154,7 +154,7 @@ function endpointOf(service: Service, pod: Pod, addresses: string[], node: Node 
   }
 }
 
-/** spec.trafficDistribution: each endpoint is for clients of its own zone, or node (KEP-3015). */
+/** Implements spec.trafficDistribution: hints each endpoint for clients in its own zone or on its own node (KEP-3015). */
 function hintsOf({ spec }: Service, zone: string | undefined, nodeName: string | undefined): Endpoint['hints'] {
   const forZones = zone ? { forZones: [{ name: zone }] } : undefined
   switch (spec?.trafficDistribution) {
@@ -188,7 +188,7 @@ function planGroup(
     }),
   }))
   const rest = [...missing.values()]
-  // The fullest first, so that slices fill up instead of all staying half empty.
+  // Fill the fullest slices first, to avoid many half-empty ones.
   for (const one of [...kept].sort((a, b) => b.endpoints.length - a.endpoints.length))
     one.endpoints.push(...rest.splice(0, Math.max(0, endpointsMax - one.endpoints.length)))
   const create: EndpointSlice[] = []
@@ -196,7 +196,7 @@ function planGroup(
   const remove: EndpointSlice[] = []
   while (rest.length > 0) create.push(newSlice(service, type, ports, rest.splice(0, endpointsMax)))
   const empty = kept.filter((one) => one.endpoints.length === 0)
-  // A Service without endpoints keeps one empty slice, to say so.
+  // A Service without endpoints keeps one empty placeholder slice.
   const placeholder = endpoints.size === 0 ? empty[0] : undefined
   if (endpoints.size === 0 && !placeholder) create.push(newSlice(service, type, ports, []))
   for (const one of kept) {

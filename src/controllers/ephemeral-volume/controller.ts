@@ -1,4 +1,5 @@
-/** Makes the claims that Pods bring with them as ephemeral volumes (pkg/controller/volume/ephemeral). */
+/** Creates the PersistentVolumeClaims of pods' generic ephemeral volumes (pkg/controller/volume/ephemeral). */
+
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
 import { keyOf, persistentVolumeClaims } from '../../client/resources.js'
@@ -7,9 +8,10 @@ import { isOwnClaim, watchClaimUsers } from '../framework/claim-users.js'
 import type { Controller } from '../framework/controller.js'
 import { tryAgain } from '../framework/dependents.js'
 import { controllerReference } from '../framework/ownership.js'
+import { ephemeralVolumeDefinition } from './definition.js'
 
 export const ephemeralVolumeController: Controller = {
-  name: 'ephemeral-volume-controller',
+  name: ephemeralVolumeDefinition.name,
   component: 'ephemeral_volume',
   start(kit) {
     const pods = watchClaimUsers(kit)
@@ -34,8 +36,8 @@ export const ephemeralVolumeController: Controller = {
           if (!present) await kit.client.create(persistentVolumeClaims, claim)
           else if (!isOwnClaim(pod, present)) throw tryAgain(`PVC ${keyOf(claim)} was not created for pod ${key} (pod is not owner)`)
         } catch (error) {
-          // The cache will show whose it is.
-          if (isAlreadyExists(error)) return { againAfterMs: 1000 }
+          // Check the claim's owner once the cache has it.
+          if (isAlreadyExists(error)) return { requeueAfterMs: 1000 }
           kit.events.event(pod, 'Warning', 'FailedBinding', `ephemeral volume ${name}: ${messageOf(error)}`)
           throw error
         }

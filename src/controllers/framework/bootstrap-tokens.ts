@@ -1,5 +1,7 @@
-/** Bootstrap tokens: Secrets of kube-system by which machines that are new get in (k8s.io/cluster-bootstrap util/secrets). */
+/** Helpers for bootstrap tokens, the Secrets in kube-system with which new nodes join (k8s.io/cluster-bootstrap util/secrets). */
+
 import type { Secret } from '../../api/types/core-v1.js'
+import { textOfBase64 } from '../../base/bytes.js'
 import type { Informer } from '../../client/informer.js'
 import { secrets } from '../../client/resources.js'
 import { parseTime } from '../../client/time.js'
@@ -9,13 +11,13 @@ export function watchBootstrapTokens(kit: ControllerKit): Informer<Secret> {
   return kit.watch(secrets, { select: { namespace: 'kube-system', fieldSelector: 'type=bootstrap.kubernetes.io/token' } })
 }
 
-/** One entry of the Secret's data as text; '' when there is none. */
+/** Returns a decoded field of the Secret's data, or '' if it is missing. */
 export function tokenField({ data }: Secret, name: string): string {
   const value = data?.[name]
-  return value === undefined ? '' : new TextDecoder().decode(Uint8Array.from(atob(value), (character) => character.charCodeAt(0)))
+  return value === undefined ? '' : textOfBase64(value)
 }
 
-/** Milliseconds until it expires: none or less when it has, or when nobody can tell; never, when nothing is said. */
+/** Returns the milliseconds until the token expires: Infinity without an expiration, and 0 or less if it has expired or is malformed. */
 export function tokenLeftMs(secret: Secret, now: number): number {
   const expiration = tokenField(secret, 'expiration')
   if (expiration === '') return Number.POSITIVE_INFINITY

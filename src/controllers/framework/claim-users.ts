@@ -1,11 +1,11 @@
-/** Pods by the claims they use: what the controllers that look after claims have in common. */
+/** Helpers for the volume controllers that find the pods that use a PersistentVolumeClaim. */
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import type { Informer } from '../../client/informer.js'
 import { pods } from '../../client/resources.js'
 import type { ControllerKit } from './controller.js'
 import { controllerOf } from './ownership.js'
 
-/** Pods with no more of them than their volumes and where they are; index `claim`: `namespace/name` of claims. */
+/** Watches pods, trimmed to their claim volumes, node and phase. The index `claim` finds them by a claim's `namespace/name`. */
 export function watchClaimUsers(kit: ControllerKit): Informer<Pod> {
   return kit.watch(pods, {
     trim(pod) {
@@ -18,14 +18,14 @@ export function watchClaimUsers(kit: ControllerKit): Informer<Pod> {
   })
 }
 
-/** The names of the claims that the pod's volumes mean; an ephemeral volume's claim is named after both. */
+/** Returns the names of the pod's claims. The claim of an ephemeral volume is named `<pod>-<volume>`. */
 export function claimNames({ metadata, spec }: Pod): string[] {
   return (spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) =>
     persistentVolumeClaim ? [persistentVolumeClaim.claimName] : ephemeral ? [`${metadata.name}-${name}`] : [],
   )
 }
 
-/** Whether the claim was made for an ephemeral volume of this very pod. */
+/** Reports whether the pod owns the claim, as it does for an ephemeral volume. */
 export function isOwnClaim(pod: Pod, claim: PersistentVolumeClaim): boolean {
   return controllerOf(claim)?.uid === pod.metadata.uid
 }

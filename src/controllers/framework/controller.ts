@@ -1,15 +1,12 @@
 /**
- * What a controller is and how it runs: informers fill caches and name keys that are due; workers take keys from a
- * queue and reconcile each one until observed is desired. Level-triggered: a key says that something may have changed,
- * never what.
+ * The Controller interface and the loop that runs a controller. Informers fill caches and enqueue keys. Workers take keys from the work
+ * queue and reconcile them. Controllers are level-triggered: a key means that something may have changed, but not what.
  *
- *   watch ──> informer ──> queue ──key──> reconcile ──> API ──> watch ...
- *
- * Invariants: 1. no reconcile before every cache has its first list. 2. one reconcile per key at a time. 3. no
- * reconcile of a key while a cache has not seen what was last written for it (client/consistency.ts). 4. a reconcile
- * that fails is tried again, later and later, for ever.
- *
- * Read next: replicaset/controller.ts, the classic one.
+ * The loop guarantees:
+ * 1. No reconcile starts before every cache has synced.
+ * 2. A key is reconciled by one worker at a time.
+ * 3. A key is not reconciled until the caches show the last writes made for it (client/consistency.ts).
+ * 4. A failed reconcile is retried indefinitely, with exponential backoff.
  */
 import { InvariantError } from '../../base/assert.js'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -21,41 +18,40 @@ import { type ApiObject, keyOf, type ResourceType } from '../../client/resources
 import { isConflict, isNamespaceTerminating } from '../../client/status-error.js'
 import { createWorkQueue, type WorkQueue } from '../../client/workqueue.js'
 import type { Context } from '../../kernel/context.js'
-import { mutated } from '../mutants.js'
 import { IdleTracker } from './activation/idle.js'
 import type { ControllerCrypto } from './crypto.js'
 import type { ControllerSettings } from './settings.js'
 
-/** What a reconcile may ask for; nothing: the key is settled until something changes. */
-export interface Settled {
-  /** Reconcile again after so many milliseconds, whatever happens. */
-  readonly againAfterMs?: number
+/** The result of a reconcile. An empty result means that the key needs no work until the next event. */
+export interface ReconcileResult {
+  /** Reconcile the key again after this many milliseconds, even without an event. */
+  readonly requeueAfterMs?: number
 }
 
-/** Brings the world one step closer to what the object of this key asks for. A rejection is tried again with backoff. */
-export type Reconcile = (key: string) => Promise<Settled | undefined>
+/** Moves the actual state towards the desired state of the object with this key. A rejection is retried with backoff. */
+export type Reconcile = (key: string) => Promise<ReconcileResult | undefined>
 
-/** A controller as the catalogue names it. */
+/** A controller's implementation. */
 export interface Controller {
-  /** The actor's name; its user is system:serviceaccount:kube-system:<name>. */
+  /** The actor's name. Its user is system:serviceaccount:kube-system:<name>. */
   readonly name: string
-  /** source.component of its events; default: the name. */
+  /** The source.component of its events. Defaults to the name. */
   readonly component?: string
-  /** Reconciles at once; upstream's --concurrent-...-syncs, default 5. */
+  /** The number of concurrent reconciles, as in upstream's --concurrent-*-syncs. Defaults to 5. */
   readonly workers?: number
-  /** Declares caches and handlers; runs once, before anything is listed. */
+  /** Sets up informers and event handlers, and returns the reconcile function. Called once, before any cache has synced. */
   start(kit: ControllerKit): Reconcile
 }
 
-/** What a controller may need of the outside world. */
+/** The host facilities that some controllers need. */
 export interface ControllerPorts {
-  /** Loaded when it is needed. */
+  /** Loads the cryptography driver on first use. */
   readonly crypto?: () => Promise<ControllerCrypto>
-  /** Removes a directory of the cluster's machine and all in it. */
+  /** Removes a host directory recursively. */
   readonly removeDirectory?: (path: string) => Promise<void>
 }
 
-/** What a controller works with. */
+/** The dependencies that a controller gets at start. */
 export interface ControllerKit {
   readonly context: Context
   readonly client: Client
@@ -63,13 +59,13 @@ export interface ControllerKit {
   readonly writes: ReadYourWrites
   readonly events: EventRecorder
   readonly settings: ControllerSettings
-  /** The cache of a resource. `unawaited`: reconciles start without its first list (it is no part of what is observed). */
+  /** Starts an informer. Workers wait for it to sync, unless `unawaited` is set because reconciles do not depend on its cache. */
   watch<T extends ApiObject>(resource: ResourceType<T>, options?: InformerOptions<T> & { readonly unawaited?: boolean }): Informer<T>
   /** Milliseconds since the epoch. */
   now(): number
-  /** Throws 'Unsupported' where there is none. */
+  /** Throws 'Unsupported' in the simulator. */
   crypto(): Promise<ControllerCrypto>
-  /** Throws 'Unsupported' where there is no disk. */
+  /** Throws 'Unsupported' if the controller has no disk access. */
   removeDirectory(path: string): Promise<void>
 }
 
@@ -78,16 +74,16 @@ export interface ControllerOptions {
   readonly client: Client
   readonly settings?: ControllerSettings
   readonly ports?: ControllerPorts
-  /** Default createReadYourWrites(); tests hand in another to show what it is good for. */
+  /** Defaults to createReadYourWrites(). Tests replace it to show what breaks without it. */
   readonly writes?: ReadYourWrites
-  /** Is told of the controller's work, timers and informers. */
+  /** Tracks the controller's reconciles, timers and informers, for the idle check. */
   readonly idle?: IdleTracker
 }
 
-/** Milliseconds after which a key that waits for its own writes is looked at again, if no event came first. */
+/** Delay before retrying a key whose last write is not in the cache yet, unless an event enqueues it sooner. */
 const staleRetryMs = 250
 
-/** Runs `controller` until the context is told to stop. Returns what `inspect` shows. */
+/** Runs `controller` until the context's signal aborts. Returns the actor's `inspect` function. */
 export function runController(
   controller: Controller,
   { context, client, settings = {}, ports = {}, writes = createReadYourWrites(), idle = new IdleTracker(context) }: ControllerOptions,
@@ -129,12 +125,12 @@ export function runController(
   const stop = () => queue.shutDown()
   context.signal.addEventListener('abort', stop, { once: true })
 
-  async function work(): Promise<void> {
+  async function runWorker(): Promise<void> {
     for (let key = await queue.next(); key !== undefined; key = await queue.next()) {
       const startedAt = context.clock.monotonic()
       const done = idle.begin()
       try {
-        await workOn(key)
+        await processKey(key)
       } finally {
         queue.done(key)
         done()
@@ -142,17 +138,17 @@ export function runController(
       }
     }
   }
-  async function workOn(key: string): Promise<void> {
-    if (!writes.fresh(key) && !mutated(settings.mutants, 'own-writes-forgotten')) {
+  async function processKey(key: string): Promise<void> {
+    if (!writes.fresh(key)) {
       queue.addAfter(key, staleRetryMs)
       return
     }
     try {
-      const settled = await reconcile(key)
+      const result = await reconcile(key)
       queue.forget(key)
-      if (settled?.againAfterMs !== undefined) queue.addAfter(key, Math.max(1, settled.againAfterMs))
+      if (result?.requeueAfterMs !== undefined) queue.addAfter(key, Math.max(1, result.requeueAfterMs))
     } catch (error) {
-      // A broken invariant is a bug, and state may be wrong: the actor starts afresh. All else is the world's doing.
+      // A violated invariant is a bug that may have corrupted state, so crash and restart. Every other error is retried.
       if (error instanceof InvariantError) throw error
       if (context.signal.aborted) return
       const level = isConflict(error) || isNamespaceTerminating(error) ? 'debug' : 'warn'
@@ -163,7 +159,7 @@ export function runController(
   }
   context.spawn('workers', async () => {
     await Promise.all(awaited.map((informer) => informer.synced()))
-    await Promise.all(Array.from({ length: settings.workers ?? controller.workers ?? 5 }, work))
+    await Promise.all(Array.from({ length: settings.workers ?? controller.workers ?? 5 }, runWorker))
   })
   return () => ({
     controller: controller.name,
@@ -172,7 +168,7 @@ export function runController(
   })
 }
 
-/** A handler that enqueues the key of every object it is told of. */
+/** Returns an event handler that enqueues the object's own key. */
 export function enqueueSelf<T extends ApiObject>(
   queue: WorkQueue,
 ): { add(object: T): void; update(old: T, object: T): void; delete(object: T): void } {

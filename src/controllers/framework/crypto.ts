@@ -1,14 +1,14 @@
-/** The port of controllers that sign; drivers/crypto.ts is Node's. */
+/** The cryptography port of the signing controllers. drivers/crypto.ts implements it with Node. */
 
 export interface ControllerCrypto {
-  /** Whether the signature is the key's over the data. `publicKey`: SubjectPublicKeyInfo; `algorithm`: an object identifier. */
+  /** Verifies a signature over `data`. `publicKey` is a SubjectPublicKeyInfo, and `algorithm` is an OID. */
   verify(publicKey: Uint8Array, algorithm: string, data: Uint8Array, signature: Uint8Array): boolean
-  /** Signs with SHA-256 and a private key in PEM. `algorithm`: AlgorithmIdentifier in DER. */
+  /** Returns a SHA-256 signer for a PEM private key. Its `algorithm` is a DER-encoded AlgorithmIdentifier. */
   signer(key: string): { readonly algorithm: Uint8Array; sign(data: Uint8Array): Uint8Array }
-  /** SHA-256 of the text. */
+  /** Returns the SHA-256 hash of the text. */
   digest(text: string): Uint8Array
-  /** HMAC with SHA-256. */
+  /** Returns the HMAC-SHA256 of the text. */
   authenticate(secret: string, text: string): Uint8Array
-  /** Bytes that nobody can guess. */
+  /** Returns cryptographically secure random bytes. */
   random(length: number): Uint8Array
 }

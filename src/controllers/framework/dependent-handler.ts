@@ -1,6 +1,6 @@
 /**
- * From a change of a dependent to the owners that have to look at it: the one that controls it, the one that did until
- * now, or, for an orphan, all whose selector would take it (pkg/controller/replicaset/replica_set.go addPod and others).
+ * Maps an event on a dependent to the owners to reconcile: its current controller, its previous controller or, for an orphan, every owner
+ * whose selector matches it (pkg/controller/replicaset/replica_set.go addPod and others).
  */
 import type { LabelSelector } from '../../api/types/meta-v1.js'
 import { byNamespace, type IndexFunction, type Lister } from '../../client/indexer.js'
@@ -9,18 +9,18 @@ import type { ApiObject } from '../../client/resources.js'
 import { controllerOf } from './ownership.js'
 import { matcherOf } from './selector.js'
 
-/** Index of dependents: by the uid of who controls them; orphans under orphansIn(namespace). */
+/** Indexes dependents by their controller's UID, and orphans under orphansIn(namespace). */
 export const claimIndexes: Readonly<Record<string, IndexFunction<ApiObject>>> = {
   claim: (object) => [controllerOf(object)?.uid ?? orphansIn(object.metadata.namespace)],
 }
-/** Index of owners by namespace, for orphans that look for one. */
+/** Indexes owners by namespace, to find those that could adopt an orphan. */
 export const namespaceIndexes: Readonly<Record<string, IndexFunction<ApiObject>>> = { namespace: byNamespace }
 
-export function orphansIn(namespace: string | undefined): string {
+function orphansIn(namespace: string | undefined): string {
   return `orphans in ${namespace ?? ''}`
 }
 
-/** What `owner` controls or might adopt. The dependents' informer must have claimIndexes. */
+/** Returns the objects that `owner` controls or could adopt. The dependents' informer must have claimIndexes. */
 export function claimable<T extends ApiObject>(cache: Lister<T>, owner: ApiObject): T[] {
   return [...cache.byIndex('claim', owner.metadata.uid ?? ''), ...cache.byIndex('claim', orphansIn(owner.metadata.namespace))]
 }
@@ -29,7 +29,7 @@ export interface DependentHandlerOptions<O extends ApiObject, T extends ApiObjec
   /** Must have namespaceIndexes. */
   readonly owners: Informer<O>
   readonly selectorOf: (owner: O) => LabelSelector | undefined
-  /** Called with each owner that is due, and the dependent that made it so. */
+  /** Called with each owner to reconcile, and the dependent that changed. */
   readonly enqueue: (owner: O, dependent: T, old?: T) => void
 }
 
@@ -45,14 +45,15 @@ export function dependentHandler<O extends ApiObject, T extends ApiObject>({
     const owner = owners.cache.get(namespace ? `${namespace}/${reference.name}` : reference.name)
     return owner?.metadata.uid === reference.uid ? owner : undefined
   }
-  const suitors = (object: T): O[] =>
+  const potentialAdopters = (object: T): O[] =>
     owners.cache
       .byIndex('namespace', object.metadata.namespace ?? '')
       .filter((owner) => matcherOf(selectorOf(owner))(object.metadata.labels))
   const added = (object: T): void => {
     const owner = ownerOf(object)
     if (owner) enqueue(owner, object)
-    else if (!controllerOf(object) && !object.metadata.deletionTimestamp) for (const suitor of suitors(object)) enqueue(suitor, object)
+    else if (!controllerOf(object) && !object.metadata.deletionTimestamp)
+      for (const adopter of potentialAdopters(object)) enqueue(adopter, object)
   }
   return {
     add: added,
@@ -65,7 +66,7 @@ export function dependentHandler<O extends ApiObject, T extends ApiObject>({
         !controllerOf(object) &&
         (controllerOf(old) || JSON.stringify(old.metadata.labels) !== JSON.stringify(object.metadata.labels))
       )
-        for (const suitor of suitors(object)) enqueue(suitor, object, old)
+        for (const adopter of potentialAdopters(object)) enqueue(adopter, object, old)
     },
     delete(object) {
       const owner = ownerOf(object)

@@ -1,8 +1,7 @@
 /**
- * Making and deleting what an object controls, so that a lost answer never becomes a duplicate. The controller itself
- * draws the name of what it makes, with the generator's alphabet; when the answer is lost it asks for the same name
- * again, and "already exists" then means that the first request got through. Deletions carry the uid, so asking again
- * is harmless. Only what stays unknown after that costs a new list (client/consistency.ts).
+ * Creates and deletes dependents so that a lost response never causes a duplicate. The controller resolves generateName itself and retries
+ * with the same name, so AlreadyExists on a retry means that an earlier attempt succeeded. Deletes have a UID precondition, which makes
+ * them safe to retry. An outcome that is still unknown after the retries forces a relist (client/consistency.ts).
  */
 import { sleep } from '../../base/clock.js'
 import { CodedError, codeOf } from '../../base/errors.js'
@@ -14,7 +13,7 @@ import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import type { ControllerKit } from './controller.js'
 import { controllerOf } from './ownership.js'
 
-/** Names are cut so that prefix and suffix fit into 63 characters (apiserver names.SimpleNameGenerator). */
+/** The prefix is truncated so that a generated name fits in 63 characters (apiserver names.SimpleNameGenerator). */
 const prefixCharactersMax = 58
 const attemptsMax = 5
 const retryDelayMs = 50
@@ -22,8 +21,8 @@ const retryDelayMs = 50
 type Kit = Pick<ControllerKit, 'client' | 'context' | 'writes'>
 
 /**
- * Creates `object` for the owner whose key is `ownerKey`. With metadata.generateName and no name, draws the name.
- * Throws what the server answers; a name that is taken is 'AlreadyExists' unless it is our own earlier request.
+ * Creates `object` for the owner with the key `ownerKey`, generating a name if it has only metadata.generateName. Throws the server's
+ * error, except for an AlreadyExists that an earlier attempt caused.
  */
 export async function createDependent<T extends ApiObject>(
   { client, context, writes }: Kit,
@@ -32,12 +31,12 @@ export async function createDependent<T extends ApiObject>(
   object: T,
 ): Promise<T> {
   const { namespace, generateName } = object.metadata
-  const drawn = !object.metadata.name && generateName !== undefined
+  const isGenerated = !object.metadata.name && generateName !== undefined
   const named = () => ({
     ...object,
     metadata: {
       ...object.metadata,
-      name: drawn ? generateName.slice(0, prefixCharactersMax) + context.ids.suffix() : object.metadata.name,
+      name: isGenerated ? generateName.slice(0, prefixCharactersMax) + context.ids.suffix() : object.metadata.name,
     },
   })
   let wanted = named()
@@ -61,7 +60,7 @@ export async function createDependent<T extends ApiObject>(
           return ours
         }
       }
-      if (isAlreadyExists(error) && drawn && attempt < attemptsMax) {
+      if (isAlreadyExists(error) && isGenerated && attempt < attemptsMax) {
         wanted = named()
         unknown = false
         continue
@@ -73,7 +72,7 @@ export async function createDependent<T extends ApiObject>(
     }
 }
 
-/** Deletes `object`, this very one, for the owner whose key is `ownerKey`. Resolves with whether it was there. */
+/** Deletes `object`, with a UID precondition, for the owner with the key `ownerKey`. Returns whether it existed. */
 export async function deleteDependent<T extends ApiObject>(
   { client, context, writes }: Kit,
   ownerKey: string,
@@ -92,7 +91,7 @@ export async function deleteDependent<T extends ApiObject>(
         writes.deleted(ownerKey, informer, object)
         return attempt > 1
       }
-      // Another object of this name, most likely; but it may as well be there still, so only a list tells.
+      // A conflict probably means that another object has the name. The original may still exist, so a relist is needed.
       if (isConflict(error) || attempt > 1) writes.unknown(ownerKey, informer)
       if (!isOutcomeUnknown(codeOf(error)) || attempt === attemptsMax) throw error
       await sleep(context.clock, retryDelayMs * 2 ** attempt, context.signal)
@@ -100,8 +99,8 @@ export async function deleteDependent<T extends ApiObject>(
 }
 
 /**
- * Runs `make` up to `count` times in batches of 1, 2, 4, ...; stops after the batch in which one failed, so that a quota
- * that refuses everything is asked a few times and not a thousand. Returns how many were made and the first failure.
+ * Calls `make` up to `count` times, in batches of 1, 2, 4 and so on. Stops after the first batch with a failure, so that an exhausted quota
+ * costs a few requests instead of `count`. Returns the number of successes and the first error.
  */
 export async function slowStart(count: number, make: (ordinal: number) => Promise<void>): Promise<{ made: number; error?: unknown }> {
   let made = 0
@@ -115,7 +114,7 @@ export async function slowStart(count: number, make: (ordinal: number) => Promis
   return { made }
 }
 
-/** What a controller throws to have a key tried again although nothing is wrong with the world. */
+/** Returns an error that makes the worker retry the key after an expected, temporary condition. */
 export function tryAgain(why: string): CodedError {
   return new CodedError('TryAgain', why)
 }

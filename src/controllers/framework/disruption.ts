@@ -1,4 +1,7 @@
-/** What is said of a pod before a controller takes it away: by its condition DisruptionTarget Jobs and people tell that it did not fail by itself. */
+/**
+ * Sets the DisruptionTarget condition on a pod before a controller deletes it, which shows Jobs and users that the pod did not fail on its
+ * own.
+ */
 import type { Pod } from '../../api/types/core-v1.js'
 import { pods } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
@@ -11,10 +14,10 @@ export interface Disruption {
 }
 
 /**
- * Writes the condition, where there is a disruption, and the phase, where one is given: for pods whose kubelet will not tell it any more.
- * A pod that is gone by now, or is another one, is left alone.
+ * Patches the condition if `disruption` is given, and the phase if `phase` is given, which is for pods whose kubelet will not report it. A
+ * deleted pod is ignored, and the patch carries the UID so that it cannot change another pod with the same name.
  */
-export async function announceDisruption(
+export async function markDisruptionTarget(
   { client, now }: Pick<ControllerKit, 'client' | 'now'>,
   pod: Pod,
   disruption: Disruption | undefined,

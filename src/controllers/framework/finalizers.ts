@@ -1,17 +1,17 @@
-/** Finalizers set and taken, of the version that was looked at; a conflict means that there is a newer one, which brings another look. */
+/** Adds and removes finalizers with an update of the observed version. After a conflict, the newer version triggers another reconcile. */
 import type { ApiObject, ResourceType } from '../../client/resources.js'
 import { ignoreNotFound } from '../../client/status-error.js'
 import type { ControllerKit } from './controller.js'
 
 type Kit = Pick<ControllerKit, 'client'>
 
-/** Nothing happens when the object has it already. */
+/** Does nothing if the object already has the finalizer. */
 export async function addFinalizer<T extends ApiObject>(kit: Kit, resource: ResourceType<T>, object: T, finalizer: string): Promise<void> {
   const { finalizers = [] } = object.metadata
   if (!finalizers.includes(finalizer)) await setFinalizers(kit, resource, object, [...finalizers, finalizer])
 }
 
-/** Nothing happens when the object does not have it. */
+/** Does nothing if the object does not have the finalizer. */
 export async function removeFinalizer<T extends ApiObject>(
   kit: Kit,
   resource: ResourceType<T>,

@@ -1,7 +1,7 @@
-/** Questions that several controllers ask of a Job. */
+/** Job helpers that several controllers share. */
 import type { Job, JobCondition } from '../../api/types/batch-v1.js'
 
-/** The condition that says how a Job ended, Complete or Failed; undefined while it has not. */
+/** Returns the Job's Complete or Failed condition, or undefined if it has not finished. */
 export function finishedCondition({ status }: Job): JobCondition | undefined {
   return status?.conditions?.find(({ type, status: is }) => (type === 'Complete' || type === 'Failed') && is === 'True')
 }

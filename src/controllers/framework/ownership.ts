@@ -1,7 +1,7 @@
 /**
- * Who controls an object, and the two moves by which that changes: adopt what matches and has no controller, release
- * what we control and matches no more (pkg/controller/controller_ref_manager.go). An adoption is preceded by a look at
- * the owner past the cache, because an owner that is being deleted must not adopt, and its cached copy may not know.
+ * Adoption and release of dependents (pkg/controller/controller_ref_manager.go). An owner adopts orphans that match its selector and
+ * releases dependents that stop matching. Before it adopts, the owner is read from the API server, because a deleted owner must not adopt
+ * and the cache may be stale.
  */
 
 import { ApiError } from '../../api/meta/status.js'
@@ -14,21 +14,21 @@ import { type ApiObject, keyOf, type ResourceType } from '../../client/resources
 import { isNotFound } from '../../client/status-error.js'
 import type { Matches } from './selector.js'
 
-/** The reference that controls `object`, if any. */
+/** Returns the controller reference of `object`, if any. */
 export function controllerOf(object: ApiObject): OwnerReference | undefined {
   return object.metadata.ownerReferences?.find(({ controller }) => controller === true)
 }
 
-/** The reference by which `owner` controls what it makes. */
+/** Builds a controller reference that points to `owner`. */
 export function controllerReference(owner: ApiObject): OwnerReference {
   const { apiVersion, kind, metadata } = owner
   return { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? '', controller: true, blockOwnerDeletion: true }
 }
 
-export type Claim<T> = { readonly type: 'keep' | 'adopt' | 'release' | 'ignore'; readonly object: T }
+type Claim<T> = { readonly type: 'keep' | 'adopt' | 'release' | 'ignore'; readonly object: T }
 
-/** What to do about each candidate; pure. */
-export function judgeClaims<T extends ApiObject>(
+/** Decides whether to keep, adopt, release or ignore each candidate. */
+function planClaims<T extends ApiObject>(
   owner: ApiObject,
   candidates: readonly T[],
   matches: Matches,
@@ -60,26 +60,26 @@ export interface ClaimOptions<O extends ApiObject, T extends ApiObject> {
   readonly candidates: readonly T[]
   readonly matches: Matches
   readonly eligible?: (object: T) => boolean
-  /** A finalizer that adoption puts on and release takes off. */
+  /** A finalizer to add on adoption and remove on release. */
   readonly finalizer?: string
 }
 
-/** Adopts and releases; returns what `owner` controls now. */
+/** Adopts and releases candidates, and returns the objects that `owner` then controls. */
 export async function claim<O extends ApiObject, T extends ApiObject>(options: ClaimOptions<O, T>): Promise<T[]> {
   const { owner, candidates, matches, eligible } = options
-  const mine: T[] = []
+  const owned: T[] = []
   let mayAdopt: Promise<void> | undefined
-  for (const { type, object } of judgeClaims(owner, candidates, matches, eligible)) {
-    if (type === 'keep') mine.push(object)
+  for (const { type, object } of planClaims(owner, candidates, matches, eligible)) {
+    if (type === 'keep') owned.push(object)
     if (type === 'adopt') {
       mayAdopt ??= confirmOwner(options)
       await mayAdopt
       const adopted = await adopt(options, object)
-      if (adopted) mine.push(adopted)
+      if (adopted) owned.push(adopted)
     }
     if (type === 'release') await release(options, object)
   }
-  return mine
+  return owned
 }
 
 async function confirmOwner<O extends ApiObject, T extends ApiObject>({ client, owner, ownerResource }: ClaimOptions<O, T>): Promise<void> {
@@ -123,7 +123,7 @@ async function release<O extends ApiObject, T extends ApiObject>(
   try {
     writes.wrote(keyOf(owner), informer, await client.patch(informer.resource, name, 'strategic', patch, namespace ? { namespace } : {}))
   } catch (error) {
-    // Gone, or released already (the server finds no such reference), or another object of that name by now.
+    // The object is gone, was already released (the server finds no such reference), or was replaced by one with the same name.
     if (isNotFound(error) || (error instanceof ApiError && error.status.code === 422)) return
     throw error
   }

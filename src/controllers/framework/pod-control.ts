@@ -1,4 +1,4 @@
-/** Pods made and deleted for an owner, with the events that tell of it (pkg/controller/controller_utils.go RealPodControl). */
+/** Creates and deletes an owner's pods and records the events (pkg/controller/controller_utils.go RealPodControl). */
 import type { Pod } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
 import type { Informer } from '../../client/informer.js'
@@ -8,8 +8,8 @@ import type { ControllerKit } from './controller.js'
 import { createDependent, deleteDependent, slowStart } from './dependents.js'
 
 /**
- * Makes a pod for each ordinal below `count`, slowly at first. Returns the first failure; a namespace that goes away is none:
- * nothing can be made in it, and nothing needs to be.
+ * Creates `count` pods in slow-start batches and returns the first error. A terminating namespace is not an error, because it needs no
+ * pods.
  */
 export async function createPods(
   kit: ControllerKit,
@@ -30,7 +30,7 @@ export async function createPods(
   return isNamespaceTerminating(error) ? undefined : error
 }
 
-/** Deletes pods side by side; returns the first failure. */
+/** Deletes pods concurrently and returns the first error. */
 export async function deletePods(kit: ControllerKit, pods: Informer<Pod>, owner: ApiObject, surplus: readonly Pod[]): Promise<unknown> {
   const results = await Promise.allSettled(
     surplus.map(async (pod) => {

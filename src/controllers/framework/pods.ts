@@ -1,4 +1,4 @@
-/** Questions controllers ask of a pod (pkg/api/v1/pod/util.go, pkg/controller/controller_utils.go). */
+/** Pod helpers that several controllers share (pkg/api/v1/pod/util.go, pkg/controller/controller_utils.go). */
 import type { ContainerStatus, Pod, PodCondition, PodTemplateSpec } from '../../api/types/core-v1.js'
 import type { OwnerReference } from '../../api/types/meta-v1.js'
 import { parseTime } from '../../client/time.js'
@@ -11,7 +11,7 @@ export function isPodReady(pod: Pod): boolean {
   return podCondition(pod, 'Ready')?.status === 'True'
 }
 
-/** Succeeded or Failed: its containers will not run again. */
+/** Reports whether the pod has succeeded or failed, so that its containers will not run again. */
 export function isPodTerminal(pod: Pod): boolean {
   return pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed'
 }
@@ -20,23 +20,23 @@ export function isPodTerminating(pod: Pod): boolean {
   return !isPodTerminal(pod) && pod.metadata.deletionTimestamp !== undefined
 }
 
-/** The key of the PodGroup that the pod is in, as indexes want it. */
+/** An index function that returns the key of the pod's PodGroup. */
 export function keysOfGroup({ metadata, spec }: Pod): string[] {
   const name = spec?.schedulingGroup?.podGroupName
   return name === undefined ? [] : [`${metadata.namespace}/${name}`]
 }
 
-/** Neither terminal nor going away. */
+/** Reports whether the pod is neither terminal nor being deleted. */
 export function isPodActive(pod: Pod): boolean {
   return !isPodTerminal(pod) && pod.metadata.deletionTimestamp === undefined
 }
 
-/** Ready for at least `minReadySeconds`. */
+/** Reports whether the pod has been ready for at least `minReadySeconds`. */
 export function isPodAvailable(pod: Pod, minReadySeconds: number, now: number): boolean {
   return availableInMs(pod, minReadySeconds, now) === 0
 }
 
-/** Milliseconds until the pod is available if it stays ready; 0: it is; undefined: it is not ready. */
+/** Returns the milliseconds until a ready pod becomes available: 0 if it already is, and undefined if it is not ready. */
 export function availableInMs(pod: Pod, minReadySeconds: number, now: number): number | undefined {
   const ready = podCondition(pod, 'Ready')
   if (ready?.status !== 'True') return undefined
@@ -45,7 +45,7 @@ export function availableInMs(pod: Pod, minReadySeconds: number, now: number): n
   return since === undefined ? undefined : Math.max(0, since + minReadySeconds * 1000 - now)
 }
 
-/** A pod from a template, owned by `owner`. */
+/** Builds a pod from a template, with `owner` as its owner reference. */
 export function podFromTemplate(template: PodTemplateSpec, namespace: string, prefix: string, owner: OwnerReference): Pod {
   const { metadata = {}, spec } = structuredClone(template)
   return {

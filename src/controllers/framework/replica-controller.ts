@@ -1,7 +1,7 @@
 /**
- * As many pods as the spec asks for, no more, no fewer: the controller of ReplicaSets and of ReplicationControllers, which
- * differ in little but their selectors (pkg/controller/replicaset, which upstream shares likewise). Pure parts in replicas.ts.
- * Duplicates are kept away by reading its own writes, not by counted expectations: see client/consistency.ts.
+ * The controller for ReplicaSets and ReplicationControllers, which differ mainly in their selectors. Upstream shares the code too
+ * (pkg/controller/replicaset). The pure logic is in replicas.ts. It avoids duplicate pods by waiting for its own writes
+ * (client/consistency.ts), where upstream uses expectations.
  */
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
@@ -12,8 +12,7 @@ import { messageOf } from '../../base/errors.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, pods as podsResource, type ResourceType } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { mutated } from '../mutants.js'
-import { type Controller, type ControllerKit, enqueueSelf, type Settled } from './controller.js'
+import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from './controller.js'
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from './dependent-handler.js'
 import { claim, controllerOf, controllerReference } from './ownership.js'
 import { pace } from './pace.js'
@@ -25,7 +24,7 @@ import { matcherOf } from './selector.js'
 export interface ReplicaKind<T extends Replicated> extends Pick<Controller, 'name' | 'component'> {
   readonly resource: ResourceType<T>
   readonly selectorOf: (owner: T) => LabelSelector | undefined
-  /** The status as the kind has it. */
+  /** Converts a ReplicaSet status to this kind's status. */
   readonly statusOf: (status: ReplicaSetStatus) => T['status']
 }
 
@@ -45,7 +44,7 @@ export function replicaController<T extends Replicated>(kind: ReplicaKind<T>): C
         replicaSets: kit.watch(kind.resource, { indexes: { ...namespaceIndexes, ...claimIndexes } }),
         pods: kit.watch(podsResource, {
           indexes: claimIndexes,
-          // Of what they run, only the sidecars' names are of interest: their restarts count.
+          // Of the containers, keep only the sidecars, whose restart counts affect the deletion order.
           trim: (pod) => {
             const { nodeName, initContainers = [] } = pod.spec ?? {}
             pod.spec = {
@@ -65,13 +64,13 @@ export function replicaController<T extends Replicated>(kind: ReplicaKind<T>): C
   }
 }
 
-async function reconcile<T extends Replicated>(kit: ControllerKit, caches: Caches<T>, key: string): Promise<Settled | undefined> {
+async function reconcile<T extends Replicated>(kit: ControllerKit, caches: Caches<T>, key: string): Promise<ReconcileResult | undefined> {
   const replicaSet = caches.replicaSets.cache.get(key)
   if (!replicaSet) {
     kit.writes.forget(key)
     return undefined
   }
-  // Pods that have ended are nobody's replicas; they are neither adopted nor released.
+  // Terminal pods are not replicas, and are neither adopted nor released.
   const candidates = claimable(caches.pods.cache, replicaSet).filter(
     (pod) => isPodActive(pod) || pod.metadata.deletionTimestamp !== undefined,
   )
@@ -86,39 +85,37 @@ async function reconcile<T extends Replicated>(kit: ControllerKit, caches: Cache
   })
   let failure: unknown
   if (!replicaSet.metadata.deletionTimestamp)
-    failure = await manage(kit, caches.pods, replicaSet, planReplicas(replicaSet, pods, relatedPods(caches, replicaSet), kit.now()))
+    failure = await manageReplicas(kit, caches.pods, replicaSet, planReplicas(replicaSet, pods, relatedPods(caches, replicaSet), kit.now()))
   // Read before the status write: a pod that becomes available during the write still needs another reconcile.
   const observedAt = kit.now()
-  // The status is of what was observed, before the changes just made: they will be observed in their turn.
-  const updated = await reportStatus(kit, caches, replicaSet, pods, failure)
+  // The status describes the pods as observed. The changes just made trigger another reconcile.
+  const updated = await updateStatus(kit, caches, replicaSet, pods, failure)
   if (failure !== undefined) throw failure
-  const settled = requeueForAvailability(updated, pods, observedAt)
+  const result = requeueForAvailability(updated, pods, observedAt)
   if ((updated.status?.replicas ?? 0) === (updated.spec?.replicas ?? 1)) await pace(kit, pods.length)
-  return settled
+  return result
 }
 
-/** Pods of all ReplicaSets with this one's owner (of a Deployment: its other revisions). */
+/** Returns the pods of all ReplicaSets with the same owner, such as the revisions of one Deployment. */
 function relatedPods<T extends Replicated>({ replicaSets, pods }: Caches<T>, replicaSet: T): Pod[] {
   const owner = controllerOf(replicaSet)
-  const family = owner ? replicaSets.cache.byIndex('claim', owner.uid) : [replicaSet]
-  return family.flatMap(({ metadata }) => pods.cache.byIndex('claim', metadata.uid ?? ''))
+  const siblings = owner ? replicaSets.cache.byIndex('claim', owner.uid) : [replicaSet]
+  return siblings.flatMap(({ metadata }) => pods.cache.byIndex('claim', metadata.uid ?? ''))
 }
 
-/** Carries the plan out; returns the first failure. */
-async function manage(
+/** Creates and deletes the plan's pods, and returns the first error. */
+async function manageReplicas(
   kit: ControllerKit,
   pods: Informer<Pod>,
   replicaSet: Replicated,
-  { create: needed, remove: surplus }: ReplicaPlan,
+  { create, remove }: ReplicaPlan,
 ): Promise<unknown> {
-  const create = mutated(kit.settings.mutants, 'one-pod-short') ? Math.max(0, needed - 1) : needed
-  const remove = mutated(kit.settings.mutants, 'surplus-kept') ? [] : surplus
   const { namespace = '', name } = replicaSet.metadata
   const podOf = () => podFromTemplate(replicaSet.spec?.template ?? {}, namespace, `${name}-`, controllerReference(replicaSet))
   return (await createPods(kit, pods, replicaSet, create, podOf)) ?? deletePods(kit, pods, replicaSet, remove)
 }
 
-async function reportStatus<T extends Replicated>(
+async function updateStatus<T extends Replicated>(
   kit: ControllerKit,
   caches: Caches<T>,
   replicaSet: T,
@@ -127,14 +124,9 @@ async function reportStatus<T extends Replicated>(
 ): Promise<T> {
   const observed = replicaSetStatus(replicaSet, pods, failure === undefined ? undefined : { message: messageOf(failure) }, kit.now())
   const status = caches.kind.statusOf(observed)
-  const seen = mutated(kit.settings.mutants, 'rewritten-at-start') ? { 'seen-by': String(kit.context.self.incarnation) } : undefined
-  if (!seen && semanticallyEqual(withZeroes(replicaSet.status), withZeroes(status))) return replicaSet
+  if (semanticallyEqual(withoutZeroes(replicaSet.status), withoutZeroes(status))) return replicaSet
   try {
-    const updated = await kit.client.updateStatus(caches.kind.resource, {
-      ...replicaSet,
-      ...(seen ? { metadata: { ...replicaSet.metadata, annotations: { ...replicaSet.metadata.annotations, ...seen } } } : {}),
-      status,
-    })
+    const updated = await kit.client.updateStatus(caches.kind.resource, { ...replicaSet, status })
     kit.writes.wrote(keyOf(replicaSet), caches.replicaSets, updated)
     return updated
   } catch (error) {
@@ -143,15 +135,15 @@ async function reportStatus<T extends Replicated>(
   }
 }
 
-/** Counts of 0 are left out of what is stored by encoders that omit them; either form means the same. */
-function withZeroes(status: Replicated['status']): object {
+/** Drops zero counts before a comparison, because some encoders omit them. */
+function withoutZeroes(status: Replicated['status']): object {
   return Object.fromEntries(Object.entries(status ?? {}).filter(([, value]) => value !== 0))
 }
 
-/** A ready pod becomes available by the passing of time alone: nobody tells us. */
-function requeueForAvailability({ spec, status }: Replicated, pods: readonly Pod[], now: number): Settled | undefined {
+/** No event signals that minReadySeconds has passed, so requeue for that time. */
+function requeueForAvailability({ spec, status }: Replicated, pods: readonly Pod[], now: number): ReconcileResult | undefined {
   const minReadySeconds = spec?.minReadySeconds ?? 0
   if (minReadySeconds === 0 || (status?.availableReplicas ?? 0) === (status?.readyReplicas ?? 0)) return undefined
   const waits = pods.map((pod) => availableInMs(pod, minReadySeconds, now) ?? 0).filter((ms) => ms > 0)
-  return waits.length > 0 ? { againAfterMs: Math.min(...waits) + 1 } : undefined
+  return waits.length > 0 ? { requeueAfterMs: Math.min(...waits) + 1 } : undefined
 }

@@ -1,6 +1,6 @@
 /**
- * What a ReplicaSet or ReplicationController needs, as functions of what is observed: how many pods to make, which to delete, and what status to
- * report (pkg/controller/replicaset and pkg/controller/controller_utils.go ActivePodsWithRanks).
+ * Pure functions for ReplicaSets and ReplicationControllers: how many pods to create, which to delete, and the status
+ * (pkg/controller/replicaset and pkg/controller/controller_utils.go ActivePodsWithRanks).
  */
 
 import type { ReplicaSetCondition, ReplicaSetStatus } from '../../api/types/apps-v1.js'
@@ -10,11 +10,11 @@ import { formatTime, parseTime } from '../../client/time.js'
 import { isPodActive, isPodAvailable, isPodReady, isPodTerminating, podCondition, sidecarStatuses } from './pods.js'
 import { matcherOf } from './selector.js'
 
-/** Pods made or deleted in one reconcile (replica_set.go BurstReplicas). */
-export const burstReplicas = 500
+/** The most pods to create or delete in one reconcile (replica_set.go BurstReplicas). */
+const burstReplicas = 500
 const deletionCostAnnotation = 'controller.kubernetes.io/pod-deletion-cost'
 
-/** What both kinds have in common; their selectors differ. */
+/** The fields that ReplicaSets and ReplicationControllers have in common. */
 export interface Replicated extends ApiObject {
   spec?: { minReadySeconds?: number | undefined; replicas?: number | undefined; template?: PodTemplateSpec | undefined } | undefined
   status?: ReplicaSetStatus | undefined
@@ -26,8 +26,8 @@ export interface ReplicaPlan {
 }
 
 /**
- * Pods to make or delete so that as many run as the spec asks for. `pods` are the set's own; `related` those of all sets
- * with the same owner, by which crowded nodes are told.
+ * Plans the pods to create or delete to reach spec.replicas. `pods` are the ReplicaSet's own. `related` are those of all ReplicaSets with
+ * the same owner; nodes with more of them lose pods first.
  */
 export function planReplicas(replicaSet: Replicated, pods: readonly Pod[], related: readonly Pod[], now: number): ReplicaPlan {
   const active = pods.filter(isPodActive)
@@ -37,7 +37,7 @@ export function planReplicas(replicaSet: Replicated, pods: readonly Pod[], relat
   return { create: 0, remove: count < active.length ? rankForDeletion(active, related, now).slice(0, count) : active }
 }
 
-/** `pods` in the order in which they are to go: the least useful first. */
+/** Sorts `pods` in deletion order, least valuable first. */
 export function rankForDeletion(pods: readonly Pod[], related: readonly Pod[], now: number): Pod[] {
   const onNode = new Map<string, number>()
   for (const pod of related) {
@@ -66,7 +66,7 @@ function phaseOrdinal({ status }: Pod): number {
   return status?.phase === 'Pending' ? 0 : status?.phase === 'Unknown' ? 1 : 2
 }
 
-/** The annotation's value; what is not a 32-bit integer counts as 0. */
+/** Returns the pod-deletion-cost annotation, or 0 if it is not a 32-bit integer. */
 function deletionCost({ metadata }: Pod): number {
   const text = metadata.annotations?.[deletionCostAnnotation] ?? '0'
   if (!/^(0|-?[1-9][0-9]*)$/.test(text)) return 0
@@ -79,8 +79,8 @@ function readySince(pod: Pod): number | undefined {
 }
 
 /**
- * The younger goes first, ages being compared on a logarithmic scale so that of pods of about the same age any may go;
- * the uid decides then (KEP-2185).
+ * Orders the younger pod first. Ages are compared on a logarithmic scale, and the UID breaks ties, so that pods of similar age are deleted
+ * in pseudo-random order (KEP-2185).
  */
 function compareAges(a: number | undefined, b: number | undefined, podA: Pod, podB: Pod, now: number): number {
   if (a === b) return 0
@@ -103,7 +103,7 @@ export interface ReplicaFailure {
   readonly message: string
 }
 
-/** The status to report for `pods`, and for the failure of making or deleting some, if there was one. */
+/** Computes the status from `pods` and from the error, if any, in creating or deleting pods. */
 export function replicaSetStatus(
   replicaSet: Replicated,
   pods: readonly Pod[],

@@ -1,6 +1,6 @@
 /**
- * ControllerRevisions: the templates that a StatefulSet or DaemonSet has had, for `kubectl rollout history` and `undo`
- * (pkg/controller/history). The data is a strategic merge patch that puts the template back as a whole.
+ * ControllerRevisions record the past templates of a StatefulSet or DaemonSet, for `kubectl rollout history` and `undo`
+ * (pkg/controller/history). A revision's data is a strategic merge patch that replaces the whole template.
  */
 import { canonicalJson, semanticallyEqual } from '../../api/meta/equality.js'
 import type { ControllerRevision } from '../../api/types/apps-v1.js'
@@ -12,37 +12,36 @@ import type { ControllerKit } from './controller.js'
 import { createDependent } from './dependents.js'
 import { controllerReference } from './ownership.js'
 
-/** The label by which a pod tells its revision: the hash of a DaemonSet's, the name of a StatefulSet's. */
+/** The pod label that identifies its revision: by hash for a DaemonSet, and by name for a StatefulSet. */
 export const revisionLabel = 'controller-revision-hash'
 
-/** Characters that are left for the owner's name in a name of 253. */
+/** How much of a revision's 253-character name the owner's name may take. */
 const prefixCharactersMax = 223
 
-/** What a revision of this template holds, with keys in the order of Go's maps: clients compare it byte by byte with what they would write. */
-export function revisionData(template: PodTemplateSpec | undefined): object {
-  return { spec: { template: inOrder({ ...template, $patch: 'replace' }) as object } }
+/** Returns the revision data for a template. Keys are sorted as Go marshals maps, because clients compare the data byte by byte. */
+function revisionData(template: PodTemplateSpec | undefined): object {
+  return { spec: { template: withSortedKeys({ ...template, $patch: 'replace' }) as object } }
 }
 
-function inOrder(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(inOrder)
+function withSortedKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withSortedKeys)
   if (typeof value !== 'object' || value === null) return value
   const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
-  return Object.fromEntries(entries.map(([key, one]) => [key, inOrder(one)]))
+  return Object.fromEntries(entries.map(([key, one]) => [key, withSortedKeys(one)]))
 }
 
-/** The template that a revision puts back. */
+/** Returns the template that a revision restores. */
 export function templateOf({ data }: ControllerRevision): PodTemplateSpec {
   const { $patch: _, ...template } =
     (data as { spec?: { template?: PodTemplateSpec & { $patch?: string } } } | undefined)?.spec?.template ?? {}
   return template
 }
 
-/** Whether the revision is of this template. */
 export function isRevisionOf(revision: ControllerRevision, template: PodTemplateSpec | undefined): boolean {
   return semanticallyEqual(templateOf(revision), template)
 }
 
-/** Oldest first: by number, then age, then name. */
+/** Sorts by revision number, then creation time, then name. */
 export function sortRevisions(revisions: readonly ControllerRevision[]): ControllerRevision[] {
   const text = ({ metadata }: ControllerRevision) => `${metadata.creationTimestamp ?? ''}/${metadata.name}`
   return [...revisions].sort((a, b) => Number(a.revision) - Number(b.revision) || (text(a) < text(b) ? -1 : text(a) > text(b) ? 1 : 0))
@@ -52,15 +51,15 @@ export interface NewRevision {
   readonly owner: ApiObject
   readonly template: PodTemplateSpec | undefined
   readonly revision: number
-  /** Tells templates apart whose hashes are the same. */
+  /** The template's hash, which includes the collision count. */
   readonly hash: string
-  /** The label that bears the hash. */
+  /** The key of the label that holds the hash. */
   readonly hashLabel: string
 }
 
 /**
- * Makes a revision named after its owner and hash. One that is there already and holds the same is as good; undefined:
- * the name is taken by another, the hash collides.
+ * Creates a revision named after its owner and hash, or returns an existing one with the same name and data. Returns undefined on a hash
+ * collision.
  */
 export async function createRevision(
   kit: ControllerKit,
@@ -68,7 +67,7 @@ export async function createRevision(
   { owner, template, revision, hash, hashLabel }: NewRevision,
 ): Promise<ControllerRevision | undefined> {
   const { namespace = '', name, annotations } = owner.metadata
-  const made: ControllerRevision = {
+  const wanted: ControllerRevision = {
     apiVersion: 'apps/v1',
     kind: 'ControllerRevision',
     metadata: {
@@ -82,17 +81,17 @@ export async function createRevision(
     revision,
   }
   try {
-    return await createDependent(kit, keyOf(owner), informer, made)
+    return await createDependent(kit, keyOf(owner), informer, wanted)
   } catch (error) {
     if (!isAlreadyExists(error)) throw error
-    const found = await kit.client.get(controllerRevisions, made.metadata.name, { namespace })
-    if (canonicalJson(found.data) !== canonicalJson(made.data)) return undefined
+    const found = await kit.client.get(controllerRevisions, wanted.metadata.name, { namespace })
+    if (canonicalJson(found.data) !== canonicalJson(wanted.data)) return undefined
     kit.writes.wrote(keyOf(owner), informer, found)
     return found
   }
 }
 
-/** Gives a revision another number: what was the past is the present again. */
+/** Changes a revision's number, which makes an earlier revision the latest after a rollback. */
 export async function renumberRevision(
   kit: ControllerKit,
   ownerKey: string,

@@ -1,13 +1,13 @@
 /**
- * Label selectors judged: meta/v1 LabelSelector → a function on labels (apimachinery labels.Selector). An absent
- * selector matches nothing, an empty one everything, as LabelSelectorAsSelector has it.
+ * Converts a meta/v1 LabelSelector to a predicate on labels (apimachinery labels.Selector). As in LabelSelectorAsSelector, a missing
+ * selector matches nothing and an empty one matches everything.
  */
 
 import { meetsRequirement } from '../../api/meta/node-selector.js'
 import type { LabelSelector } from '../../api/types/meta-v1.js'
 import { getOwn } from '../../base/records.js'
 
-export type Labels = Readonly<Record<string, string>> | undefined
+type Labels = Readonly<Record<string, string>> | undefined
 export type Matches = (labels: Labels) => boolean
 
 export function matcherOf(selector: LabelSelector | undefined): Matches {
@@ -18,12 +18,12 @@ export function matcherOf(selector: LabelSelector | undefined): Matches {
     wanted.every(([key, value]) => labels[key] === value) && requirements.every((one) => meetsRequirement(one, getOwn(labels, one.key)))
 }
 
-/** Whether the selector selects everything there is: upstream warns of it or refuses to act. */
+/** Reports whether the selector has no requirements. Workload controllers warn about such a selector and do not act on it. */
 export function isEmptySelector(selector: LabelSelector | undefined): boolean {
   return Object.keys(selector?.matchLabels ?? {}).length === 0 && (selector?.matchExpressions ?? []).length === 0
 }
 
-/** Plain equality pairs, as a Service's selector. */
+/** Returns a matcher for an equality-based selector, such as a Service's. */
 export function matcherOfPairs(pairs: Readonly<Record<string, string>>): Matches {
   const wanted = Object.entries(pairs)
   return (labels = {}) => wanted.every(([key, value]) => labels[key] === value)

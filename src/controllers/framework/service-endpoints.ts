@@ -1,6 +1,6 @@
 /**
- * What pods are to a Service: which belong to its endpoints, in what state, at which ports; shared by the Endpoints and
- * the EndpointSlice controller (staging/src/k8s.io/endpointslice util, pkg/api/v1/endpoints).
+ * Helpers that the Endpoints and EndpointSlice controllers share: which pods back a Service, and on which ports
+ * (staging/src/k8s.io/endpointslice util, pkg/api/v1/endpoints).
  */
 import type { Container, Pod, Service, ServicePort } from '../../api/types/core-v1.js'
 import type { Informer, InformerHandler } from '../../client/informer.js'
@@ -10,7 +10,7 @@ import type { WorkQueue } from '../../client/workqueue.js'
 import { isPodReady, podCondition } from './pods.js'
 import { matcherOfPairs } from './selector.js'
 
-/** The port of `pod` that a Service's port means; undefined: the pod has no port of that name. */
+/** Resolves a Service port's targetPort on `pod`. Returns undefined if the pod has no port with that name. */
 export function targetPortOf(pod: Pod, { targetPort, port, protocol = 'TCP' }: ServicePort): number | undefined {
   if (typeof targetPort === 'number') return targetPort
   if (targetPort === undefined || targetPort === '') return port
@@ -22,7 +22,7 @@ export function targetPortOf(pod: Pod, { targetPort, port, protocol = 'TCP' }: S
   return undefined
 }
 
-/** Whether the pod has an address and has not ended for good. */
+/** Reports whether the pod has an IP and is not terminal. */
 export function isEndpointPod(pod: Pod, includeTerminating: boolean): boolean {
   if (pod.status?.phase === 'Failed' || pod.status?.phase === 'Succeeded') return false
   if (podIps(pod).length === 0) return false
@@ -42,13 +42,13 @@ export function isHeadless({ spec }: Service): boolean {
   return spec?.clusterIP === 'None'
 }
 
-/** The name by which a headless Service's DNS knows the pod. */
+/** Returns the pod's hostname in the DNS records of a headless Service, if its subdomain is that Service. */
 export function endpointHostname(pod: Pod, service: Service): string | undefined {
   const { hostname, subdomain } = pod.spec ?? {}
   return hostname && subdomain === service.metadata.name && service.metadata.namespace === pod.metadata.namespace ? hostname : undefined
 }
 
-/** Changes of a pod that endpoints show. */
+/** Reports whether a pod update affects endpoints. */
 function endpointsChanged(old: Pod, pod: Pod): boolean {
   return (
     old.metadata.deletionTimestamp !== pod.metadata.deletionTimestamp ||
@@ -60,7 +60,7 @@ function endpointsChanged(old: Pod, pod: Pod): boolean {
   )
 }
 
-/** When the newest change came about that endpoints may be about, for latency measurements by their readers. */
+/** Returns the time of the latest change that can affect the endpoints. Consumers use it to measure network programming latency. */
 export function lastTriggerTime(service: Service, pods: readonly Pod[]): number | undefined {
   const times = [
     parseTime(service.metadata.creationTimestamp),
@@ -69,7 +69,9 @@ export function lastTriggerTime(service: Service, pods: readonly Pod[]): number 
   return times.length > 0 ? Math.max(...times) : undefined
 }
 
-/** A pod makes due the Services that select it, and those that did until now. `services` has the index 'namespace'. */
+/**
+ * Returns a handler that enqueues the Services that select a pod, or selected it before an update. `services` needs the index 'namespace'.
+ */
 export function servicePodHandler(queue: WorkQueue, services: Informer<Service>): InformerHandler<Pod> {
   const enqueue = ({ metadata }: Pod) => {
     for (const service of services.cache.byIndex('namespace', metadata.namespace ?? '')) {

@@ -1,78 +1,75 @@
-/** What the cluster tells its controllers; kube-controller-manager's flags, mostly. Absent: what holds upstream without the flag. */
-import type { ControllerMutant } from '../mutants.js'
+/** The configuration of the controllers. Most fields correspond to a kube-controller-manager flag and default to that flag's default. */
 
 export interface ControllerSettings {
-  /** The range that node IPAM divides, and the parts of it that it must leave alone. */
+  /** The CIDR that node IPAM divides among nodes, and the ranges in it that must not be allocated. */
   readonly nodeIpam?: { readonly clusterCidr: string; readonly maskSize: number; readonly reserved: readonly string[] }
-  /** PEM of the CA that signed the API server's certificate, for pods to trust. */
+  /** The CA bundle (PEM) with which pods verify the API server. */
   readonly rootCa?: string
-  /** Group-versions that are served though they are off by default. */
+  /** Enabled group versions that are disabled by default. */
   readonly apisOn?: readonly string[]
-  /** Feature gates that are on though they are off by default. */
+  /** Enabled feature gates that are disabled by default. */
   readonly gatesOn?: readonly string[]
-  /** Reconciles at once (--concurrent-...-syncs); default the controller's own number. */
+  /** The number of concurrent reconciles (--concurrent-*-syncs). Defaults to the controller's own number. */
   readonly workers?: number
-  /** Milliseconds that a node may be silent (--node-monitor-grace-period, --node-startup-grace-period). */
+  /** How long a node may go without a heartbeat (--node-monitor-grace-period, --node-startup-grace-period). */
   readonly nodeGraceMs?: number
   readonly nodeStartupGraceMs?: number
-  /** Milliseconds between looks at a node (--node-monitor-period). */
+  /** The interval between node health checks (--node-monitor-period). */
   readonly nodeMonitorMs?: number
   readonly eviction?: EvictionSettings
   readonly autoscaling?: AutoscalingSettings
-  /** Who signs what certificates. Absent: nobody does. */
+  /** The CAs that sign CSRs. Without them no CSR is signed. */
   readonly signing?: SigningSettings
-  /** Endpoints that one EndpointSlice has at most (--max-endpoints-per-slice). */
+  /** The most endpoints per EndpointSlice (--max-endpoints-per-slice). */
   readonly endpointsPerSliceMax?: number
-  /** How long a token that was made by itself may be unused (--legacy-service-account-token-clean-up-period). */
+  /** How long an auto-generated token Secret may go unused (--legacy-service-account-token-clean-up-period). */
   readonly legacyTokenUnusedMs?: number
-  /** Where volumes that are made for claims have their directories; absent: none are made. */
+  /** The parent directory of dynamically provisioned volumes. Without it no volume is provisioned. */
   readonly volumeDirectory?: string
-  /** Whether nodes can be on different machines, so that such a volume belongs to one node. */
+  /** Whether nodes can be on different machines, in which case a provisioned volume is tied to one node. */
   readonly nodeLocalVolumes?: boolean
   /** --disable-force-detach-on-timeout */
   readonly disableForceDetach?: boolean
-  /** Pods that ended and may stay (--terminated-pod-gc-threshold); 0 or less: all of them. */
+  /** The most terminated pods to keep (--terminated-pod-gc-threshold). 0 or less keeps all. */
   readonly podsEndedMax?: number
-  /** Bugs to have on purpose (mutants.ts), for tests and simulations. Default none. */
-  readonly mutants?: readonly ControllerMutant[]
 }
 
-/** How fast the Pods of nodes that are not ready are driven away. */
+/** Rate limits for evicting pods from nodes that are not ready. */
 export interface EvictionSettings {
-  /** Nodes a second, of a healthy zone (--node-eviction-rate). */
+  /** Nodes per second in a healthy zone (--node-eviction-rate). */
   readonly rate?: number
-  /** The same of an unhealthy one that is large (--secondary-node-eviction-rate). */
+  /** Nodes per second in a large unhealthy zone (--secondary-node-eviction-rate). */
   readonly secondaryRate?: number
-  /** The part of its nodes that makes a zone unhealthy when it is not ready (--unhealthy-zone-threshold). */
+  /** The fraction of not-ready nodes at which a zone is unhealthy (--unhealthy-zone-threshold). */
   readonly unhealthyPart?: number
-  /** Nodes up to which a zone is small: an unhealthy one is left alone (--large-cluster-size-threshold). */
+  /** A zone with at most this many nodes is small, and eviction stops while it is unhealthy (--large-cluster-size-threshold). */
   readonly smallZoneNodes?: number
 }
 
-/** --horizontal-pod-autoscaler-... */
+/** The --horizontal-pod-autoscaler-* flags. */
 export interface AutoscalingSettings {
-  /** Between looks at a target. */
+  /** The interval between syncs of an autoscaler. */
   readonly periodMs?: number
-  /** How long back the highest proposal counts when a target shrinks. */
+  /** The downscale stabilization window. The highest recommendation within it applies. */
   readonly downscaleWindowMs?: number
-  /** How far a ratio may be from 1 before anything is done. */
+  /** How far the usage ratio may differ from 1 without scaling. */
   readonly tolerance?: number
-  /** For how long a starting Pod's processor time may say nothing of its work. */
+  /** How long after a pod's start its CPU samples may be ignored. */
   readonly cpuInitializationMs?: number
-  /** After which time a Pod that was never ready is no longer taken for a starting one. */
+  /** How long after a pod's start a readiness change still counts as its initial readiness. */
   readonly initialReadinessMs?: number
 }
 
-/** A CA, in PEM. */
+/** A CA certificate and key, in PEM. */
 export interface SigningPair {
   readonly certificate: string
   readonly key: string
 }
 
-/** The CA of all signers is absent where single ones have their own. */
+/** `certificate` and `key` are the CA of all signers. They are absent when `bySigner` is set. */
 export interface SigningSettings extends Partial<SigningPair> {
-  /** How long certificates are good at most (--cluster-signing-duration). */
+  /** The maximum duration of signed certificates (--cluster-signing-duration). */
   readonly durationMs?: number
-  /** A CA for each of these signers (--cluster-signing-kubelet-client-cert-file, ...); the others sign nothing then. */
+  /** A CA for each signer (--cluster-signing-kubelet-client-cert-file and others). Signers that are not listed sign nothing. */
   readonly bySigner?: Readonly<Record<string, SigningPair>>
 }

@@ -1,4 +1,4 @@
-/** Taints and tolerations (component-helpers scheduling/corev1 helpers), as far as controllers need them. */
+/** Taint and toleration helpers for controllers (component-helpers scheduling/corev1). */
 import type { Taint, Toleration } from '../../api/types/core-v1.js'
 
 export const taintKeys = {

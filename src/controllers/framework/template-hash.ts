@@ -1,12 +1,9 @@
-/** Short names for pod templates, in the alphabet of generated names (apimachinery rand.SafeEncodeString). */
+/** Hashes pod templates into short names in the alphabet of generated names (apimachinery rand.SafeEncodeString). */
 import { canonicalJson } from '../../api/meta/equality.js'
 
 const alphabet = 'bcdfghjklmnpqrstvwxz2456789'
 
-/**
- * A name for a template, stable over time and processes: 32-bit FNV-1a of its canonical JSON, and of the number of
- * collisions met so far.
- */
+/** Returns the 32-bit FNV-1a hash of the template's canonical JSON and the collision count. It is stable across processes. */
 export function templateHash(template: unknown, collisionCount: number | undefined): string {
   const text = canonicalJson(template) + (collisionCount === undefined ? '' : `/${collisionCount}`)
   let hash = 0x811c9dc5

@@ -1,7 +1,7 @@
 /**
- * The garbage collector (pkg/controller/garbagecollector): watches the metadata of everything that can be deleted,
- * keeps the graph of owners, and deletes what has lost all its owners. Before it acts it looks at the object and its
- * owners on the server: the graph says where to look, never what to do.
+ * The garbage collector (pkg/controller/garbagecollector) watches the metadata of every deletable resource, maintains the ownership graph,
+ * and deletes objects whose owners are all gone. The graph only finds candidates: before acting, the collector reads the object and its
+ * owners from the API server.
  */
 
 import type { OwnerReference } from '../../api/types/meta-v1.js'
@@ -11,13 +11,13 @@ import { type DiscoveredResource, discover } from '../../client/discovery.js'
 import { createInformer, type Informer } from '../../client/informer.js'
 import type { ApiObject } from '../../client/resources.js'
 import { ignoreNotFound, isNotFound } from '../../client/status-error.js'
-import type { Controller, ControllerKit, Settled } from '../framework/controller.js'
+import type { Controller, ControllerKit, ReconcileResult } from '../framework/controller.js'
 import { tryAgain } from '../framework/dependents.js'
 import { pace } from '../framework/pace.js'
 import { recheckMs } from '../framework/uncached.js'
-import { mutated } from '../mutants.js'
+import { decideDeletion, type OwnerState } from './decision.js'
+import { garbageCollectorDefinition } from './definition.js'
 import {
-  type Attention,
   blockingDependents,
   createGraph,
   foregroundFinalizer,
@@ -26,21 +26,27 @@ import {
   type Identity,
   identityKey,
   orphanFinalizer,
+  type WorkItem,
 } from './graph.js'
-import { judge, type OwnerState } from './judge.js'
 
-/** Milliseconds between looks for new resources, as upstream has it: another server may have got some that nothing here tells of. */
+/** The interval between discovery runs, as upstream. An aggregated API server can add resources without any watch event here. */
 const discoveryPeriodMs = 30_000
-/** What brings resources and takes them away: a look follows at once, when the API server has had a moment to serve them. */
-const announcing: ReadonlySet<string> = new Set(['customresourcedefinitions.apiextensions.k8s.io', 'apiservices.apiregistration.k8s.io'])
-const announcedAfterMs = 500
-/** Milliseconds after which resources that cannot be listed are no longer waited for. */
+/** A change to these resources triggers discovery, after a short delay that lets the API server start serving the new resources. */
+const discoveryResources: ReadonlySet<string> = new Set([
+  'customresourcedefinitions.apiextensions.k8s.io',
+  'apiservices.apiregistration.k8s.io',
+])
+const discoveryDelayMs = 500
+/** How long to wait for the initial sync before starting without the resources that cannot be listed. */
 const syncTimeoutMs = 30_000
 const syncRetryMs = 50
-/** Owners known to be absent, by identityKey: an invalid reference must say nothing about the real holder of its uid; the oldest are forgotten first (upstream: 500). */
+/**
+ * The size of the cache of absent owners (upstream: 500), which evicts the oldest entry. It is keyed by identityKey, so that an invalid
+ * reference does not affect the real object with that UID.
+ */
 const absentOwnersMax = 2000
 
-/** Resources without owners or dependents that change all the time. */
+/** High-churn resources that have no owners or dependents. */
 const ignored: ReadonlySet<string> = new Set(['events.', 'events.events.k8s.io'])
 
 interface Monitor {
@@ -53,20 +59,20 @@ interface State {
   readonly graph: Graph
   readonly monitors: Map<string, Monitor>
   readonly absent: Set<string>
-  /** Every resource was listed, or was waited for long enough. */
+  /** Every monitor has synced, or the sync has timed out. */
   ready: boolean
-  /** Ends the wait for the next look for new resources, or has it left out when one is under way. */
-  announced: () => void
+  /** Starts the next discovery run early, or right after the one in progress. */
+  triggerDiscovery: () => void
 }
 
 export const garbageCollectorController: Controller = {
-  name: 'garbage-collector-controller',
+  name: garbageCollectorDefinition.name,
   workers: 20,
   start(kit) {
-    const state: State = { graph: createGraph(), monitors: new Map(), absent: new Set(), ready: false, announced: () => {} }
-    kit.context.spawn('discovery', () => keepMonitors(kit, state))
+    const state: State = { graph: createGraph(), monitors: new Map(), absent: new Set(), ready: false, triggerDiscovery: () => {} }
+    kit.context.spawn('discovery', () => syncMonitors(kit, state))
     return (key) => {
-      if (!state.ready) return Promise.resolve({ againAfterMs: syncRetryMs })
+      if (!state.ready) return Promise.resolve({ requeueAfterMs: syncRetryMs })
       const [type, uid = ''] = key.split(' ')
       return type === 'orphan' ? orphanDependents(kit, state, uid) : attemptToDelete(kit, state, uid)
     }
@@ -75,28 +81,28 @@ export const garbageCollectorController: Controller = {
 
 const nameOf = ({ resource, group }: { resource: string; group: string }) => `${resource}.${group}`
 
-/** Follows discovery: a monitor for each resource that can be listed, watched and deleted. */
-async function keepMonitors(kit: ControllerKit, state: State): Promise<void> {
+/** Runs discovery periodically, and keeps one monitor for each resource that supports list, watch and delete. */
+async function syncMonitors(kit: ControllerKit, state: State): Promise<void> {
   const { clock, signal, log } = kit.context
   const deadline = clock.monotonic() + syncTimeoutMs
   while (!signal.aborted)
     try {
-      const news = new AbortController()
-      state.announced = () => news.abort()
+      const resync = new AbortController()
+      state.triggerDiscovery = () => resync.abort()
       const { resources, failures } = await discover(kit.client)
       const wanted = resources.filter(
         ({ verbs, ...one }) => ['delete', 'list', 'watch'].every((verb) => verbs.includes(verb)) && !ignored.has(nameOf(one)),
       )
       for (const resource of wanted) if (!state.monitors.has(nameOf(resource))) startMonitor(kit, state, resource)
-      // What could not be discovered is not gone.
+      // After a partial discovery failure, a missing resource may still exist.
       if (failures.length === 0)
         for (const name of state.monitors.keys()) if (!wanted.some((one) => nameOf(one) === name)) stopMonitor(kit, state, name)
       while (!state.ready && !signal.aborted) {
         state.ready = [...state.monitors.values()].every(({ informer }) => informer.hasSynced()) || clock.monotonic() > deadline
         if (!state.ready) await sleep(clock, syncRetryMs, signal)
       }
-      await sleep(clock, discoveryPeriodMs, AbortSignal.any([signal, news.signal])).catch(() => undefined)
-      await sleep(clock, announcedAfterMs, signal)
+      await sleep(clock, discoveryPeriodMs, AbortSignal.any([signal, resync.signal])).catch(() => undefined)
+      await sleep(clock, discoveryDelayMs, signal)
     } catch (error) {
       if (signal.aborted) return
       log.warn('discovery failed', { error: messageOf(error) })
@@ -111,25 +117,25 @@ function startMonitor(kit: ControllerKit, state: State, resource: DiscoveredReso
     trim,
     signal: stop.signal,
   })
-  // Items of a metadata list are PartialObjectMetadata by kind: the resource knows better.
+  // Items of a metadata list have the kind PartialObjectMetadata, so take the kind from the resource.
   const identified = (object: ApiObject): ApiObject => ({
     ...object,
     kind: resource.kind,
     apiVersion: resource.group === '' ? resource.version : `${resource.group}/${resource.version}`,
   })
-  const isAnnouncing = announcing.has(nameOf(resource))
+  const affectsDiscovery = discoveryResources.has(nameOf(resource))
   const observe = (object: ApiObject) => {
     enqueue(kit, state.graph.observe(identified(object)))
-    if (isAnnouncing) state.announced()
+    if (affectsDiscovery) state.triggerDiscovery()
   }
   informer.addHandler({
     add: observe,
     update: (_old, object) => observe(object),
     delete({ metadata }) {
       const node = state.graph.get(metadata.uid ?? '')
-      if (node?.dependents.size) remember(state.absent, identityKey(node.identity))
+      if (node?.dependents.size) recordAbsent(state.absent, identityKey(node.identity))
       enqueue(kit, state.graph.remove(metadata.uid ?? ''))
-      if (isAnnouncing) state.announced()
+      if (affectsDiscovery) state.triggerDiscovery()
     },
   })
   state.monitors.set(nameOf(resource), { resource, informer, stop })
@@ -143,17 +149,17 @@ function stopMonitor(kit: ControllerKit, state: State, name: string): void {
   for (const { metadata } of monitor?.informer.cache.list() ?? []) enqueue(kit, state.graph.remove(metadata.uid ?? ''))
 }
 
-/** Of all the metadata the collector needs names, owners, finalizers and the time of deletion. */
+/** The collector needs only names, owner references, finalizers and deletion timestamps. */
 function trim({ metadata }: ApiObject): void {
   delete metadata.labels
   delete metadata.annotations
 }
 
-function enqueue({ queue }: ControllerKit, attention: readonly Attention[]): void {
-  for (const { type, uid } of attention) queue.add(`${type} ${uid}`)
+function enqueue({ queue }: ControllerKit, items: readonly WorkItem[]): void {
+  for (const { type, uid } of items) queue.add(`${type} ${uid}`)
 }
 
-function remember(absent: Set<string>, uid: string): void {
+function recordAbsent(absent: Set<string>, uid: string): void {
   absent.add(uid)
   for (const oldest of absent) {
     if (absent.size <= absentOwnersMax) break
@@ -161,7 +167,7 @@ function remember(absent: Set<string>, uid: string): void {
   }
 }
 
-/** The resource that serves a kind; any version of its group will do. */
+/** Returns the resource for a kind, in any version of its group. */
 function resourceOf(
   { monitors }: State,
   { apiVersion, kind }: { readonly apiVersion: string; readonly kind: string },
@@ -171,8 +177,8 @@ function resourceOf(
   return undefined
 }
 
-/** The object as the server has it now; undefined when it is gone or another bears its name. */
-async function look(
+/** Gets the object from the API server. Returns undefined if it is gone or has another UID. */
+async function getLatest(
   { client }: ControllerKit,
   resource: DiscoveredResource,
   identity: Omit<Identity, 'apiVersion' | 'kind'>,
@@ -187,19 +193,19 @@ async function look(
   }
 }
 
-async function attemptToDelete(kit: ControllerKit, state: State, uid: string): Promise<Settled | undefined> {
+async function attemptToDelete(kit: ControllerKit, state: State, uid: string): Promise<ReconcileResult | undefined> {
   const node = state.graph.get(uid)
   if (!node || (node.deleting && !node.deletingDependents)) return undefined
   const resource = resourceOf(state, node.identity)
-  if (!resource) return { againAfterMs: discoveryPeriodMs }
+  if (!resource) return { requeueAfterMs: discoveryPeriodMs }
   const { identity } = node
-  const live = resource.namespaced && identity.namespace === '' ? undefined : await look(kit, resource, identity)
+  const live = resource.namespaced && identity.namespace === '' ? undefined : await getLatest(kit, resource, identity)
   if (!live) {
     // During the lookup a watch may have shown the object under its real identity.
     if (identityKey(node.identity) === identityKey(identity)) enqueue(kit, state.graph.remove(uid))
     return undefined
   }
-  if (node.virtual) return { againAfterMs: recheckMs }
+  if (node.virtual) return { requeueAfterMs: recheckMs }
   if (node.deletingDependents) return waitForDependents(kit, resource, node, live)
   const owners: [OwnerReference, OwnerState][] = []
   for (const owner of live.metadata.ownerReferences ?? []) {
@@ -209,14 +215,13 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
     if (isUnresolvable || isElsewhere) reportInvalidNamespace(kit, identity, owner)
     // A cluster-scoped object with a namespaced owner is never collected.
     if (isUnresolvable) return undefined
-    owners.push([owner, await stateOf(kit, state, owner, node.identity.namespace)])
+    owners.push([owner, await classifyOwner(kit, state, owner, node.identity.namespace)])
   }
-  const verdict = judge(live, owners, {
+  const decision = decideDeletion(live, owners, {
     count: node.dependents.size,
     someWaiting: [...node.dependents].some(({ deletingDependents }) => deletingDependents),
   })
-  if (mutated(kit.settings.mutants, 'orphans-kept')) return undefined
-  switch (verdict.type) {
+  switch (decision.type) {
     case 'keep':
       return undefined
     case 'disown':
@@ -224,12 +229,12 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
         kit,
         resource,
         live,
-        (live.metadata.ownerReferences ?? []).filter((one) => !verdict.uids.includes(one.uid)),
+        (live.metadata.ownerReferences ?? []).filter((one) => !decision.uids.includes(one.uid)),
       )
       return undefined
     case 'delete': {
       let latest = live
-      if (verdict.unblock)
+      if (decision.unblock)
         latest = await setOwners(
           kit,
           resource,
@@ -239,7 +244,7 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
       const { name, namespace, resourceVersion } = latest.metadata
       const preconditions = { uid, ...(resourceVersion ? { resourceVersion } : {}) }
       await kit.client
-        .delete(resource, name, { propagationPolicy: verdict.propagationPolicy, preconditions, ...(namespace ? { namespace } : {}) })
+        .delete(resource, name, { propagationPolicy: decision.propagationPolicy, preconditions, ...(namespace ? { namespace } : {}) })
         .catch(ignoreNotFound)
       return undefined
     }
@@ -257,20 +262,20 @@ function reportInvalidNamespace({ events }: ControllerKit, dependent: Identity, 
   )
 }
 
-async function stateOf(kit: ControllerKit, state: State, owner: OwnerReference, namespace: string): Promise<OwnerState> {
+async function classifyOwner(kit: ControllerKit, state: State, owner: OwnerReference, namespace: string): Promise<OwnerState> {
   if ([namespace, ''].some((where) => state.absent.has(identityKey({ ...owner, namespace: where })))) return 'dangling'
   const resource = resourceOf(state, owner)
-  // A kind nobody serves now may be served again: nothing is concluded from it.
+  // The kind may be served again later, so do not conclude that the owner is gone.
   if (!resource) throw tryAgain(`no resource serves ${owner.kind} of ${owner.apiVersion}`)
-  const live = await look(kit, resource, { ...owner, namespace })
+  const live = await getLatest(kit, resource, { ...owner, namespace })
   if (!live) {
-    remember(state.absent, identityKey({ ...owner, namespace }))
+    recordAbsent(state.absent, identityKey({ ...owner, namespace }))
     return 'dangling'
   }
   return live.metadata.deletionTimestamp && live.metadata.finalizers?.includes(foregroundFinalizer) ? 'waiting' : 'solid'
 }
 
-/** Foreground deletion: an owner goes when nothing blocks it any more; until then what blocks it is made to go. */
+/** Foreground deletion: enqueues the blocking dependents, and removes the owner's finalizer once there are none. */
 async function waitForDependents(kit: ControllerKit, resource: DiscoveredResource, node: GraphNode, live: ApiObject): Promise<undefined> {
   const blocking = blockingDependents(node)
   if (blocking.length === 0) await removeFinalizer(kit, resource, live, foregroundFinalizer)
@@ -279,15 +284,15 @@ async function waitForDependents(kit: ControllerKit, resource: DiscoveredResourc
   return undefined
 }
 
-async function orphanDependents(kit: ControllerKit, state: State, uid: string): Promise<Settled | undefined> {
+async function orphanDependents(kit: ControllerKit, state: State, uid: string): Promise<ReconcileResult | undefined> {
   const node = state.graph.get(uid)
   if (!node || node.virtual) return undefined
   const resource = resourceOf(state, node.identity)
-  if (!resource) return { againAfterMs: discoveryPeriodMs }
+  if (!resource) return { requeueAfterMs: discoveryPeriodMs }
   for (const { identity } of node.dependents) {
     const dependentResource = resourceOf(state, identity)
     if (!dependentResource) throw tryAgain(`no resource serves ${identity.kind} of ${identity.apiVersion}`)
-    const live = await look(kit, dependentResource, identity)
+    const live = await getLatest(kit, dependentResource, identity)
     const owners = live?.metadata.ownerReferences ?? []
     if (live && owners.some((one) => one.uid === uid))
       await setOwners(
@@ -297,12 +302,12 @@ async function orphanDependents(kit: ControllerKit, state: State, uid: string): 
         owners.filter((one) => one.uid !== uid),
       )
   }
-  const live = await look(kit, resource, node.identity)
+  const live = await getLatest(kit, resource, node.identity)
   if (live) await removeFinalizer(kit, resource, live, orphanFinalizer)
   return undefined
 }
 
-/** A merge patch, since custom resources know no other, guarded by the version that was looked at. */
+/** Uses a merge patch, because custom resources do not support strategic merge. The resourceVersion guards against concurrent changes. */
 async function setOwners(
   { client }: ControllerKit,
   resource: DiscoveredResource,

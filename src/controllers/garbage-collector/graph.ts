@@ -1,12 +1,13 @@
 /**
- * The graph of owners and dependents (pkg/controller/garbagecollector/graph_builder.go), pure: it takes in what watches
- * tell and says which objects must be looked at.
+ * The graph of owners and dependents (pkg/controller/garbagecollector/graph_builder.go). It does no I/O: it takes watch events and returns
+ * work items.
  *
- * Terms: a *virtual* node is an owner that some object names but no watch has shown; it must be looked for. An owner is
- * *deleting its dependents* when it waits, by the finalizer foregroundDeletion, for those that block it.
+ * A *virtual* node is an owner that is referenced but has not been seen in a watch, so its existence must be checked. An owner is *deleting
+ * its dependents* while the foregroundDeletion finalizer makes it wait for its blocking dependents.
  *
- * Invariants (checkGraph): 1. a node is among the dependents of each node that its ownerReferences name, and of no
- * other. 2. a node that nothing names and no watch shows is not in the graph.
+ * checkGraph() asserts the invariants:
+ * 1. A node is a dependent of exactly the nodes in its ownerReferences.
+ * 2. A virtual node has at least one dependent.
  */
 import type { OwnerReference } from '../../api/types/meta-v1.js'
 import { assert } from '../../base/assert.js'
@@ -15,11 +16,11 @@ import type { ApiObject } from '../../client/resources.js'
 export const foregroundFinalizer = 'foregroundDeletion'
 export const orphanFinalizer = 'orphan'
 
-/** Enough to find an object on the server and to know it again. */
+/** The fields that locate an object on the API server and identify it uniquely. */
 export interface Identity {
   readonly apiVersion: string
   readonly kind: string
-  /** '' for what is in no namespace. */
+  /** '' for a cluster-scoped object. */
   readonly namespace: string
   readonly name: string
   readonly uid: string
@@ -36,8 +37,11 @@ export interface GraphNode {
   deletingDependents: boolean
 }
 
-/** 'delete': see whether the object should go, or go on going. 'orphan': free its dependents of it, then let it go. */
-export interface Attention {
+/**
+ * 'delete' checks whether to delete the object or continue its deletion. 'orphan' removes its owner reference from its dependents, and then
+ * its orphan finalizer.
+ */
+export interface WorkItem {
   readonly type: 'delete' | 'orphan'
   readonly uid: string
 }
@@ -45,19 +49,19 @@ export interface Attention {
 export interface Graph {
   get(uid: string): GraphNode | undefined
   readonly size: number
-  /** An object as a watch shows it. */
-  observe(object: ApiObject): Attention[]
-  /** An object is gone: a watch said so, or it was looked for in vain. */
-  remove(uid: string): Attention[]
+  /** Records an object from an add or update event. */
+  observe(object: ApiObject): WorkItem[]
+  /** Records that an object was deleted or not found. */
+  remove(uid: string): WorkItem[]
   nodes(): IterableIterator<GraphNode>
 }
 
 export function createGraph(): Graph {
   const nodes = new Map<string, GraphNode>()
 
-  /** Files `node` with the owners named in `added`; owners that nobody has seen are to be looked for. */
-  function link(node: GraphNode, added: readonly OwnerReference[]): Attention[] {
-    const attention: Attention[] = []
+  /** Adds `node` to the dependents of the owners in `added`. An unknown owner becomes a virtual node and is queued for a check. */
+  function link(node: GraphNode, added: readonly OwnerReference[]): WorkItem[] {
+    const items: WorkItem[] = []
     for (const { apiVersion, kind, name, uid } of added) {
       let owner = nodes.get(uid)
       if (!owner) {
@@ -70,13 +74,13 @@ export function createGraph(): Graph {
           deletingDependents: false,
         }
         nodes.set(uid, owner)
-        attention.push({ type: 'delete', uid })
+        items.push({ type: 'delete', uid })
       } else if (owner.missing || !sameObject({ apiVersion, kind, name, uid, namespace: node.identity.namespace }, owner.identity))
-        // No event of the owner will lead to this dependent: the owner is gone already, or is not where the reference points.
-        attention.push({ type: 'delete', uid: node.identity.uid })
+        // No event on the owner will enqueue this dependent, because the owner is already gone or does not match the reference.
+        items.push({ type: 'delete', uid: node.identity.uid })
       owner.dependents.add(node)
     }
-    return attention
+    return items
   }
   function unlink(node: GraphNode, removed: readonly OwnerReference[]): void {
     for (const { uid } of removed) {
@@ -104,10 +108,10 @@ export function createGraph(): Graph {
         deletingDependents: false,
       }
       nodes.set(uid, node)
-      const attention: Attention[] = []
-      // A virtual node may have been named with the wrong namespace or kind: those who named it so have no such owner.
+      const items: WorkItem[] = []
+      // If the references that created the virtual node had the wrong namespace or kind, those dependents have no such owner.
       if (known?.virtual && !sameObject(known.identity, identity))
-        for (const { identity: dependent } of known.dependents) attention.push({ type: 'delete', uid: dependent.uid })
+        for (const { identity: dependent } of known.dependents) items.push({ type: 'delete', uid: dependent.uid })
       node.virtual = false
       node.missing = false
       node.identity = identity
@@ -116,31 +120,31 @@ export function createGraph(): Graph {
       const unblocked = node.owners.filter(
         (one) => one.blockOwnerDeletion && !owners.some((other) => other.uid === one.uid && other.blockOwnerDeletion),
       )
-      for (const { uid: owner } of unblocked) if (nodes.get(owner)?.deletingDependents) attention.push({ type: 'delete', uid: owner })
+      for (const { uid: owner } of unblocked) if (nodes.get(owner)?.deletingDependents) items.push({ type: 'delete', uid: owner })
       unlink(node, removed)
-      attention.push(...link(node, added))
-      // An owner that waits for its dependents gets one more: it has to go as well.
-      if (added.some(({ uid: owner }) => nodes.get(owner)?.deletingDependents)) attention.push({ type: 'delete', uid })
+      items.push(...link(node, added))
+      // A new dependent of an owner in foreground deletion must be deleted too.
+      if (added.some(({ uid: owner }) => nodes.get(owner)?.deletingDependents)) items.push({ type: 'delete', uid })
       node.owners = owners
-      attention.push(...transitions(node, object))
-      return attention
+      items.push(...transitions(node, object))
+      return items
     },
     remove(uid) {
       const node = nodes.get(uid)
       if (!node) return []
-      const attention: Attention[] = []
+      const items: WorkItem[] = []
       unlink(node, node.owners)
-      for (const { uid: owner } of node.owners) if (nodes.get(owner)?.deletingDependents) attention.push({ type: 'delete', uid: owner })
-      for (const dependent of node.dependents) attention.push({ type: 'delete', uid: dependent.identity.uid })
+      for (const { uid: owner } of node.owners) if (nodes.get(owner)?.deletingDependents) items.push({ type: 'delete', uid: owner })
+      for (const dependent of node.dependents) items.push({ type: 'delete', uid: dependent.identity.uid })
       if (node.dependents.size === 0) nodes.delete(uid)
       else Object.assign(node, { virtual: true, missing: true, owners: [], deleting: false, deletingDependents: false })
-      return attention
+      return items
     },
   }
 }
 
-/** What becomes due when the object enters deletion, or begins to wait for its dependents. */
-function transitions(node: GraphNode, { metadata }: ApiObject): Attention[] {
+/** Returns the work for an object that has entered deletion or has started to wait for its dependents. */
+function transitions(node: GraphNode, { metadata }: ApiObject): WorkItem[] {
   if (metadata.deletionTimestamp === undefined) return []
   const { uid } = node.identity
   const finalizers = metadata.finalizers ?? []
@@ -148,17 +152,17 @@ function transitions(node: GraphNode, { metadata }: ApiObject): Attention[] {
   if (finalizers.includes(orphanFinalizer)) return [{ type: 'orphan', uid }]
   if (!finalizers.includes(foregroundFinalizer) || node.deletingDependents) return []
   node.deletingDependents = true
-  return [...[...node.dependents].map((one): Attention => ({ type: 'delete', uid: one.identity.uid })), { type: 'delete', uid }]
+  return [...[...node.dependents].map((one): WorkItem => ({ type: 'delete', uid: one.identity.uid })), { type: 'delete', uid }]
 }
 
-/** Dependents for which an owner that is deleting its dependents must wait. */
+/** Returns the dependents that block the owner's foreground deletion. */
 export function blockingDependents(node: GraphNode): GraphNode[] {
   return [...node.dependents].filter(({ owners }) =>
     owners.some(({ uid, blockOwnerDeletion }) => uid === node.identity.uid && blockOwnerDeletion === true),
   )
 }
 
-/** A key of every field that a reference to the object must get right. */
+/** Returns a key made of every field that a reference to the object must match. */
 export function identityKey({ apiVersion, kind, namespace, name, uid }: Identity): string {
   return `${apiVersion} ${kind} ${namespace} ${name} ${uid}`
 }
@@ -183,6 +187,6 @@ export function checkGraph(graph: Graph): void {
         dependent.owners.some(({ uid }) => uid === node.identity.uid),
         `${dependent.identity.name} names its owner ${node.identity.name}`,
       )
-    assert(!node.virtual || node.dependents.size > 0, `the virtual node ${node.identity.name} is named by somebody`)
+    assert(!node.virtual || node.dependents.size > 0, `the virtual node ${node.identity.name} has a dependent`)
   }
 }

@@ -1,53 +1,53 @@
 /**
- * From the size that metrics propose to the one that is set: what was proposed lately is remembered so that sizes do not flap, and
- * spec.behavior bounds how fast they change (pkg/controller/podautoscaler/horizontal.go, normalizeDesiredReplicas...).
+ * Turns the replica count that the metrics propose into the count to set. Stabilization over recent proposals prevents flapping, and
+ * spec.behavior limits the rate of change (pkg/controller/podautoscaler/horizontal.go normalizeDesiredReplicas).
  */
 import type { HorizontalPodAutoscalerSpec, HPAScalingRules } from '../../api/types/autoscaling-v2.js'
 
-const downscaleWindowUsualMs = 300_000
-/** The longest that a rule may look back: stabilizationWindowSeconds and periodSeconds are bounded by it. */
-const rememberedMs = 3_600_000
+const downscaleWindowDefaultMs = 300_000
+/** The maximum of stabilizationWindowSeconds and periodSeconds, so older history is never needed. */
+const historyRetentionMs = 3_600_000
 
-/** What is remembered of one autoscaler. */
-export interface Memory {
+/** The recent proposals and scale events of one autoscaler. */
+export interface ScaleHistory {
   readonly proposals: readonly { readonly at: number; readonly replicas: number }[]
-  /** Changes of size: positive when it grew. */
+  /** Scale events. `by` is positive for a scale-up. */
   readonly changes: readonly { readonly at: number; readonly by: number }[]
 }
 
-export const remember = ({ proposals, changes }: Memory, now: number, more: Partial<Memory>): Memory => ({
-  proposals: [...proposals.filter(({ at }) => now - at <= rememberedMs), ...(more.proposals ?? [])],
-  changes: [...changes.filter(({ at }) => now - at <= rememberedMs), ...(more.changes ?? [])],
+export const appendHistory = ({ proposals, changes }: ScaleHistory, now: number, more: Partial<ScaleHistory>): ScaleHistory => ({
+  proposals: [...proposals.filter(({ at }) => now - at <= historyRetentionMs), ...(more.proposals ?? [])],
+  changes: [...changes.filter(({ at }) => now - at <= historyRetentionMs), ...(more.changes ?? [])],
 })
 
-export interface Finding {
+export interface ConditionUpdate {
   readonly status: 'True' | 'False'
   readonly reason: string
   readonly message: string
 }
 
-export interface Size {
+export interface NormalizedReplicas {
   readonly replicas: number
-  /** Conditions AbleToScale and ScalingLimited. */
-  readonly able: Finding
-  readonly limited: Finding
+  /** The AbleToScale and ScalingLimited conditions. */
+  readonly able: ConditionUpdate
+  readonly limited: ConditionUpdate
 }
 
 type Limit = readonly [replicas: number, reason: string, message: string]
 
-export function sizeOf(
+export function normalizeReplicas(
   spec: HorizontalPodAutoscalerSpec,
-  memory: Memory,
+  history: ScaleHistory,
   current: number,
   proposed: number,
   now: number,
-  downscaleWindowMs = downscaleWindowUsualMs,
-): Size {
-  const steady = stabilize(spec, memory, { current, proposed, now, downscaleWindowMs })
+  downscaleWindowMs = downscaleWindowDefaultMs,
+): NormalizedReplicas {
+  const stabilized = stabilize(spec, history, { current, proposed, now, downscaleWindowMs })
   const up = proposed >= current
   const [direction, extreme, others] = up ? ['Up', 'lowest', 'lower'] : ['Down', 'highest', 'higher']
-  const able: Finding =
-    steady === proposed
+  const able: ConditionUpdate =
+    stabilized === proposed
       ? { status: 'True', reason: 'ReadyForNewScale', message: 'recommended size matches current size' }
       : {
           status: 'True',
@@ -56,14 +56,14 @@ export function sizeOf(
             ? `recent recommendations were ${others} than current one, applying the ${extreme} recent recommendation`
             : 'recent recommendations were higher than current one, applying the highest recent recommendation',
         }
-  const [replicas, reason, message] = limit(spec, memory, current, steady, now)
-  return { replicas, able, limited: { status: replicas === steady ? 'False' : 'True', reason, message } }
+  const [replicas, reason, message] = limit(spec, history, current, stabilized, now)
+  return { replicas, able, limited: { status: replicas === stabilized ? 'False' : 'True', reason, message } }
 }
 
-/** The highest of what was proposed lately when shrinking, the lowest when growing, each within its window. */
+/** Returns the highest recent proposal when scaling down and the lowest when scaling up, each within its stabilization window. */
 function stabilize(
   { behavior }: HorizontalPodAutoscalerSpec,
-  { proposals }: Memory,
+  { proposals }: ScaleHistory,
   {
     current,
     proposed,
@@ -85,10 +85,10 @@ const tooFast = (how: string) => `the desired replica count is ${how} faster tha
 const tooMany = ['TooManyReplicas', 'the desired replica count is more than the maximum replica count'] as const
 const tooFew = ['TooFewReplicas', 'the desired replica count is less than the minimum replica count'] as const
 
-function limit(spec: HorizontalPodAutoscalerSpec, memory: Memory, current: number, wanted: number, now: number): Limit {
+function limit(spec: HorizontalPodAutoscalerSpec, history: ScaleHistory, current: number, wanted: number, now: number): Limit {
   const { behavior, maxReplicas, minReplicas = 1 } = spec
-  const ceiling = behavior ? Math.max(current, boundOf(behavior.scaleUp, memory, current, now, 1)) : Math.max(2 * current, 4)
-  const floor = behavior ? Math.min(current, boundOf(behavior.scaleDown, memory, current, now, -1)) : 0
+  const ceiling = behavior ? Math.max(current, boundOf(behavior.scaleUp, history, current, now, 1)) : Math.max(2 * current, 4)
+  const floor = behavior ? Math.min(current, boundOf(behavior.scaleDown, history, current, now, -1)) : 0
   const grows = !behavior || wanted > current
   if (grows && wanted > Math.min(maxReplicas, ceiling))
     return ceiling < maxReplicas ? [ceiling, 'ScaleUpLimit', tooFast('increasing')] : [maxReplicas, ...tooMany]
@@ -98,8 +98,8 @@ function limit(spec: HorizontalPodAutoscalerSpec, memory: Memory, current: numbe
   return [wanted, ...inRange]
 }
 
-/** The size that the rules of one direction (1: up, -1: down) let a target reach now. */
-function boundOf(rules: HPAScalingRules | undefined, { changes }: Memory, current: number, now: number, direction: 1 | -1): number {
+/** Returns the replica limit that the scaling policies allow in one direction (1 is up, -1 is down). */
+function boundOf(rules: HPAScalingRules | undefined, { changes }: ScaleHistory, current: number, now: number, direction: 1 | -1): number {
   const { policies = [], selectPolicy = 'Max' } = rules ?? {}
   if (selectPolicy === 'Disabled') return current
   const bounds = policies.map(({ type, value, periodSeconds }) => {
@@ -110,6 +110,6 @@ function boundOf(rules: HPAScalingRules | undefined, { changes }: Memory, curren
     return direction > 0 ? Math.ceil(exact) : Math.trunc(exact)
   })
   if (bounds.length === 0) return direction > 0 ? Number.POSITIVE_INFINITY : 0
-  // Max is the greatest change, whichever way it goes.
+  // Max selects the policy that allows the largest change, in either direction.
   return (selectPolicy === 'Max') === direction > 0 ? Math.max(...bounds) : Math.min(...bounds)
 }

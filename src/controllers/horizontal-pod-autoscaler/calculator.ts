@@ -1,6 +1,6 @@
 /**
- * From what pods use to how many there should be (pkg/controller/podautoscaler/replica_calculator.go). Pods that tell nothing, or
- * are only starting, are counted so that they make every change smaller, and never turn it round.
+ * Computes a replica count from pod metrics (pkg/controller/podautoscaler/replica_calculator.go). Pods that are unready or have no metrics
+ * are counted conservatively: they can dampen a change but never reverse it.
  */
 
 import { Quantity } from '../../api/meta/quantity.js'
@@ -12,16 +12,16 @@ import { isPodReady, podCondition } from '../framework/pods.js'
 import type { AutoscalingSettings } from '../framework/settings.js'
 import type { Usages } from './metrics.js'
 
-/** When a pod's processor time says nothing of its work, because it is starting. */
-export type Starting = Pick<AutoscalingSettings, 'cpuInitializationMs' | 'initialReadinessMs'>
+/** The settings that decide when a starting pod's CPU samples are ignored. */
+type StartupSettings = Pick<AutoscalingSettings, 'cpuInitializationMs' | 'initialReadinessMs'>
 
-/** How far a ratio may be from 1 before anything is done, downwards and upwards. */
+/** How far the usage ratio may fall below or rise above 1 without scaling. */
 export interface Tolerance {
   readonly down: number
   readonly up: number
 }
 
-export const isWithin = (ratio: number, { down, up }: Tolerance): boolean => ratio >= 1 - down && ratio <= 1 + up
+const isWithin = (ratio: number, { down, up }: Tolerance): boolean => ratio >= 1 - down && ratio <= 1 + up
 
 interface Groups {
   readonly ready: number
@@ -47,7 +47,7 @@ function isStarting(
   pod: Pod,
   usages: Usages,
   now: number,
-  { cpuInitializationMs = 300_000, initialReadinessMs = 30_000 }: Starting = {},
+  { cpuInitializationMs = 300_000, initialReadinessMs = 30_000 }: StartupSettings = {},
 ): boolean {
   const condition = podCondition(pod, 'Ready')
   const started = parseTime(pod.status?.startTime)
@@ -64,20 +64,20 @@ export interface Target {
   readonly resource: string
   readonly tolerance: Tolerance
   readonly now: number
-  readonly starting?: Starting | undefined
-  /** How much is used of what is wanted. */
+  readonly starting?: StartupSettings | undefined
+  /** Returns the ratio of current usage to target usage. */
   readonly ratioOf: (usages: Usages) => number
-  /** What a pod that tells nothing is taken to use when there may be too many. */
+  /** Returns the usage to assume for a pod without metrics during a scale-down. */
   readonly assumed: (pod: string) => number
 }
 
 export interface Proposal {
   readonly replicas: number
-  /** Of the pods that were counted. */
+  /** The usage of the pods that were counted. */
   readonly usages: Usages
 }
 
-/** Throws CodedError when no pod can be counted. */
+/** Throws CodedError if no pod has usable metrics. */
 export function propose(found: Usages, target: Target): Proposal {
   const { current, pods, tolerance, now, ratioOf, assumed } = target
   if (pods.length === 0) throw new CodedError('NoMetrics', 'no pods returned by selector while calculating replica count')
@@ -87,24 +87,25 @@ export function propose(found: Usages, target: Target): Proposal {
   if (usages.size === 0) throw new CodedError('NoMetrics', 'did not receive metrics for targeted pods (pods might be unready)')
   const ratio = ratioOf(usages)
   const growsWithUnready = unready.length > 0 && ratio > 1
-  const stay = { replicas: current, usages }
-  if (!growsWithUnready && missing.length === 0) return isWithin(ratio, tolerance) ? stay : { replicas: Math.ceil(ratio * ready), usages }
-  const cautious: Usages = new Map(usages)
-  const suppose = (name: string, value: number) => cautious.set(name, { value, at: now, windowMs: 0 })
-  if (ratio !== 1) for (const name of missing) suppose(name, ratio < 1 ? assumed(name) : 0)
-  if (growsWithUnready) for (const name of unready) suppose(name, 0)
-  const next = ratioOf(cautious)
-  if (isWithin(next, tolerance) || (ratio < 1 && next > 1) || (ratio > 1 && next < 1)) return stay
-  const replicas = Math.ceil(next * cautious.size)
-  return (next < 1 && replicas > current) || (next > 1 && replicas < current) ? stay : { replicas, usages }
+  const unchanged = { replicas: current, usages }
+  if (!growsWithUnready && missing.length === 0)
+    return isWithin(ratio, tolerance) ? unchanged : { replicas: Math.ceil(ratio * ready), usages }
+  const conservative: Usages = new Map(usages)
+  const assume = (name: string, value: number) => conservative.set(name, { value, at: now, windowMs: 0 })
+  if (ratio !== 1) for (const name of missing) assume(name, ratio < 1 ? assumed(name) : 0)
+  if (growsWithUnready) for (const name of unready) assume(name, 0)
+  const next = ratioOf(conservative)
+  if (isWithin(next, tolerance) || (ratio < 1 && next > 1) || (ratio > 1 && next < 1)) return unchanged
+  const replicas = Math.ceil(next * conservative.size)
+  return (next < 1 && replicas > current) || (next > 1 && replicas < current) ? unchanged : { replicas, usages }
 }
 
 const total = (usages: Usages): number => [...usages.values()].reduce((sum, { value }) => sum + value, 0)
 
-/** The mean of all, in whole thousandths. */
+/** Returns the average usage, in whole milli-units. */
 export const meanOf = (usages: Usages): number => Math.trunc(total(usages) / usages.size)
 
-/** Per cent of what these pods request. Throws CodedError when none of them requests anything. */
+/** Returns usage as a percentage of the pods' requests. Throws CodedError if the requests sum to 0. */
 export function utilizationOf(usages: Usages, requests: ReadonlyMap<string, number>): number {
   const known: Usages = new Map([...usages].filter(([name]) => requests.has(name)))
   const requested = [...known.keys()].reduce((sum, name) => sum + (requests.get(name) ?? 0), 0)
@@ -112,7 +113,7 @@ export function utilizationOf(usages: Usages, requests: ReadonlyMap<string, numb
   return Math.trunc((total(known) * 100) / requested)
 }
 
-/** What pods request of a resource, in thousandths, by name. Throws CodedError for a container that requests nothing. */
+/** Returns each pod's request for a resource in milli-units, by pod name. Throws CodedError if a container has no request. */
 export function requestsOf(pods: readonly Pod[], resource: string, only?: string): Map<string, number> {
   return new Map(pods.map((pod) => [pod.metadata.name, requestOf(pod, resource, only)]))
 }
@@ -132,7 +133,7 @@ function requestOf({ metadata, spec }: Pod, resource: string, only: string | und
   }, 0)
 }
 
-/** For a metric that is no pod's own: the ready pods, times the ratio. */
+/** For an object or external metric with a Value target: multiplies the number of ready pods by the usage ratio. */
 export function proposeByRatio(ratio: number, { current, pods, tolerance }: Pick<Target, 'current' | 'pods' | 'tolerance'>): number {
   if (current === 0) return Math.ceil(ratio)
   if (isWithin(ratio, tolerance)) return current
@@ -141,7 +142,7 @@ export function proposeByRatio(ratio: number, { current, pods, tolerance }: Pick
   return Math.min(2 ** 31 - 1, Math.ceil(ratio * pods.filter((pod) => pod.status?.phase === 'Running' && isPodReady(pod)).length))
 }
 
-/** For a metric that all pods share: as many as keep each one's share at `each`. */
+/** For an object or external metric with an AverageValue target: returns the replica count that gives each pod a share of `each`. */
 export function proposeByShare(usage: number, each: number, current: number, tolerance: Tolerance): number {
   return isWithin(usage / (each * current), tolerance) ? current : Math.min(2 ** 31 - 1, Math.ceil(usage / each))
 }

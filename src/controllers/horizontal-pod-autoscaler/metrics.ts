@@ -1,7 +1,6 @@
 /**
- * What pods and other objects use, as the three metrics APIs tell it: metrics.k8s.io, custom.metrics.k8s.io and
- * external.metrics.k8s.io (pkg/controller/podautoscaler/metrics). Values are thousandths. Each call throws CodedError where no such
- * API is served, or it has nothing to say.
+ * A client for metrics.k8s.io, custom.metrics.k8s.io and external.metrics.k8s.io (pkg/controller/podautoscaler/metrics). Values are in
+ * milli-units. Each function throws CodedError if the API is not served or returns no metrics.
  */
 
 import { parseDuration } from '../../api/meta/duration.js'
@@ -14,13 +13,13 @@ import type { Client } from '../../client/client.js'
 import { resourceType } from '../../client/resources.js'
 import { parseTime } from '../../client/time.js'
 
-/** What one pod used over a window that ended at a time. */
-export interface Usage {
+/** One pod's usage over the window that ended at `at`. */
+interface Usage {
   readonly value: number
   readonly at: number
   readonly windowMs: number
 }
-/** By name of the pod. */
+/** Usage by pod name. */
 export type Usages = Map<string, Usage>
 
 const windowMsDefault = 60_000
@@ -40,13 +39,13 @@ interface MetricValue {
 
 const milli = (text: string): number => Number(Quantity.parse(text).milliValue())
 
-async function ask<T>(client: Client, api: string, path: string, query: Readonly<Record<string, string>>): Promise<readonly T[]> {
+async function fetchMetrics<T>(client: Client, api: string, path: string, query: Readonly<Record<string, string>>): Promise<readonly T[]> {
   const given = Object.entries(query).filter(([, value]) => value !== '')
   const text = new URLSearchParams(given).toString()
   let items: readonly T[]
   try {
-    const answer = await client.raw({ method: 'GET', path: `/apis/${path}${text ? `?${text}` : ''}` })
-    items = (answer as { readonly items?: readonly T[] }).items ?? []
+    const response = await client.raw({ method: 'GET', path: `/apis/${path}${text ? `?${text}` : ''}` })
+    items = (response as { readonly items?: readonly T[] }).items ?? []
   } catch (error) {
     throw new CodedError('NoMetrics', `unable to fetch metrics from ${api} metrics API: ${messageOf(error)}`)
   }
@@ -54,7 +53,7 @@ async function ask<T>(client: Client, api: string, path: string, query: Readonly
   return items
 }
 
-/** `container`: of this one alone; else the sum of all, and pods that lack one are left out. */
+/** Returns the usage of `container`, or the sum of all containers if it is not given. Pods with a missing value are left out. */
 export async function resourceUsage(
   client: Client,
   namespace: string,
@@ -62,7 +61,7 @@ export async function resourceUsage(
   resource: string,
   container?: string,
 ): Promise<Usages> {
-  const items = await ask<PodMetrics>(client, 'resource', `metrics.k8s.io/v1beta1/namespaces/${namespace}/pods`, { labelSelector })
+  const items = await fetchMetrics<PodMetrics>(client, 'resource', `metrics.k8s.io/v1beta1/namespaces/${namespace}/pods`, { labelSelector })
   const usages: Usages = new Map()
   for (const { metadata, containers = [], timestamp, window } of items) {
     const counted = containers.filter(({ name }) => container === undefined || name === container)
@@ -79,7 +78,7 @@ const selectorText = ({ selector }: MetricIdentifier): string => (selector ? for
 
 export async function podsUsage(client: Client, namespace: string, labelSelector: string, metric: MetricIdentifier): Promise<Usages> {
   const path = `${customPath(namespace)}/pods/*/${encodeURIComponent(metric.name)}`
-  const items = await ask<MetricValue>(client, 'custom', path, { labelSelector, metricLabelSelector: selectorText(metric) })
+  const items = await fetchMetrics<MetricValue>(client, 'custom', path, { labelSelector, metricLabelSelector: selectorText(metric) })
   return new Map(
     items.map(({ describedObject, value, timestamp, windowSeconds }) => [
       describedObject?.name ?? '',
@@ -92,7 +91,7 @@ export async function podsUsage(client: Client, namespace: string, labelSelector
   )
 }
 
-/** `resource`: the plural of the object's kind. */
+/** `resource` is the plural resource name of the object's kind. */
 export async function objectUsage(
   client: Client,
   namespace: string,
@@ -103,13 +102,13 @@ export async function objectUsage(
   const { group } = resourceType(apiVersion, resource, kind)
   const object = kind === 'Namespace' && group === '' ? 'metrics' : `${resource}${group ? `.${group}` : ''}/${encodeURIComponent(name)}`
   const path = `${customPath(namespace)}/${object}/${encodeURIComponent(metric.name)}`
-  const [first] = await ask<MetricValue>(client, 'custom', path, { metricLabelSelector: selectorText(metric) })
+  const [first] = await fetchMetrics<MetricValue>(client, 'custom', path, { metricLabelSelector: selectorText(metric) })
   return milli(first?.value ?? '0')
 }
 
-/** The sum over all series. */
+/** Returns the sum of all series of the metric. */
 export async function externalUsage(client: Client, namespace: string, metric: MetricIdentifier): Promise<number> {
   const path = `external.metrics.k8s.io/v1beta1/namespaces/${namespace}/${encodeURIComponent(metric.name)}`
-  const items = await ask<MetricValue>(client, 'external', path, { labelSelector: selectorText(metric) })
+  const items = await fetchMetrics<MetricValue>(client, 'external', path, { labelSelector: selectorText(metric) })
   return items.reduce((sum, { value }) => sum + milli(value), 0)
 }

@@ -1,4 +1,4 @@
-/** What each metric of an autoscaler proposes, and the highest of it (horizontal.go computeReplicasForMetrics and below it). */
+/** Computes a replica count for each metric of an autoscaler and takes the highest (horizontal.go computeReplicasForMetrics). */
 import { matchesLabels, parseLabelSelector } from '../../api/meta/labels.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import type { Scale } from '../../api/types/autoscaling-v1.js'
@@ -14,31 +14,31 @@ import type { Pod } from '../../api/types/core-v1.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { ControllerKit } from '../framework/controller.js'
 import { resourceOfKind } from '../framework/scale-target.js'
-import type { Finding } from './behavior.js'
+import type { ConditionUpdate } from './behavior.js'
 import { meanOf, propose, proposeByRatio, proposeByShare, requestsOf, type Target, type Tolerance, utilizationOf } from './calculator.js'
 import { externalUsage, objectUsage, podsUsage, resourceUsage } from './metrics.js'
 
-export interface Question {
+export interface MetricsRequest {
   readonly kit: ControllerKit
   readonly autoscaler: HorizontalPodAutoscaler
   readonly target: Scale
-  /** All pods of the namespace. */
+  /** All pods in the namespace. */
   readonly pods: readonly Pod[]
-  /** The last seen selector of each autoscaler of the namespace, by key. */
+  /** The last seen selector of each autoscaler in the namespace, by key. */
   readonly selectors: ReadonlyMap<string, string>
 }
 
-export interface Answer {
-  /** Undefined: metrics are missing, and without them nothing may be made smaller. */
+export interface MetricsResult {
+  /** Undefined if no metric could be read, or if some could not and the rest propose a scale-down. */
   readonly replicas?: number
-  /** What asks for this size. */
+  /** Describes the metric that determined `replicas`. */
   readonly metric: string
   readonly statuses: MetricStatus[]
-  readonly active: Finding
+  readonly active: ConditionUpdate
   readonly failure?: string
 }
 
-interface One {
+interface MetricProposal {
   readonly replicas: number
   readonly metric: string
   readonly status: MetricStatus
@@ -49,19 +49,19 @@ const milli = (text: string): number => Number(Quantity.parse(text).milliValue()
 const quantity = (thousandths: number, resource = ''): string =>
   Quantity.ofMilli(Math.trunc(thousandths), resource === 'memory' ? 'BinarySI' : 'DecimalSI').toString()
 
-export async function proposeFromAll(question: Question): Promise<Answer> {
-  const { kit, autoscaler, target } = question
+export async function proposeFromAll(request: MetricsRequest): Promise<MetricsResult> {
+  const { kit, autoscaler, target } = request
   const { metrics = [] } = autoscaler.spec
   const selector = target.status?.selector ?? ''
-  const own = selectPods(question, selector)
+  const own = selectPods(request, selector)
   if (!Array.isArray(own)) return own
   // In the order of spec.metrics, with an empty entry for a failed metric: kubectl pairs the two lists by position.
   const statuses: MetricStatus[] = []
-  const proposals: One[] = []
-  const failures: { readonly reason: string; readonly message: string; readonly told: string }[] = []
+  const proposals: MetricProposal[] = []
+  const failures: { readonly reason: string; readonly message: string; readonly summary: string }[] = []
   for (const spec of metrics)
     try {
-      const proposal = await proposeFrom({ ...question, pods: own }, selector, spec)
+      const proposal = await proposeFrom({ ...request, pods: own }, selector, spec)
       proposals.push(proposal)
       statuses.push(proposal.status)
     } catch (error) {
@@ -69,23 +69,23 @@ export async function proposeFromAll(question: Question): Promise<Answer> {
       const reason = `FailedGet${spec.type}Metric`
       const message = messageOf(error)
       kit.events.event(autoscaler, 'Warning', reason, message)
-      failures.push({ reason, message, told: `failed to get ${nameOf(spec)} metric value: ${message}` })
+      failures.push({ reason, message, summary: `failed to get ${nameOf(spec)} metric value: ${message}` })
     }
-  const best = proposals.reduce<One | undefined>((most, one) => (!most || one.replicas > most.replicas ? one : most), undefined)
+  const best = proposals.reduce<MetricProposal | undefined>((most, one) => (!most || one.replicas > most.replicas ? one : most), undefined)
   const [first] = failures
   const current = target.spec?.replicas ?? 0
   if (!best || (first && best.replicas < current)) {
     const message = `the HPA was unable to compute the replica count: ${first?.message}`
-    const failure = `invalid metrics (${failures.length} invalid out of ${metrics.length}), first error is: ${first?.told}`
+    const failure = `invalid metrics (${failures.length} invalid out of ${metrics.length}), first error is: ${first?.summary}`
     return { metric: '', statuses, active: { status: 'False', reason: first?.reason ?? 'InvalidMetricSourceType', message }, failure }
   }
   const message = `the HPA was able to successfully calculate a replica count from ${best.metric}`
   return { replicas: best.replicas, metric: best.metric, statuses, active: { status: 'True', reason: 'ValidMetricFound', message } }
 }
 
-/** The target's pods, or the result for a selector that is missing, invalid or shared with another autoscaler. */
-function selectPods({ kit, autoscaler, pods, selectors }: Question, selector: string): Pod[] | Answer {
-  const reject = (reason: string, failure: string, condition = { reason, message: failure }): Answer => {
+/** Returns the target's pods, or a failed result if the selector is missing, invalid or overlaps another autoscaler's. */
+function selectPods({ kit, autoscaler, pods, selectors }: MetricsRequest, selector: string): Pod[] | MetricsResult {
+  const reject = (reason: string, failure: string, condition = { reason, message: failure }): MetricsResult => {
     kit.events.event(autoscaler, 'Warning', reason, failure)
     return { metric: '', statuses: [], active: { status: 'False', ...condition }, failure }
   }
@@ -116,29 +116,29 @@ function nameOf({ type, resource, containerResource, external }: MetricSpec): st
   return type === 'External' ? `${external?.metric.name} external` : type.toLowerCase()
 }
 
-function toleranceOf({ kit, autoscaler: { spec } }: Question): Tolerance {
-  const usual = kit.settings.autoscaling?.tolerance ?? toleranceDefault
-  const of = (text: string | undefined) => (text === undefined ? usual : Quantity.parse(text).toNumber())
+function toleranceOf({ kit, autoscaler: { spec } }: MetricsRequest): Tolerance {
+  const fallback = kit.settings.autoscaling?.tolerance ?? toleranceDefault
+  const of = (text: string | undefined) => (text === undefined ? fallback : Quantity.parse(text).toNumber())
   return { down: of(spec.behavior?.scaleDown?.tolerance), up: of(spec.behavior?.scaleUp?.tolerance) }
 }
 
-async function proposeFrom(question: Question, selector: string, spec: MetricSpec): Promise<One> {
-  const { kit, autoscaler } = question
+async function proposeFrom(request: MetricsRequest, selector: string, spec: MetricSpec): Promise<MetricProposal> {
+  const { kit, autoscaler } = request
   const { namespace = '' } = autoscaler.metadata
   const { type, resource, containerResource, pods, object, external } = spec
   if (resource) {
-    const { replicas, metric, current } = await fromResource(question, selector, resource.name, resource.target)
+    const { replicas, metric, current } = await fromResource(request, selector, resource.name, resource.target)
     return { replicas, metric, status: { type, resource: { name: resource.name, current } } }
   }
   if (containerResource) {
     const { name, container, target } = containerResource
-    const { replicas, metric, current } = await fromResource(question, selector, name, target, container)
+    const { replicas, metric, current } = await fromResource(request, selector, name, target, container)
     return { replicas, metric, status: { type, containerResource: { name, container, current } } }
   }
   if (pods) {
     const each = milli(pods.target.averageValue ?? '0')
     const usages = await podsUsage(kit.client, namespace, selector, pods.metric).catch(unable(`metric ${pods.metric.name}`))
-    const proposal = propose(usages, byValue(question, '', each))
+    const proposal = propose(usages, byValue(request, '', each))
     const current = { averageValue: quantity(meanOf(proposal.usages)) }
     return {
       replicas: proposal.replicas,
@@ -152,7 +152,7 @@ async function proposeFrom(question: Question, selector: string, spec: MetricSpe
     const usage = await objectUsage(kit.client, namespace, describedObject, plural.resource, metric).catch(
       unable(`metric ${metric.name}`, ` on ${describedObject.kind} ${namespace}/${describedObject.name}`),
     )
-    const { replicas, current } = fromTotal(question, usage, target)
+    const { replicas, current } = fromTotal(request, usage, target)
     return {
       replicas,
       metric: `${describedObject.kind} metric ${metric.name}`,
@@ -162,7 +162,7 @@ async function proposeFrom(question: Question, selector: string, spec: MetricSpe
   if (external) {
     const { metric, target } = external
     const usage = await externalUsage(kit.client, namespace, metric).catch(unable(`external metric ${namespace}/${metric.name}`))
-    const { replicas, current } = fromTotal(question, usage, target)
+    const { replicas, current } = fromTotal(request, usage, target)
     return { replicas, metric: `external metric ${describe(metric)}`, status: { type, external: { metric, current } } }
   }
   throw new CodedError('InvalidMetric', `unknown metric source type ${JSON.stringify(type)}`)
@@ -176,38 +176,38 @@ const unable =
     throw new CodedError('NoMetrics', `unable to get ${what}: ${messageOf(error)}${where}`)
   }
 
-function targetOf(question: Question, resource: string): Omit<Target, 'ratioOf' | 'assumed'> {
-  const { kit, target, pods } = question
+function targetOf(request: MetricsRequest, resource: string): Omit<Target, 'ratioOf' | 'assumed'> {
+  const { kit, target, pods } = request
   const current = target.spec?.replicas ?? 0
-  return { current, pods, resource, tolerance: toleranceOf(question), now: kit.now(), starting: kit.settings.autoscaling }
+  return { current, pods, resource, tolerance: toleranceOf(request), now: kit.now(), starting: kit.settings.autoscaling }
 }
 
-function byValue(question: Question, resource: string, each: number): Target {
-  return { ...targetOf(question, resource), ratioOf: (usages) => meanOf(usages) / each, assumed: () => each }
+function byValue(request: MetricsRequest, resource: string, each: number): Target {
+  return { ...targetOf(request, resource), ratioOf: (usages) => meanOf(usages) / each, assumed: () => each }
 }
 
 async function fromResource(
-  question: Question,
+  request: MetricsRequest,
   selector: string,
   resource: string,
   { averageValue, averageUtilization }: MetricTarget,
   container?: string,
 ): Promise<{ replicas: number; metric: string; current: MetricValueStatus }> {
-  const { kit, autoscaler, pods } = question
+  const { kit, autoscaler, pods } = request
   const what = averageValue === undefined ? 'utilization' : 'usage'
   try {
     const usages = await resourceUsage(kit.client, autoscaler.metadata.namespace ?? '', selector, resource, container).catch(
       unable(`metrics for resource ${resource}`),
     )
     if (averageValue !== undefined) {
-      const proposal = propose(usages, byValue(question, resource, milli(averageValue)))
+      const proposal = propose(usages, byValue(request, resource, milli(averageValue)))
       const current = { averageValue: quantity(meanOf(proposal.usages), resource) }
       return { replicas: proposal.replicas, metric: `${resource} resource`, current }
     }
     const wanted = averageUtilization ?? 80
     const requests = requestsOf(pods, resource, container)
     const proposal = propose(usages, {
-      ...targetOf(question, resource),
+      ...targetOf(request, resource),
       ratioOf: (some) => utilizationOf(some, requests) / wanted,
       assumed: (pod) => Math.trunc(((requests.get(pod) ?? 0) * Math.max(100, wanted)) / 100),
     })
@@ -221,14 +221,14 @@ async function fromResource(
   }
 }
 
-/** From a number that is not any pod's own, by the whole or by each pod's share. */
+/** Computes replicas from an object or external metric, with a Value or an AverageValue target. */
 function fromTotal(
-  question: Question,
+  request: MetricsRequest,
   usage: number,
   { value, averageValue }: MetricTarget,
 ): { replicas: number; current: MetricValueStatus } {
-  const { target, pods } = question
-  const tolerance = toleranceOf(question)
+  const { target, pods } = request
+  const tolerance = toleranceOf(request)
   if (averageValue !== undefined) {
     const counted = target.status?.replicas ?? 0
     const replicas = proposeByShare(usage, milli(averageValue), counted, tolerance)

@@ -1,6 +1,6 @@
 /**
- * The Job controller (pkg/controller/job). It carries out what reconcile.ts plans: pods first, then the status, then the
- * finalizers of pods whose uids that status holds. The order is what makes counting survive a crash: see tally.ts.
+ * The Job controller (pkg/controller/job) applies the plan from reconcile.ts. It first creates and deletes pods, then writes the status,
+ * and then removes the finalizers of the pods that the status records. This order keeps the counts exact across crashes; see tally.ts.
  */
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
@@ -10,32 +10,32 @@ import { messageOf } from '../../base/errors.js'
 import type { Informer } from '../../client/informer.js'
 import { jobs as jobsResource, keyOf, pods as podsResource } from '../../client/resources.js'
 import { isNamespaceTerminating, isNotFound } from '../../client/status-error.js'
-import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
+import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { createDependent, deleteDependent, slowStart } from '../framework/dependents.js'
 import { claim, controllerOf } from '../framework/ownership.js'
 import { pace } from '../framework/pace.js'
 import { matcherOf } from '../framework/selector.js'
 import { getUncached } from '../framework/uncached.js'
-import { mutated } from '../mutants.js'
+import { jobDefinition } from './definition.js'
+import { isFinished } from './outcome.js'
 import { isTracked, podFor, trackingFinalizer } from './pods.js'
 import { type FailureRecord, type JobPlan, planJob } from './reconcile.js'
-import { isFinished } from './verdict.js'
 
 interface State {
   readonly jobs: Informer<Job>
   readonly pods: Informer<Pod>
-  /** By uid of the job. */
+  /** Backoff records, by Job UID. */
   readonly records: Map<string, FailureRecord>
 }
 
-/** Keys of pods whose job is gone; no job's key has a colon. */
+/** Marks the queue key of a pod whose Job is gone. Job keys contain no colon. */
 const orphanPrefix = 'pod:'
-/** spec.managedBy of jobs that are ours; others have a controller of their own (KEP-4368). */
+/** The spec.managedBy of the built-in controller. A Job with another value has an external controller (KEP-4368). */
 const ownManager = 'kubernetes.io/job-controller'
 
 export const jobController: Controller = {
-  name: 'job-controller',
+  name: jobDefinition.name,
   start(kit) {
     const state: State = {
       jobs: kit.watch(jobsResource, { indexes: namespaceIndexes }),
@@ -58,7 +58,7 @@ export const jobController: Controller = {
   },
 }
 
-/** A tracked pod may have lost its job; whether it really did is found out when its turn comes. */
+/** Enqueues a tracked pod whose Job is not in the cache. releaseOrphan() checks whether the Job is really gone. */
 function enqueueOrphan({ queue }: ControllerKit, state: State, pod: Pod): void {
   if (isTracked(pod) && !hasKnownJob(state, pod)) queue.add(orphanPrefix + keyOf(pod))
 }
@@ -75,7 +75,7 @@ async function releaseOrphan(kit: ControllerKit, state: State, key: string): Pro
   const owner = controllerOf(pod)
   if (owner?.kind === 'Job') {
     const { namespace = '' } = pod.metadata
-    // The cache of jobs may be behind that of pods: the server knows.
+    // The Job cache may lag behind the pod cache, so check with the API server.
     if (await getUncached(kit, key, jobsResource, { ...owner, namespace })) return undefined
   } else if (owner) return undefined
   await releasePod(kit, key, pods, pod)
@@ -83,7 +83,7 @@ async function releaseOrphan(kit: ControllerKit, state: State, key: string): Pro
   return undefined
 }
 
-async function reconcile(kit: ControllerKit, state: State, key: string): Promise<Settled | undefined> {
+async function reconcile(kit: ControllerKit, state: State, key: string): Promise<ReconcileResult | undefined> {
   const job = state.jobs.cache.get(key)
   if (!job) {
     kit.writes.forget(key)
@@ -108,14 +108,14 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   })
   const plan = planJob({ job, pods, record: state.records.get(job.metadata.uid ?? ''), now: kit.now() })
   const failure = await scale(kit, state, job, plan)
-  await report(kit, state, job, plan)
+  await updateStatus(kit, state, job, plan)
   await Promise.all(plan.release.map((pod) => releasePod(kit, key, state.pods, pod)))
   if (failure !== undefined) throw failure
   if (plan.create.length + plan.remove.length === 0) await pace(kit, pods.length)
-  return plan.againAfterMs === undefined ? undefined : { againAfterMs: plan.againAfterMs }
+  return plan.requeueAfterMs === undefined ? undefined : { requeueAfterMs: plan.requeueAfterMs }
 }
 
-/** Makes and deletes pods; returns the first failure. */
+/** Creates and deletes the plan's pods, and returns the first error. */
 async function scale(kit: ControllerKit, { pods }: State, job: Job, { create, remove, removedPodsFail }: JobPlan): Promise<unknown> {
   const key = keyOf(job)
   const removed = await Promise.allSettled(
@@ -142,14 +142,13 @@ async function scale(kit: ControllerKit, { pods }: State, job: Job, { create, re
   return removed.find((result) => result.status === 'rejected')?.reason ?? (isNamespaceTerminating(error) ? undefined : error)
 }
 
-async function report(kit: ControllerKit, state: State, job: Job, { status: counted, record, events }: JobPlan): Promise<void> {
-  const status = mutated(kit.settings.mutants, 'success-counted-twice') ? { ...counted, succeeded: 2 * (counted.succeeded ?? 0) } : counted
+async function updateStatus(kit: ControllerKit, state: State, job: Job, { status, record, events }: JobPlan): Promise<void> {
   if (!semanticallyEqual(withoutZeroes(job.status), withoutZeroes(status))) {
     const updated = await kit.client.updateStatus(jobsResource, { ...job, status })
     kit.writes.wrote(keyOf(job), state.jobs, updated)
     for (const { type, reason, message } of events) kit.events.event(job, type, reason, message)
   }
-  // Failures just noted in the status will not be new ones next time: only now do they belong into the record.
+  // Save the record only after the status write. Until then the same failures would be counted as new again.
   state.records.set(job.metadata.uid ?? '', record)
 }
 

@@ -1,6 +1,6 @@
-/** Sets of completion indexes, written as in Job status: '1,3-5,7' (pkg/controller/job/indexed_job_utils.go). */
+/** Parses and formats sets of completion indexes as Job status writes them: '1,3-5,7' (pkg/controller/job/indexed_job_utils.go). */
 
-/** The indexes of `text` below `completions`; what is malformed is left out. */
+/** Returns the indexes in `text` that are below `completions`. Malformed parts are skipped. */
 export function parseIndexes(text: string | undefined, completions: number): Set<number> {
   const found = new Set<number>()
   for (const part of (text ?? '').split(',')) {
@@ -18,7 +18,7 @@ export function formatIndexes(indexes: ReadonlySet<number>): string {
     let last = first
     while (sorted[at + 1] === last + 1) last = sorted[++at] ?? last
     at++
-    // Two neighbours are written one by one, as upstream does.
+    // As upstream, two consecutive indexes are listed separately instead of as a range.
     parts.push(last === first ? `${first}` : last === first + 1 ? `${first},${last}` : `${first}-${last}`)
   }
   return parts.join(',')

@@ -1,4 +1,4 @@
-/** What a pod means to its Job: its index, whether it counts as failed, and what the failure policy says of it. */
+/** Helpers for a Job's pods: completion indexes, failure detection, the pod failure policy, and building new pods. */
 import type { Job, PodFailurePolicyRule } from '../../api/types/batch-v1.js'
 import type { Container, ContainerStatus, Pod } from '../../api/types/core-v1.js'
 import { parseTime } from '../../client/time.js'
@@ -6,8 +6,8 @@ import { controllerReference } from '../framework/ownership.js'
 import { podCondition, podFromTemplate, sidecarStatuses } from '../framework/pods.js'
 
 export const trackingFinalizer = 'batch.kubernetes.io/job-tracking'
-export const indexAnnotation = 'batch.kubernetes.io/job-completion-index'
-export const failureCountAnnotation = 'batch.kubernetes.io/job-index-failure-count'
+const indexAnnotation = 'batch.kubernetes.io/job-completion-index'
+const failureCountAnnotation = 'batch.kubernetes.io/job-index-failure-count'
 export const ignoredFailureCountAnnotation = 'batch.kubernetes.io/job-index-ignored-failure-count'
 
 /** A longer generateName is truncated, which would cut off the index. */
@@ -17,7 +17,7 @@ export function isIndexed({ spec }: Job): boolean {
   return spec?.completionMode === 'Indexed'
 }
 
-/** The number of completions asked for; undefined: one success of any pod ends the job. */
+/** Returns spec.completions. Without it, the success of any pod completes the Job. */
 export function completionsOf({ spec }: Job): number | undefined {
   return spec?.completions
 }
@@ -26,7 +26,7 @@ export function isTracked({ metadata }: Pod): boolean {
   return metadata.finalizers?.includes(trackingFinalizer) ?? false
 }
 
-/** The pod's index if it has a valid one for this job. */
+/** Returns the pod's completion index, if it is valid and below `completions`. */
 export function indexOf({ metadata }: Pod, completions = Number.POSITIVE_INFINITY): number | undefined {
   const text = metadata.annotations?.[indexAnnotation]
   if (text === undefined || !/^\d+$/.test(text)) return undefined
@@ -42,19 +42,19 @@ export function failureCountOf({ metadata }: Pod, annotation = failureCountAnnot
   return Math.max(0, Number(metadata.annotations?.[annotation]) || 0)
 }
 
-/** Pods are replaced when they have failed, not already when they are being deleted. */
+/** Reports whether the Job replaces a pod only once it has failed, instead of as soon as it is terminating. */
 export function replacesOnlyFailed({ spec }: Job): boolean {
   return spec?.podReplacementPolicy === 'Failed' || spec?.podFailurePolicy !== undefined
 }
 
-/** Failed; or on its way out without having succeeded, unless the job waits for the end of such pods. */
+/** A terminating pod that has not succeeded counts as failed too, unless the Job replaces only failed pods. */
 export function isPodFailed(pod: Pod, job: Job): boolean {
   if (pod.status?.phase === 'Failed') return true
   if (replacesOnlyFailed(job)) return false
   return pod.metadata.deletionTimestamp !== undefined && pod.status?.phase !== 'Succeeded'
 }
 
-/** When the pod finished: its last container's exit, else its loss of readiness, else its deletion, else its creation. */
+/** Returns when the pod finished: the exit of its last container, or else its loss of readiness, its deletion or its creation. */
 export function finishedAt(pod: Pod, now: number): number {
   const { metadata, status } = pod
   const exits = [...(status?.containerStatuses ?? []), ...sidecarStatuses(pod)].map(({ state }) => parseTime(state?.terminated?.finishedAt))
@@ -67,17 +67,18 @@ export function finishedAt(pod: Pod, now: number): number {
   return parseTime(metadata.creationTimestamp) ?? now
 }
 
-export interface PolicyVerdict {
+export interface PolicyMatch {
   readonly action: 'FailJob' | 'FailIndex' | 'Ignore' | 'Count'
   readonly message: string
 }
 
-/** The first rule of the job's podFailurePolicy that matches a failed pod; undefined: none does. */
-export function judgeFailure({ spec }: Job, pod: Pod): PolicyVerdict | undefined {
+/** Returns the first rule of the Job's podFailurePolicy that matches a failed pod, if any. */
+export function matchFailurePolicy({ spec }: Job, pod: Pod): PolicyMatch | undefined {
   if (pod.status?.phase !== 'Failed') return undefined
   for (const [at, rule] of (spec?.podFailurePolicy?.rules ?? []).entries()) {
-    const why = matchRule(rule, pod)
-    if (why) return { action: rule.action as PolicyVerdict['action'], message: `${why} matching ${rule.action} rule at index ${at}` }
+    const description = matchRule(rule, pod)
+    if (description)
+      return { action: rule.action as PolicyMatch['action'], message: `${description} matching ${rule.action} rule at index ${at}` }
   }
   return undefined
 }
@@ -104,14 +105,14 @@ function matchExitCode(
   return operator === 'In' ? values.includes(code) : operator === 'NotIn' ? !values.includes(code) : false
 }
 
-/** A pod to be made: of an index, if the job is indexed, with the failures that index has behind it. */
-export interface PodOrder {
+/** A pod to create. For an Indexed Job it has the index and the index's earlier failure counts. */
+export interface PodRequest {
   readonly index?: number
   readonly failures?: number
   readonly ignoredFailures?: number
 }
 
-export function podFor(job: Job, { index, failures, ignoredFailures }: PodOrder): Pod {
+export function podFor(job: Job, { index, failures, ignoredFailures }: PodRequest): Pod {
   const { name, namespace = '' } = job.metadata
   const prefix = index === undefined ? `${name}-` : `${name.slice(0, generateNameLengthMax - `-${index}-`.length)}-${index}-`
   const pod = podFromTemplate(job.spec?.template ?? {}, namespace, prefix, controllerReference(job))

@@ -1,43 +1,40 @@
 /**
- * Counting a Job's pods, each once and for ever, whatever crashes in between. A pod that has ended is counted in three
- * steps, each a write of its own:
+ * Counts each of a Job's pods exactly once, even across crashes (KEP-2307). A finished pod is counted in three separate writes:
  *
- *   1. status.uncountedTerminatedPods gets its uid
- *   2. its finalizer is taken off
- *   3. its uid leaves uncountedTerminatedPods and the counter grows by one, in the same write
+ * 1. Its UID is added to status.uncountedTerminatedPods.
+ * 2. Its tracking finalizer is removed.
+ * 3. One status write removes the UID and increments the counter.
  *
- * Invariants: a pod whose finalizer is gone is in the counter or in uncountedTerminatedPods, never in both, never in
- * neither; a pod with the finalizer is not in the counter. So the sum below is the same before and after each write, and
- * a controller that starts anywhere in between goes on where the last one stopped (KEP-2307). Successes of an Indexed
- * job need no uids: the index in status.completedIndexes cannot be counted twice.
+ * A pod without the finalizer is in exactly one of the counter and uncountedTerminatedPods. A pod with the finalizer is never in the
+ * counter. The totals are therefore the same before and after each write, and a restarted controller can resume at any step. Successes of
+ * an Indexed Job need no UIDs, because status.completedIndexes is a set.
  */
 
 import type { Job } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
-import { assert } from '../../base/assert.js'
 import { isPodActive, isPodReady, isPodTerminating } from '../framework/pods.js'
 import { parseIndexes } from './intervals.js'
-import { completionsOf, indexOf, isCountable, isIndexed, isPodFailed, isTracked, judgeFailure } from './pods.js'
+import { completionsOf, indexOf, isCountable, isIndexed, isPodFailed, isTracked, matchFailurePolicy } from './pods.js'
 
 export interface Tally {
   readonly active: readonly Pod[]
   readonly ready: number
   readonly terminating: readonly Pod[]
-  /** Ended, still tracked, in neither counter nor uids yet. */
+  /** Finished pods that still have the finalizer and are not yet recorded in the status. */
   readonly newSucceeded: readonly Pod[]
   readonly newFailed: readonly Pod[]
-  /** Of newFailed, those that a policy says not to count. */
+  /** The pods in newFailed that the pod failure policy ignores. */
   readonly ignored: ReadonlySet<Pod>
-  /** Counters after step 3 for all uids whose pods have lost their finalizer. */
+  /** The counters after step 3 is applied to every UID whose pod has lost its finalizer. */
   readonly countedSucceeded: number
   readonly countedFailed: number
-  /** uids that stay between the steps. */
+  /** The UIDs that stay in uncountedTerminatedPods because their pods still have the finalizer. */
   readonly uncountedSucceeded: readonly string[]
   readonly uncountedFailed: readonly string[]
-  /** All of them: what policies and limits go by. */
+  /** The totals over all three stages, to which policies and limits apply. */
   readonly succeeded: number
   readonly failed: number
-  /** Indexed jobs only. */
+  /** Empty unless the Job is Indexed. */
   readonly completedIndexes: ReadonlySet<number>
 }
 
@@ -46,11 +43,11 @@ export function tallyPods(job: Job, pods: readonly Pod[]): Tally {
   const tracked = pods.filter(isTracked)
   const trackedUids = new Set(tracked.map(({ metadata }) => metadata.uid ?? ''))
   const { succeeded: uidsSucceeded = [], failed: uidsFailed = [] } = status.uncountedTerminatedPods ?? {}
-  const noted = new Set([...uidsSucceeded, ...uidsFailed])
-  const fresh = tracked.filter((pod) => !noted.has(pod.metadata.uid ?? '') && isCountable(pod, job))
+  const recorded = new Set([...uidsSucceeded, ...uidsFailed])
+  const fresh = tracked.filter((pod) => !recorded.has(pod.metadata.uid ?? '') && isCountable(pod, job))
   const newSucceeded = fresh.filter((pod) => pod.status?.phase === 'Succeeded')
   const newFailed = fresh.filter((pod) => isPodFailed(pod, job))
-  const ignored = new Set(newFailed.filter((pod) => judgeFailure(job, pod)?.action === 'Ignore'))
+  const ignored = new Set(newFailed.filter((pod) => matchFailurePolicy(job, pod)?.action === 'Ignore'))
 
   const completions = completionsOf(job) ?? 0
   const indexed = isIndexed(job)
@@ -80,9 +77,4 @@ export function tallyPods(job: Job, pods: readonly Pod[]): Tally {
     failed: countedFailed + uncountedFailed.length + newFailed.length - ignored.size,
     completedIndexes,
   }
-}
-
-/** Asserts that a status write moved no pod's count: the sums are those of before. */
-export function checkTally(before: Tally, after: Tally): void {
-  assert(after.succeeded >= before.succeeded && after.failed >= before.failed, 'a counted pod stays counted')
 }

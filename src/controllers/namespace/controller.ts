@@ -1,8 +1,9 @@
 /**
- * The namespace controller: empties a namespace that is being deleted, then lets it go (pkg/controller/namespace).
- * Pods go first, and nothing else until they are gone, so that what guards them (NetworkPolicies, Secrets) outlives
- * them (KEP-5080). The namespace goes when every resource that discovery names is listed empty.
+ * The namespace controller (pkg/controller/namespace) deletes the content of a terminating namespace and then finalizes it. Pods are
+ * deleted before everything else, so that NetworkPolicies and Secrets outlive the pods that depend on them (KEP-5080). The namespace is
+ * finalized when every discovered resource is empty.
  */
+
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { Namespace } from '../../api/types/core-v1.js'
@@ -11,16 +12,16 @@ import { type DiscoveredResource, discover } from '../../client/discovery.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, namespaces as namespacesResource } from '../../client/resources.js'
 import { ignoreNotFound, isNotFound } from '../../client/status-error.js'
-import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
-import { mutated } from '../mutants.js'
-import { type Emptying, emptyingConditions } from './reconcile.js'
+import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
+import { namespaceDefinition } from './definition.js'
+import { type DeletionResult, deletionConditions } from './reconcile.js'
 
 const finalizer = 'kubernetes'
-/** Milliseconds between attempts while something is left. */
+/** The delay between attempts while content remains. */
 const retryMs = 1000
 
 export const namespaceController: Controller = {
-  name: 'namespace-controller',
+  name: namespaceDefinition.name,
   workers: 10,
   start(kit) {
     const namespaces = kit.watch(namespacesResource)
@@ -30,18 +31,16 @@ export const namespaceController: Controller = {
 }
 
 /** What a controller sees that has the bug 'namespace-not-emptied'. */
-const nothingLeft: Emptying = { failures: [], deletionErrors: [], remaining: new Map(), finalizers: new Map() }
-
-async function reconcile(kit: ControllerKit, namespaces: Informer<Namespace>, key: string): Promise<Settled | undefined> {
+async function reconcile(kit: ControllerKit, namespaces: Informer<Namespace>, key: string): Promise<ReconcileResult | undefined> {
   const namespace = namespaces.cache.get(key)
   if (!namespace) {
     kit.writes.forget(key)
     return undefined
   }
   if (!namespace.metadata.deletionTimestamp || !namespace.spec?.finalizers?.includes(finalizer)) return undefined
-  const emptying = mutated(kit.settings.mutants, 'namespace-not-emptied') ? nothingLeft : await empty(kit, key)
+  const result = await deleteContent(kit, key)
   const current = namespace.status?.conditions ?? []
-  const conditions = emptyingConditions(current, emptying, kit.now())
+  const conditions = deletionConditions(current, result, kit.now())
   let latest = namespace
   if (!semanticallyEqual(current, conditions) || namespace.status?.phase !== 'Terminating') {
     latest = await kit.client.updateStatus(namespacesResource, {
@@ -50,20 +49,20 @@ async function reconcile(kit: ControllerKit, namespaces: Informer<Namespace>, ke
     })
     kit.writes.wrote(key, namespaces, latest)
   }
-  if (conditions.some(({ type, status }) => type.startsWith('Namespace') && status === 'True')) return { againAfterMs: retryMs }
+  if (conditions.some(({ type, status }) => type.startsWith('Namespace') && status === 'True')) return { requeueAfterMs: retryMs }
   await finalize(kit, namespaces, latest)
   return undefined
 }
 
-/** One attempt: deletes what can be deleted and counts what is left. */
-async function empty({ client }: ControllerKit, namespace: string): Promise<Emptying> {
+/** Deletes the namespace's content once, and counts what remains. */
+async function deleteContent({ client }: ControllerKit, namespace: string): Promise<DeletionResult> {
   const { resources, failures } = await discover(client)
   const remaining = new Map<string, number>()
   const finalizers = new Map<string, number>()
   const deletionErrors: string[] = []
   const content = resources.filter(({ namespaced, verbs }) => namespaced && verbs.includes('delete') && verbs.includes('list'))
   const isPods = ({ group, resource }: DiscoveredResource) => group === '' && resource === 'pods'
-  const clear = async (resource: DiscoveredResource) => {
+  const deleteResource = async (resource: DiscoveredResource) => {
     const options = { namespace, propagationPolicy: 'Background' as const }
     try {
       const before = await client.list(resource, { namespace, metadataOnly: true })
@@ -75,14 +74,15 @@ async function empty({ client }: ControllerKit, namespace: string): Promise<Empt
       if (items.length > 0) remaining.set(`${resource.resource}.${resource.group}`, items.length)
       for (const name of items.flatMap(({ metadata }) => metadata.finalizers ?? [])) finalizers.set(name, (finalizers.get(name) ?? 0) + 1)
     } catch (error) {
-      // Gone from the server since discovery, or not allowed there: nothing of it can be left.
+      // The resource was removed after discovery, or does not support the verb, so it has no objects to delete.
       if (error instanceof ApiError && (error.status.code === 404 || error.status.code === 405)) return
       if (!(error instanceof ApiError)) throw error
       deletionErrors.push(messageOf(error))
     }
   }
-  for (const pods of content.filter(isPods)) await clear(pods)
-  if (remaining.size === 0 && deletionErrors.length === 0) for (const resource of content) if (!isPods(resource)) await clear(resource)
+  for (const pods of content.filter(isPods)) await deleteResource(pods)
+  if (remaining.size === 0 && deletionErrors.length === 0)
+    for (const resource of content) if (!isPods(resource)) await deleteResource(resource)
   return { failures, deletionErrors, remaining, finalizers }
 }
 

@@ -1,29 +1,31 @@
-/** The conditions of a namespace that is being emptied (pkg/controller/namespace/deletion/status_condition_utils.go), pure. */
+/**
+ * A pure function that computes the conditions of a terminating namespace (pkg/controller/namespace/deletion/status_condition_utils.go).
+ */
 import type { NamespaceCondition } from '../../api/types/core-v1.js'
 import type { Discovery } from '../../client/discovery.js'
 import { formatTime } from '../../client/time.js'
 
-/** What emptying a namespace came to. */
-export interface Emptying {
+/** The result of one attempt to delete a namespace's content. */
+export interface DeletionResult {
   readonly failures: Discovery['failures']
   readonly deletionErrors: readonly string[]
-  /** Objects left, by resource as 'deployments.apps' ('pods.' for the core group, as upstream prints it). */
+  /** The number of remaining objects by resource, such as 'deployments.apps'. A core resource is 'pods.', as upstream prints it. */
   readonly remaining: ReadonlyMap<string, number>
-  /** Objects left that have this finalizer. */
+  /** The number of remaining objects by finalizer. */
   readonly finalizers: ReadonlyMap<string, number>
 }
 
 interface Rule {
   readonly type: string
-  readonly fine: readonly [reason: string, message: string]
-  readonly wrong: (emptying: Emptying) => readonly [reason: string, message: string] | undefined
+  readonly ok: readonly [reason: string, message: string]
+  readonly problemOf: (result: DeletionResult) => readonly [reason: string, message: string] | undefined
 }
 
 const rules: readonly Rule[] = [
   {
     type: 'NamespaceDeletionDiscoveryFailure',
-    fine: ['ResourcesDiscovered', 'All resources successfully discovered'],
-    wrong: ({ failures }) => {
+    ok: ['ResourcesDiscovered', 'All resources successfully discovered'],
+    problemOf: ({ failures }) => {
       const list = failures.map(({ groupVersion, message }) => `${groupVersion}: ${message}`).join(', ')
       return failures.length > 0
         ? [
@@ -35,29 +37,29 @@ const rules: readonly Rule[] = [
   },
   {
     type: 'NamespaceDeletionGroupVersionParsingFailure',
-    fine: ['ParsedGroupVersions', 'All legacy kube types successfully parsed'],
-    wrong: () => undefined,
+    ok: ['ParsedGroupVersions', 'All legacy kube types successfully parsed'],
+    problemOf: () => undefined,
   },
   {
     type: 'NamespaceDeletionContentFailure',
-    fine: ['ContentDeleted', 'All content successfully deleted, may be waiting on finalization'],
-    wrong: ({ deletionErrors, remaining }) =>
+    ok: ['ContentDeleted', 'All content successfully deleted, may be waiting on finalization'],
+    problemOf: ({ deletionErrors, remaining }) =>
       deletionErrors.length > 0
         ? ['ContentDeletionFailed', `Failed to delete all resource types, ${remaining.size} remaining: ${deletionErrors.join(', ')}`]
         : undefined,
   },
   {
     type: 'NamespaceContentRemaining',
-    fine: ['ContentRemoved', 'All content successfully removed'],
-    wrong: ({ remaining }) => {
+    ok: ['ContentRemoved', 'All content successfully removed'],
+    problemOf: ({ remaining }) => {
       const list = [...remaining].sort(byName).map(([name, count]) => `${name} has ${count} resource instances`)
       return list.length > 0 ? ['SomeResourcesRemain', `Some resources are remaining: ${list.join(', ')}`] : undefined
     },
   },
   {
     type: 'NamespaceFinalizersRemaining',
-    fine: ['ContentHasNoFinalizers', 'All content-preserving finalizers finished'],
-    wrong: ({ finalizers }) => {
+    ok: ['ContentHasNoFinalizers', 'All content-preserving finalizers finished'],
+    problemOf: ({ finalizers }) => {
       const list = [...finalizers].sort(byName).map(([name, count]) => `${name} in ${count} resource instances`)
       return list.length > 0
         ? ['SomeFinalizersRemain', `Some content in the namespace has finalizers remaining: ${list.join(', ')}`]
@@ -66,13 +68,13 @@ const rules: readonly Rule[] = [
   },
 ]
 
-/** The conditions after an attempt; an object that is equal to `current` element by element when nothing changed. */
-export function emptyingConditions(current: readonly NamespaceCondition[], emptying: Emptying, now: number): NamespaceCondition[] {
+/** Returns the conditions after an attempt. They equal `current` if nothing changed. */
+export function deletionConditions(current: readonly NamespaceCondition[], result: DeletionResult, now: number): NamespaceCondition[] {
   const others = current.filter(({ type }) => !rules.some((rule) => rule.type === type))
-  const ours = rules.map(({ type, fine, wrong }) => {
-    const trouble = wrong(emptying)
-    const [reason, message] = trouble ?? fine
-    const status = trouble ? 'True' : 'False'
+  const ours = rules.map(({ type, ok, problemOf }) => {
+    const problem = problemOf(result)
+    const [reason, message] = problem ?? ok
+    const status = problem ? 'True' : 'False'
     const known = current.find((one) => one.type === type)
     return { type, status, reason, message, lastTransitionTime: known?.status === status ? known.lastTransitionTime : formatTime(now) }
   })

@@ -1,8 +1,10 @@
 /** The node IPAM controller (pkg/controller/nodeipam): gives each Node without a spec.podCIDR a free part of the cluster's range. */
+
 import { formatIp, parseCidr } from '../../api/validation/ip.js'
 import { nodes as nodesResource } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
+import { nodeIpamDefinition } from './definition.js'
 
 /** From the first address up to, but not including, the end. Empty unless the range is IPv4. */
 function spanOf(text: string): { readonly start: number; readonly end: number } {
@@ -24,7 +26,7 @@ function freeRange(clusterCidr: string, maskSize: number, taken: readonly string
 }
 
 export const nodeIpamController: Controller = {
-  name: 'node-ipam-controller',
+  name: nodeIpamDefinition.name,
   component: 'cidrAllocator',
   start(kit) {
     const { clusterCidr = '10.244.0.0/16', maskSize = 24, reserved = [] } = kit.settings.nodeIpam ?? {}

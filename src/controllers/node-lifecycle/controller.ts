@@ -1,7 +1,7 @@
 /**
- * The node lifecycle controller: a node that gives no sign of life becomes Unknown, and conditions become taints that
- * keep pods off or drive them away (pkg/controller/nodelifecycle). A sign of life is a change of the node's Lease or of
- * the heartbeat in its Ready condition, timed by our own clock: clocks of nodes are not trusted.
+ * The node lifecycle controller (pkg/controller/nodelifecycle) sets the conditions of a node without heartbeats to Unknown, and turns node
+ * conditions into NoSchedule and NoExecute taints. A heartbeat is a change of the node's Lease or of its Ready condition's
+ * lastHeartbeatTime. Heartbeats are timed by the controller's clock, because node clocks are not trusted.
  */
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
@@ -11,22 +11,23 @@ import type { Informer } from '../../client/informer.js'
 import { keyOf, leases as leasesResource, nodes as nodesResource, pods as podsResource } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
 import { formatTime } from '../../client/time.js'
-import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
+import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { podCondition } from '../framework/pods.js'
 import { trimPod } from '../framework/trim-pod.js'
+import { nodeLifecycleDefinition } from './definition.js'
 import {
   graceMs,
   nodeCondition,
   outdatedLabels,
-  silentConditions,
   startupGraceMs,
+  unknownConditions,
   wantedNoExecute,
   wantedTaints,
   withoutEvictionTaints,
 } from './reconcile.js'
 import { Zones, zoneOf } from './zones.js'
 
-/** Milliseconds between looks at a node (--node-monitor-period). */
+/** The interval between health checks of a node (--node-monitor-period). */
 const monitorPeriodMs = 5000
 const leaseNamespace = 'kube-node-lease'
 
@@ -34,15 +35,15 @@ interface State {
   readonly nodes: Informer<Node>
   readonly pods: Informer<Pod>
   readonly leases: Informer<Lease>
-  /** When and what the last sign of life of a node was; by uid, our monotonic clock. */
-  readonly signs: Map<string, { sign: string; at: number }>
-  /** When a node of a zone last got a NoExecute taint. */
+  /** Each node's last heartbeat and the monotonic time at which it was observed, by node UID. */
+  readonly heartbeats: Map<string, { heartbeat: string; at: number }>
+  /** For each zone, when one of its nodes last got a NoExecute taint. */
   readonly lastEviction: Map<string, number>
   readonly zones: Zones
 }
 
 export const nodeLifecycleController: Controller = {
-  name: 'node-lifecycle-controller',
+  name: nodeLifecycleDefinition.name,
   component: 'node-controller',
   start(kit) {
     const state: State = {
@@ -56,7 +57,7 @@ export const nodeLifecycleController: Controller = {
         trim: (pod) => trimPod(pod, 'Ready'),
       }),
       leases: kit.watch(leasesResource, { select: { namespace: leaseNamespace } }),
-      signs: new Map(),
+      heartbeats: new Map(),
       lastEviction: new Map(),
       zones: new Zones(),
     }
@@ -69,7 +70,7 @@ export const nodeLifecycleController: Controller = {
       update: (old, node) => updateZones(kit, state, old, node),
       delete(node) {
         updateZones(kit, state, node, undefined)
-        state.signs.delete(node.metadata.uid ?? '')
+        state.heartbeats.delete(node.metadata.uid ?? '')
         recordNodeEvent(kit, node, 'RemovingNode', `Removing Node ${node.metadata.name} from Controller`)
       },
     })
@@ -79,7 +80,7 @@ export const nodeLifecycleController: Controller = {
 
 function updateZones(
   { context, queue }: ControllerKit,
-  { zones, nodes, signs }: State,
+  { zones, nodes, heartbeats }: State,
   old: Node | undefined,
   node: Node | undefined,
 ): void {
@@ -88,7 +89,7 @@ function updateZones(
   if (node) zones.count(node, 1)
   if (zones.allDisrupted === wasDisrupted) return
   // The outage is over: every node gets a full grace period to report again.
-  if (wasDisrupted) for (const sign of signs.values()) sign.at = context.clock.monotonic()
+  if (wasDisrupted) for (const heartbeat of heartbeats.values()) heartbeat.at = context.clock.monotonic()
   else for (const { metadata } of nodes.cache.list()) queue.add(metadata.name)
 }
 
@@ -96,53 +97,53 @@ function recordNodeEvent({ events }: ControllerKit, node: Node, reason: string, 
   events.event(nodeReference(node), 'Normal', reason, `Node ${node.metadata.name} event: ${message}`)
 }
 
-/** Events of nodes name them by name where others have the uid, as kubelets do. */
+/** Returns the reference for events about a node. The name stands in for a missing UID. */
 function nodeReference({ metadata }: Node): { kind: string; name: string; uid: string; apiVersion: string } {
   return { kind: 'Node', name: metadata.name, uid: metadata.uid ?? metadata.name, apiVersion: 'v1' }
 }
 
-async function reconcile(kit: ControllerKit, state: State, key: string): Promise<Settled | undefined> {
+async function reconcile(kit: ControllerKit, state: State, key: string): Promise<ReconcileResult | undefined> {
   let node = state.nodes.cache.get(key)
   if (!node) {
     kit.writes.forget(key)
     return undefined
   }
-  const was = nodeCondition(node, 'Ready')?.status
-  const isFirstCheck = !state.signs.has(node.metadata.uid ?? '')
-  const silent = isSilent(kit, state, node)
-  if (silent) {
-    const conditions = silentConditions(node, kit.now())
+  const readyBefore = nodeCondition(node, 'Ready')?.status
+  const isFirstCheck = !state.heartbeats.has(node.metadata.uid ?? '')
+  const unresponsive = isUnresponsive(kit, state, node)
+  if (unresponsive) {
+    const conditions = unknownConditions(node, kit.now())
     if (conditions) {
       node = await kit.client.updateStatus(nodesResource, { ...node, status: { ...node.status, conditions } })
       kit.writes.wrote(key, state.nodes, node)
     }
   }
-  const is = nodeCondition(node, 'Ready')?.status
-  if (was === 'True' && is !== 'True')
+  const readyNow = nodeCondition(node, 'Ready')?.status
+  if (readyBefore === 'True' && readyNow !== 'True')
     kit.events.event(nodeReference(node), 'Normal', 'NodeNotReady', `Node ${key} status is now: NodeNotReady`)
   // A kubelet that still reports owns the readiness of its pods, even on a NotReady node.
-  if ((silent || isFirstCheck) && is !== undefined && is !== 'True') await markPodsNotReady(kit, state, node)
+  if ((unresponsive || isFirstCheck) && readyNow !== undefined && readyNow !== 'True') await markPodsNotReady(kit, state, node)
   // After a change of readiness, wait until the watch event has updated the zone's counts.
-  if (is === was) await taint(kit, state, node)
-  return { againAfterMs: kit.settings.nodeMonitorMs ?? monitorPeriodMs }
+  if (readyNow === readyBefore) await updateTaints(kit, state, node)
+  return { requeueAfterMs: kit.settings.nodeMonitorMs ?? monitorPeriodMs }
 }
 
-function isSilent({ context, settings }: ControllerKit, { signs, leases }: State, node: Node): boolean {
+function isUnresponsive({ context, settings }: ControllerKit, { heartbeats, leases }: State, node: Node): boolean {
   const ready = nodeCondition(node, 'Ready')
   const renewed = leases.cache.get(`${leaseNamespace}/${node.metadata.name}`)?.spec?.renewTime
   const uid = node.metadata.uid ?? ''
-  // What we ourselves write of a silent node must not pass for its voice: heartbeats are the kubelet's.
-  const sign = `${renewed} ${ready?.lastHeartbeatTime}`
+  // Use only fields that the kubelet writes, so that this controller's status updates do not count as heartbeats.
+  const heartbeat = `${renewed} ${ready?.lastHeartbeatTime}`
   const now = context.clock.monotonic()
-  const known = signs.get(uid)
-  if (!known || known.sign !== sign) {
-    signs.set(uid, { sign, at: now })
+  const known = heartbeats.get(uid)
+  if (!known || known.heartbeat !== heartbeat) {
+    heartbeats.set(uid, { heartbeat, at: now })
     return false
   }
   return now - known.at > (ready ? (settings.nodeGraceMs ?? graceMs) : (settings.nodeStartupGraceMs ?? startupGraceMs))
 }
 
-/** Pods of a node that is not ready are not ready either: Services must not send to them. */
+/** Marks the pods of a not-ready node as not ready, so that Services stop sending them traffic. */
 async function markPodsNotReady(kit: ControllerKit, { pods }: State, node: Node): Promise<void> {
   for (const pod of pods.cache.byIndex('node', node.metadata.name)) {
     if (podCondition(pod, 'Ready')?.status !== 'True') continue
@@ -163,8 +164,8 @@ async function markPodsNotReady(kit: ControllerKit, { pods }: State, node: Node)
   }
 }
 
-async function taint(kit: ControllerKit, state: State, node: Node): Promise<void> {
-  const mayEvict = wantedNoExecute(node) !== undefined && takeEviction(kit, state, node)
+async function updateTaints(kit: ControllerKit, state: State, node: Node): Promise<void> {
+  const mayEvict = wantedNoExecute(node) !== undefined && tryAcquireEviction(kit, state, node)
   const wanted = wantedTaints(node, mayEvict, kit.now())
   const taints = state.zones.allDisrupted ? withoutEvictionTaints(wanted) : wanted
   const labels = outdatedLabels(node)
@@ -173,8 +174,8 @@ async function taint(kit: ControllerKit, state: State, node: Node): Promise<void
   kit.writes.wrote(node.metadata.name, state.nodes, await kit.client.patch(nodesResource, node.metadata.name, 'merge', patch))
 }
 
-/** Whether the zone's rate lets one more node have a NoExecute taint now; if so, its turn is taken. */
-function takeEviction({ context, settings }: ControllerKit, { zones, lastEviction }: State, node: Node): boolean {
+/** Reports whether the zone's rate limit allows a NoExecute taint on this node now, and consumes the allowance if so. */
+function tryAcquireEviction({ context, settings }: ControllerKit, { zones, lastEviction }: State, node: Node): boolean {
   if (node.spec?.taints?.some(({ key, effect }) => effect === 'NoExecute' && key === wantedNoExecute(node))) return false
   const zone = zoneOf(node)
   const rate = zones.evictionRate(zone, settings.eviction)

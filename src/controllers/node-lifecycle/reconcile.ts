@@ -1,27 +1,24 @@
-/**
- * What a node's silence means (pkg/controller/nodelifecycle): which conditions become Unknown, and which taints and
- * labels the node should have. Pure.
- */
+/** Pure functions that compute the conditions, taints and labels that a node should have (pkg/controller/nodelifecycle). */
 import type { Node, NodeCondition, Taint } from '../../api/types/core-v1.js'
 import { formatTime } from '../../client/time.js'
 import { sameTaint, taintKeys } from '../framework/taints.js'
 
-/** Milliseconds without a sign of life before a node is Unknown (--node-monitor-grace-period, 1.32 and later). */
+/** How long a node may go without a heartbeat before it becomes Unknown (--node-monitor-grace-period, the default since 1.32). */
 export const graceMs = 50_000
-/** The same for a node that never gave one (--node-startup-grace-period). */
+/** The grace period of a node that has never reported its status (--node-startup-grace-period). */
 export const startupGraceMs = 60_000
 
-const watched: readonly string[] = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure']
+const kubeletConditions: readonly string[] = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure']
 
 export function nodeCondition({ status }: Node, type: string): NodeCondition | undefined {
   return status?.conditions?.find((condition) => condition.type === type)
 }
 
-/** The conditions of a node that is silent; undefined when they say so already. `now` and `createdAt` are times of the API. */
-export function silentConditions(node: Node, now: number): NodeCondition[] | undefined {
+/** Returns the conditions of an unresponsive node, or undefined if they are already Unknown. `now` is wall-clock time. */
+export function unknownConditions(node: Node, now: number): NodeCondition[] | undefined {
   const conditions = [...(node.status?.conditions ?? [])]
   let changed = false
-  for (const type of watched) {
+  for (const type of kubeletConditions) {
     const at = conditions.findIndex((condition) => condition.type === type)
     const current = conditions[at]
     if (!current) {
@@ -60,7 +57,7 @@ const noScheduleByCondition: readonly (readonly [type: string, status: string, k
 const noScheduleKeys: ReadonlySet<string> = new Set([...noScheduleByCondition.map(([, , key]) => key), taintKeys.unschedulable])
 const noExecuteKeys: ReadonlySet<string> = new Set([taintKeys.notReady, taintKeys.unreachable])
 
-/** The NoExecute taint that a node's readiness asks for. */
+/** Returns the key of the NoExecute taint that the node's Ready condition calls for. */
 export function wantedNoExecute(node: Node): string | undefined {
   switch (nodeCondition(node, 'Ready')?.status) {
     case 'False':
@@ -73,8 +70,7 @@ export function wantedNoExecute(node: Node): string | undefined {
 }
 
 /**
- * All taints the node is to have. `mayEvict`: whether a NoExecute taint may be put on it now; one it has is kept or
- * exchanged whatever that says.
+ * Returns all taints that the node should have. `mayEvict` allows adding a NoExecute taint. An existing one is kept or swapped regardless.
  */
 export function wantedTaints(node: Node, mayEvict: boolean, now: number): Taint[] {
   const current = node.spec?.taints ?? []

@@ -5,17 +5,19 @@
  * a volume only after removing it from volumesAttached of a Node version that does not have it in use. Unless it is forced, a detach
  * therefore never takes away a mounted volume.
  */
+
 import type { Node, PersistentVolume, Pod } from '../../api/types/core-v1.js'
 import { attachmentName, type CsiVolumeId, parseUniqueVolumeName } from '../../api/volumes/attachment.js'
 import { nodes, volumeAttachments } from '../../client/resources.js'
-import type { Controller, ControllerKit, Settled } from '../framework/controller.js'
+import type { Controller, ControllerKit, ReconcileResult } from '../framework/controller.js'
 import { VolumeCaches } from './caches.js'
+import { attachDetachDefinition } from './definition.js'
 
 const maxWaitForUnmountMs = 6 * 60_000
 const outOfServiceTaint = 'node.kubernetes.io/out-of-service'
 
 export const attachDetachController: Controller = {
-  name: 'persistentvolume-attach-detach-controller',
+  name: attachDetachDefinition.name,
   component: 'attachdetach-controller',
   start(kit) {
     const caches = new VolumeCaches(kit)
@@ -48,15 +50,15 @@ class VolumeReconciler {
     this.#id = id
   }
 
-  async reconcile(): Promise<Settled> {
+  async reconcile(): Promise<ReconcileResult> {
     const [volume] = this.#caches.persistentVolumes(this.#id)
     const users = this.#caches.users(this.#id)
     const holders = this.#caches.holders(this.#id)
     for (const node of this.#unwantedSince.keys()) if (users.has(node) || !holders.has(node)) this.#unwantedSince.delete(node)
-    let againAfterMs = Infinity
+    let requeueAfterMs = Infinity
     for (const node of [...holders].filter((name) => !users.has(name))) {
       const waitMs = this.#timeUntilDetach(node)
-      if (waitMs > 0) againAfterMs = Math.min(againAfterMs, waitMs)
+      if (waitMs > 0) requeueAfterMs = Math.min(requeueAfterMs, waitMs)
       else await this.#detach(node)
     }
     for (const [node, pods] of users) {
@@ -70,7 +72,7 @@ class VolumeReconciler {
           this.#warn(pod, `Multi-Attach error for volume "${volume.metadata.name}" ${describeBlockers(pod, blockers)}`)
       }
     }
-    return Number.isFinite(againAfterMs) ? { againAfterMs } : {}
+    return Number.isFinite(requeueAfterMs) ? { requeueAfterMs } : {}
   }
 
   #timeUntilDetach(name: string): number {

@@ -1,6 +1,6 @@
 /**
- * Volume and claim told of each other, in the order that survives a crash: the volume first, which then is nobody else's,
- * and the claim after it. Every step is left out that has been taken before.
+ * Binds a PersistentVolume and a claim. The volume is updated first, so that after a crash no other claim can take it. Each step is skipped
+ * if it is already done.
  */
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumeStatus } from '../../api/types/core-v1.js'
@@ -17,24 +17,29 @@ export interface Binder {
   readonly volumes: Informer<PersistentVolume>
 }
 
-/** Binds the two, in the name of the key that is being worked on. */
+/** Binds the volume and the claim. `key` is the queue key that the writes are recorded under. */
 export async function bind(binder: Binder, key: string, volume: PersistentVolume, claim: PersistentVolumeClaim): Promise<void> {
-  const reserved = await reserve(binder, key, volume, claim)
+  const reserved = await bindVolumeToClaim(binder, key, volume, claim)
   const bound = await setVolumePhase(binder, key, reserved, 'Bound')
-  const told = await tellClaim(binder, key, claim, bound)
-  await setClaimPhase(binder, key, told, 'Bound', bound)
+  const boundClaim = await bindClaimToVolume(binder, key, claim, bound)
+  await setClaimPhase(binder, key, boundClaim, 'Bound', bound)
 }
 
-async function reserve(binder: Binder, key: string, volume: PersistentVolume, claim: PersistentVolumeClaim): Promise<PersistentVolume> {
+async function bindVolumeToClaim(
+  binder: Binder,
+  key: string,
+  volume: PersistentVolume,
+  claim: PersistentVolumeClaim,
+): Promise<PersistentVolume> {
   const { name, namespace, uid, resourceVersion } = claim.metadata
   if (volume.spec?.claimRef?.uid === uid && isVolumeOfClaim(volume, claim)) return volume
-  const chosenByUs = !isVolumeOfClaim(volume, claim)
-  const annotations = { ...volume.metadata.annotations, ...(chosenByUs ? { [boundByControllerAnnotation]: 'yes' } : {}) }
+  const boundByController = !isVolumeOfClaim(volume, claim)
+  const annotations = { ...volume.metadata.annotations, ...(boundByController ? { [boundByControllerAnnotation]: 'yes' } : {}) }
   const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', name, namespace, uid, resourceVersion }
   return writeVolume(binder, key, { ...volume, metadata: { ...volume.metadata, annotations }, spec: { ...volume.spec, claimRef } })
 }
 
-async function tellClaim(
+async function bindClaimToVolume(
   { kit, claims }: Binder,
   key: string,
   claim: PersistentVolumeClaim,
@@ -42,18 +47,22 @@ async function tellClaim(
 ): Promise<PersistentVolumeClaim> {
   const { name } = volume.metadata
   const { annotations = {} } = claim.metadata
-  const chosenByUs = claim.spec?.volumeName !== name
-  if (!chosenByUs && annotations[bindCompletedAnnotation]) return claim
+  const boundByController = claim.spec?.volumeName !== name
+  if (!boundByController && annotations[bindCompletedAnnotation]) return claim
   const metadata = {
     ...claim.metadata,
-    annotations: { ...annotations, ...(chosenByUs ? { [boundByControllerAnnotation]: 'yes' } : {}), [bindCompletedAnnotation]: 'yes' },
+    annotations: {
+      ...annotations,
+      ...(boundByController ? { [boundByControllerAnnotation]: 'yes' } : {}),
+      [bindCompletedAnnotation]: 'yes',
+    },
   }
   const written = await kit.client.update(persistentVolumeClaims, { ...claim, metadata, spec: { ...claim.spec, volumeName: name } })
   kit.writes.wrote(key, claims, written)
   return written
 }
 
-/** Writes the phase where it is another, and with `volume` what the claim has got. Returns whether it was another. */
+/** Updates the claim's phase and, given `volume`, its access modes and capacity. Returns whether the phase changed. */
 export async function setClaimPhase(
   { kit, claims }: Binder,
   key: string,
@@ -64,13 +73,13 @@ export async function setClaimPhase(
   const { accessModes: _modes, capacity, currentVolumeAttributesClassName, ...rest } = claim.status ?? {}
   const isNew = claim.status?.phase !== phase
   const attributes = isNew ? volume?.spec?.volumeAttributesClassName : currentVolumeAttributesClassName
-  const got = volume && {
+  const fromVolume = volume && {
     accessModes: volume.spec?.accessModes,
-    // A claim that was bound before may know better: its file system can be smaller than its device.
+    // Keep the capacity of an already bound claim, because its file system can be smaller than the volume.
     capacity: isNew ? volume.spec?.capacity : capacity,
     ...(attributes ? { currentVolumeAttributesClassName: attributes } : {}),
   }
-  const status = { ...rest, phase, ...got }
+  const status = { ...rest, phase, ...fromVolume }
   if (semanticallyEqual(status, claim.status)) return false
   kit.writes.wrote(key, claims, await kit.client.updateStatus(persistentVolumeClaims, { ...claim, status }))
   return isNew
@@ -93,12 +102,12 @@ export async function setVolumePhase(
   return written
 }
 
-/** The volume is free again; one that somebody kept for a claim stays kept for its name. */
+/** Makes the volume Available again. A volume that a user pre-bound keeps the claim's name in its claimRef. */
 export async function unbind(binder: Binder, key: string, volume: PersistentVolume): Promise<void> {
-  const { [boundByControllerAnnotation]: chosenByUs, ...annotations } = volume.metadata.annotations ?? {}
+  const { [boundByControllerAnnotation]: boundByController, ...annotations } = volume.metadata.annotations ?? {}
   const { claimRef, ...spec } = volume.spec ?? {}
   const { uid: _uid, ...kept } = claimRef ?? {}
-  const freed = chosenByUs ? spec : { ...spec, claimRef: kept }
+  const freed = boundByController ? spec : { ...spec, claimRef: kept }
   const written = await writeVolume(binder, key, { ...volume, metadata: { ...volume.metadata, annotations }, spec: freed })
   await setVolumePhase(binder, key, written, 'Available')
 }

@@ -1,7 +1,7 @@
-/** What becomes of a claim (pkg/controller/volume/persistentvolume syncUnboundClaim, syncBoundClaim). */
+/** Reconciles a PersistentVolumeClaim (pkg/controller/volume/persistentvolume syncUnboundClaim, syncBoundClaim). */
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
 import type { StorageClass } from '../../api/types/storage-v1.js'
-import { classOfClaim, findVolume, isVolumeOfClaim, selectedNodeAnnotation, volumeFault } from '../../api/volumes/matching.js'
+import { classOfClaim, findVolume, isVolumeOfClaim, selectedNodeAnnotation, volumeMismatchReason } from '../../api/volumes/matching.js'
 import type { Informer } from '../../client/informer.js'
 import { persistentVolumeClaims, pods } from '../../client/resources.js'
 import { type Binder, bind, bindCompletedAnnotation, setClaimPhase } from './binding.js'
@@ -16,32 +16,32 @@ const defaultAnnotations = ['storageclass.kubernetes.io/is-default-class', 'stor
 export async function syncClaim(binder: ClaimBinder, key: string, claim: PersistentVolumeClaim): Promise<void> {
   if (claim.metadata.annotations?.[bindCompletedAnnotation]) return syncBound(binder, key, claim)
   const { volumeName } = claim.spec ?? {}
-  if (volumeName) return syncNamed(binder, key, claim, binder.volumes.cache.get(volumeName))
+  if (volumeName) return syncPrebound(binder, key, claim, binder.volumes.cache.get(volumeName))
   const storageClass = binder.classes.cache.get(classOfClaim(claim))
   const waits = storageClass?.volumeBindingMode === 'WaitForFirstConsumer'
-  const volume = findVolume({ claim, volumes: binder.volumes.cache.list(), keptOnly: waits })
+  const volume = findVolume({ claim, volumes: binder.volumes.cache.list(), preBoundOnly: waits })
   if (volume) return bind(binder, key, volume, claim)
   if (await assignDefaultClass(binder, key, claim)) return
   const hasNode = claim.metadata.annotations?.[selectedNodeAnnotation] !== undefined
-  if (waits && !hasNode) await tellWhatItWaitsFor(binder, claim)
+  if (waits && !hasNode) await recordWaitEvent(binder, claim)
   else if (classOfClaim(claim) !== '') await provision(binder, claim, storageClass)
-  else tell(binder, claim, 'Normal', 'FailedBinding', 'no persistent volumes available for this claim and no storage class is set')
+  else recordEvent(binder, claim, 'Normal', 'FailedBinding', 'no persistent volumes available for this claim and no storage class is set')
   await setClaimPhase(binder, key, claim, 'Pending')
 }
 
-/** The claim asks for one volume and no other. */
-async function syncNamed(
+/** Handles an unbound claim that requests a specific volume in spec.volumeName. */
+async function syncPrebound(
   binder: ClaimBinder,
   key: string,
   claim: PersistentVolumeClaim,
   volume: PersistentVolume | undefined,
 ): Promise<void> {
   if (volume?.spec?.claimRef && !isVolumeOfClaim(volume, claim))
-    tell(binder, claim, 'Warning', 'FailedBinding', `volume "${volume.metadata.name}" already bound to a different claim.`)
+    recordEvent(binder, claim, 'Warning', 'FailedBinding', `volume "${volume.metadata.name}" already bound to a different claim.`)
   else if (volume) {
-    const fault = volume.spec?.claimRef ? undefined : volumeFault(volume, claim)
-    if (!fault) return bind(binder, key, volume, claim)
-    tell(binder, claim, 'Warning', 'VolumeMismatch', `Cannot bind to requested volume "${volume.metadata.name}": ${fault}`)
+    const mismatch = volume.spec?.claimRef ? undefined : volumeMismatchReason(volume, claim)
+    if (!mismatch) return bind(binder, key, volume, claim)
+    recordEvent(binder, claim, 'Warning', 'VolumeMismatch', `Cannot bind to requested volume "${volume.metadata.name}": ${mismatch}`)
   }
   await setClaimPhase(binder, key, claim, 'Pending')
 }
@@ -53,35 +53,42 @@ async function syncBound(binder: ClaimBinder, key: string, claim: PersistentVolu
   const [reason, message] = volume
     ? ['ClaimMisbound', 'Two claims are bound to the same volume, this one is bound incorrectly']
     : ['ClaimLost', `Bound claim has lost ${volumeName ? 'its' : 'reference to'} PersistentVolume. Data on the volume is lost!`]
-  if (await setClaimPhase(binder, key, claim, 'Lost')) tell(binder, claim, 'Warning', reason, message)
+  if (await setClaimPhase(binder, key, claim, 'Lost')) recordEvent(binder, claim, 'Warning', reason, message)
 }
 
-/** Claims from before there was a default class get it now. Resolves with whether it did. */
+/** Assigns the default StorageClass to a claim that was created before one existed. Returns whether it did. */
 async function assignDefaultClass({ kit, classes, claims }: ClaimBinder, key: string, claim: PersistentVolumeClaim): Promise<boolean> {
   if (claim.spec?.storageClassName !== undefined || classOfClaim(claim) !== '') return false
   const isDefault = ({ metadata }: StorageClass) => defaultAnnotations.some((name) => metadata.annotations?.[name] === 'true')
-  const made = ({ metadata }: StorageClass) => metadata.creationTimestamp ?? ''
+  const createdAt = ({ metadata }: StorageClass) => metadata.creationTimestamp ?? ''
   const [newest] = classes.cache
     .list()
     .filter(isDefault)
-    .sort((a, b) => (made(a) === made(b) ? (a.metadata.name < b.metadata.name ? -1 : 1) : made(a) > made(b) ? -1 : 1))
+    .sort((a, b) => (createdAt(a) === createdAt(b) ? (a.metadata.name < b.metadata.name ? -1 : 1) : createdAt(a) > createdAt(b) ? -1 : 1))
   if (!newest) return false
   const spec = { ...claim.spec, storageClassName: newest.metadata.name }
   kit.writes.wrote(key, claims, await kit.client.update(persistentVolumeClaims, { ...claim, spec }))
   return true
 }
 
-async function tellWhatItWaitsFor(binder: ClaimBinder, claim: PersistentVolumeClaim): Promise<void> {
+async function recordWaitEvent(binder: ClaimBinder, claim: PersistentVolumeClaim): Promise<void> {
   const { namespace = '', name } = claim.metadata
   const { items } = await binder.kit.client.list(pods, { namespace, fieldSelector: 'spec.nodeName=' })
   const names = items
     .filter(({ spec }) => spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === name))
     .map(({ metadata }) => metadata.name)
-  if (names.length === 0) tell(binder, claim, 'Normal', 'WaitForFirstConsumer', 'waiting for first consumer to be created before binding')
+  if (names.length === 0)
+    recordEvent(binder, claim, 'Normal', 'WaitForFirstConsumer', 'waiting for first consumer to be created before binding')
   else
-    tell(binder, claim, 'Normal', 'WaitForPodScheduled', `waiting for pod${names.length > 1 ? 's' : ''} ${names.join(',')} to be scheduled`)
+    recordEvent(
+      binder,
+      claim,
+      'Normal',
+      'WaitForPodScheduled',
+      `waiting for pod${names.length > 1 ? 's' : ''} ${names.join(',')} to be scheduled`,
+    )
 }
 
-function tell({ kit }: Binder, claim: PersistentVolumeClaim, type: 'Normal' | 'Warning', reason: string, message: string): void {
+function recordEvent({ kit }: Binder, claim: PersistentVolumeClaim, type: 'Normal' | 'Warning', reason: string, message: string): void {
   kit.events.event(claim, type, reason, message)
 }

@@ -1,17 +1,17 @@
 /**
- * The persistent volume binder (pkg/controller/volume/persistentvolume): finds or makes a volume for each claim, and does
- * with what is left over as its reclaim policy says. One key at a time: a volume is never promised twice.
- *
- * Read next: claims.ts, volumes.ts, then binding.ts.
+ * The persistent volume binder (pkg/controller/volume/persistentvolume) finds or provisions a volume for each claim (claims.ts), and
+ * applies the reclaim policy to released volumes (volumes.ts). It has one worker, so it cannot give a volume to two claims.
  */
+
 import { persistentVolumeClaims, persistentVolumes, storageClasses } from '../../client/resources.js'
 import type { Controller } from '../framework/controller.js'
 import type { ClaimBinder } from './claims.js'
 import { syncClaim } from './claims.js'
+import { persistentVolumeBinderDefinition } from './definition.js'
 import { syncVolume } from './volumes.js'
 
 export const persistentVolumeBinderController: Controller = {
-  name: 'persistentvolume-binder-controller',
+  name: persistentVolumeBinderDefinition.name,
   component: 'persistentvolume-controller',
   workers: 1,
   start(kit) {

@@ -1,6 +1,6 @@
 /**
- * Volumes made for claims. The cluster makes directories of its machine, as kube-controller-manager does with
- * --enable-hostpath-provisioner; for every other provisioner the claim is marked, and somebody else is waited for.
+ * Dynamic provisioning. The built-in provisioner creates hostPath volumes, as kube-controller-manager does with
+ * --enable-hostpath-provisioner. For an external provisioner, the claim is only annotated.
  */
 import type { PersistentVolume, PersistentVolumeClaim, VolumeNodeAffinity } from '../../api/types/core-v1.js'
 import type { StorageClass } from '../../api/types/storage-v1.js'
@@ -11,7 +11,7 @@ import type { Binder } from './binding.js'
 
 export const hostPathProvisioner = 'kubernetes.io/host-path'
 export const provisionedByAnnotation = 'pv.kubernetes.io/provisioned-by'
-/** Keeps a volume until its directory is gone. */
+/** Keeps a PersistentVolume until its directory is removed. */
 export const deletionFinalizer = 'kubernetes.io/pv-controller'
 const provisionerAnnotations = ['volume.beta.kubernetes.io/storage-provisioner', 'volume.kubernetes.io/storage-provisioner']
 
@@ -23,12 +23,12 @@ export async function provision(binder: Binder, claim: PersistentVolumeClaim, st
   const { volumeDirectory, nodeLocalVolumes } = kit.settings
   if (provisioner.startsWith('kubernetes.io/') && (provisioner !== hostPathProvisioner || !volumeDirectory))
     return fail(`no volume plugin matched name: ${provisioner}`)
-  const marked = await mark(binder, claim, provisioner)
+  const annotated = await setProvisioner(binder, claim, provisioner)
   if (provisioner !== hostPathProvisioner) {
     const message = `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the system administrator. If volume creation is delayed, please verify that the provisioner is running and correctly registered.`
-    return kit.events.event(marked, 'Normal', 'ExternalProvisioning', message)
+    return kit.events.event(annotated, 'Normal', 'ExternalProvisioning', message)
   }
-  if (marked.spec?.dataSource)
+  if (annotated.spec?.dataSource)
     return fail(`plugin "${provisioner}" is not a CSI plugin. Only CSI plugin can provision a claim with a datasource`)
   if (storageClass.mountOptions?.length) {
     const options = `[${storageClass.mountOptions.join(' ')}]`
@@ -36,33 +36,33 @@ export async function provision(binder: Binder, claim: PersistentVolumeClaim, st
       `Mount options are not supported by the provisioner but StorageClass "${storageClass.metadata.name}" has mount options ${options}`,
     )
   }
-  const node = nodeLocalVolumes ? marked.metadata.annotations?.[selectedNodeAnnotation] : undefined
+  const node = nodeLocalVolumes ? annotated.metadata.annotations?.[selectedNodeAnnotation] : undefined
   if (nodeLocalVolumes && !node)
     return fail(
       `StorageClass "${storageClass.metadata.name}" needs volumeBindingMode WaitForFirstConsumer: a directory is on one host only`,
     )
-  const volume = volumeFor(marked, storageClass, volumeDirectory ?? '', node)
+  const volume = volumeFor(annotated, storageClass, volumeDirectory ?? '', node)
   try {
     await kit.client.create(persistentVolumes, volume)
   } catch (error) {
-    // Its name is the claim's uid: it was made before, and the answer was lost.
+    // The name contains the claim's UID, so an earlier attempt created the volume.
     if (!isAlreadyExists(error)) throw error
     return
   }
   kit.events.event(
-    marked,
+    annotated,
     'Normal',
     'ProvisioningSucceeded',
     `Successfully provisioned volume ${volume.metadata.name} using ${provisioner}`,
   )
 }
 
-/** So that who provisions knows that it is his turn. */
-async function mark({ kit, claims }: Binder, claim: PersistentVolumeClaim, provisioner: string): Promise<PersistentVolumeClaim> {
+/** Annotates the claim with its provisioner, which signals an external provisioner to act. */
+async function setProvisioner({ kit, claims }: Binder, claim: PersistentVolumeClaim, provisioner: string): Promise<PersistentVolumeClaim> {
   const { annotations = {} } = claim.metadata
   if (provisionerAnnotations.every((name) => annotations[name] === provisioner)) return claim
-  const marks = Object.fromEntries(provisionerAnnotations.map((name) => [name, provisioner]))
-  const metadata = { ...claim.metadata, annotations: { ...annotations, ...marks } }
+  const added = Object.fromEntries(provisionerAnnotations.map((name) => [name, provisioner]))
+  const metadata = { ...claim.metadata, annotations: { ...annotations, ...added } }
   const written = await kit.client.update(persistentVolumeClaims, { ...claim, metadata })
   kit.writes.wrote(`claim ${claim.metadata.namespace}/${claim.metadata.name}`, claims, written)
   return written

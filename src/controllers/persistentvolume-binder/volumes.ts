@@ -1,4 +1,4 @@
-/** What becomes of a volume (pkg/controller/volume/persistentvolume syncVolume, reclaimVolume). */
+/** Reconciles a PersistentVolume (pkg/controller/volume/persistentvolume syncVolume, reclaimVolume). */
 
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
 import { hasModeMismatch } from '../../api/volumes/matching.js'
@@ -17,8 +17,8 @@ export async function syncVolume(binder: Binder, key: string, volume: Persistent
   if (volume.spec?.persistentVolumeReclaimPolicy !== 'Delete' && volume.metadata.finalizers?.includes(deletionFinalizer))
     return void (await removeFinalizer(kit, persistentVolumes, volume, deletionFinalizer))
   const isOurs = volume.metadata.annotations?.[provisionedByAnnotation] === hostPathProvisioner && volume.status?.phase === 'Bound'
-  const isUnguarded = !volume.metadata.deletionTimestamp && !volume.metadata.finalizers?.includes(deletionFinalizer)
-  if (isOurs && isUnguarded && volume.spec?.persistentVolumeReclaimPolicy === 'Delete')
+  const lacksFinalizer = !volume.metadata.deletionTimestamp && !volume.metadata.finalizers?.includes(deletionFinalizer)
+  if (isOurs && lacksFinalizer && volume.spec?.persistentVolumeReclaimPolicy === 'Delete')
     return void (await addFinalizer(kit, persistentVolumes, volume, deletionFinalizer))
   if (!claimRef?.uid) return void (await setVolumePhase(binder, key, volume, 'Available'))
   const claim = await claimOf(binder, key, volume)
@@ -44,13 +44,13 @@ export async function syncVolume(binder: Binder, key: string, volume: Persistent
   }
   if (claim.status?.phase !== 'Bound') kit.queue.add(`claim ${claimRef.namespace}/${claimRef.name}`)
   if (volumeName === volume.metadata.name) return void (await setVolumePhase(binder, key, volume, 'Bound'))
-  // Made for a claim that was served by another in the meantime, or chosen for it.
+  // The claim is bound to another volume. Delete this one if it was provisioned for the claim, and otherwise unbind it.
   if (volume.metadata.annotations?.[provisionedByAnnotation] && volume.spec?.persistentVolumeReclaimPolicy === 'Delete')
     return release(binder, key, volume)
   return unbind(binder, key, volume)
 }
 
-/** The claim by name and uid. Before a volume is given up the server is asked: a cache may be behind. */
+/** Returns the volume's claim, matched by name and UID. The cache may be stale, so a miss is confirmed with the API server. */
 async function claimOf({ kit, claims }: Binder, key: string, volume: PersistentVolume): Promise<PersistentVolumeClaim | undefined> {
   const { name = '', namespace = '', uid } = volume.spec?.claimRef ?? {}
   const cached = claims.cache.get(`${namespace}/${name}`)
@@ -63,7 +63,7 @@ async function release(binder: Binder, key: string, volume: PersistentVolume): P
   const { persistentVolumeReclaimPolicy: policy = 'Retain' } = volume.spec ?? {}
   if (policy === 'Retain') return
   const provisioner = volume.metadata.annotations?.[provisionedByAnnotation]
-  // An external provisioner deletes what it made.
+  // An external provisioner deletes its own volumes.
   if (policy === 'Delete' && (volume.spec?.csi || (provisioner && provisioner !== hostPathProvisioner))) return
   if (policy === 'Recycle') return fail(binder, key, released, 'VolumeFailedRecycle', 'No recycler plugin found for the volume!')
   const { volumeDirectory = '' } = binder.kit.settings
@@ -78,13 +78,13 @@ async function release(binder: Binder, key: string, volume: PersistentVolume): P
     await fail(binder, key, released, 'VolumeFailedDelete', messageOf(error))
     throw error
   }
-  await discard(binder, key, released)
+  await deleteVolume(binder, key, released)
 }
 
-/** Its directory is gone, so it may go. */
-async function discard({ kit, volumes }: Binder, key: string, volume: PersistentVolume): Promise<void> {
+/** Deletes a PersistentVolume whose directory has been removed. */
+async function deleteVolume({ kit, volumes }: Binder, key: string, volume: PersistentVolume): Promise<void> {
   if (!volume.metadata.deletionTimestamp) await deleteDependent(kit, key, volumes, volume)
-  // The change that this makes brings the next step.
+  // The deletion triggers another reconcile, which takes this branch.
   else await removeFinalizer(kit, persistentVolumes, volume, deletionFinalizer)
 }
 

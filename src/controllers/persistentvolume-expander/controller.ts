@@ -1,23 +1,25 @@
 /**
- * Claims that ask for more than they have (pkg/controller/volume/expand). A directory of the cluster's machine has no size, so that
- * it is only said to have grown; for every other volume somebody else is waited for.
+ * Expands claims that request more storage than they have (pkg/controller/volume/expand). A hostPath volume has no size limit, so only its
+ * recorded capacity changes. Other volumes are left to an external resizer.
  */
+
 import { Quantity } from '../../api/meta/quantity.js'
 import type { PersistentVolumeClaim } from '../../api/types/core-v1.js'
 import { persistentVolumeClaims, persistentVolumes } from '../../client/resources.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
+import { volumeExpanderDefinition } from './definition.js'
 
 const hostPathProvisioner = 'kubernetes.io/host-path'
 
 export const volumeExpanderController: Controller = {
-  name: 'persistentvolume-expander-controller',
+  name: volumeExpanderDefinition.name,
   component: 'volume_expand',
   start(kit) {
     const claims = kit.watch(persistentVolumeClaims)
     claims.addHandler(enqueueSelf(kit.queue))
     return async (key) => {
       const claim = claims.cache.get(key)
-      if (!claim || !wantsMore(claim)) return undefined
+      if (!claim || !needsExpansion(claim)) return undefined
       const storage = claim.spec?.resources?.requests?.['storage'] ?? '0'
       const volume = await kit.client.get(persistentVolumes, claim.spec?.volumeName ?? '')
       if (volume.spec?.claimRef?.uid !== claim.metadata.uid) return undefined
@@ -36,7 +38,7 @@ export const volumeExpanderController: Controller = {
   },
 }
 
-function wantsMore({ spec, status }: PersistentVolumeClaim): boolean {
+function needsExpansion({ spec, status }: PersistentVolumeClaim): boolean {
   const [wanted, has] = [spec?.resources?.requests?.['storage'], status?.capacity?.['storage']]
   return status?.phase === 'Bound' && wanted !== undefined && has !== undefined && Quantity.parse(wanted).cmp(Quantity.parse(has)) > 0
 }

@@ -1,12 +1,14 @@
-/** Volumes stay as long as they are bound (pkg/controller/volume/pvprotection). */
+/** Keeps a finalizer on each PersistentVolume so that it is not deleted while it is bound (pkg/controller/volume/pvprotection). */
+
 import { persistentVolumes } from '../../client/resources.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { addFinalizer, removeFinalizer } from '../framework/finalizers.js'
+import { volumeProtectionDefinition } from './definition.js'
 
 const finalizer = 'kubernetes.io/pv-protection'
 
 export const volumeProtectionController: Controller = {
-  name: 'persistentvolume-protection-controller',
+  name: volumeProtectionDefinition.name,
   start(kit) {
     const volumes = kit.watch(persistentVolumes)
     volumes.addHandler(enqueueSelf(kit.queue))

@@ -1,4 +1,7 @@
-/** Claims stay as long as a Pod on a node uses them (pkg/controller/volume/pvcprotection). */
+/**
+ * Keeps a finalizer on each PersistentVolumeClaim so that it is not deleted while a scheduled pod uses it
+ * (pkg/controller/volume/pvcprotection).
+ */
 
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { persistentVolumeClaims, pods as podsResource } from '../../client/resources.js'
@@ -6,11 +9,12 @@ import { claimNames, isOwnClaim, watchClaimUsers } from '../framework/claim-user
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { addFinalizer, removeFinalizer } from '../framework/finalizers.js'
 import { recheckMs } from '../framework/uncached.js'
+import { claimProtectionDefinition } from './definition.js'
 
 const finalizer = 'kubernetes.io/pvc-protection'
 
 export const claimProtectionController: Controller = {
-  name: 'persistentvolumeclaim-protection-controller',
+  name: claimProtectionDefinition.name,
   start(kit) {
     const claims = kit.watch(persistentVolumeClaims)
     const pods = watchClaimUsers(kit)
@@ -26,19 +30,19 @@ export const claimProtectionController: Controller = {
         await addFinalizer(kit, persistentVolumeClaims, claim, finalizer)
         return undefined
       }
-      if (!claim.metadata.finalizers?.includes(finalizer) || pods.cache.byIndex('claim', key).some((pod) => isUser(pod, claim)))
+      if (!claim.metadata.finalizers?.includes(finalizer) || pods.cache.byIndex('claim', key).some((pod) => usesClaim(pod, claim)))
         return undefined
-      // A cache may be behind, and a Pod that lost its data does not get it back: the server has the last word.
+      // The cache may be stale and data loss cannot be undone, so confirm with the API server.
       const { items } = await kit.client.list(podsResource, { namespace: claim.metadata.namespace ?? '' })
-      if (items.some((pod) => isUser(pod, claim))) return { againAfterMs: recheckMs }
+      if (items.some((pod) => usesClaim(pod, claim))) return { requeueAfterMs: recheckMs }
       await removeFinalizer(kit, persistentVolumeClaims, claim, finalizer)
       return undefined
     }
   },
 }
 
-/** A Pod without a node has not begun, and will not with a claim that goes. */
-function isUser(pod: Pod, claim: PersistentVolumeClaim): boolean {
+/** An unscheduled pod does not count: it has not started, and it cannot start with a terminating claim. */
+function usesClaim(pod: Pod, claim: PersistentVolumeClaim): boolean {
   if (!pod.spec?.nodeName) return false
   const isShutDown = pod.metadata.deletionTimestamp !== undefined && pod.metadata.deletionGracePeriodSeconds === 0
   return (pod.spec.volumes ?? []).some(({ name, persistentVolumeClaim, ephemeral }) =>

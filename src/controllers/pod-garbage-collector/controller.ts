@@ -1,6 +1,6 @@
 /**
- * The garbage collector of pods (pkg/controller/podgc): deletes what no kubelet will: pods of nodes that are gone or out
- * of service, those that ended before they had a node, and the oldest ended ones once there are too many.
+ * The pod garbage collector (pkg/controller/podgc) deletes pods that no kubelet will delete: pods of deleted nodes, terminating pods that
+ * are unscheduled or on an out-of-service node, and the oldest terminated pods beyond a threshold.
  */
 
 import { ApiError } from '../../api/meta/status.js'
@@ -9,41 +9,42 @@ import { keyOf, nodes as nodesResource, pods as podsResource } from '../../clien
 import { isNotFound } from '../../client/status-error.js'
 import type { Controller, ControllerKit } from '../framework/controller.js'
 import { deleteDependent } from '../framework/dependents.js'
-import { announceDisruption } from '../framework/disruption.js'
+import { markDisruptionTarget } from '../framework/disruption.js'
 import { isPodTerminal } from '../framework/pods.js'
 import { trimPod } from '../framework/trim-pod.js'
+import { podGarbageCollectorDefinition } from './definition.js'
 import { podsToCollect } from './reconcile.js'
 
-/** Milliseconds between two looks at all pods. */
+/** The interval between sweeps of all pods. */
 const periodMs = 20_000
-/** Milliseconds that a node must be missing: it may be made again, with its pods running all the while. */
+/** How long a node must be missing. It may be recreated while its pods keep running. */
 const quarantineMs = 40_000
 /** --terminated-pod-gc-threshold */
 const endedMaxDefault = 12_500
 
 const nodeGone = { reason: 'DeletionByPodGC', message: 'PodGC: node no longer exists' }
-/** The one thing there is to do. */
+/** The only key in the queue. */
 const sweep = 'sweep'
 
 export const podGarbageCollectorController: Controller = {
-  name: 'pod-garbage-collector-controller',
+  name: podGarbageCollectorDefinition.name,
   component: 'pod-garbage-collector',
   workers: 1,
   start(kit) {
     const nodes = kit.watch(nodesResource)
     const pods = kit.watch(podsResource, { trim: trimPod })
-    /** Nodes that pods name and nobody has, and since when, by the monotonic clock. */
+    /** The nodes that pods are bound to but that do not exist, with the monotonic time at which that was first seen. */
     const missing = new Map<string, number>()
     kit.queue.add(sweep)
     return async () => {
       const all = pods.cache.list()
-      noteMissing(missing, new Set(all.flatMap(({ spec }) => spec?.nodeName ?? [])), nodes.cache.get, kit.context.clock.monotonic())
-      const lostNodes = await lostOf(kit, missing)
+      trackMissingNodes(missing, new Set(all.flatMap(({ spec }) => spec?.nodeName ?? [])), nodes.cache.get, kit.context.clock.monotonic())
+      const lostNodes = await findLostNodes(kit, missing)
       const { podsEndedMax: endedMax = endedMaxDefault } = kit.settings
       for (const { pod, lost } of podsToCollect({ pods: all, nodeOf: nodes.cache.get, lostNodes, endedMax })) {
         try {
           // No kubelet is left to report that the pod stopped.
-          if (!isPodTerminal(pod)) await announceDisruption(kit, pod, lost ? nodeGone : undefined, 'Failed')
+          if (!isPodTerminal(pod)) await markDisruptionTarget(kit, pod, lost ? nodeGone : undefined, 'Failed')
           await deleteDependent(kit, sweep, pods, pod, { gracePeriodSeconds: 0 })
         } catch (error) {
           if (!(error instanceof ApiError)) throw error
@@ -51,12 +52,12 @@ export const podGarbageCollectorController: Controller = {
           kit.context.log.warn('failed to delete pod', { pod: keyOf(pod), error: error.message })
         }
       }
-      return { againAfterMs: periodMs }
+      return { requeueAfterMs: periodMs }
     }
   },
 }
 
-function noteMissing(
+function trackMissingNodes(
   missing: Map<string, number>,
   named: ReadonlySet<string>,
   nodeOf: (name: string) => Node | undefined,
@@ -66,19 +67,19 @@ function noteMissing(
   for (const name of named) if (!nodeOf(name) && !missing.has(name)) missing.set(name, now)
 }
 
-/** The nodes that have been missing for long enough; the server is asked, since a cache may be behind. */
-async function lostOf({ client, context }: ControllerKit, missing: ReadonlyMap<string, number>): Promise<Set<string>> {
+/** Returns the nodes whose quarantine has ended. The cache may be stale, so each is confirmed with the API server. */
+async function findLostNodes({ client, context }: ControllerKit, missing: ReadonlyMap<string, number>): Promise<Set<string>> {
   const lost = new Set<string>()
   for (const [name, since] of missing) {
     if (context.clock.monotonic() - since < quarantineMs) continue
-    const isThere = await client.get(nodesResource, name).then(
+    const exists = await client.get(nodesResource, name).then(
       () => true,
       (error) => {
         if (isNotFound(error)) return false
         throw error
       },
     )
-    if (!isThere) lost.add(name)
+    if (!exists) lost.add(name)
   }
   return lost
 }

@@ -1,4 +1,4 @@
-/** Which pods nobody will clean up but the garbage collector of pods (pkg/controller/podgc). */
+/** A pure function that selects the pods to garbage-collect (pkg/controller/podgc). */
 import type { Node, Pod } from '../../api/types/core-v1.js'
 import { isPodTerminal } from '../framework/pods.js'
 import { taintKeys } from '../framework/taints.js'
@@ -6,13 +6,13 @@ import { taintKeys } from '../framework/taints.js'
 export interface Sweep {
   readonly pods: readonly Pod[]
   readonly nodeOf: (name: string) => Node | undefined
-  /** Nodes that have been missing for long enough, and are on the server, too. */
+  /** Nodes whose quarantine has ended and that the API server does not have. */
   readonly lostNodes: ReadonlySet<string>
-  /** How many pods that ended may stay (--terminated-pod-gc-threshold); 0 or less: all. */
+  /** The most terminated pods to keep (--terminated-pod-gc-threshold). 0 or less keeps all. */
   readonly endedMax: number
 }
 
-/** Pods to delete at once, each once. Those of lost nodes are told so. */
+/** Returns the pods to force-delete, each once. `lost` marks a pod whose node no longer exists. */
 export function podsToCollect({ pods, nodeOf, lostNodes, endedMax }: Sweep): { readonly pod: Pod; readonly lost: boolean }[] {
   const ended = pods.filter(isPodTerminal)
   const excess = new Set(endedMax > 0 && ended.length > endedMax ? ended.sort(byEvictionAndAge).slice(0, ended.length - endedMax) : [])
@@ -24,7 +24,7 @@ export function podsToCollect({ pods, nodeOf, lostNodes, endedMax }: Sweep): { r
   })
 }
 
-/** Somebody said so by a taint, and its kubelet does not say otherwise. */
+/** Reports whether the node has the out-of-service taint and is not ready. */
 function isOutOfService(node: Node | undefined): boolean {
   return Boolean(node && !isReady(node) && node.spec?.taints?.some(({ key }) => key === taintKeys.outOfService))
 }
@@ -33,7 +33,7 @@ function isReady({ status }: Node): boolean {
   return Boolean(status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True'))
 }
 
-/** The evicted go first, then the oldest. */
+/** Sorts evicted pods first, then the oldest. */
 function byEvictionAndAge(a: Pod, b: Pod): number {
   const evicted = ({ status }: Pod) => (status?.phase === 'Failed' && status.reason === 'Evicted' ? 0 : 1)
   const text = ({ metadata }: Pod) => `${metadata.creationTimestamp ?? ''} ${metadata.name}`

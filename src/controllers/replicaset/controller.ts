@@ -1,9 +1,11 @@
-/** The ReplicaSet controller: framework/replica-controller.ts says how it works. */
+/** The ReplicaSet controller. The implementation is in framework/replica-controller.ts. */
+
 import { replicaSets } from '../../client/resources.js'
 import { replicaController } from '../framework/replica-controller.js'
+import { replicaSetDefinition } from './definition.js'
 
 export const replicaSetController = replicaController({
-  name: 'replicaset-controller',
+  name: replicaSetDefinition.name,
   resource: replicaSets,
   selectorOf: ({ spec }) => spec?.selector,
   statusOf: (status) => status,

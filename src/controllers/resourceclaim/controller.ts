@@ -1,19 +1,21 @@
 /**
- * Makes the claims for devices that Pods bring with them as templates, and takes claims back from Pods that need them no
- * more (pkg/controller/resourceclaim). Keys are `pod:`, `podgroup:` or `claim:` and the object's own.
+ * The ResourceClaim controller (pkg/controller/resourceclaim) creates claims from the templates that pods reference, and releases claims
+ * that pods no longer need. A queue key is the object's key with the prefix `pod:`, `podgroup:` or `claim:`.
  */
+
 import type { Pod } from '../../api/types/core-v1.js'
 import type { ResourceClaim } from '../../api/types/resource-v1.js'
 import { type ApiObject, keyOf, pods as podsResource, resourceClaims, resourceClaimTemplates } from '../../client/resources.js'
 import type { Controller } from '../framework/controller.js'
 import { controllerOf } from '../framework/ownership.js'
 import { keysOfGroup } from '../framework/pods.js'
-import { followGroups, provideGroup } from './group-claims.js'
-import { isPodDone, namesOfClaims, providePod } from './pod-claims.js'
+import { resourceClaimDefinition } from './definition.js'
+import { syncGroup, watchGroups } from './group-claims.js'
+import { isPodDone, namesOfClaims, syncPod } from './pod-claims.js'
 import { releaseClaim } from './reservations.js'
 
 export const resourceClaimController: Controller = {
-  name: 'resourceclaim-controller',
+  name: resourceClaimDefinition.name,
   component: 'resource_claim',
   start(kit) {
     const inNamespace = (pod: Pod, names: readonly string[]): string[] => names.map((name) => `${pod.metadata.namespace}/${name}`)
@@ -48,7 +50,7 @@ export const resourceClaimController: Controller = {
       enqueuePod(pod)
     }
     const groups = kit.settings.gatesOn?.includes('DRAWorkloadResourceClaims')
-      ? followGroups(kit, { members: (key) => pods.cache.byIndex('group', key), podChanged: enqueuePod })
+      ? watchGroups(kit, { members: (key) => pods.cache.byIndex('group', key), podChanged: enqueuePod })
       : undefined
     const enqueueGroups = (index: 'claim' | 'template', key: string): void => {
       for (const group of groups?.cache.byIndex(index, key) ?? []) kit.queue.add(`podgroup:${keyOf(group)}`)
@@ -57,29 +59,29 @@ export const resourceClaimController: Controller = {
       for (const pod of pods.cache.byIndex('claim', keyOf(claim))) enqueuePod(pod)
       enqueueGroups('claim', keyOf(claim))
     }
-    const claimThere = (claim: ResourceClaim): void => {
+    const claimUpdated = (claim: ResourceClaim): void => {
       kit.queue.add(`claim:${keyOf(claim)}`)
       claimChanged(claim)
     }
-    const templateThere = (template: { readonly metadata: ResourceClaim['metadata'] }): void => {
+    const templateUpdated = (template: { readonly metadata: ResourceClaim['metadata'] }): void => {
       for (const pod of pods.cache.byIndex('template', keyOf(template))) enqueuePod(pod)
       enqueueGroups('template', keyOf(template))
     }
     pods.addHandler({ add: podChanged, update: (_old, pod) => podChanged(pod), delete: releaseClaims })
-    // After a broken watch, a deleted user's last known status may not name its claims.
-    const userGone = ({ metadata }: ApiObject): void => {
+    // After a broken watch, a deleted consumer's last known status may not name its claims.
+    const consumerDeleted = ({ metadata }: ApiObject): void => {
       for (const claim of claims.cache.byIndex('user', metadata.uid ?? '')) kit.queue.add(`claim:${keyOf(claim)}`)
     }
-    for (const users of [pods, groups]) users?.addHandler({ delete: userGone })
-    claims.addHandler({ add: claimThere, update: (_old, claim) => claimThere(claim), delete: claimChanged })
-    templates.addHandler({ add: templateThere, update: (_old, template) => templateThere(template) })
+    for (const users of [pods, groups]) users?.addHandler({ delete: consumerDeleted })
+    claims.addHandler({ add: claimUpdated, update: (_old, claim) => claimUpdated(claim), delete: claimChanged })
+    templates.addHandler({ add: templateUpdated, update: (_old, template) => templateUpdated(template) })
     return async (key) => {
       const colon = key.indexOf(':')
       const [type, object] = [key.slice(0, colon), key.slice(colon + 1)]
-      const work = { kit, key, pods, claims, templates, groups }
-      if (type === 'pod') await providePod(work, pods.cache.get(object))
-      else if (type === 'podgroup' && groups) await provideGroup(work, groups, groups.cache.get(object))
-      else await releaseClaim(work, claims.cache.get(object))
+      const context = { kit, key, pods, claims, templates, groups }
+      if (type === 'pod') await syncPod(context, pods.cache.get(object))
+      else if (type === 'podgroup' && groups) await syncGroup(context, groups, groups.cache.get(object))
+      else await releaseClaim(context, claims.cache.get(object))
       return undefined
     }
   },

@@ -1,22 +1,22 @@
-/** Claims that the Pods of a group share: made for the PodGroup, which owns them (KEP-5729). */
+/** Creates the ResourceClaims that a PodGroup owns and its pods share (KEP-5729). */
 import type { Pod } from '../../api/types/core-v1.js'
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, podGroups } from '../../client/resources.js'
 import type { ControllerKit } from '../framework/controller.js'
 import { controllerOf } from '../framework/ownership.js'
-import { fieldManager, type MakingWork, makeClaim, provideAll } from './making.js'
 import { namesOfClaims } from './pod-claims.js'
+import { createClaim, ensureClaims, fieldManager, type TemplateContext } from './templates.js'
 
 export interface GroupsOptions {
-  /** The Pods of a group, by its key. */
+  /** Returns the pods of the group with this key. */
   readonly members: (key: string) => readonly Pod[]
-  /** Their group may have got claims for them. */
+  /** Called for each pod of a group whose claims may have changed. */
   readonly podChanged: (pod: Pod) => void
 }
 
-/** Follows the PodGroups. Those to work on get keys with `podgroup:`, claims that are needed no more such with `claim:`. */
-export function followGroups(kit: ControllerKit, { members, podChanged }: GroupsOptions): Informer<PodGroup> {
+/** Watches PodGroups. It enqueues a changed group with the prefix `podgroup:`, and the claims of a deleted group with `claim:`. */
+export function watchGroups(kit: ControllerKit, { members, podChanged }: GroupsOptions): Informer<PodGroup> {
   const inNamespace = (group: PodGroup, names: readonly string[]): string[] => names.map((name) => `${group.metadata.namespace}/${name}`)
   const groups = kit.watch(podGroups, {
     indexes: {
@@ -24,14 +24,14 @@ export function followGroups(kit: ControllerKit, { members, podChanged }: Groups
       template: (group) => inNamespace(group, group.spec.resourceClaims?.flatMap((claim) => claim.resourceClaimTemplateName ?? []) ?? []),
     },
   })
-  const groupThere = (group: PodGroup): void => {
+  const groupUpdated = (group: PodGroup): void => {
     if (!group.spec.resourceClaims?.length) return
     kit.queue.add(`podgroup:${keyOf(group)}`)
     for (const pod of members(keyOf(group))) podChanged(pod)
   }
   groups.addHandler({
-    add: groupThere,
-    update: (_old, group) => groupThere(group),
+    add: groupUpdated,
+    update: (_old, group) => groupUpdated(group),
     delete(group) {
       for (const key of inNamespace(group, namesOfClaims(group))) kit.queue.add(`claim:${key}`)
     },
@@ -39,26 +39,26 @@ export function followGroups(kit: ControllerKit, { members, podChanged }: Groups
   return groups
 }
 
-export async function provideGroup(work: MakingWork, groups: Informer<PodGroup>, group: PodGroup | undefined): Promise<void> {
+export async function syncGroup(context: TemplateContext, groups: Informer<PodGroup>, group: PodGroup | undefined): Promise<void> {
   if (!group || group.metadata.deletionTimestamp) return
-  const { kit, key, claims } = work
+  const { kit, key, claims } = context
   const { name, namespace = '', uid } = group.metadata
-  const resourceClaimStatuses = await provideAll(work, group, 'PodGroupResourceClaim', group.spec.resourceClaims, async (wanted) => {
+  const resourceClaimStatuses = await ensureClaims(context, group, 'PodGroupResourceClaim', group.spec.resourceClaims, async (wanted) => {
     if (wanted.resourceClaimTemplateName === undefined) return undefined
-    const told = group.status?.resourceClaimStatuses?.find((one) => one.name === wanted.name)
-    // Told of, and without a name: it is not needed.
-    if (told && !told.resourceClaimName) return undefined
-    const known = told && claims.cache.get(`${namespace}/${told.resourceClaimName}`)
+    const entry = group.status?.resourceClaimStatuses?.find((one) => one.name === wanted.name)
+    // A status entry without a claim name means that no claim is needed.
+    if (entry && !entry.resourceClaimName) return undefined
+    const known = entry && claims.cache.get(`${namespace}/${entry.resourceClaimName}`)
     if (known && controllerOf(known)?.uid === uid) return undefined
-    return makeClaim(work, group, wanted.name, wanted.resourceClaimTemplateName)
+    return createClaim(context, group, wanted.name, wanted.resourceClaimTemplateName)
   })
   if (resourceClaimStatuses.length === 0) return
-  const told = {
+  const entry = {
     apiVersion: 'scheduling.k8s.io/v1alpha2',
     kind: 'PodGroup',
     metadata: { name, namespace },
     status: { resourceClaimStatuses },
   }
   const options = { namespace, subresource: 'status', fieldManager, force: true }
-  kit.writes.wrote(key, groups, await kit.client.apply(podGroups, told as unknown as PodGroup, options))
+  kit.writes.wrote(key, groups, await kit.client.apply(podGroups, entry as unknown as PodGroup, options))
 }

@@ -1,5 +1,5 @@
-/** What a Pod's claims are called, and that they are there: made of their templates, and reserved for a Pod that has a node. */
-import { isShared, mayUse, strangerAs, userOf } from '../../api/devices/pod-claims.js'
+/** Reconciles a pod's ResourceClaims: creates them from templates, and reserves them for a pod that is already bound to a node. */
+import { consumerOf, isShared, mayUse, ownershipError } from '../../api/devices/pod-claims.js'
 import type { Pod, PodResourceClaim } from '../../api/types/core-v1.js'
 import type { ResourceClaim } from '../../api/types/resource-v1.js'
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
@@ -8,52 +8,56 @@ import type { Informer } from '../../client/informer.js'
 import { keyOf, pods as podsResource, resourceClaims } from '../../client/resources.js'
 import type { ControllerKit } from '../framework/controller.js'
 import { isPodTerminal, keysOfGroup } from '../framework/pods.js'
-import { fieldManager, type MakingWork, makeClaim, provideAll } from './making.js'
+import { createClaim, ensureClaims, fieldManager, type TemplateContext } from './templates.js'
 
-/** A reconcile of one key. */
-export interface Work {
+/** The key and caches of one reconcile. */
+export interface SyncContext {
   readonly kit: ControllerKit
   readonly key: string
   readonly pods: Informer<Pod>
   readonly claims: Informer<ResourceClaim>
-  /** Undefined where groups have no claims: their feature gate is off. */
+  /** Undefined unless the DRAWorkloadResourceClaims feature gate is on. */
   readonly groups: Informer<PodGroup> | undefined
 }
-type PodWork = Work & MakingWork
+type PodSyncContext = SyncContext & TemplateContext
 
-/** None of its containers runs, and none ever will. */
+/** Reports whether none of the pod's containers runs or ever will. */
 export const isPodDone = (pod: Pod): boolean => isPodTerminal(pod) || (pod.metadata.deletionTimestamp !== undefined && !pod.spec?.nodeName)
 
-/** The claim that one of the Pod's, or the PodGroup's, is; undefined while it is not made, or when none is needed. */
+/** Returns the name of the ResourceClaim for an entry of spec.resourceClaims, or undefined if it is not created yet or not needed. */
 function nameOf({ status }: Pick<Pod, 'status'> | PodGroup, { name, resourceClaimName }: PodResourceClaim): string | undefined {
   return resourceClaimName ?? status?.resourceClaimStatuses?.find((one) => one.name === name)?.resourceClaimName
 }
 
-/** Of all the claims that are made, and of the one that the scheduler makes for extended resources. */
-export function namesOfClaims(bringer: Pod | PodGroup): string[] {
-  const names = (bringer.spec?.resourceClaims ?? []).flatMap((claim) => nameOf(bringer, claim) ?? [])
-  const extended = (bringer as Pod).status?.extendedResourceClaimStatus?.resourceClaimName
+/** Returns the names of the owner's known claims, including the one that the scheduler creates for extended resources. */
+export function namesOfClaims(owner: Pod | PodGroup): string[] {
+  const names = (owner.spec?.resourceClaims ?? []).flatMap((claim) => nameOf(owner, claim) ?? [])
+  const extended = (owner as Pod).status?.extendedResourceClaimStatus?.resourceClaimName
   return [...new Set(extended ? [...names, extended] : names)]
 }
 
-export async function providePod(work: PodWork, pod: Pod | undefined): Promise<void> {
+export async function syncPod(context: PodSyncContext, pod: Pod | undefined): Promise<void> {
   if (!pod || pod.metadata.deletionTimestamp || isPodDone(pod)) return
-  const { kit, key, pods } = work
-  const group = groupOf(work, pod)
-  const resourceClaimStatuses = await provideAll(work, pod, 'PodResourceClaim', pod.spec?.resourceClaims, (one) =>
-    provideClaim(work, pod, group, one),
+  const { kit, key, pods } = context
+  const group = groupOf(context, pod)
+  const resourceClaimStatuses = await ensureClaims(context, pod, 'PodResourceClaim', pod.spec?.resourceClaims, (one) =>
+    ensureClaim(context, pod, group, one),
   )
   if (resourceClaimStatuses.length > 0) {
     const { name, namespace = '' } = pod.metadata
-    const told = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace }, status: { resourceClaimStatuses } }
-    kit.writes.wrote(key, pods, await kit.client.apply(podsResource, told, { namespace, subresource: 'status', fieldManager, force: true }))
+    const entry = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace }, status: { resourceClaimStatuses } }
+    kit.writes.wrote(
+      key,
+      pods,
+      await kit.client.apply(podsResource, entry, { namespace, subresource: 'status', fieldManager, force: true }),
+    )
     return
   }
-  if (pod.spec?.nodeName) await reserve(work, pod, group)
+  if (pod.spec?.nodeName) await reserve(context, pod, group)
 }
 
-/** The Pod's group, where groups have claims. Throws code 'NotFound': what the Pod needs depends on it. */
-function groupOf({ groups }: Work, pod: Pod): PodGroup | undefined {
+/** Returns the pod's PodGroup if groups can have claims. Throws 'NotFound' if it is missing, because the pod's claims depend on it. */
+function groupOf({ groups }: SyncContext, pod: Pod): PodGroup | undefined {
   const [key] = groups ? keysOfGroup(pod) : []
   if (key === undefined) return undefined
   const group = groups?.cache.get(key)
@@ -62,29 +66,34 @@ function groupOf({ groups }: Work, pod: Pod): PodGroup | undefined {
   throw new CodedError('NotFound', `get PodGroup for Pod ${keyOf(pod)}: ${missing}`)
 }
 
-/** The name of a claim that is not yet in the Pod's status. */
-async function provideClaim(work: PodWork, pod: Pod, group: PodGroup | undefined, wanted: PodResourceClaim): Promise<string | undefined> {
+/** Returns a claim name to add to the pod's status, creating the claim if needed. Returns undefined if the status needs no change. */
+async function ensureClaim(
+  context: PodSyncContext,
+  pod: Pod,
+  group: PodGroup | undefined,
+  wanted: PodResourceClaim,
+): Promise<string | undefined> {
   const { name, resourceClaimTemplateName: templateName } = wanted
   if (templateName === undefined) return undefined
-  const told = pod.status?.resourceClaimStatuses?.find((one) => one.name === name)
-  // Told of, and without a name: it is not needed.
-  if (told && !told.resourceClaimName) return undefined
-  const known = told && work.claims.cache.get(`${pod.metadata.namespace}/${told.resourceClaimName}`)
-  if (known && strangerAs(wanted, pod, known, work.groups !== undefined) === undefined) return undefined
-  if (!group || !isShared(wanted, group)) return makeClaim(work, pod, name, templateName)
-  // It is made for the group, whose status tells of it then.
+  const entry = pod.status?.resourceClaimStatuses?.find((one) => one.name === name)
+  // A status entry without a claim name means that no claim is needed.
+  if (entry && !entry.resourceClaimName) return undefined
+  const known = entry && context.claims.cache.get(`${pod.metadata.namespace}/${entry.resourceClaimName}`)
+  if (known && ownershipError(wanted, pod, known, context.groups !== undefined) === undefined) return undefined
+  if (!group || !isShared(wanted, group)) return createClaim(context, pod, name, templateName)
+  // A shared claim is created for the PodGroup, and its name comes from the group's status.
   const shared = nameOf(group, wanted)
-  return shared === told?.resourceClaimName ? undefined : shared
+  return shared === entry?.resourceClaimName ? undefined : shared
 }
 
-/** Reserves what is allocated for a Pod that the scheduler did not place. */
-async function reserve({ kit, key, claims, groups }: PodWork, pod: Pod, group: PodGroup | undefined): Promise<void> {
+/** Reserves allocated claims for a pod that was bound without the scheduler. */
+async function reserve({ kit, key, claims, groups }: PodSyncContext, pod: Pod, group: PodGroup | undefined): Promise<void> {
   const { namespace } = pod.metadata
   for (const one of pod.spec?.resourceClaims ?? []) {
     const claim = claims.cache.get(`${namespace}/${nameOf(pod, one)}`)
     if (!claim?.status?.allocation || mayUse(claim, pod, groups !== undefined)) continue
     const { reservedFor = [] } = claim.status
-    const status = { ...claim.status, reservedFor: [...reservedFor, userOf(pod, isShared(one, group) ? group : undefined)] }
+    const status = { ...claim.status, reservedFor: [...reservedFor, consumerOf(pod, isShared(one, group) ? group : undefined)] }
     kit.writes.wrote(key, claims, await kit.client.updateStatus(resourceClaims, { ...claim, status }))
     kit.queue.add(`claim:${keyOf(claim)}`)
   }

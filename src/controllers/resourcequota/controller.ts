@@ -1,9 +1,9 @@
 /**
- * The ResourceQuota controller (pkg/controller/resourcequota): counts what a namespace holds into its quotas' status.used.
- * Admission charges what is added; what went or shrank is given back here.
+ * The ResourceQuota controller (pkg/controller/resourcequota) recalculates status.used. Admission charges new usage, and this controller
+ * releases usage when objects are deleted or shrink.
  *
- * A count is exact. The quota is read first, then what it counts; whoever is charged in between changes the quota, the
- * write is refused, and the count begins anew. Nothing is watched while no quota asks for it.
+ * The result is exact because the quota is read before the objects are listed. A charge in between changes the quota, so the status update
+ * conflicts and is retried. A resource is watched only while some quota counts it.
  */
 
 import { canonicalJson, semanticallyEqual } from '../../api/meta/equality.js'
@@ -18,25 +18,26 @@ import { byNamespace } from '../../client/indexer.js'
 import { createInformer, type Informer } from '../../client/informer.js'
 import { type ApiObject, keyOf, type ResourceType, resourceQuotas, splitKey } from '../../client/resources.js'
 import { ignoreNotFound } from '../../client/status-error.js'
-import type { Controller, ControllerKit, Settled } from '../framework/controller.js'
+import type { Controller, ControllerKit, ReconcileResult } from '../framework/controller.js'
 import { pace } from '../framework/pace.js'
 import { countedFor, type GroupResource, isMeasured } from './counted.js'
+import { resourceQuotaDefinition } from './definition.js'
 
-/** Milliseconds after which every quota is counted again (--resource-quota-sync-period); pods stuck in their end are let go then. */
+/** The interval between full recalculations (--resource-quota-sync-period), which also release the usage of pods stuck terminating. */
 const resyncMs = 300_000
-/** Milliseconds after which a resource that nobody serves is looked for again. */
+/** The delay before discovery is retried for a resource that is not served. */
 const unservedRetryMs = 30_000
 /** The cost of listing an object from the API server, in reads of a cached object. */
 const listCost = 5
 
-/** What is kept of a counted object: its name, and what it counts for as a text to compare. */
+/** A cached object, trimmed to its identity and a string that changes whenever its quota usage does. */
 interface Counted extends ApiObject {
   counts?: string
 }
 
 interface State {
   readonly quotas: Informer<ResourceQuota>
-  /** What is watched, by nameOf(). */
+  /** The watched resources, by nameOf(). */
   readonly monitors: Map<string, { readonly resource: ResourceType; readonly stop: AbortController }>
 }
 
@@ -44,14 +45,14 @@ const nameOf = ({ resource, group }: GroupResource): string => `${resource}.${gr
 const countedKind = ({ resource, group }: GroupResource) => ({ plural: resource, group })
 
 export const resourceQuotaController: Controller = {
-  name: 'resourcequota-controller',
+  name: resourceQuotaDefinition.name,
   start(kit) {
     const quotas = kit.watch(resourceQuotas, { indexes: { namespace: byNamespace } })
     const state: State = { quotas, monitors: new Map() }
     const enqueue = (quota: ResourceQuota) => kit.queue.add(keyOf(quota))
     quotas.addHandler({
       add: enqueue,
-      // Changes of the status are our own, or charges that are right as they are.
+      // Ignore status updates: they come from this controller or from admission, and need no recalculation.
       update: (old, quota) => {
         if (!semanticallyEqual(old.spec, quota.spec) || !semanticallyEqual(quota.spec?.hard, quota.status?.hard)) enqueue(quota)
       },
@@ -61,7 +62,7 @@ export const resourceQuotaController: Controller = {
   },
 }
 
-async function reconcile(kit: ControllerKit, state: State, key: string): Promise<Settled | undefined> {
+async function reconcile(kit: ControllerKit, state: State, key: string): Promise<ReconcileResult | undefined> {
   const { namespace, name } = splitKey(key)
   const quota = await kit.client.get(resourceQuotas, name, { namespace }).catch(ignoreNotFound)
   if (!quota) return undefined
@@ -85,10 +86,10 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   if (!quota.status?.used || !semanticallyEqual(quota.status, { hard, used }))
     await kit.client.updateStatus(resourceQuotas, { ...quota, status: { hard, used } })
   await pace(kit, listed * listCost)
-  return { againAfterMs: unserved ? unservedRetryMs : resyncMs }
+  return { requeueAfterMs: unserved ? unservedRetryMs : resyncMs }
 }
 
-/** The names of a quota by what has to be counted for them. */
+/** Groups a quota's resource names by the API resource that must be listed for them. */
 function byResource(names: readonly string[]): Iterable<[GroupResource, string[]]> {
   const found = new Map<string, [GroupResource, string[]]>()
   for (const name of names) {
@@ -110,7 +111,7 @@ function totalOf(kit: ControllerKit, quota: ResourceQuota, resource: GroupResour
   return total
 }
 
-/** The resource as it is served, watched from now on; undefined when nobody serves it. */
+/** Starts watching the resource if needed, and returns it as discovered. Returns undefined if it is not served. */
 async function monitor(kit: ControllerKit, state: State, wanted: GroupResource): Promise<ResourceType | undefined> {
   const name = nameOf(wanted)
   const known = state.monitors.get(name)
@@ -123,11 +124,11 @@ async function monitor(kit: ControllerKit, state: State, wanted: GroupResource):
   state.monitors.set(name, { resource, stop })
   const informer = createInformer<Counted>(kit.context, kit.client, resource, {
     select: { metadataOnly: !isMeasured(wanted) },
-    trim: (object) => reduce(kit, wanted, object),
+    trim: (object) => trimToUsage(kit, wanted, object),
     signal: stop.signal,
   })
-  const changed = ({ metadata }: Counted) => enqueueConcerned(kit, state, wanted, metadata.namespace ?? '')
-  // What is added was charged when it was made.
+  const changed = ({ metadata }: Counted) => enqueueAffected(kit, state, wanted, metadata.namespace ?? '')
+  // Admission has already charged new objects.
   informer.addHandler({
     update: (old, object) => {
       if (old.counts !== object.counts) changed(object)
@@ -135,14 +136,14 @@ async function monitor(kit: ControllerKit, state: State, wanted: GroupResource):
     delete: changed,
   })
   kit.context.spawn(`monitor ${name}`, () => informer.run())
-  // What went between a count and the first list was seen by neither.
+  // Recalculate after the first sync, because a deletion between the last count and the informer's list causes no event.
   void informer.synced().then(() => {
-    for (const quota of state.quotas.cache.list()) enqueueConcerned(kit, state, wanted, quota.metadata.namespace ?? '')
+    for (const quota of state.quotas.cache.list()) enqueueAffected(kit, state, wanted, quota.metadata.namespace ?? '')
   })
   return resource
 }
 
-function reduce(kit: ControllerKit, resource: GroupResource, object: Counted): void {
+function trimToUsage(kit: ControllerKit, resource: GroupResource, object: Counted): void {
   const whole = object as Counted & KubeObject
   const { name, namespace, uid, resourceVersion } = object.metadata
   const usage = [...quotaUsage(countedKind(resource), whole, kit.now())].map(([key, amount]) => [key, String(amount)])
@@ -156,11 +157,11 @@ function reduce(kit: ControllerKit, resource: GroupResource, object: Counted): v
   object.counts = counts
 }
 
-function enqueueConcerned({ queue }: ControllerKit, { quotas }: State, resource: GroupResource, namespace: string): void {
-  for (const quota of quotas.cache.byIndex('namespace', namespace)) if (concerns(quota, nameOf(resource))) queue.add(keyOf(quota))
+function enqueueAffected({ queue }: ControllerKit, { quotas }: State, resource: GroupResource, namespace: string): void {
+  for (const quota of quotas.cache.byIndex('namespace', namespace)) if (countsResource(quota, nameOf(resource))) queue.add(keyOf(quota))
 }
 
-function concerns({ spec }: ResourceQuota, resource: string): boolean {
+function countsResource({ spec }: ResourceQuota, resource: string): boolean {
   return Object.keys(spec?.hard ?? {}).some((name) => {
     const counted = countedFor(name)
     return counted !== undefined && nameOf(counted) === resource
@@ -169,7 +170,7 @@ function concerns({ spec }: ResourceQuota, resource: string): boolean {
 
 function stopIdleMonitors(state: State): void {
   const quotas = state.quotas.cache.list()
-  for (const name of state.monitors.keys()) if (!quotas.some((quota) => concerns(quota, name))) stopMonitor(state, name)
+  for (const name of state.monitors.keys()) if (!quotas.some((quota) => countsResource(quota, name))) stopMonitor(state, name)
 }
 
 function stopMonitor({ monitors }: State, name: string): void {

@@ -1,7 +1,7 @@
-/** Which resource has to be counted for a name of a quota's `hard` (MatchingResources in pkg/quota/v1/evaluator/core). */
+/** Maps a name in a quota's spec.hard to the API resource that must be listed for it (MatchingResources in pkg/quota/v1/evaluator/core). */
 import { devicesOfClass } from '../../api/quota/device-amounts.js'
 
-/** A resource by name: its plural and its API group, '' for core. */
+/** A plural resource name and its API group, which is '' for the core group. */
 export interface GroupResource {
   readonly resource: string
   readonly group: string
@@ -21,13 +21,13 @@ const compute: ReadonlySet<string> = new Set(['cpu', 'memory', 'ephemeral-storag
 
 const deviceClaims: GroupResource = { resource: 'resourceclaims', group: 'resource.k8s.io' }
 
-/** Whether objects count for more than one each. */
+/** Reports whether usage can depend on an object's content, so that listing its metadata is not enough. */
 export const isMeasured = ({ resource, group }: GroupResource): boolean =>
   group === '' || (group === deviceClaims.group && resource === deviceClaims.resource)
 
 const core = (resource: string): GroupResource => ({ resource, group: '' })
 
-/** undefined: nothing is counted under this name, and `used` has no place for it. */
+/** Returns undefined for a name that counts nothing, and that status.used therefore omits. */
 export function countedFor(name: string): GroupResource | undefined {
   if (name.startsWith('count/')) {
     const [resource = '', ...group] = name.slice('count/'.length).split('.')

@@ -1,22 +1,24 @@
 /**
- * The publisher of the cluster's CA: a ConfigMap 'kube-root-ca.crt' in every namespace, which pods mount to know the API
- * server by (pkg/controller/certificates/rootcacertpublisher). The CA is the cluster's setting `rootCa`; without it, it
- * is what the API server publishes for extension servers.
+ * Publishes the ConfigMap 'kube-root-ca.crt' in every namespace, which pods mount to verify the API server
+ * (pkg/controller/certificates/rootcacertpublisher). The CA is the setting `rootCa`, or else the client CA in the ConfigMap
+ * extension-apiserver-authentication.
  */
+
 import type { ConfigMap } from '../../api/types/core-v1.js'
 import { configMaps, namespaces as namespacesResource } from '../../client/resources.js'
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
+import { rootCaCertificatePublisherDefinition } from './definition.js'
 
 const configMapName = 'kube-root-ca.crt'
 const descriptionAnnotation = 'kubernetes.io/description'
 const description =
   'Contains a CA bundle that can be used to verify the kube-apiserver when using internal endpoints such as the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of Kubernetes clusters.'
-/** Milliseconds between looks for a CA that is not published yet. */
+/** The retry delay while no CA is available. */
 const caRetryMs = 1000
 
 export const rootCaCertificatePublisherController: Controller = {
-  name: 'root-ca-certificate-publisher-controller',
+  name: rootCaCertificatePublisherDefinition.name,
   component: 'root-ca-cert-publisher',
   start(kit) {
     const namespaces = kit.watch(namespacesResource)
@@ -30,7 +32,7 @@ export const rootCaCertificatePublisherController: Controller = {
       const namespace = namespaces.cache.get(key)
       if (!namespace || namespace.metadata.deletionTimestamp || namespace.status?.phase === 'Terminating') return undefined
       rootCa ??= await findCa(kit)
-      if (rootCa === undefined) return { againAfterMs: caRetryMs }
+      if (rootCa === undefined) return { requeueAfterMs: caRetryMs }
       const current = published.cache.get(`${key}/${configMapName}`)
       const data = { 'ca.crt': rootCa }
       if (

@@ -1,7 +1,7 @@
 /**
- * The ServiceAccount token controller: fills Secrets of type kubernetes.io/service-account-token and deletes them with
- * their account (pkg/controller/serviceaccount/tokens_controller.go). It holds no signing key: it asks the API server
- * for a token bound to the Secret, so that the token dies with the Secret, with the longest life that can be asked for.
+ * The ServiceAccount token controller (pkg/controller/serviceaccount/tokens_controller.go) populates Secrets of type
+ * kubernetes.io/service-account-token, and deletes them when their ServiceAccount is deleted. It has no signing key. It requests a token
+ * with the maximum lifetime, bound to the Secret so that deleting the Secret revokes it.
  */
 
 import type { Secret, ServiceAccount } from '../../api/types/core-v1.js'
@@ -11,11 +11,12 @@ import { isNotFound } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { deleteDependent } from '../framework/dependents.js'
 import { getUncached } from '../framework/uncached.js'
+import { serviceAccountTokenDefinition } from './definition.js'
 
 const tokenType = 'kubernetes.io/service-account-token'
 const accountAnnotation = 'kubernetes.io/service-account.name'
 const accountUidAnnotation = 'kubernetes.io/service-account.uid'
-/** The most a TokenRequest may ask for. */
+/** The maximum expirationSeconds of a TokenRequest. */
 const tokenSecondsMax = 2 ** 32
 const caRetryMs = 1000
 
@@ -31,7 +32,7 @@ interface TokenRequest extends ApiObject {
 const tokenRequests = resourceType<TokenRequest>('v1', 'serviceaccounts', 'TokenRequest')
 
 export const serviceAccountTokenController: Controller = {
-  name: 'serviceaccount-token-controller',
+  name: serviceAccountTokenDefinition.name,
   component: 'serviceaccount-token-controller',
   start(kit) {
     const accounts = kit.watch(serviceAccounts)
@@ -60,21 +61,21 @@ export const serviceAccountTokenController: Controller = {
         return undefined
       }
       const { namespace = '' } = secret.metadata
-      const noted = secret.metadata.annotations?.[accountUidAnnotation]
+      const accountUid = secret.metadata.annotations?.[accountUidAnnotation]
       const cached = accounts.cache.get(`${namespace}/${name}`)
       const account =
-        cached && (!noted || noted === cached.metadata.uid)
+        cached && (!accountUid || accountUid === cached.metadata.uid)
           ? cached
-          : await getUncached(kit, key, serviceAccounts, { namespace, name, uid: noted })
+          : await getUncached(kit, key, serviceAccounts, { namespace, name, uid: accountUid })
       if (!account) {
         await deleteDependent(kit, key, secrets, secret)
         return undefined
       }
       rootCa ??= await findCa(kit, namespace)
-      if (rootCa === undefined) return { againAfterMs: caRetryMs }
+      if (rootCa === undefined) return { requeueAfterMs: caRetryMs }
       const data = { 'ca.crt': btoa(rootCa), namespace: btoa(namespace), token: secret.data?.token ?? '' }
       const filled = data.token !== '' && secret.data?.['ca.crt'] === data['ca.crt'] && secret.data.namespace === data.namespace
-      if (filled && noted) return undefined
+      if (filled && accountUid) return undefined
       if (data.token === '') data.token = btoa(await requestToken(kit, secret, name))
       const annotations = { ...secret.metadata.annotations, [accountUidAnnotation]: account.metadata.uid ?? '' }
       const next: Secret = { ...secret, metadata: { ...secret.metadata, annotations }, data: { ...secret.data, ...data } }

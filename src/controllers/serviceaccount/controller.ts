@@ -1,12 +1,14 @@
-/** The ServiceAccount controller: an account named 'default' in every namespace that stays (pkg/controller/serviceaccount). */
+/** The ServiceAccount controller (pkg/controller/serviceaccount) creates the ServiceAccount 'default' in every active namespace. */
+
 import { namespaces as namespacesResource, serviceAccounts } from '../../client/resources.js'
 import { isAlreadyExists, isNamespaceTerminating } from '../../client/status-error.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
+import { serviceAccountDefinition } from './definition.js'
 
 const accountName = 'default'
 
 export const serviceAccountController: Controller = {
-  name: 'serviceaccount-controller',
+  name: serviceAccountDefinition.name,
   component: 'service-account-controller',
   start(kit) {
     const namespaces = kit.watch(namespacesResource)

@@ -1,6 +1,6 @@
 /**
- * The StatefulSet controller (pkg/controller/statefulset): pods that keep name, host name and storage. It finds out which
- * revision is the present one, lets reconcile.ts plan one step, carries it out (members.ts) and reports.
+ * The StatefulSet controller (pkg/controller/statefulset) manages pods with a stable name, hostname and storage. Each reconcile resolves
+ * the current and update revisions, plans one step (reconcile.ts), applies it (members.ts) and updates the status.
  */
 
 import type { ControllerRevision, StatefulSet, StatefulSetStatus } from '../../api/types/apps-v1.js'
@@ -12,7 +12,7 @@ import {
   statefulSets as statefulSetsResource,
 } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
+import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { deleteDependent } from '../framework/dependents.js'
 import { claim } from '../framework/ownership.js'
@@ -20,20 +20,21 @@ import { pace } from '../framework/pace.js'
 import { createRevision, isRevisionOf, renumberRevision, sortRevisions } from '../framework/revisions.js'
 import { matcherOf } from '../framework/selector.js'
 import { templateHash } from '../framework/template-hash.js'
+import { statefulSetDefinition } from './definition.js'
 import { ordinalOf, revisionOf } from './identity.js'
-import { type Caches, carryOut } from './members.js'
+import { applyStage, type Caches } from './members.js'
 import { planStatefulSet } from './reconcile.js'
 
 const hashLabel = 'controller.kubernetes.io/hash'
 
 export const statefulSetController: Controller = {
-  name: 'statefulset-controller',
+  name: statefulSetDefinition.name,
   start(kit) {
     const caches: Caches = {
       sets: kit.watch(statefulSetsResource, { indexes: namespaceIndexes }),
       pods: kit.watch(podsResource, {
         indexes: claimIndexes,
-        // Of what they run, only the volumes are of interest.
+        // Of a pod's spec, only the claim volumes are read.
         trim: (pod) => {
           if (pod.spec) pod.spec = { containers: [], volumes: (pod.spec.volumes ?? []).filter((one) => one.persistentVolumeClaim) }
         },
@@ -45,7 +46,7 @@ export const statefulSetController: Controller = {
     caches.sets.addHandler(enqueueSelf(kit.queue))
     caches.pods.addHandler(dependentHandler({ owners: caches.sets, selectorOf: ({ spec }) => spec?.selector, enqueue }))
     caches.claims.addHandler({
-      // A pod may wait for the claim of the one before it to be gone.
+      // A new pod may be waiting for its predecessor's claim to be deleted.
       delete: ({ metadata }) => {
         for (const set of caches.sets.cache.byIndex('namespace', metadata.namespace ?? ''))
           if (metadata.name.includes(`-${set.metadata.name}-`)) enqueue(set)
@@ -55,7 +56,7 @@ export const statefulSetController: Controller = {
   },
 }
 
-async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promise<Settled | undefined> {
+async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promise<ReconcileResult | undefined> {
   const set = caches.sets.cache.get(key)
   if (!set) {
     kit.writes.forget(key)
@@ -72,19 +73,19 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     ...owned,
     informer: caches.pods,
     candidates: claimable(caches.pods.cache, set),
-    // A pod of another's name is never ours, whatever its labels.
+    // A pod whose name is not `<set>-<ordinal>` is never a member, whatever its labels.
     eligible: (pod) => ordinalOf(set, pod) !== undefined,
   })
-  const revisions = await presentRevisions(kit, caches, set, sortRevisions(history))
+  const revisions = await resolveRevisions(kit, caches, set, sortRevisions(history))
   const claimOf = (name: string) => caches.claims.cache.get(`${set.metadata.namespace}/${name}`)
   const plan = planStatefulSet({ set, pods, ...revisions, claimOf, now: kit.now() })
   let failure: unknown
   for (const stage of plan.stages) {
-    const results = await carryOut(kit, caches, set, stage)
+    const results = await applyStage(kit, caches, set, stage)
     failure = results.error
     if (failure !== undefined) break
   }
-  await report(kit, caches, set, { ...plan.status, collisionCount: revisions.collisionCount })
+  await updateStatus(kit, caches, set, { ...plan.status, collisionCount: revisions.collisionCount })
   if (failure !== undefined) throw failure
   const live = new Set([revisions.current.metadata.name, revisions.update.metadata.name, ...pods.map(revisionOf)])
   const past = history.filter(({ metadata }) => !live.has(metadata.name))
@@ -93,19 +94,19 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
   for (const revision of sortRevisions(past).slice(0, limit < 0 ? 0 : Math.max(0, past.length - limit)))
     await deleteDependent(kit, key, caches.revisions, revision)
   if (set.spec?.podManagementPolicy === 'Parallel') await pace(kit, pods.length)
-  return plan.againAfterMs === undefined ? undefined : { againAfterMs: plan.againAfterMs }
+  return plan.requeueAfterMs === undefined ? undefined : { requeueAfterMs: plan.requeueAfterMs }
 }
 
 interface Revisions {
-  /** What pods are of that no update has reached. */
+  /** The revision of the pods that the rolling update has not reached. */
   readonly current: ControllerRevision
-  /** What the spec asks for. */
+  /** The revision of the current spec. */
   readonly update: ControllerRevision
   readonly collisionCount: number
 }
 
-/** Finds the revision of the set's template or makes it; one from the past becomes the newest again. */
-async function presentRevisions(
+/** Finds or creates the update revision. After a rollback, the matching revision gets the highest number. */
+async function resolveRevisions(
   kit: ControllerKit,
   { revisions }: Caches,
   set: StatefulSet,
@@ -126,8 +127,8 @@ async function presentRevisions(
   return { current: current.metadata.name === update.metadata.name ? update : current, update, collisionCount }
 }
 
-/** What a status must differ in to be written; conditions are other people's. */
-const reported = [
+/** The fields whose change causes a status write. Conditions are excluded, because other clients own them. */
+const statusFields = [
   'replicas',
   'readyReplicas',
   'availableReplicas',
@@ -137,10 +138,10 @@ const reported = [
   'updateRevision',
 ] as const
 
-async function report(kit: ControllerKit, caches: Caches, set: StatefulSet, status: StatefulSetStatus): Promise<void> {
+async function updateStatus(kit: ControllerKit, caches: Caches, set: StatefulSet, status: StatefulSetStatus): Promise<void> {
   const before = set.status
   const isKnown = (status.observedGeneration ?? 0) <= (before?.observedGeneration ?? 0)
-  if (isKnown && reported.every((field) => (before?.[field] || undefined) === (status[field] || undefined))) return
+  if (isKnown && statusFields.every((field) => (before?.[field] || undefined) === (status[field] || undefined))) return
   try {
     const updated = await kit.client.updateStatus(statefulSetsResource, { ...set, status })
     kit.writes.wrote(keyOf(set), caches.sets, updated)

@@ -1,5 +1,5 @@
 /**
- * What makes a pod of a StatefulSet that one pod: its ordinal, from which come its name, host name, labels and claims
+ * A StatefulSet pod's identity: its ordinal, and the name, hostname, labels and claims derived from it
  * (pkg/controller/statefulset/stateful_set_utils.go).
  */
 import type { StatefulSet } from '../../api/types/apps-v1.js'
@@ -11,7 +11,7 @@ import { revisionLabel } from '../framework/revisions.js'
 const podNameLabel = 'statefulset.kubernetes.io/pod-name'
 const podIndexLabel = 'apps.kubernetes.io/pod-index'
 
-/** The number at the end of a pod's name, if what is before it is the set's name; else undefined. */
+/** Returns the ordinal of a pod named `<set>-<ordinal>`, or undefined for any other name. */
 export function ordinalOf({ metadata }: StatefulSet, pod: Pod): number | undefined {
   const [, parent, digits] = /^(.*)-([0-9]+)$/.exec(pod.metadata.name) ?? []
   const ordinal = Number(digits)
@@ -26,18 +26,18 @@ export function startOrdinal({ spec }: StatefulSet): number {
   return spec?.ordinals?.start ?? 0
 }
 
-/** Whether the set is to have a pod of this ordinal. */
+/** Reports whether the StatefulSet should have a pod with this ordinal. */
 export function isInRange(set: StatefulSet, ordinal: number): boolean {
   const start = startOrdinal(set)
   return ordinal >= start && ordinal < start + replicasOf(set)
 }
 
-/** The revision, by name, that a pod says it is of. */
+/** Returns the revision name from the pod's label. */
 export function revisionOf({ metadata }: Pod): string {
   return metadata.labels?.[revisionLabel] ?? ''
 }
 
-/** A pod not yet made: of this ordinal, from this template. */
+/** Builds the pod for an ordinal from a template. */
 export function podFor(set: StatefulSet, template: PodTemplateSpec, revision: string, ordinal: number): Pod {
   const { name, namespace = '' } = set.metadata
   const pod = podFromTemplate(template, namespace, `${name}-`, controllerReference(set))
@@ -62,7 +62,7 @@ function identityLabels(podName: string, ordinal: number): Record<string, string
   return { [podNameLabel]: podName, [podIndexLabel]: String(ordinal) }
 }
 
-/** The claims of a pod, each with the name of the volume that it is for. */
+/** Builds the claims for an ordinal, each with the name of its volume. */
 export function claimsFor({ metadata, spec }: StatefulSet, ordinal: number): { volume: string; claim: PersistentVolumeClaim }[] {
   return (spec?.volumeClaimTemplates ?? []).map((template) => ({
     volume: template.metadata.name,
@@ -80,7 +80,7 @@ export function claimsFor({ metadata, spec }: StatefulSet, ordinal: number): { v
   }))
 }
 
-/** A pod's volumes: one for each claim, then those of its own that no claim replaces. */
+/** Returns one volume for each claim, followed by the pod's own volumes that no claim overrides. */
 function volumesFor(set: StatefulSet, ordinal: number, own: readonly Volume[] = []): Volume[] {
   const claimed = claimsFor(set, ordinal).map(({ volume, claim }) => ({
     name: volume,
@@ -89,8 +89,8 @@ function volumesFor(set: StatefulSet, ordinal: number, own: readonly Volume[] = 
   return [...claimed, ...own.filter(({ name }) => !claimed.some((other) => other.name === name))]
 }
 
-/** What has to be changed of a pod for it to be the one of its ordinal, as a strategic merge patch; undefined: nothing. */
-export function repairOf(set: StatefulSet, pod: Pod, ordinal: number): object | undefined {
+/** Returns a strategic merge patch that restores the pod's identity labels and volumes, or undefined if they are correct. */
+export function identityPatch(set: StatefulSet, pod: Pod, ordinal: number): object | undefined {
   const { name, uid, labels } = pod.metadata
   const labelled = labels?.[podNameLabel] === name
   const volumes = volumesFor(set, ordinal, pod.spec?.volumes)

@@ -1,4 +1,4 @@
-/** Carrying out what reconcile.ts plans: pods and their claims are made, mended and deleted, and events tell of it. */
+/** Applies the plan from reconcile.ts: creates, repairs and deletes pods and their claims, and records events. */
 import type { ControllerRevision, StatefulSet } from '../../api/types/apps-v1.js'
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -7,7 +7,7 @@ import { keyOf, persistentVolumeClaims, pods as podsResource } from '../../clien
 import { isAlreadyExists } from '../../client/status-error.js'
 import type { ControllerKit } from '../framework/controller.js'
 import { createDependent, deleteDependent, slowStart } from '../framework/dependents.js'
-import { claimsFor, repairOf } from './identity.js'
+import { claimsFor, identityPatch } from './identity.js'
 import type { Step } from './reconcile.js'
 import { hasOtherController, ownersToSet } from './retention.js'
 
@@ -20,8 +20,8 @@ export interface Caches {
 
 type Verb = 'Create' | 'Update' | 'Delete'
 
-/** Carries out one stage of a plan; returns the first failure. */
-export function carryOut(kit: ControllerKit, caches: Caches, set: StatefulSet, stage: readonly Step[]): Promise<{ error?: unknown }> {
+/** Applies one stage of a plan, and returns the first error. */
+export function applyStage(kit: ControllerKit, caches: Caches, set: StatefulSet, stage: readonly Step[]): Promise<{ error?: unknown }> {
   const key = keyOf(set)
   return slowStart(stage.length, async (at) => {
     const step = stage[at]
@@ -29,15 +29,15 @@ export function carryOut(kit: ControllerKit, caches: Caches, set: StatefulSet, s
       case 'create':
         return create(kit, caches, set, step.pod, step.ordinal)
       case 'delete':
-        return told(kit, set, 'Delete', step.pod, async () => void (await deleteDependent(kit, key, caches.pods, step.pod)))
+        return withEvent(kit, set, 'Delete', step.pod, async () => void (await deleteDependent(kit, key, caches.pods, step.pod)))
       case 'claims':
-        await makeClaims(kit, caches, set, step.pod, step.ordinal)
+        await createClaims(kit, caches, set, step.pod, step.ordinal)
         return setOwners(kit, caches, set, step.pod, step.ordinal)
       case 'repair':
-        return told(kit, set, 'Update', step.pod, async () => {
-          await makeClaims(kit, caches, set, step.pod, step.ordinal)
+        return withEvent(kit, set, 'Update', step.pod, async () => {
+          await createClaims(kit, caches, set, step.pod, step.ordinal)
           await setOwners(kit, caches, set, step.pod, step.ordinal)
-          const patch = repairOf(set, step.pod, step.ordinal)
+          const patch = identityPatch(set, step.pod, step.ordinal)
           const { name, namespace = '' } = step.pod.metadata
           if (patch) kit.writes.wrote(key, caches.pods, await kit.client.patch(podsResource, name, 'strategic', patch, { namespace }))
         })
@@ -48,37 +48,40 @@ export function carryOut(kit: ControllerKit, caches: Caches, set: StatefulSet, s
 }
 
 async function create(kit: ControllerKit, caches: Caches, set: StatefulSet, pod: Pod, ordinal: number): Promise<void> {
-  await told(kit, set, 'Create', pod, async () => {
-    await makeClaims(kit, caches, set, pod, ordinal)
-    const made = await createDependent(kit, keyOf(set), caches.pods, pod)
-    await setOwners(kit, caches, set, made, ordinal)
+  await withEvent(kit, set, 'Create', pod, async () => {
+    await createClaims(kit, caches, set, pod, ordinal)
+    const created = await createDependent(kit, keyOf(set), caches.pods, pod)
+    await setOwners(kit, caches, set, created, ordinal)
   })
 }
 
-/** Does something to a pod and records how it went. A name that is taken is no event: its pod is somebody else's, or on its way out. */
-async function told(kit: ControllerKit, set: StatefulSet, verb: Verb, pod: Pod, run: () => Promise<void>): Promise<void> {
-  const what = `${verb} Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`
+/**
+ * Runs an operation on a pod and records an event with the outcome. AlreadyExists records none: that pod has another owner or is
+ * terminating.
+ */
+async function withEvent(kit: ControllerKit, set: StatefulSet, verb: Verb, pod: Pod, run: () => Promise<void>): Promise<void> {
+  const subject = `${verb} Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`
   try {
     await run()
   } catch (error) {
-    if (!isAlreadyExists(error)) kit.events.event(set, 'Warning', `Failed${verb}`, `${what} failed error: ${messageOf(error)}`)
+    if (!isAlreadyExists(error)) kit.events.event(set, 'Warning', `Failed${verb}`, `${subject} failed error: ${messageOf(error)}`)
     throw error
   }
-  kit.events.event(set, 'Normal', `Successful${verb}`, `${what} successful`)
+  kit.events.event(set, 'Normal', `Successful${verb}`, `${subject} successful`)
 }
 
-/** Makes the claims that a pod lacks. Throws one error for all that cannot be made, or are on their way out. */
-async function makeClaims(kit: ControllerKit, { claims }: Caches, set: StatefulSet, pod: Pod, ordinal: number): Promise<void> {
+/** Creates the pod's missing claims. Throws one error that lists every claim that is terminating or could not be created. */
+async function createClaims(kit: ControllerKit, { claims }: Caches, set: StatefulSet, pod: Pod, ordinal: number): Promise<void> {
   const failures: string[] = []
   for (const { claim } of claimsFor(set, ordinal)) {
     const { name } = claim.metadata
-    const there = claims.cache.get(keyOf(claim))
-    if (there?.metadata.deletionTimestamp) failures.push(`pvc ${name} is being deleted`)
-    if (there) continue
-    const what = `Claim ${name} Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`
+    const existing = claims.cache.get(keyOf(claim))
+    if (existing?.metadata.deletionTimestamp) failures.push(`pvc ${name} is being deleted`)
+    if (existing) continue
+    const subject = `Claim ${name} Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`
     try {
       await createDependent(kit, keyOf(set), claims, claim)
-      kit.events.event(set, 'Normal', 'SuccessfulCreate', `Create ${what} success`)
+      kit.events.event(set, 'Normal', 'SuccessfulCreate', `Create ${subject} success`)
     } catch (error) {
       failures.push(`failed to create PVC ${name}: ${messageOf(error)}`)
       if (!isAlreadyExists(error))
@@ -93,21 +96,21 @@ async function makeClaims(kit: ControllerKit, { claims }: Caches, set: StatefulS
   if (failures.length > 0) throw new CodedError('ClaimsMissing', failures.length === 1 ? `${failures[0]}` : `[${failures.join(', ')}]`)
 }
 
-/** Gives the claims of a pod the owners that the retention policy wants them to have. */
+/** Updates the owner references of the pod's claims to match the retention policy. */
 async function setOwners(kit: ControllerKit, { claims }: Caches, set: StatefulSet, pod: Pod, ordinal: number): Promise<void> {
   for (const { claim } of claimsFor(set, ordinal)) {
-    const there = claims.cache.get(keyOf(claim))
-    const ownerReferences = there && ownersToSet(there, set, pod)
-    if (!there || !ownerReferences) continue
-    const { name } = there.metadata
-    if (hasOtherController(there, set, pod))
+    const existing = claims.cache.get(keyOf(claim))
+    const ownerReferences = existing && ownersToSet(existing, set, pod)
+    if (!existing || !ownerReferences) continue
+    const { name } = existing.metadata
+    if (hasOtherController(existing, set, pod))
       kit.events.event(
         set,
         'Warning',
         'ConflictingController',
         `PersistentVolumeClaim ${name} has a conflicting OwnerReference that acts as a manging controller, the retention policy is ignored for this claim`,
       )
-    const updated = await kit.client.update(persistentVolumeClaims, { ...there, metadata: { ...there.metadata, ownerReferences } })
+    const updated = await kit.client.update(persistentVolumeClaims, { ...existing, metadata: { ...existing.metadata, ownerReferences } })
     kit.writes.wrote(keyOf(set), claims, updated)
   }
 }

@@ -1,63 +1,62 @@
 /**
- * One step of a StatefulSet, as a function of what is observed (pkg/controller/statefulset/stateful_set_control.go). Pods are
- * made from the first ordinal up, taken away from the last down and replaced from the last down:
+ * A pure function that plans one step of a StatefulSet (pkg/controller/statefulset/stateful_set_control.go). Pods are created in ascending
+ * ordinal order, and deleted and updated in descending order.
  *
- *   OrderedReady ──> one at a time; each waits for the one before it to be available
- *   Parallel ──────> all that are missing or too many at once; updates still go one by one
+ * - OrderedReady: one pod at a time, each after its predecessor is available.
+ * - Parallel: all missing and surplus pods at once. Updates still follow the update strategy.
  *
- * Invariant: a pod is made only when none of its name is there, so that there is at most one of each identity.
+ * A pod is created only if none with its name exists, so each identity has at most one pod.
  */
 import { scaledValue } from '../../api/meta/int-or-string.js'
 import type { ControllerRevision, StatefulSet, StatefulSetStatus } from '../../api/types/apps-v1.js'
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { availableInMs, isPodAvailable, isPodReady, isPodTerminal } from '../framework/pods.js'
 import { templateOf } from '../framework/revisions.js'
-import { claimsFor, isInRange, ordinalOf, podFor, repairOf, replicasOf, revisionOf, startOrdinal } from './identity.js'
-import { isLeftOver, ownersToSet } from './retention.js'
+import { claimsFor, identityPatch, isInRange, ordinalOf, podFor, replicasOf, revisionOf, startOrdinal } from './identity.js'
+import { isClaimStale, ownersToSet } from './retention.js'
 
 export interface Observed {
   readonly set: StatefulSet
-  /** Those it controls, by whatever name. */
+  /** The pods that the StatefulSet controls. */
   readonly pods: readonly Pod[]
   readonly current: ControllerRevision
   readonly update: ControllerRevision
-  /** A claim of the set's namespace. */
+  /** Looks up a claim in the StatefulSet's namespace. */
   readonly claimOf: (name: string) => PersistentVolumeClaim | undefined
   readonly now: number
 }
 
 export type Step =
-  /** With the claims it lacks. */
+  /** Creates a pod and its missing claims. */
   | { readonly type: 'create'; readonly pod: Pod; readonly ordinal: number }
   | { readonly type: 'delete'; readonly pod: Pod }
-  /** A pod that waits lacks claims. */
+  /** Creates the missing claims of a pending pod. */
   | { readonly type: 'claims'; readonly pod: Pod; readonly ordinal: number }
-  /** Labels, volumes or the owners of claims are not what they should be. */
+  /** Corrects a pod's labels and volumes, and the owners of its claims. */
   | { readonly type: 'repair'; readonly pod: Pod; readonly ordinal: number }
-  /** A pod that is to go: its claims go with it, or stay. */
+  /** Sets the owners of a surplus pod's claims, which determines whether they are deleted with it. */
   | { readonly type: 'release'; readonly pod: Pod; readonly ordinal: number }
 
 export interface Plan {
-  /** What may be done side by side, stage after stage; none is begun after a failure. */
+  /** Stages run in order, and the steps within a stage concurrently. A failure skips the later stages. */
   readonly stages: readonly (readonly Step[])[]
   readonly status: StatefulSetStatus
-  readonly againAfterMs?: number
+  readonly requeueAfterMs?: number
 }
 
 interface Member {
   readonly ordinal: number
-  /** Undefined: to be made. */
+  /** Undefined if the pod does not exist yet. */
   readonly pod: Pod | undefined
 }
 
-/** A member that there is. */
-interface Found extends Member {
+interface ExistingMember extends Member {
   readonly pod: Pod
 }
 
 export function planStatefulSet(observed: Observed): Plan {
   const { set, pods } = observed
-  const found = pods.flatMap((pod): Found[] => {
+  const found = pods.flatMap((pod): ExistingMember[] => {
     const ordinal = ordinalOf(set, pod)
     return ordinal === undefined ? [] : [{ pod, ordinal }]
   })
@@ -70,7 +69,7 @@ export function planStatefulSet(observed: Observed): Plan {
   const status = statusOf(observed)
   if (set.metadata.deletionTimestamp) return finish(observed, [], status)
   const isOrdered = set.spec?.podManagementPolicy !== 'Parallel'
-  const stages = isOrdered ? inOrder(observed, members, surplus) : atOnce(observed, members, surplus)
+  const stages = isOrdered ? planOrdered(observed, members, surplus) : planParallel(observed, members, surplus)
   if (!stages.settled) return finish(observed, stages.steps, status)
   const outdated = outdatedPods(observed, members)
   const updated = { ...status, currentReplicas: Math.max(0, (status.currentReplicas ?? 0) - outdated.length) }
@@ -79,61 +78,64 @@ export function planStatefulSet(observed: Observed): Plan {
 
 interface Stages {
   readonly steps: readonly (readonly Step[])[]
-  /** Nothing is missing or too many that would have to wait: pods of old revisions may be replaced. */
+  /** No scaling step is blocking, so the rolling update may proceed. */
   readonly settled: boolean
 }
 
-function inOrder(observed: Observed, members: readonly Member[], surplus: readonly Found[]): Stages {
+function planOrdered(observed: Observed, members: readonly Member[], surplus: readonly ExistingMember[]): Stages {
   const { set, now } = observed
   const minReadySeconds = set.spec?.minReadySeconds ?? 0
   const isAvailable = (pod: Pod) => isRunningAndReady(pod) && isPodAvailable(pod, minReadySeconds, now)
   const steps: Step[][] = []
   for (const member of members) {
-    steps.push(...careFor(observed, member).map((step) => [step]))
+    steps.push(...planMember(observed, member).map((step) => [step]))
     const { pod } = member
-    // Whoever comes after it waits.
+    // Higher ordinals wait for this pod.
     if (!pod || isPodTerminal(pod) || pod.metadata.deletionTimestamp || !isAvailable(pod)) return { steps, settled: false }
   }
   for (const one of surplus) if (hasWrongOwners(observed, one.pod, one.ordinal)) steps.push([{ type: 'release', ...one }])
   const [next] = surplus
   if (!next) return { steps, settled: true }
-  // All members are available here, so the first that is not is the lowest of the surplus.
+  // All members are available here, so the first unavailable pod can only be a surplus pod.
   const firstUnavailable = [...surplus].reverse().find(({ pod }) => isUnavailable(pod, minReadySeconds, now))
-  const mayGo = !next.pod.metadata.deletionTimestamp && (isAvailable(next.pod) || next === firstUnavailable)
-  if (mayGo) steps.push([{ type: 'delete', pod: next.pod }])
+  const canDelete = !next.pod.metadata.deletionTimestamp && (isAvailable(next.pod) || next === firstUnavailable)
+  if (canDelete) steps.push([{ type: 'delete', pod: next.pod }])
   return { steps, settled: false }
 }
 
-function atOnce(observed: Observed, members: readonly Member[], surplus: readonly Found[]): Stages {
+function planParallel(observed: Observed, members: readonly Member[], surplus: readonly ExistingMember[]): Stages {
   const steps: Step[][] = [
-    members.flatMap((member) => careFor(observed, member)),
+    members.flatMap((member) => planMember(observed, member)),
     surplus.filter(({ pod, ordinal }) => hasWrongOwners(observed, pod, ordinal)).map((one) => ({ type: 'release', ...one })),
     surplus.filter(({ pod }) => !pod.metadata.deletionTimestamp).map(({ pod }) => ({ type: 'delete', pod })),
   ]
   return { steps: steps.filter(({ length }) => length > 0), settled: true }
 }
 
-/** What one member needs now, whatever the others do. */
-function careFor(observed: Observed, { pod, ordinal }: Member): Step[] {
+/** Returns the steps that one member needs, regardless of the others. */
+function planMember(observed: Observed, { pod, ordinal }: Member): Step[] {
   const { set, claimOf } = observed
   if (!pod) {
     const made = newPod(observed, ordinal)
     const hasLeftOver = claimsFor(set, ordinal).some(({ claim }) => {
-      const there = claimOf(claim.metadata.name)
-      return there !== undefined && isLeftOver(there, set, made)
+      const existing = claimOf(claim.metadata.name)
+      return existing !== undefined && isClaimStale(existing, set, made)
     })
     return hasLeftOver ? [] : [{ type: 'create', pod: made, ordinal }]
   }
-  // One that has ended is made anew whatever its end was: an eviction or a reboot is told by nothing else.
+  // Recreate a terminal pod whether it succeeded or failed, because an eviction or a node reboot can end it in either phase.
   if (isPodTerminal(pod)) return pod.metadata.deletionTimestamp ? [] : [{ type: 'delete', pod }]
   if (pod.status?.phase === 'Pending' && claimsFor(set, ordinal).some(({ claim }) => !claimOf(claim.metadata.name)))
     return [{ type: 'claims', pod, ordinal }]
   const isSettled = set.spec?.podManagementPolicy === 'Parallel' || (isRunningAndReady(pod) && !pod.metadata.deletionTimestamp)
-  if (isSettled && (repairOf(set, pod, ordinal) || hasWrongOwners(observed, pod, ordinal))) return [{ type: 'repair', pod, ordinal }]
+  if (isSettled && (identityPatch(set, pod, ordinal) || hasWrongOwners(observed, pod, ordinal))) return [{ type: 'repair', pod, ordinal }]
   return []
 }
 
-/** Ordinals below the partition, and those that an update without parameters has not reached, are made as they were. */
+/**
+ * Uses the current revision below the partition or, without rollingUpdate parameters, below status.currentReplicas. Otherwise uses the
+ * update revision.
+ */
 function newPod({ set, current, update }: Observed, ordinal: number): Pod {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {}
   const kept = rollingUpdate ? (rollingUpdate.partition ?? 0) : type === 'RollingUpdate' ? (set.status?.currentReplicas ?? 0) : 0
@@ -143,12 +145,12 @@ function newPod({ set, current, update }: Observed, ordinal: number): Pod {
 
 function hasWrongOwners({ set, claimOf }: Observed, pod: Pod, ordinal: number): boolean {
   return claimsFor(set, ordinal).some(({ claim }) => {
-    const there = claimOf(claim.metadata.name)
-    return there !== undefined && ownersToSet(there, set, pod) !== undefined
+    const existing = claimOf(claim.metadata.name)
+    return existing !== undefined && ownersToSet(existing, set, pod) !== undefined
   })
 }
 
-/** Pods of old revisions that may be replaced now, the last ordinal first. */
+/** Returns the outdated pods that may be replaced now, highest ordinal first. */
 function outdatedPods({ set, update, now }: Observed, members: readonly Member[]): Pod[] {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {}
   if (type === 'OnDelete') return []
@@ -192,18 +194,18 @@ function statusOf({ set, pods, current, update, now }: Observed): StatefulSetSta
   }
 }
 
-/** A rolling update is over when all pods are ready and of its revision, which is the current one then. */
+/** Completes the plan. Once all pods are updated and ready, the update revision becomes the current revision. */
 function finish({ set, pods, now }: Observed, stages: Plan['stages'], status: StatefulSetStatus): Plan {
   const wanted = replicasOf(set)
-  const isOver =
+  const isComplete =
     set.spec?.updateStrategy?.type === 'RollingUpdate' &&
     [status.updatedReplicas, status.readyReplicas, status.replicas].every((count) => count === wanted)
   const minReadySeconds = set.spec?.minReadySeconds ?? 0
   const waits = pods.flatMap((pod) => availableInMs(pod, minReadySeconds, now) || [])
   return {
     stages,
-    status: isOver ? { ...status, currentReplicas: wanted, currentRevision: status.updateRevision } : status,
-    // A pod becomes available by the passing of time alone.
-    ...(waits.length > 0 ? { againAfterMs: Math.min(...waits) + 1 } : {}),
+    status: isComplete ? { ...status, currentReplicas: wanted, currentRevision: status.updateRevision } : status,
+    // No event signals that minReadySeconds has passed, so requeue for that time.
+    ...(waits.length > 0 ? { requeueAfterMs: Math.min(...waits) + 1 } : {}),
   }
 }

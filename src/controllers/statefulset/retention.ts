@@ -1,6 +1,6 @@
 /**
- * Who owns a pod's claims, so that the garbage collector deletes them when spec.persistentVolumeClaimRetentionPolicy says so
- * (KEP-1847): nobody, the set, or the pod when it is one too many.
+ * Implements spec.persistentVolumeClaimRetentionPolicy (KEP-1847) with owner references, which the garbage collector acts on. A claim is
+ * owned by its pod if that is being scaled away, by the StatefulSet, or by neither.
  */
 import type { StatefulSet } from '../../api/types/apps-v1.js'
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
@@ -23,13 +23,13 @@ function refersTo(reference: OwnerReference, { apiVersion, kind, metadata }: Api
   return reference.apiVersion === apiVersion && reference.kind === kind && reference.name === metadata.name
 }
 
-/** Whether a reference means an earlier object of the same name, which is gone. */
+/** Reports whether the claim references an earlier, deleted object with the owner's name. */
 function isStale(claim: PersistentVolumeClaim, owner: ApiObject): boolean {
   const found = claim.metadata.ownerReferences?.find((reference) => refersTo(reference, owner))
   return found !== undefined && found.uid !== owner.metadata.uid
 }
 
-/** Whether somebody else manages a claim that the policy would have us manage. */
+/** Reports whether another controller owns a claim that the policy would manage. */
 export function hasOtherController(claim: PersistentVolumeClaim, set: StatefulSet, pod: Pod): boolean {
   const policy = policyOf(set)
   if (!policy.isDeletedWithSet && !policy.isDeletedWhenScaled) return false
@@ -39,7 +39,7 @@ export function hasOtherController(claim: PersistentVolumeClaim, set: StatefulSe
   })
 }
 
-/** The owners that a claim is to have; undefined: it has the right ones, or is better left alone. */
+/** Returns the owner references that the claim should have, or undefined if they are correct or must not be changed. */
 export function ownersToSet(claim: PersistentVolumeClaim, set: StatefulSet, pod: Pod): OwnerReference[] | undefined {
   if (isStale(claim, set) || isStale(claim, pod)) return undefined
   const references = claim.metadata.ownerReferences ?? []
@@ -59,7 +59,7 @@ function wantedOwner(set: StatefulSet, pod: Pod): ApiObject | undefined {
   return isDeletedWithSet ? set : undefined
 }
 
-/** Whether a claim still belongs to the last pod of this name: it is about to go, and the next pod must not get it. */
-export function isLeftOver(claim: PersistentVolumeClaim, set: StatefulSet, pod: Pod): boolean {
+/** Reports whether an earlier pod with this name still owns the claim. It is about to be deleted, so the new pod must not use it. */
+export function isClaimStale(claim: PersistentVolumeClaim, set: StatefulSet, pod: Pod): boolean {
   return policyOf(set).isDeletedWhenScaled && isStale(claim, pod)
 }

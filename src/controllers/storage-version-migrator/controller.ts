@@ -1,10 +1,10 @@
 /**
- * Carries out StorageVersionMigrations: of each resource one at a time, the oldest first (pkg/controller/storageversionmigrator).
+ * Runs StorageVersionMigrations, one at a time for each resource, oldest first (pkg/controller/storageversionmigrator).
  *
- *   waiting ──> Running ──> resourceVersion known ──> every older object written anew ──> Succeeded or Failed ──> Running no more
- *
- * Each arrow is one write of the status, so that whoever dies in between is taken up where he was. Next: rewrite.ts.
+ * A migration gets the condition Running, then records a resourceVersion, then rewrites every older object (rewrite.ts) and gets Succeeded
+ * or Failed. Finally Running becomes False. Each step ends with one status write, so a restarted controller resumes at the right step.
  */
+
 import { conditionIs, setCondition } from '../../api/meta/conditions.js'
 import type { Condition } from '../../api/types/meta-v1.js'
 import type { StorageVersionMigration } from '../../api/types/storagemigration-v1beta1.js'
@@ -12,23 +12,24 @@ import { type DiscoveredResource, discover } from '../../client/discovery.js'
 import type { Informer } from '../../client/informer.js'
 import { storageVersionMigrations } from '../../client/resources.js'
 import { formatTime, parseTime } from '../../client/time.js'
-import type { Controller, ControllerKit, Settled } from '../framework/controller.js'
-import { noteEnd, noteStart } from './definition.js'
+import type { Controller, ControllerKit, ReconcileResult } from '../framework/controller.js'
+import { recordMigrationEnd, recordMigrationStart } from './crd-status.js'
+import { storageVersionMigratorDefinition } from './definition.js'
 import { rewriteAll } from './rewrite.js'
 
-const name = 'storage-version-migrator-controller'
-/** How long a resource may be unknown: its definition may be new. */
-const unknownMs = 60_000
+const { name } = storageVersionMigratorDefinition
+/** How long to wait for a resource to appear in discovery, because its CRD may be new. */
+const discoveryTimeoutMs = 60_000
 const retryMs = 1_000
 const neededVerbs = ['update', 'patch', 'list']
 
 type Migration = StorageVersionMigration
-type Informers = Informer<Migration>
+type MigrationInformer = Informer<Migration>
 
 const resourceOf = ({ spec }: Migration) => ({ group: spec?.resource.group ?? '', resource: spec?.resource.resource ?? '' })
 const keyOf = (migration: Migration): string => Object.values(resourceOf(migration)).join('/')
 const has = ({ status }: Migration, type: string): boolean => conditionIs(status?.conditions, type, 'True')
-const isOver = (migration: Migration): boolean => has(migration, 'Succeeded') || has(migration, 'Failed')
+const isFinished = (migration: Migration): boolean => has(migration, 'Succeeded') || has(migration, 'Failed')
 
 export const storageVersionMigratorController: Controller = {
   name,
@@ -41,11 +42,11 @@ export const storageVersionMigratorController: Controller = {
         .list()
         .filter((one) => keyOf(one) === key)
         .sort((a, b) => (ageOf(a) < ageOf(b) ? -1 : 1))
-      const ended = all.find((one) => isOver(one) && has(one, 'Running'))
+      const ended = all.find((one) => isFinished(one) && has(one, 'Running'))
       if (ended) return finish(kit, migrations, ended)
       const running = all.find((one) => has(one, 'Running'))
       if (running) return advance(kit, migrations, running)
-      const next = all.find((one) => !isOver(one))
+      const next = all.find((one) => !isFinished(one))
       return next ? begin(kit, migrations, next) : undefined
     }
   },
@@ -53,9 +54,9 @@ export const storageVersionMigratorController: Controller = {
 
 const ageOf = ({ metadata }: Migration): string => `${metadata.creationTimestamp ?? ''} ${metadata.name}`
 
-async function begin(kit: ControllerKit, migrations: Informers, migration: Migration): Promise<undefined> {
-  await noteStart(kit, resourceOf(migration), migration.metadata.name)
-  await tell(kit, migrations, migration, {
+async function begin(kit: ControllerKit, migrations: MigrationInformer, migration: Migration): Promise<undefined> {
+  await recordMigrationStart(kit, resourceOf(migration), migration.metadata.name)
+  await putCondition(kit, migrations, migration, {
     type: 'Running',
     status: 'True',
     reason: 'MigrationRunning',
@@ -63,26 +64,36 @@ async function begin(kit: ControllerKit, migrations: Informers, migration: Migra
   })
 }
 
-async function finish(kit: ControllerKit, migrations: Informers, migration: Migration): Promise<undefined> {
-  await noteEnd(kit, resourceOf(migration), has(migration, 'Succeeded'))
-  await tell(kit, migrations, migration, { type: 'Running', status: 'False', reason: 'MigrationCompleted', message: 'Migration completed' })
+async function finish(kit: ControllerKit, migrations: MigrationInformer, migration: Migration): Promise<undefined> {
+  await recordMigrationEnd(kit, resourceOf(migration), has(migration, 'Succeeded'))
+  await putCondition(kit, migrations, migration, {
+    type: 'Running',
+    status: 'False',
+    reason: 'MigrationCompleted',
+    message: 'Migration completed',
+  })
 }
 
-async function advance(kit: ControllerKit, migrations: Informers, migration: Migration): Promise<Settled | undefined> {
+async function advance(kit: ControllerKit, migrations: MigrationInformer, migration: Migration): Promise<ReconcileResult | undefined> {
   const fail = (message: string): Promise<void> =>
-    tell(kit, migrations, migration, { type: 'Failed', status: 'True', reason: 'StorageVersionMigrationFailed', message })
+    putCondition(kit, migrations, migration, { type: 'Failed', status: 'True', reason: 'StorageVersionMigrationFailed', message })
   const resource = await find(kit, migration)
   if (!resource) {
-    if (kit.now() < (parseTime(migration.metadata.creationTimestamp) ?? 0) + unknownMs) return { againAfterMs: retryMs }
+    if (kit.now() < (parseTime(migration.metadata.creationTimestamp) ?? 0) + discoveryTimeoutMs) return { requeueAfterMs: retryMs }
     await fail('resource does not exist in discovery')
     return undefined
   }
   const until = migration.status?.resourceVersion
   if (until) {
-    const wrong = await rewriteAll(kit.client, resource, { until, fieldManager: name })
-    if (wrong !== undefined) await fail(`migration encountered unhandled error: ${wrong}`)
+    const failure = await rewriteAll(kit.client, resource, { until, fieldManager: name })
+    if (failure !== undefined) await fail(`migration encountered unhandled error: ${failure}`)
     else
-      await tell(kit, migrations, migration, { type: 'Succeeded', status: 'True', reason: 'StorageVersionMigrationSucceeded', message: '' })
+      await putCondition(kit, migrations, migration, {
+        type: 'Succeeded',
+        status: 'True',
+        reason: 'StorageVersionMigrationSucceeded',
+        message: '',
+      })
   } else if (neededVerbs.every((verb) => resource.verbs.includes(verb))) {
     const { resourceVersion } = await kit.client.list(resource, { limit: 1, metadataOnly: true })
     await write(kit, migrations, { ...migration, status: { ...migration.status, resourceVersion } })
@@ -99,9 +110,9 @@ async function find({ client }: ControllerKit, migration: Migration): Promise<Di
   return (await discover(client)).resources.find((one) => one.group === group && one.resource === resource)
 }
 
-async function tell(
+async function putCondition(
   kit: ControllerKit,
-  migrations: Informers,
+  migrations: MigrationInformer,
   migration: Migration,
   condition: Pick<Condition, 'type' | 'status' | 'reason' | 'message'>,
 ): Promise<undefined> {
@@ -109,6 +120,6 @@ async function tell(
   await write(kit, migrations, { ...migration, status: { ...migration.status, conditions } })
 }
 
-async function write({ client, writes }: ControllerKit, migrations: Informers, migration: Migration): Promise<void> {
+async function write({ client, writes }: ControllerKit, migrations: MigrationInformer, migration: Migration): Promise<void> {
   writes.wrote(keyOf(migration), migrations, await client.updateStatus(storageVersionMigrations, migration))
 }

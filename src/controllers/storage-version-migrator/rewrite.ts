@@ -1,6 +1,6 @@
 /**
- * Has the server write every object of a resource anew as it would store it now: in another version, or under another key.
- * Each is applied without any field; the server writes what would be stored otherwise, and nothing else.
+ * Makes the API server store every object of a resource again, in the current storage version and under the current encryption key. Each
+ * object gets an empty apply patch, which the server writes only if the stored form would change.
  */
 import { ApiError } from '../../api/meta/status.js'
 import type { Client } from '../../client/client.js'
@@ -8,12 +8,18 @@ import { type ApiObject, compareResourceVersions, type ResourceType } from '../.
 import { isConflict } from '../../client/status-error.js'
 
 const pageItems = 500
-/** What may pass when it is tried again. */
-const passing: ReadonlySet<string> = new Set(['ServerTimeout', 'TooManyRequests', 'ServiceUnavailable', 'InternalError', 'Timeout'])
+/** The reasons of errors that a retry may resolve. */
+const transientReasons: ReadonlySet<string> = new Set([
+  'ServerTimeout',
+  'TooManyRequests',
+  'ServiceUnavailable',
+  'InternalError',
+  'Timeout',
+])
 
 /**
- * Those that were written after `until` are as they should be. Gives why an object could not be written, if so; throws what
- * may pass.
+ * Rewrites every object whose resourceVersion is at most `until`. Returns the message of a permanent error, if any. Throws transient
+ * errors.
  */
 export async function rewriteAll(
   client: Client,
@@ -25,8 +31,8 @@ export async function rewriteAll(
     const page = await client.list(resource, { metadataOnly: true, limit: pageItems, ...(token ? { continue: token } : {}) })
     for (const { metadata } of page.items) {
       if (compareResourceVersions(metadata.resourceVersion ?? '', until) > 0) continue
-      const wrong = await rewrite(client, resource, metadata, fieldManager)
-      if (wrong !== undefined) return wrong
+      const failure = await rewrite(client, resource, metadata, fieldManager)
+      if (failure !== undefined) return failure
     }
     token = page.continue
   } while (token)
@@ -40,15 +46,15 @@ async function rewrite(
   fieldManager: string,
 ): Promise<string | undefined> {
   const apiVersion = group === '' ? version : `${group}/${version}`
-  // The uid keeps one that is gone from being made again, the revision one that is new from being taken for the old one.
+  // The UID prevents recreating a deleted object, and the resourceVersion prevents patching one that has changed.
   const patch = { apiVersion, kind, metadata: { uid, resourceVersion } }
   try {
     await client.patch({ group, version, kind, ...resource }, name, 'apply', patch, { fieldManager, ...(namespace ? { namespace } : {}) })
     return undefined
   } catch (error) {
-    // Somebody else has written it since, or deleted it: both will do.
+    // The object was rewritten or deleted since the list, so it needs no migration.
     if (isConflict(error)) return undefined
-    if (!(error instanceof ApiError) || passing.has(error.status.reason ?? '')) throw error
+    if (!(error instanceof ApiError) || transientReasons.has(error.status.reason ?? '')) throw error
     return error.message
   }
 }

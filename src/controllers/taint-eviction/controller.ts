@@ -1,15 +1,17 @@
-/** The taint eviction controller: deletes pods that do not tolerate, or tolerate no longer, their node's NoExecute taints. */
+/** The taint eviction controller deletes pods that do not tolerate their node's NoExecute taints, or whose toleration has expired. */
+
 import type { Node, Taint } from '../../api/types/core-v1.js'
 import { keyOf, nodes as nodesResource, pods as podsResource } from '../../client/resources.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { createTimedEviction } from '../framework/timed-eviction.js'
 import { trimPod } from '../framework/trim-pod.js'
+import { taintEvictionDefinition } from './definition.js'
 import { evictionTime } from './reconcile.js'
 
 const disruption = { reason: 'DeletionByTaintManager', message: 'Taint manager: deleting due to NoExecute taint' }
 
 export const taintEvictionController: Controller = {
-  name: 'taint-eviction-controller',
+  name: taintEvictionDefinition.name,
   start(kit) {
     const nodes = kit.watch(nodesResource, {
       trim: (node) => {
@@ -26,21 +28,21 @@ export const taintEvictionController: Controller = {
     })
     const evict = createTimedEviction(kit, pods, {
       eventReason: 'TaintManagerEviction',
-      words: (key) => ({ marked: `Marking for deletion Pod ${key}`, cancelled: `Cancelling deletion of Pod ${key}` }),
+      messages: (key) => ({ marked: `Marking for deletion Pod ${key}`, cancelled: `Cancelling deletion of Pod ${key}` }),
       disruption,
     })
     /** When each node was first seen with each of its taints, in milliseconds since the epoch. */
     const firstSeen = new Map<string, ReadonlyMap<string, number>>()
-    const look = ({ metadata, spec }: Node) => {
+    const taintsChanged = ({ metadata, spec }: Node) => {
       const before = firstSeen.get(metadata.name)
       firstSeen.set(metadata.name, new Map(spec?.taints?.map((taint) => [idOf(taint), before?.get(idOf(taint)) ?? kit.now()])))
       for (const pod of pods.cache.byIndex('node', metadata.name)) kit.queue.add(keyOf(pod))
     }
     pods.addHandler(enqueueSelf(kit.queue))
     nodes.addHandler({
-      add: look,
+      add: taintsChanged,
       update: (old, node) => {
-        if (JSON.stringify(old.spec?.taints) !== JSON.stringify(node.spec?.taints)) look(node)
+        if (JSON.stringify(old.spec?.taints) !== JSON.stringify(node.spec?.taints)) taintsChanged(node)
       },
       delete: ({ metadata }) => void firstSeen.delete(metadata.name),
     })
@@ -55,5 +57,5 @@ export const taintEvictionController: Controller = {
   },
 }
 
-/** What makes a taint the same one (sameTaint). */
+/** Identifies a taint by key and effect, as sameTaint does. */
 const idOf = ({ key, effect }: Taint): string => `${key}:${effect}`

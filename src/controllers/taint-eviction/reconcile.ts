@@ -1,4 +1,4 @@
-/** Whether and when NoExecute taints drive a pod from its node (pkg/controller/tainteviction), pure. */
+/** A pure function that decides whether and when NoExecute taints evict a pod (pkg/controller/tainteviction). */
 
 import type { Pod, Taint } from '../../api/types/core-v1.js'
 import { parseTime } from '../../client/time.js'
@@ -6,10 +6,9 @@ import { podCondition } from '../framework/pods.js'
 import { tolerates } from '../framework/taints.js'
 
 /**
- * Milliseconds since the epoch at which the pod has to go: now or earlier, later, or undefined: it may stay. The time a
- * pod may stay runs from when the last taint was put on, or from the pod's own beginning if that is later, so that a
- * controller that starts anew goes on counting and does not begin again. `firstSeen` says when that was for taints that do not
- * tell: kubectl's do not.
+ * Returns the eviction time in milliseconds since the epoch, which may be in the past, or undefined if the pod can stay. tolerationSeconds
+ * counts from when the last taint was added, or from the pod's creation or scheduling if that is later, so a controller restart does not
+ * reset it. `firstSeen` supplies the time for taints without timeAdded, such as those that kubectl adds.
  */
 export function evictionTime(pod: Pod, taints: readonly Taint[], firstSeen: (taint: Taint) => number = () => 0): number | undefined {
   const noExecute = taints.filter(({ effect }) => effect === 'NoExecute')

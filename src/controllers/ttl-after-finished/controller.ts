@@ -1,12 +1,14 @@
-/** Deletes Jobs spec.ttlSecondsAfterFinished after their end (pkg/controller/ttlafterfinished). */
+/** Deletes a finished Job once spec.ttlSecondsAfterFinished has passed (pkg/controller/ttlafterfinished). */
+
 import type { Job } from '../../api/types/batch-v1.js'
 import { jobs as jobsResource, splitKey } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { parseTime } from '../../client/time.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { finishedCondition } from '../framework/jobs.js'
+import { ttlAfterFinishedDefinition } from './definition.js'
 
-/** Milliseconds until a Job is to go; undefined: it stays. */
+/** Returns the milliseconds until the Job expires, or undefined if it does not. */
 function leftMs(job: Job, now: number): number | undefined {
   const ttl = job.spec?.ttlSecondsAfterFinished
   const ended = parseTime(finishedCondition(job)?.lastTransitionTime)
@@ -14,11 +16,11 @@ function leftMs(job: Job, now: number): number | undefined {
 }
 
 export const ttlAfterFinishedController: Controller = {
-  name: 'ttl-after-finished-controller',
+  name: ttlAfterFinishedDefinition.name,
   start(kit) {
     const jobs = kit.watch(jobsResource, {
       trim: (job) => {
-        // Whatever a Job ran, only its end counts here.
+        // Of the spec, only the TTL is read.
         if (job.spec) job.spec = { ttlSecondsAfterFinished: job.spec.ttlSecondsAfterFinished, template: {} }
       },
     })
@@ -28,14 +30,14 @@ export const ttlAfterFinishedController: Controller = {
       const job = jobs.cache.get(key)
       const left = job && leftMs(job, kit.now())
       if (left === undefined) return undefined
-      if (left > 0) return { againAfterMs: left }
+      if (left > 0) return { requeueAfterMs: left }
       const { name, namespace } = splitKey(key)
       try {
-        // The time to live may have been changed since, and a deletion cannot be taken back.
+        // The cached TTL may be stale and a deletion cannot be undone, so check the latest version.
         const fresh = await kit.client.get(jobsResource, name, { namespace })
         const still = leftMs(fresh, kit.now())
         if (still === undefined) return undefined
-        if (still > 0) return { againAfterMs: still }
+        if (still > 0) return { requeueAfterMs: still }
         const preconditions = fresh.metadata.uid ? { uid: fresh.metadata.uid } : {}
         await kit.client.delete(jobsResource, name, { namespace, propagationPolicy: 'Foreground', preconditions })
       } catch (error) {

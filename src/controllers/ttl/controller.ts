@@ -1,13 +1,15 @@
 /**
- * The TTL controller (pkg/controller/ttl): tells each node's kubelet, by an annotation, for how many seconds it may use
- * Secrets and ConfigMaps before it asks again. The more nodes, the longer.
+ * The TTL controller (pkg/controller/ttl) annotates each node with how many seconds its kubelet may cache Secrets and ConfigMaps. The TTL
+ * grows with the number of nodes.
  */
+
 import { nodes as nodesResource } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
+import { ttlDefinition } from './definition.js'
 
 const annotation = 'node.alpha.kubernetes.io/ttl'
-/** Sizes overlap, so that a cluster at the border does not go back and forth. */
+/** The ranges overlap, so that the TTL does not flap when the node count is near a boundary. */
 const steps = [
   { from: 0, to: 100, seconds: 0 },
   { from: 90, to: 500, seconds: 15 },
@@ -16,7 +18,7 @@ const steps = [
   { from: 1800, to: Number.POSITIVE_INFINITY, seconds: 300 },
 ] as const
 
-/** The step for so many nodes, coming from the step `before`. */
+/** Returns the index in `steps` for this node count, given the previous index. */
 export function ttlStep(nodes: number, before: number): number {
   let step = before
   while (nodes > (steps[step]?.to ?? Number.POSITIVE_INFINITY)) step++
@@ -25,7 +27,7 @@ export function ttlStep(nodes: number, before: number): number {
 }
 
 export const ttlController: Controller = {
-  name: 'ttl-controller',
+  name: ttlDefinition.name,
   start(kit) {
     const nodes = kit.watch(nodesResource, {
       trim(node) {

@@ -1,7 +1,8 @@
 /**
- * Tells in a ValidatingAdmissionPolicy's status which of its expressions do not fit the kinds that it is for
- * (pkg/controller/validatingadmissionpolicystatus). The kinds are looked up as the server publishes them.
+ * Type-checks a ValidatingAdmissionPolicy's expressions against the kinds that it matches, and reports warnings in its status
+ * (pkg/controller/validatingadmissionpolicystatus). The schemas come from the API server's OpenAPI v3 documents.
  */
+
 import { type CheckedKind, checkedKind, type PublishedSchemas, typeWarnings } from '../../api/cel/type-check.js'
 import { apiVersionOf, type GroupVersionKind } from '../../api/meta/object.js'
 import type { ValidatingAdmissionPolicy, ValidatingAdmissionPolicySpec } from '../../api/types/admissionregistration-v1.js'
@@ -9,8 +10,9 @@ import type { Client } from '../../client/client.js'
 import { validatingAdmissionPolicies } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
+import { policyStatusDefinition } from './definition.js'
 
-const name = 'validatingadmissionpolicy-status-controller'
+const { name } = policyStatusDefinition
 const kindsMax = 10
 
 export const policyStatusController: Controller = {
@@ -25,8 +27,12 @@ export const policyStatusController: Controller = {
       const expressionWarnings = await check(policy, kit.client)
       const { apiVersion, kind } = policy
       const status = { observedGeneration: generation, typeChecking: expressionWarnings.length > 0 ? { expressionWarnings } : {} }
-      const told = { apiVersion, kind, metadata: { name: key }, status } as ValidatingAdmissionPolicy
-      const written = await kit.client.apply(validatingAdmissionPolicies, told, { subresource: 'status', fieldManager: name, force: true })
+      const applied = { apiVersion, kind, metadata: { name: key }, status } as ValidatingAdmissionPolicy
+      const written = await kit.client.apply(validatingAdmissionPolicies, applied, {
+        subresource: 'status',
+        fieldManager: name,
+        force: true,
+      })
       kit.writes.wrote(key, policies, written)
       return undefined
     }
@@ -59,7 +65,7 @@ async function schemasAt(client: Client, path: string): Promise<PublishedSchemas
   return document?.components?.schemas ?? {}
 }
 
-/** A document of the server's; undefined when there is none. */
+/** Gets a JSON document from the API server. Returns undefined for a 404. */
 async function read<T>(client: Client, path: string): Promise<T | undefined> {
   try {
     return (await client.raw({ method: 'GET', path, headers: { accept: 'application/json' } })) as T
@@ -69,7 +75,7 @@ async function read<T>(client: Client, path: string): Promise<T | undefined> {
   }
 }
 
-/** The kinds that the policy names, in order; rules with wildcards name none. */
+/** Returns the kinds that the policy matches, sorted, and at most `kindsMax`. Wildcards are skipped. */
 async function kindsOf({ matchConstraints }: ValidatingAdmissionPolicySpec, client: Client): Promise<GroupVersionKind[]> {
   const found = new Map<string, GroupVersionKind>()
   for (const { apiGroups = [], apiVersions = [], resources = [] } of matchConstraints?.resourceRules ?? []) {

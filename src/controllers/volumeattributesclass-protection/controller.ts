@@ -1,15 +1,20 @@
-/** VolumeAttributesClasses stay as long as a claim or a volume has one (pkg/controller/volume/vacprotection). */
+/**
+ * Keeps a finalizer on each VolumeAttributesClass so that it is not deleted while a claim or volume uses it
+ * (pkg/controller/volume/vacprotection).
+ */
+
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
 import { persistentVolumeClaims, persistentVolumes, volumeAttributesClasses } from '../../client/resources.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { addFinalizer, removeFinalizer } from '../framework/finalizers.js'
+import { volumeAttributesClassProtectionDefinition } from './definition.js'
 
 const finalizer = 'kubernetes.io/vac-protection'
-/** Milliseconds between looks at who has one that is to go: that is seldom, and no cache is kept for it. */
+/** The interval between checks for users of a terminating class. That case is rare, so the controller polls instead of caching them. */
 const retryMs = 5_000
 
 export const volumeAttributesClassProtectionController: Controller = {
-  name: 'volumeattributesclass-protection-controller',
+  name: volumeAttributesClassProtectionDefinition.name,
   workers: 1,
   start(kit) {
     const classes = kit.watch(volumeAttributesClasses)
@@ -23,7 +28,7 @@ export const volumeAttributesClassProtectionController: Controller = {
       }
       if (!found.metadata.finalizers?.includes(finalizer)) return undefined
       const [claims, volumes] = await Promise.all([kit.client.list(persistentVolumeClaims), kit.client.list(persistentVolumes)])
-      if ([...claims.items.flatMap(classesOfClaim), ...volumes.items.map(classOfVolume)].includes(name)) return { againAfterMs: retryMs }
+      if ([...claims.items.flatMap(classesOfClaim), ...volumes.items.map(classOfVolume)].includes(name)) return { requeueAfterMs: retryMs }
       await removeFinalizer(kit, volumeAttributesClasses, found, finalizer)
       return undefined
     }
@@ -32,7 +37,7 @@ export const volumeAttributesClassProtectionController: Controller = {
 
 const classOfVolume = ({ spec }: PersistentVolume): string | undefined => spec?.volumeAttributesClassName
 
-/** The one it wants, has, and is on its way to. */
+/** Returns the claim's desired, current and target classes. */
 function classesOfClaim({ spec, status }: PersistentVolumeClaim): (string | undefined)[] {
   return [
     spec?.volumeAttributesClassName,

@@ -1,9 +1,11 @@
 /** Serves the page, its calls over HTTP and its streams over WebSocket. See protocol/api.ts. */
+
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { createWebSocketStream, type WebSocket, WebSocketServer } from 'ws'
 import { CodedError, codeOf, messageOf, type WireError } from '../../base/errors.js'
+import { isRecord } from '../../base/records.js'
 import { type StreamFrame, subprotocol } from '../protocol/api.js'
 import { type Credentials, checkSource } from './access.js'
 import type { Asset } from './assets.js'
@@ -118,7 +120,7 @@ async function readBody(request: AsyncIterable<Buffer>): Promise<string> {
 function parseObject(text: string): object {
   try {
     const value: unknown = JSON.parse(text)
-    if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
+    if (isRecord(value)) return value
   } catch {
     // Reported below.
   }

@@ -1,4 +1,4 @@
-import type { Fault } from '../../chaos/catalogue.js'
+import type { Fault } from '../../chaos/catalog.js'
 import type { NoParams } from './api.js'
 
 export interface ClusterSummary {

@@ -113,7 +113,7 @@ export interface ContainerRef extends Omit<Ref, 'type'> {
   readonly container: string
 }
 
-export type TerminalInput = { readonly text: string } | { readonly cols: number; readonly rows: number }
+type TerminalInput = { readonly text: string } | { readonly cols: number; readonly rows: number }
 
 export interface PodsApi {
   calls: { explain: { params: { uid: string }; result: Explanation | null } }

@@ -1,9 +1,9 @@
 /** The back end of the Actors view. None of it uses the API server. */
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import { CodedError } from '../../base/errors.js'
-import { parseFault } from '../../chaos/parse-fault.js'
-import type { FaultInput } from '../../chaos/plan-input.js'
-import type { JournalEntry } from '../../cluster/journal.js'
+import { parseFault } from '../../chaos/plan/parse-fault.js'
+import type { FaultInput } from '../../chaos/plan/plan-input.js'
+import type { JournalEntry } from '../../cluster/handle/journal.js'
 import { type ActorLogLine, type ActorsApi, actorsIn } from '../protocol/actors.js'
 import { ActorSampler } from './actor-sampler.js'
 import { type Backend, poll, type Routes } from './route.js'

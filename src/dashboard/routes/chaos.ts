@@ -1,9 +1,9 @@
 /** The back end of the Chaos view. A run continues when its page is closed, and stops with the dashboard. */
 import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
-import { catalogue } from '../../chaos/catalogue.js'
-import { parsePlanText } from '../../chaos/parse-plan.js'
-import type { Plan } from '../../chaos/plan.js'
+import { faultCatalog } from '../../chaos/catalog.js'
+import { parsePlanText } from '../../chaos/plan/parse-plan.js'
+import type { Plan } from '../../chaos/plan/plan.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
 import type { Write } from '../../chaos/workload.js'
 import type { ChaosApi, LatencyPoint, RunDetails, RunSummary } from '../protocol/chaos.js'
@@ -77,7 +77,7 @@ class Run {
       ...this.summary(),
       durationMs: this.#plan.durationMs,
       elapsedMs: this.#result?.lengthMs ?? this.#clock.now() - this.#startedAt,
-      instantSteps: this.#plan.steps.filter(({ fault }) => !catalogue[fault.type].lasts).map(({ name }) => name),
+      instantSteps: this.#plan.steps.filter(({ fault }) => !faultCatalog[fault.type].lasts).map(({ name }) => name),
       events: this.#events,
       latency: [...this.#latency.values()].sort((a, b) => a.atMs - b.atMs),
       writes: this.#writes,

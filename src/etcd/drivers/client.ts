@@ -1,6 +1,6 @@
 /**
- * A link to an etcd over gRPC, with @grpc/grpc-js. It stays with the endpoint that answered last. Before anything is sent on a connection that is
- * not up, it is brought up by asking for the server's status: so what is sent has either no way to etcd at all, or has left.
+ * An EtcdLink over gRPC, using @grpc/grpc-js. It sticks to the endpoint that last responded. If a connection is not ready, a Status request
+ * establishes it first, so that a failure to connect is known not to have sent the real request.
  */
 import { isIP } from 'node:net'
 import { checkServerIdentity, type PeerCertificate } from 'node:tls'
@@ -11,9 +11,9 @@ import { status } from '../errors.js'
 import { methods, type WatchResponse } from '../generated/messages.js'
 import type { EtcdLink, LinkFailure, LinkTarget, RequestOf, ResponseOf } from '../proxy/link.js'
 
-/** Until a connection is up. */
+/** The timeout for establishing a connection. */
 const connectMs = 2_000
-/** Less than a call's default deadline, more than etcd itself waits for a leader. */
+/** Shorter than an actor call's default deadline, and longer than etcd's own wait for a leader. */
 const callMs = 8_000
 
 interface Endpoint {
@@ -21,13 +21,13 @@ interface Endpoint {
   readonly client: Client
 }
 
-/** Throws for a URL, a certificate or a key that cannot be used. */
+/** Throws if a URL, certificate or key is invalid. */
 export function openLink({ endpoints, ...tls }: LinkTarget): EtcdLink {
   const all = endpoints.map((url) => endpointOf(url, tls))
   let preferred = 0
   let isClosed = false
 
-  /** The first endpoint that a connection to is up, from the preferred one on. */
+  /** Returns the first reachable endpoint, starting from the preferred one. */
   async function connected(): Promise<Endpoint> {
     const reasons: string[] = []
     for (let i = 0; i < all.length; i++) {
@@ -42,7 +42,7 @@ export function openLink({ endpoints, ...tls }: LinkTarget): EtcdLink {
         return endpoint
       } catch (error) {
         const { status: code, message } = error as LinkFailure
-        // It answered, if only to refuse.
+        // Any other error is a response, so the endpoint is reachable.
         if (code !== status.unavailable && code !== status.deadlineExceeded) return endpoint
         reasons.push(`${endpoint.url}: ${message}`)
       }
@@ -50,8 +50,8 @@ export function openLink({ endpoints, ...tls }: LinkTarget): EtcdLink {
     throw failure(status.unavailable, `no endpoint can be reached: ${reasons.join('; ')}`, false)
   }
 
-  /** The next one is asked from now on, after what only a broken connection or a member in trouble says. */
-  function leave(endpoint: Endpoint, error: unknown): void {
+  /** Prefers the next endpoint after an error that indicates a broken connection or an unhealthy member. */
+  function rotateOnFailure(endpoint: Endpoint, error: unknown): void {
     const { status: code } = error as LinkFailure
     const isTrouble = code === status.unavailable || code === status.deadlineExceeded
     if (isTrouble && all[preferred] === endpoint) preferred = (preferred + 1) % all.length
@@ -61,9 +61,11 @@ export function openLink({ endpoints, ...tls }: LinkTarget): EtcdLink {
     async call(method, request) {
       const endpoint = await connected()
       try {
-        return await (methods[method].streams === 'none' ? unary(endpoint, method, request, callMs) : first(endpoint, method, request))
+        return await (methods[method].streams === 'none'
+          ? unary(endpoint, method, request, callMs)
+          : firstResponse(endpoint, method, request))
       } catch (error) {
-        leave(endpoint, error)
+        rotateOnFailure(endpoint, error)
         throw error
       }
     },
@@ -78,7 +80,7 @@ export function openLink({ endpoints, ...tls }: LinkTarget): EtcdLink {
         throw failure(status.unavailable, 'the stream has ended', true)
       } catch (error) {
         if (signal.aborted) return
-        leave(endpoint, failureOf(error))
+        rotateOnFailure(endpoint, failureOf(error))
         throw failureOf(error)
       } finally {
         signal.removeEventListener('abort', cancel)
@@ -95,7 +97,7 @@ export function openLink({ endpoints, ...tls }: LinkTarget): EtcdLink {
 function endpointOf(url: string, { ca, certificate, key }: Omit<LinkTarget, 'endpoints'>): Endpoint {
   const { protocol, host, hostname } = new URL(url)
   const address = hostname.replace(/^\[|\]$/g, '')
-  // An address is no name that may be asked for in a handshake (RFC 6066, section 3); it is the certificate that must have it.
+  // An IP address is not allowed in SNI (RFC 6066, section 3), so send a dummy name and check the certificate against the address.
   const nameless = isIP(address) !== 0
   const verify = nameless ? { checkServerIdentity: (_: string, cert: PeerCertificate) => checkServerIdentity(address, cert) } : {}
   const pem = (text: string | undefined): Buffer | null => (text === undefined ? null : Buffer.from(text))
@@ -107,14 +109,14 @@ function endpointOf(url: string, { ca, certificate, key }: Omit<LinkTarget, 'end
     'grpc.initial_reconnect_backoff_ms': 100,
     'grpc.min_reconnect_backoff_ms': 100,
     'grpc.max_reconnect_backoff_ms': 1_000,
-    // etcd allows a ping in five seconds.
+    // etcd allows at most one ping every five seconds.
     'grpc.keepalive_time_ms': 10_000,
     'grpc.keepalive_timeout_ms': 3_000,
   })
   return { url, client }
 }
 
-function forms<M extends MethodName>(method: M) {
+function codecOf<M extends MethodName>(method: M) {
   const { request, response } = methods[method]
   return {
     path: `/${method}`,
@@ -123,7 +125,7 @@ function forms<M extends MethodName>(method: M) {
   }
 }
 
-/** A member that has lost its leader is to say so rather than to be silent. */
+/** Asks a member without a leader to fail the request instead of blocking it. */
 function metadata(): Metadata {
   const all = new Metadata()
   all.set('hasleader', 'true')
@@ -131,8 +133,8 @@ function metadata(): Metadata {
 }
 
 function unary<M extends MethodName>({ client }: Endpoint, method: M, request: RequestOf<M>, timeoutMs: number): Promise<ResponseOf<M>> {
-  const { path, serialize, deserialize } = forms(method)
-  // A member without a leader can still tell how it is.
+  const { path, serialize, deserialize } = codecOf(method)
+  // A member can report its status without a leader.
   const meta = method === 'etcdserverpb.Maintenance/Status' ? new Metadata() : metadata()
   return new Promise((resolve, reject) => {
     client.makeUnaryRequest(path, serialize, deserialize, request, meta, { deadline: Date.now() + timeoutMs }, (error, response) =>
@@ -142,7 +144,7 @@ function unary<M extends MethodName>({ client }: Endpoint, method: M, request: R
 }
 
 function openStream<M extends MethodName>({ client }: Endpoint, method: M, request: Sent<RequestOf<M>>, timeoutMs?: number) {
-  const { path, serialize, deserialize } = forms(method)
+  const { path, serialize, deserialize } = codecOf(method)
   const options = timeoutMs === undefined ? {} : { deadline: Date.now() + timeoutMs }
   const stream: ClientDuplexStream<RequestOf<M>, ResponseOf<M>> = client.makeBidiStreamRequest(
     path,
@@ -151,13 +153,13 @@ function openStream<M extends MethodName>({ client }: Endpoint, method: M, reque
     metadata(),
     options,
   )
-  // Whoever reads sees it; an end that nobody waits for any more is no accident.
+  // The reader gets the error by iterating. Without this listener, an error after the reader has left would be uncaught.
   stream.on('error', () => {})
   stream.write(request as RequestOf<M>)
   return stream
 }
 
-async function first<M extends MethodName>(endpoint: Endpoint, method: M, request: RequestOf<M>): Promise<ResponseOf<M>> {
+async function firstResponse<M extends MethodName>(endpoint: Endpoint, method: M, request: RequestOf<M>): Promise<ResponseOf<M>> {
   const stream = openStream(endpoint, method, request as Sent<RequestOf<M>>, callMs)
   try {
     for await (const response of stream) return response as ResponseOf<M>
@@ -173,7 +175,7 @@ function failure(code: number, message: string, sent: boolean): LinkFailure {
   return Object.assign(new Error(message), { status: code, sent })
 }
 
-/** grpc-js says in words whether there was a connection to send anything on. */
+/** Converts a gRPC error. Only its text reveals whether grpc-js had a connection to send on. */
 function failureOf(error: unknown): LinkFailure {
   const { status: known } = error as Partial<LinkFailure>
   if (known !== undefined) return error as LinkFailure

@@ -1,8 +1,8 @@
-/** Passwords, tokens and digests with Node's cryptography. */
+/** Implements Secrets with node:crypto. */
 import { createHash, randomBytes, scrypt, timingSafeEqual } from 'node:crypto'
 import type { Secrets } from '../server-context.js'
 
-/** scrypt's cost (RFC 7914): some 30 ms and 16 MiB, off the event loop. */
+/** scrypt's cost parameters (RFC 7914): about 30 ms and 16 MiB, off the event loop. */
 const cost = { N: 2 ** 14, r: 8, p: 1 } as const
 const keyBytes = 32
 
@@ -11,7 +11,7 @@ const derive = (password: string, salt: Buffer): Promise<Buffer> =>
     scrypt(password.normalize('NFC'), salt, keyBytes, cost, (error, key) => (error ? reject(error) : resolve(key)))
   })
 
-/** "scrypt" and, in base64, salt and key. */
+/** A password hash has the form `scrypt $ SALT $ KEY`, with both values in base64. */
 export const nodeSecrets: Secrets = {
   async hash(password) {
     const salt = randomBytes(16)

@@ -45,7 +45,7 @@ function credentialsOf({ tls }: EtcdListener): ServerCredentials {
 
 async function listen(context: Context, server: Server, { host, port }: EtcdListener): Promise<void> {
   const address = `${host.includes(':') ? `[${host}]` : host}:${port}`
-  for (let told = false; !context.signal.aborted; told = true) {
+  for (let hasWarned = false; !context.signal.aborted; hasWarned = true) {
     try {
       await new Promise<void>((resolve, reject) => {
         server.once('error', reject)
@@ -57,7 +57,7 @@ async function listen(context: Context, server: Server, { host, port }: EtcdList
       context.log.info('Serving etcd', { address })
       return
     } catch (error) {
-      if (!told) context.log.warn('Cannot serve etcd yet', { address, error: messageOf(error) })
+      if (!hasWarned) context.log.warn('Cannot serve etcd yet', { address, error: messageOf(error) })
       await sleep(context.clock, retryMs, context.signal).catch(() => {})
     }
   }

@@ -1,6 +1,6 @@
 /**
- * The behaviour of the actor that stands where the replicas would: it speaks the store's protocol and has an etcd somewhere else do the work.
- * It keeps nothing but the newest changes, so that its death costs nobody more than a broken call.
+ * The store proxy, which replaces the replicas when the cluster uses an external etcd. It implements StoreProtocol by forwarding to etcd.
+ * It holds only a cache of recent changes, so a crash loses nothing but the calls in flight.
  */
 
 import { CodedError, codeOf } from '../../base/errors.js'
@@ -8,39 +8,35 @@ import type { Behaviour } from '../../kernel/behaviour.js'
 import type { Context } from '../../kernel/context.js'
 import type { MemberStatus, OperationResult, ReplicaStatus, StoreProtocol, TxnParams } from '../../store/protocol.js'
 import type { MethodName } from '../call.js'
+import type { StoreProxyConfig } from './config.js'
 import { createFeed } from './feed.js'
 import type { EtcdLink, LinkTarget, RequestOf, ResponseOf } from './link.js'
-import { refused, storeError } from './outcome.js'
+import { storeError, unsupported } from './outcome.js'
 import { createPager } from './pages.js'
-import { createAnswers, createRequests } from './requests.js'
+import { createRequests, createResponses } from './requests.js'
 import { createRollbackDetector } from './rollback.js'
-import { createWatches } from './watch.js'
-
-export interface StoreProxyConfig extends LinkTarget {
-  /** Before every key. Default ''. */
-  readonly prefix?: string
-}
+import { Watches } from './watch.js'
 
 export interface StoreProxyPorts {
-  /** What it needs is loaded when it is called. Connects when something is asked. */
+  /** Loads the gRPC client on first use. The link connects on its first request. */
   openLink(target: LinkTarget): Promise<EtcdLink>
 }
 
-/** Asks etcd, and tells what came of it in the store's codes. */
-type Ask = <M extends MethodName>(doing: 'read' | 'write', method: M, request: RequestOf<M>) => Promise<ResponseOf<M>>
+/** Calls etcd, and converts errors to the store's codes. */
+type CallEtcd = <M extends MethodName>(access: 'read' | 'write', method: M, request: RequestOf<M>) => Promise<ResponseOf<M>>
 
 export const storeProxyActor: Behaviour<StoreProtocol, StoreProxyConfig, StoreProxyPorts> = {
   role: 'store-proxy',
   async init(context, { prefix = '', ...target }, ports) {
     const link = await ports.openLink(target)
     const requests = createRequests(prefix)
-    const answers = createAnswers(prefix)
-    const ask: Ask = (doing, method, request) =>
+    const responses = createResponses(prefix)
+    const callEtcd: CallEtcd = (access, method, request) =>
       link.call(method, request).catch((error) => {
-        throw storeError(error, doing)
+        throw storeError(error, access)
       })
     const pager = createPager(context.clock, async (params) =>
-      answers.range(await ask('read', 'etcdserverpb.KV/Range', requests.range(params))),
+      responses.range(await callEtcd('read', 'etcdserverpb.KV/Range', requests.range(params))),
     )
     const rollback = createRollbackDetector((from, to) => {
       context.log.warn("etcd's revision went backwards; it was probably restored from a snapshot", { from, to })
@@ -48,67 +44,67 @@ export const storeProxyActor: Behaviour<StoreProtocol, StoreProxyConfig, StorePr
       watches.expire(to)
       feed.close()
     })
-    const now = async (): Promise<number> => {
-      const { header } = await rollback.check(() => ask('read', 'etcdserverpb.KV/Range', { key: Uint8Array.of(0), count_only: true }))
+    const currentRevision = async (): Promise<number> => {
+      const { header } = await rollback.check(() => callEtcd('read', 'etcdserverpb.KV/Range', { key: Uint8Array.of(0), count_only: true }))
       return header?.revision ?? 0
     }
-    const feed = createFeed(context, link, answers, now)
+    const feed = createFeed(context, link, responses, currentRevision)
     feed.listen((change) => change && rollback.saw(change.revision))
-    const watches = createWatches(context, link, answers, feed, now)
+    const watches = new Watches(context, link, responses, feed, currentRevision)
     return {
       calls: {
         range: pager.read,
         async txn(params) {
-          const doing = writes(params) ? 'write' : 'read'
-          const send = () => ask(doing, 'etcdserverpb.KV/Txn', requests.txn(params))
+          const access = writes(params) ? 'write' : 'read'
+          const send = () => callEtcd(access, 'etcdserverpb.KV/Txn', requests.txn(params))
           // A read-only transaction may be answered by a lagging member.
-          return answers.txn(await (doing === 'write' ? rollback.check(send) : send()))
+          return responses.txn(await (access === 'write' ? rollback.check(send) : send()))
         },
         async readRevision(_params, { from }) {
-          const revision = await now()
-          // Who asks how far the store is wants its watches to get there.
+          const revision = await currentRevision()
+          // The caller will probably wait for its watches to reach this revision, so send them a progress notification.
           queueMicrotask(() => watches.progress(from.name, revision))
           return { revision }
         },
         async compact({ revision }) {
-          const { header } = await ask('write', 'etcdserverpb.KV/Compact', { revision })
+          const { header } = await callEtcd('write', 'etcdserverpb.KV/Compact', { revision })
           return { revision: header?.revision ?? 0 }
         },
-        ...leaseCalls(context, ask, (key) => key.slice(prefix.length)),
+        ...leaseCalls(context, callEtcd, (key) => key.slice(prefix.length)),
         async alarm({ action }) {
-          if (action !== 'get') throw refused(`${action} an alarm`)
-          return { alarms: await alarmsOf(ask) }
+          if (action !== 'get') throw unsupported(`${action} an alarm`)
+          return { alarms: await alarmsOf(callEtcd) }
         },
         async hash({ revision = 0 }) {
-          const { hash, compact_revision, header } = await ask('read', 'etcdserverpb.Maintenance/HashKV', { revision })
+          const { hash, compact_revision, header } = await callEtcd('read', 'etcdserverpb.Maintenance/HashKV', { revision })
           const reached = header?.revision ?? 0
           return { hash, hashRevision: revision || reached, compactRevision: compact_revision, revision: reached }
         },
-        status: () => statusOf(context, ask),
+        status: () => statusOf(context, callEtcd),
         async members() {
-          const { members } = await ask('read', 'etcdserverpb.Cluster/MemberList', {})
+          const { members } = await callEtcd('read', 'etcdserverpb.Cluster/MemberList', {})
           return {
             members: members.map(({ name, isLearner }, i): MemberStatus => ({ id: i + 1, name, role: isLearner ? 'learner' : 'voter' })),
           }
         },
         changeMember: () => {
-          throw refused('change the members')
+          throw unsupported('change the members')
         },
         defragment: () => {
-          throw refused('defragment')
+          throw unsupported('defragment')
         },
         transferLeadership: () => {
-          throw refused('move the leader')
+          throw unsupported('move the leader')
         },
       },
       casts: { raft: () => {} },
       streams: {
         watch: (params, stream, { from }) => watches.serve(params, stream, from.name),
         backup: async () => {
-          throw refused('save a snapshot')
+          throw unsupported('save a snapshot')
         },
         snapshot: async () => {
-          throw refused('send a snapshot')
+          throw unsupported('send a snapshot')
         },
       },
       terminate: () => link.close(),
@@ -125,49 +121,49 @@ type LeaseCalls = Pick<
   'leaseGrant' | 'leaseRevoke' | 'leaseKeepAlive' | 'leaseTimeToLive' | 'leases'
 >
 
-function leaseCalls({ random }: Context, ask: Ask, nameOf: (key: string) => string): LeaseCalls {
+function leaseCalls({ random }: Context, callEtcd: CallEtcd, nameOf: (key: string) => string): LeaseCalls {
   const decoder = new TextDecoder()
   return {
     async leaseGrant({ id, ttl }) {
-      // Ids that etcd chooses are too large for a number.
+      // Choose the id here, because etcd's own ids are too large for a JavaScript number.
       const chosen = id || 1 + random.below(2 ** 31) * 2 ** 21 + random.below(2 ** 21)
-      const { ID, TTL, header } = await ask('write', 'etcdserverpb.Lease/LeaseGrant', { ID: chosen, TTL: ttl })
+      const { ID, TTL, header } = await callEtcd('write', 'etcdserverpb.Lease/LeaseGrant', { ID: chosen, TTL: ttl })
       return { id: ID, ttl: TTL, revision: header?.revision ?? 0 }
     },
     async leaseRevoke({ id }) {
-      const { header } = await ask('write', 'etcdserverpb.Lease/LeaseRevoke', { ID: id })
+      const { header } = await callEtcd('write', 'etcdserverpb.Lease/LeaseRevoke', { ID: id })
       return { revision: header?.revision ?? 0 }
     },
     async leaseKeepAlive({ id }) {
-      const { TTL, header } = await ask('read', 'etcdserverpb.Lease/LeaseKeepAlive', { ID: id })
+      const { TTL, header } = await callEtcd('read', 'etcdserverpb.Lease/LeaseKeepAlive', { ID: id })
       return { ttl: TTL > 0 ? TTL : -1, revision: header?.revision ?? 0 }
     },
     async leaseTimeToLive({ id, keys = false }) {
-      const found = await ask('read', 'etcdserverpb.Lease/LeaseTimeToLive', { ID: id, keys })
+      const found = await callEtcd('read', 'etcdserverpb.Lease/LeaseTimeToLive', { ID: id, keys })
       return { id, ttl: found.TTL, grantedTtl: found.grantedTTL, keys: found.keys.map((key) => nameOf(decoder.decode(key))).sort() }
     },
     async leases() {
-      const { leases } = await ask('read', 'etcdserverpb.Lease/LeaseLeases', {})
+      const { leases } = await callEtcd('read', 'etcdserverpb.Lease/LeaseLeases', {})
       return { ids: leases.map(({ ID }) => ID) }
     },
   }
 }
 
-async function alarmsOf(ask: Ask): Promise<ReplicaStatus['alarms']> {
-  const { alarms } = await ask('read', 'etcdserverpb.Maintenance/Alarm', { action: 0 })
+async function alarmsOf(callEtcd: CallEtcd): Promise<ReplicaStatus['alarms']> {
+  const { alarms } = await callEtcd('read', 'etcdserverpb.Maintenance/Alarm', { action: 0 })
   return alarms.map(({ memberID, alarm }) => ({ member: memberID, type: alarm === 1 ? 'noSpace' : 'corrupt' }))
 }
 
-/** The whole etcd as if it were one replica, which leads when anybody does. */
-async function statusOf({ self }: Context, ask: Ask): Promise<ReplicaStatus> {
+/** Reports the whole etcd cluster as one replica, which is the leader whenever etcd has one. */
+async function statusOf({ self }: Context, callEtcd: CallEtcd): Promise<ReplicaStatus> {
   const all = { key: Uint8Array.of(0), range_end: Uint8Array.of(0), count_only: true }
   const [found, { count }, alarms] = await Promise.all([
-    ask('read', 'etcdserverpb.Maintenance/Status', {}),
-    ask('read', 'etcdserverpb.KV/Range', all).catch((error) => {
+    callEtcd('read', 'etcdserverpb.Maintenance/Status', {}),
+    callEtcd('read', 'etcdserverpb.KV/Range', all).catch((error) => {
       if (codeOf(error) === 'AuthRefused') return { count: 0 }
       throw error
     }),
-    alarmsOf(ask).catch(() => []),
+    alarmsOf(callEtcd).catch(() => []),
   ])
   if (!found.header) throw new CodedError('NoLeader', 'etcd: response has no header')
   const hasLeader = found.leader !== 0

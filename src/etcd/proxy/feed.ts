@@ -1,8 +1,7 @@
 /**
- * All changes of an etcd, once, for however many watches there are. It is one watch of the whole key space: every revision brings an event, so
- * what has been reached is always known from the events themselves and never from etcd's progress notifications, which tell of more than was
- * sent before 3.4.25 and 3.5.8. The newest changes are kept, so that a watch may begin a little in the past, or fall behind.
- * Next: watch.ts.
+ * A single watch of etcd's whole keyspace, shared by all of the proxy's watchers. Every revision produces an event on it, so progress is
+ * derived from the events alone. etcd's progress notifications are not used, because before 3.4.25 and 3.5.8 they could run ahead of the
+ * events. Recent changes are cached, so that a watcher can start slightly in the past or fall behind.
  */
 import { sleep } from '../../base/clock.js'
 import { CodedError, codeOf } from '../../base/errors.js'
@@ -12,51 +11,51 @@ import type { Sent } from '../codec.js'
 import type { WatchCreateRequest, WatchResponse } from '../generated/messages.js'
 import type { EtcdLink } from './link.js'
 import { storeError } from './outcome.js'
-import type { Answers } from './requests.js'
+import type { Responses } from './requests.js'
 
-/** All that one revision changed; without those keys that are not ours. */
+/** The events of one revision, without keys outside the proxy's prefix. */
 export interface Change {
   readonly revision: number
   readonly events: readonly StoreEvent[]
 }
 
-/** Changes that are kept, and the bytes of their values. */
-const keptMax = 10_000
-const keptBytesMax = 32 * 1024 * 1024
+/** The cache's limits: the number of changes, and the total size of their values. */
+const cacheChangesMax = 10_000
+const cacheBytesMax = 32 * 1024 * 1024
 const retryMs = 200
 
 export interface Feed {
-  /** Every change from here on up to `reached` is at hand. Infinity while nothing is. */
+  /** The cache holds every change from this revision to `reached`. Infinity while the feed is closed. */
   readonly oldest: number
-  /** The revision up to which all is known; 0 while nothing is. */
+  /** The latest revision that the feed has seen, or 0 while it is closed. */
   readonly reached: number
-  /** Opens it at this revision, unless it is open. */
+  /** Starts watching from `revision`, unless the feed is already open. */
   open(revision: number): void
-  /** Drops all changes. The next watcher opens it again. */
+  /** Stops watching and drops the cache. The next watcher reopens the feed. */
   close(): void
-  /** The first kept change from this revision on. */
+  /** Returns the first cached change at or after `revision`. */
   from(revision: number): Change | undefined
-  /** Called for each change that comes, and with undefined when the feed has lost its place. */
+  /** Calls `listener` with each new change, and with undefined when the feed closes. Returns a function that removes it. */
   listen(listener: (change: Change | undefined) => void): () => void
 }
 
-export function createFeed(context: Context, link: EtcdLink, answers: Answers, now: () => Promise<number>): Feed {
+export function createFeed(context: Context, link: EtcdLink, responses: Responses, now: () => Promise<number>): Feed {
   let following = new AbortController()
   const listeners = new Set<(change: Change | undefined) => void>()
-  let kept: Change[] = []
-  let keptBytes = 0
+  let cache: Change[] = []
+  let cacheBytes = 0
   let oldest = Number.POSITIVE_INFINITY
   let reached = 0
 
   function keep(change: Change): void {
-    kept.push(change)
-    keptBytes += sizeOf(change)
+    cache.push(change)
+    cacheBytes += sizeOf(change)
     reached = change.revision
-    // By halves, so that letting go costs little for each.
-    if (kept.length > keptMax || keptBytes > keptBytesMax) {
-      kept = kept.slice(Math.ceil(kept.length / 2))
-      oldest = kept[0]?.revision ?? reached + 1
-      keptBytes = kept.reduce((sum, one) => sum + sizeOf(one), 0)
+    // Evict half at a time, to amortize the cost.
+    if (cache.length > cacheChangesMax || cacheBytes > cacheBytesMax) {
+      cache = cache.slice(Math.ceil(cache.length / 2))
+      oldest = cache[0]?.revision ?? reached + 1
+      cacheBytes = cache.reduce((sum, one) => sum + sizeOf(one), 0)
     }
     for (const listener of listeners) listener(change)
   }
@@ -66,7 +65,7 @@ export function createFeed(context: Context, link: EtcdLink, answers: Answers, n
       try {
         // etcd accepts a watch from a future revision silently, so check for a rollback first.
         await now()
-        for await (const change of changesFrom(link, answers, reached + 1, signal)) if (!signal.aborted) keep(change)
+        for await (const change of changesFrom(link, responses, reached + 1, signal)) if (!signal.aborted) keep(change)
       } catch (error) {
         if (signal.aborted) return
         if (codeOf(error) === 'Compacted') return close()
@@ -78,8 +77,8 @@ export function createFeed(context: Context, link: EtcdLink, answers: Answers, n
 
   function close(): void {
     following.abort()
-    kept = []
-    keptBytes = reached = 0
+    cache = []
+    cacheBytes = reached = 0
     oldest = Number.POSITIVE_INFINITY
     for (const listener of listeners) listener(undefined)
   }
@@ -101,13 +100,13 @@ export function createFeed(context: Context, link: EtcdLink, answers: Answers, n
     },
     close,
     from(revision) {
-      let [low, high] = [0, kept.length]
+      let [low, high] = [0, cache.length]
       while (low < high) {
         const middle = (low + high) >> 1
-        if ((kept[middle] as Change).revision < revision) low = middle + 1
+        if ((cache[middle] as Change).revision < revision) low = middle + 1
         else high = middle
       }
-      return kept[low]
+      return cache[low]
     },
     listen(listener) {
       listeners.add(listener)
@@ -119,10 +118,10 @@ export function createFeed(context: Context, link: EtcdLink, answers: Answers, n
 const sizeOf = ({ events }: Change): number =>
   events.reduce((sum, { item, previous }) => sum + item.value.length + (previous?.value.length ?? 0), 0)
 
-/** Every change from a revision on, one at a time. Rejects with 'Compacted', and with 'NoLeader' when the watch must be opened again. */
+/** Watches all changes from a revision on. Rejects with 'Compacted', or with 'NoLeader' if the watch should be reopened. */
 export async function* changesFrom(
   link: EtcdLink,
-  answers: Answers,
+  responses: Responses,
   revision: number,
   signal: AbortSignal,
 ): AsyncGenerator<Change, void, void> {
@@ -131,7 +130,7 @@ export async function* changesFrom(
   try {
     for await (const response of link.watch(create, signal)) {
       if (response.canceled) throw cancelled(response)
-      yield* changesOf(response, answers)
+      yield* changesOf(response, responses)
     }
   } catch (error) {
     throw storeError(error, 'read')
@@ -145,7 +144,7 @@ function cancelled({ compact_revision: compactRevision, cancel_reason: reason }:
   return new CodedError(isRefused ? 'AuthRefused' : 'NoLeader', `etcd has ended a watch: ${reason}`)
 }
 
-function* changesOf({ events }: WatchResponse, answers: Answers): Generator<Change, void, void> {
+function* changesOf({ events }: WatchResponse, responses: Responses): Generator<Change, void, void> {
   let current: { revision: number; events: StoreEvent[] } | undefined
   for (const { type, kv, prev_kv } of events) {
     if (!kv) continue
@@ -153,8 +152,8 @@ function* changesOf({ events }: WatchResponse, answers: Answers): Generator<Chan
       if (current) yield current
       current = { revision: kv.mod_revision, events: [] }
     }
-    const item = answers.item(kv)
-    const previous = prev_kv && answers.item(prev_kv)
+    const item = responses.item(kv)
+    const previous = prev_kv && responses.item(prev_kv)
     if (item) current.events.push({ type: type === 0 ? 'put' : 'delete', item, ...(previous ? { previous } : {}) })
   }
   if (current) yield current

@@ -1,7 +1,4 @@
-/**
- * What an etcd somewhere else is to the actor that speaks for it: its methods, and watches. drivers/client.ts carries it over gRPC.
- * Next: outcome.ts.
- */
+/** The port through which the store proxy calls an external etcd. drivers/client.ts implements it over gRPC. */
 import type { MethodName } from '../call.js'
 import type { Sent } from '../codec.js'
 import type { Messages, methods, WatchCreateRequest, WatchResponse } from '../generated/messages.js'
@@ -9,29 +6,29 @@ import type { Messages, methods, WatchCreateRequest, WatchResponse } from '../ge
 export type RequestOf<M extends MethodName> = Sent<Messages[(typeof methods)[M]['request']]>
 export type ResponseOf<M extends MethodName> = Messages[(typeof methods)[M]['response']]
 
-/** The endpoints of an etcd, any of which may answer. Everything rejects with a LinkFailure. */
+/** A connection to any of etcd's endpoints. All methods reject with a LinkFailure. */
 export interface EtcdLink {
-  /** Asks the endpoint that answered last, and others while nothing can be sent to it. Of a method with streams: the first answer. */
+  /** Calls the endpoint that last responded, or another if it is unreachable. For a streaming method, returns the first response. */
   call<M extends MethodName>(method: M, request: RequestOf<M>): Promise<ResponseOf<M>>
-  /** One watch on one connection; ends without an error only when the signal is aborted. */
+  /** Runs one watch on one connection. It ends without an error only when the signal is aborted. */
   watch(create: Sent<WatchCreateRequest>, signal: AbortSignal): AsyncIterable<WatchResponse>
   close(): void
 }
 
-/** Where an etcd is and what it takes to be let in; PEM. */
+/** etcd's endpoints and TLS credentials, in PEM. */
 export interface LinkTarget {
   /** URLs: http://host:port or https://host:port. */
   readonly endpoints: readonly string[]
-  /** Who vouches for the servers. Default: whom the machine trusts. */
+  /** The CA bundle used to verify the servers. Default: the system's trusted CAs. */
   readonly ca?: string
   readonly certificate?: string
   readonly key?: string
 }
 
-/** A call that came to nothing, known by its fields: its class may be of another copy of the modules. */
+/** A failed call. Recognize it by its fields, because its class may come from another bundle. */
 export interface LinkFailure extends Error {
-  /** gRPC's. */
+  /** The gRPC status code. */
   readonly status: number
-  /** Whether it may have got to an etcd at all. */
+  /** Whether the request may have reached etcd. */
   readonly sent: boolean
 }

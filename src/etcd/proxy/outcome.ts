@@ -1,13 +1,13 @@
 /**
- * What came of a call to etcd, in the store's codes: above all whether a write is known to have had no effect. It is known when nothing was
- * sent, and when etcd says why it refuses; a connection that breaks, a deadline and a change of leaders leave it open. Next: requests.ts.
+ * Maps a failed etcd call to the store's error codes. The key question is whether a write is known to have had no effect. That is so if
+ * nothing was sent, or if etcd rejected it with a reason. After a broken connection, a timeout or a leader change, the outcome is unknown.
  */
 import { CodedError } from '../../base/errors.js'
 import type { StoreErrorCode } from '../../store/protocol.js'
 import { status } from '../errors.js'
 import type { LinkFailure } from './link.js'
 
-/** Parts of etcd's texts (api/v3rpc/rpctypes/error.go) that say more than their status. */
+/** Substrings of etcd's messages (api/v3rpc/rpctypes/error.go) that are more specific than their status. */
 const codeOfText: readonly (readonly [text: string, code: StoreErrorCode | 'Overloaded'])[] = [
   ['required revision has been compacted', 'Compacted'],
   ['required revision is a future revision', 'FutureRevision'],
@@ -16,12 +16,12 @@ const codeOfText: readonly (readonly [text: string, code: StoreErrorCode | 'Over
   ['etcdserver: key not found', 'KeyNotFound'],
   ['database space exceeded', 'NoSpace'],
   ['etcdserver: too many requests', 'Overloaded'],
-  // Said before anything is done, to who asks only those that have a leader.
+  // With the `hasleader` metadata, etcd returns this before doing any work.
   ['etcdserver: no leader', 'NoLeader'],
 ]
 
-/** The store's error for whatever a link rejected with. */
-export function storeError(error: unknown, doing: 'read' | 'write'): CodedError {
+/** Converts a link's error to a store error. */
+export function storeError(error: unknown, access: 'read' | 'write'): CodedError {
   if (error instanceof CodedError) return error
   const { status: code, sent, message } = error as Partial<LinkFailure>
   if (typeof code !== 'number') throw error
@@ -41,13 +41,13 @@ export function storeError(error: unknown, doing: 'read' | 'write'): CodedError 
     case status.unauthenticated:
       return new CodedError('AuthRefused', text, { details: { reason: message } })
     default:
-      return doing === 'read'
+      return access === 'read'
         ? new CodedError('NoLeader', text)
         : new CodedError('LeaderChanged', `${text}; the write may have been applied`)
   }
 }
 
-/** For what only replicas of our own can do. */
-export function refused(what: string): CodedError {
+/** The error for an operation that only the built-in replicas support. */
+export function unsupported(what: string): CodedError {
   return new CodedError('InvalidRequest', `Cannot ${what}: the store is an external etcd; use etcdctl`)
 }

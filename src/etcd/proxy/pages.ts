@@ -3,7 +3,7 @@
  * request for the next page, so that each value is fetched once.
  */
 import type { Clock } from '../../base/clock.js'
-import { isPicky } from '../../store/mvcc/selection.js'
+import { isSortedOrFiltered } from '../../store/mvcc/selection.js'
 import type { RangeParams, RangeResult } from '../../store/protocol.js'
 
 const pageBytesMax = 4 * 1024 * 1024
@@ -28,7 +28,7 @@ export function createPager(clock: Clock, fetch: (params: RangeParams) => Promis
   const expire = (id: string): void => void clock.after(keepMs, () => remainders.delete(id))
   return {
     async read(params) {
-      if (params.countOnly || isPicky(params)) return firstPage(await fetch(params))
+      if (params.countOnly || isSortedOrFiltered(params)) return firstPage(await fetch(params))
       const whole = remainders.get(idOf(params)) ?? (await fetch(params))
       remainders.delete(idOf(params))
       const page = firstPage(whole, params.limit)

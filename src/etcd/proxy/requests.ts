@@ -1,12 +1,12 @@
 /**
- * The store's requests as etcd's, and etcd's answers as the store's: kv.ts the other way round. All keys may lie behind a prefix, which nobody
- * above sees. Next: feed.ts.
+ * Translates store requests to etcd's, and etcd's responses back. It is the reverse of ../kv.ts. An optional key prefix is added and
+ * removed here, so callers never see it.
  */
 
 import { unreachable } from '../../base/assert.js'
 import { prefixEnd } from '../../store/client.js'
 import { bytesOfKey, keyOfBytes } from '../../store/mvcc/key-order.js'
-import { isPicky } from '../../store/mvcc/selection.js'
+import { isSortedOrFiltered } from '../../store/mvcc/selection.js'
 import type {
   Compare,
   KeyValue,
@@ -43,10 +43,10 @@ export interface Requests {
   txn(params: TxnParams): Sent<TxnRequest>
 }
 
-export interface Answers {
+export interface Responses {
   range(response: RangeResponse): RangeResult
   txn(response: TxnResponse): TxnResult
-  /** Undefined for a key that is not below the prefix. */
+  /** Returns undefined for a key outside the prefix. */
   item(message: KeyValueMessage): KeyValue | undefined
 }
 
@@ -106,7 +106,7 @@ export function createRequests(prefix: string): Requests {
   }
   return {
     range: (params) =>
-      params.end === undefined || params.countOnly || isPicky(params)
+      params.end === undefined || params.countOnly || isSortedOrFiltered(params)
         ? range(params)
         : range({ ...params, limit: Math.min(params.limit || pageItemsMax, pageItemsMax) }),
     txn: ({ compare: compares, success, failure }) => ({
@@ -117,7 +117,7 @@ export function createRequests(prefix: string): Requests {
   }
 }
 
-export function createAnswers(prefix: string): Answers {
+export function createResponses(prefix: string): Responses {
   const item = ({ key, value, ...message }: KeyValueMessage): KeyValue | undefined => {
     const whole = keyOfBytes(key)
     if (!whole.startsWith(prefix)) return undefined

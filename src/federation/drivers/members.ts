@@ -6,10 +6,10 @@ import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { type Client, createClient } from '../../client/client.js'
 import { createHttpTransport } from '../../client/drivers/http.js'
+import { readTextFile } from '../../client/drivers/user-file.js'
+import { readRemote } from '../../client/kubeconfig.js'
 import { secrets } from '../../client/resources.js'
 import type { Transport } from '../../client/transport.js'
-import { readRemote } from '../../cluster/arguments/credential-files.js'
-import { readArgumentFile } from '../../cluster/drivers/argument-files.js'
 import { createSystemClock } from '../../kernel/thread/platform.js'
 import { type MemberEndpoint, memberTimeoutMs } from '../connections.js'
 import { credentialsNamespace, fieldManager, keepResourcesAnnotation, memberNamePattern } from '../names.js'
@@ -59,7 +59,7 @@ export function federationOf(kubeconfig: string): Federation {
 function endpointOf(kubeconfig: string, context?: string): MemberEndpoint {
   const isText = /^\s*\{|\n/.test(kubeconfig)
   const file = isText ? 'kubeconfig' : kubeconfig
-  const read = (path: string): string => readArgumentFile('the kubeconfig', path)
+  const read = (path: string): string => readTextFile(path, { role: 'the kubeconfig' })
   const choice = { context, refused: ['proxy-url', 'as', 'as-groups', 'as-uid'] }
   const remote = readRemote(file, isText ? kubeconfig : read(file), (path) => read(resolve(dirname(file), path)), choice)
   const { url: server, ca = '', certificate: cert = '', key = '', token = '', serverName = '', insecure = false } = remote

@@ -1,11 +1,11 @@
-/** A Node stream as a ByteDuplex. */
+/** Adapts a Node stream to ByteDuplex. */
 import type { Duplex } from 'node:stream'
 import { CodedError } from '../../base/errors.js'
 import { wasReset } from '../../base/tcp-reset.js'
 import type { ByteDuplex } from '../listener.js'
 
 export function duplexOf(socket: Duplex): ByteDuplex {
-  // A close follows, and who writes is told.
+  // The reader learns of an error from the 'close' that follows, and a writer from its callback.
   socket.on('error', () => {})
   return {
     write: (bytes) => new Promise((resolve, reject) => void socket.write(bytes, (error) => (error ? reject(error) : resolve()))),
@@ -23,12 +23,12 @@ export function duplexOf(socket: Duplex): ByteDuplex {
   }
 }
 
-/** Chunks waiting to be read before the source is paused. */
+/** The number of unread chunks at which the source is paused. */
 const unreadChunksMax = 64
 
 /**
- * What a source pushes, as an iterable that pauses it while the reader is behind. The first end() counts. Once the reader has left,
- * input is dropped, because a paused socket would never see its peer close.
+ * Turns a push source into an async iterable that pauses the source while the reader is behind. Only the first end() counts. Once the
+ * reader has stopped, input is dropped, because a paused socket would never see its peer close.
  */
 export function receivedFrom(
   start: (push: (bytes: Uint8Array) => void, end: (error?: Error) => void) => void,

@@ -1,4 +1,4 @@
-/** HeaderCompression on node:zlib: one deflate and one inflate stream for the life of a connection. */
+/** Implements HeaderCompression with node:zlib: one deflate and one inflate stream per connection. */
 import { constants, createDeflate, createInflate, type Deflate, type Inflate } from 'node:zlib'
 import type { CreateHeaderCompression } from '../listener.js'
 
@@ -7,8 +7,8 @@ export const createHeaderCompression: CreateHeaderCompression = (dictionary) => 
   // through() reports the error.
   const inflate = createInflate({ dictionary }).on('error', () => {})
   return {
-    compress: inTurn((bytes) => through(deflate, bytes)),
-    decompress: inTurn((bytes) => through(inflate, bytes)),
+    compress: serialized((bytes: Uint8Array) => through(deflate, bytes, Number.POSITIVE_INFINITY)),
+    decompress: serialized((bytes: Uint8Array, bytesMax: number) => through(inflate, bytes, bytesMax)),
     close() {
       deflate.close()
       inflate.close()
@@ -16,11 +16,17 @@ export const createHeaderCompression: CreateHeaderCompression = (dictionary) => 
   }
 }
 
-/** The bytes that come out for those that go in, flushed to the last one. */
-function through(codec: Deflate | Inflate, bytes: Uint8Array): Promise<Uint8Array> {
+/** Writes the bytes to the codec, flushes it and returns its output. */
+function through(codec: Deflate | Inflate, bytes: Uint8Array, bytesMax: number): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const parts: Buffer[] = []
-    const collect = (part: Buffer): void => void parts.push(part)
+    let size = 0
+    const collect = (part: Buffer): void => {
+      size += part.length
+      if (size <= bytesMax) return void parts.push(part)
+      reject(new Error(`Cannot read SPDY headers: they are larger than ${bytesMax} bytes`))
+      codec.destroy()
+    }
     codec.on('data', collect)
     codec.once('error', reject)
     codec.write(bytes)
@@ -32,11 +38,11 @@ function through(codec: Deflate | Inflate, bytes: Uint8Array): Promise<Uint8Arra
   })
 }
 
-/** One call at a time, in order. */
-function inTurn(work: (bytes: Uint8Array) => Promise<Uint8Array>): (bytes: Uint8Array) => Promise<Uint8Array> {
+/** Serializes calls. */
+function serialized<Args extends unknown[]>(work: (...args: Args) => Promise<Uint8Array>): typeof work {
   let last: Promise<unknown> = Promise.resolve()
-  return (bytes) => {
-    const next = last.then(() => work(bytes))
+  return (...args) => {
+    const next = last.then(() => work(...args))
     last = next.catch(() => {})
     return next
   }

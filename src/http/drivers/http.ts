@@ -1,6 +1,6 @@
 /**
- * The Listener: one TLS port for HTTP/2 and HTTP/1.1 (node:https), client certificates asked for and not required, upgrades handed to upgrade.ts.
- * What is here is bytes: nothing of it knows what a request means.
+ * Implements the Listener port: one TLS port that serves HTTP/2 and HTTP/1.1 (node:https). Client certificates are requested but optional,
+ * and upgrade.ts handles upgrades. This layer knows nothing about Kubernetes requests.
  */
 
 import { setMaxListeners } from 'node:events'
@@ -11,36 +11,36 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import { keepAliveIdleMs } from '../../base/keep-alive.js'
 import { destroyIfEndedByReset } from '../../base/tcp-reset.js'
 import type { Listener, Listening, ListenOptions } from '../listener.js'
+import { createClientCaVerifier } from './client-ca-verifier.js'
 import { httpLimits } from './http-limits.js'
-import { type Answer, createHttp2Server, type Http2Server } from './http2.js'
-import { type Certificates, incomingOf } from './incoming.js'
-import { outletOf } from './outlet.js'
+import { type Certificates, toHttpRequest } from './http1-request.js'
+import { createHttp2Server, type Http2Server, type Respond } from './http2.js'
 import { ownTurn } from './own-turn.js'
-import { discard, sendReply } from './reply.js'
+import { http1Writer } from './response-writer.js'
+import { discard, sendResponse } from './send-response.js'
 import { tlsOptions } from './tls.js'
 import { createUpgrader } from './upgrade.js'
-import { vouchersOf } from './vouchers.js'
 
-/** How often connections are looked at while the server closes. */
+/** The interval at which idle connections are closed during shutdown. */
 const sweepMs = 20
 
-/** Ports are real; nothing is shared between listeners. */
+/** Listens on real ports. Listeners share no state. */
 export const httpListener: Listener = {
   async listen(options) {
     const closing = new AbortController()
     setMaxListeners(0, closing.signal)
-    const certificates: Certificates = { known: new WeakMap(), vouchers: vouchersOf(options) }
-    const answer: Answer = async (incoming, outlet) => {
+    const certificates: Certificates = { known: new WeakMap(), verifier: createClientCaVerifier(options) }
+    const respond: Respond = async (incoming, writer) => {
       await ownTurn()
-      const reply = await options.serve(incoming)
-      if (outlet.isGone) return discard(reply)
+      const result = await options.serve(incoming)
+      if (writer.isGone) return discard(result)
       try {
-        await sendReply(incoming, outlet, reply, closing.signal)
+        await sendResponse(incoming, writer, result, closing.signal)
       } catch (error) {
         options.onUnsent?.(error)
         incoming.abort()
-        discard(reply)
-        outlet.cut()
+        discard(result)
+        writer.cut()
       }
     }
     const server = createServer({
@@ -63,7 +63,7 @@ export const httpListener: Listener = {
     })
     server.on('timeout', closeIfStillIdle)
     // Not node:http2's allowHTTP1, which takes no HTTP/1.1 limits on Node 20.
-    const http2 = createHttp2Server(options, certificates.vouchers, answer)
+    const http2 = createHttp2Server(options, certificates.verifier, respond)
     const [http1] = server.listeners('secureConnection')
     server.removeAllListeners('secureConnection')
     server.on('secureConnection', (socket: TLSSocket) => {
@@ -72,10 +72,10 @@ export const httpListener: Listener = {
       http1?.call(server, socket)
       parseFromStream(socket)
     })
-    const upgrader = createUpgrader(options.serve, closing.signal, (request) => incomingOf(request, undefined, certificates))
+    const upgrader = createUpgrader(options.serve, closing.signal, (request) => toHttpRequest(request, undefined, certificates))
     server.on('request', (request, response) => {
       response.on('error', () => {})
-      void answer(incomingOf(request, response, certificates), outletOf(response))
+      void respond(toHttpRequest(request, response, certificates), http1Writer(response))
     })
     server.on('upgrade', (request, socket, head) => void upgrader.upgrade(request, socket, head))
     server.on('tlsClientError', () => {})
@@ -122,7 +122,7 @@ function closer(server: Server, http2: Http2Server, closing: AbortController): L
       const cut = setTimeout(() => {
         for (const socket of sockets) socket.destroy()
       }, graceMs)
-      // A connection that still had an answer to finish is idle only afterwards.
+      // A connection with a response in progress becomes idle only later.
       const sweep = setInterval(() => server.closeIdleConnections(), sweepMs)
       server.close(() => {
         clearTimeout(cut)

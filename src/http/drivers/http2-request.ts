@@ -1,8 +1,8 @@
 /** One node:http2 stream as a request and its response writer. */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2'
-import type { ClientCertificate, Incoming } from '../listener.js'
-import { clientGone, headerValues, readBody } from './incoming.js'
-import type { Headers, Outlet } from './outlet.js'
+import type { ClientCertificate, HttpRequest } from '../listener.js'
+import { clientGone, headerValues, readBody } from './http1-request.js'
+import type { Headers, ResponseWriter } from './response-writer.js'
 
 /** What all requests of a connection have in common. */
 export interface Peer {
@@ -16,7 +16,7 @@ const connectionHeaders: ReadonlySet<string> = new Set(
   'connection keep-alive proxy-connection transfer-encoding upgrade te http2-settings'.split(' '),
 )
 
-export class Http2Request implements Incoming, Outlet {
+export class Http2Request implements HttpRequest, ResponseWriter {
   readonly isHttp2 = true
   readonly method: string
   readonly url: string
@@ -27,7 +27,7 @@ export class Http2Request implements Incoming, Outlet {
   readonly #stream: ServerHttp2Stream
   readonly #rawHeaders: readonly string[]
   #abort: AbortController | undefined
-  #isAnswered = false
+  #hasResponded = false
 
   constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, rawHeaders: readonly string[], peer: Peer) {
     this.#stream = stream
@@ -40,7 +40,7 @@ export class Http2Request implements Incoming, Outlet {
     this.local = peer.local
     if (peer.certificate !== 'none') this.certificate = peer.certificate
     const gone = (): void => {
-      if (!this.#isAnswered) this.abort()
+      if (!this.#hasResponded) this.abort()
     }
     stream.on('error', gone).on('aborted', gone).on('close', gone)
   }
@@ -95,7 +95,7 @@ export class Http2Request implements Incoming, Outlet {
   }
 
   finish(last?: string | Uint8Array): void {
-    this.#isAnswered = true
+    this.#hasResponded = true
     // Node has already ended a response that cannot have a body: HEAD, 204 and 304.
     if (this.#stream.writable) this.#stream.end(last)
   }

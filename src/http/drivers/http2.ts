@@ -3,14 +3,14 @@
 import { constants, createServer, type IncomingHttpHeaders, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2'
 import type { TLSSocket } from 'node:tls'
 import { relayedSocket } from '../../kernel/drivers/relayed-socket.js'
-import type { Incoming, ListenOptions } from '../listener.js'
+import type { HttpRequest, ListenOptions } from '../listener.js'
+import type { ClientCaVerifier } from './client-ca-verifier.js'
 import { httpLimits } from './http-limits.js'
+import { certificateOf } from './http1-request.js'
 import { Http2Request, type Peer } from './http2-request.js'
-import { certificateOf } from './incoming.js'
-import type { Outlet } from './outlet.js'
-import type { Vouchers } from './vouchers.js'
+import type { ResponseWriter } from './response-writer.js'
 
-export type Answer = (incoming: Incoming, outlet: Outlet) => Promise<void>
+export type Respond = (incoming: HttpRequest, writer: ResponseWriter) => Promise<void>
 
 export interface Http2Server {
   accept(socket: TLSSocket): void
@@ -22,7 +22,7 @@ export interface Http2Server {
 const handlersPerStreamMax = 4
 const windowBytesMax = 2 ** 31 - 1
 
-export function createHttp2Server(options: ListenOptions, vouchers: Vouchers | undefined, answer: Answer): Http2Server {
+export function createHttp2Server(options: ListenOptions, verifier: ClientCaVerifier | undefined, respond: Respond): Http2Server {
   const { streamsMax = httpLimits.streamsMaxDefault, idleTimeoutMs = httpLimits.idleTimeoutMs } = options
   const server = createServer({
     settings: {
@@ -47,15 +47,15 @@ export function createHttp2Server(options: ListenOptions, vouchers: Vouchers | u
       const request = new Http2Request(stream, headers, rawHeaders, peer)
       if (handlers > handlersPerStreamMax * streamsMax)
         return session.destroy(new Error('too many reset requests'), constants.NGHTTP2_ENHANCE_YOUR_CALM)
-      if (options.dismisses?.()) session.close()
+      if (options.shouldGoAway?.()) session.close()
       handlers++
-      void answer(request, request).finally(() => handlers--)
+      void respond(request, request).finally(() => handlers--)
     })
   }
   return {
     accept(socket) {
       // The session is created synchronously.
-      server.once('session', (session) => serve(session, peerOf(socket, vouchers)))
+      server.once('session', (session) => serve(session, peerOf(socket, verifier)))
       server.emit('connection', relayedSocket(socket))
     },
     drain() {
@@ -64,9 +64,9 @@ export function createHttp2Server(options: ListenOptions, vouchers: Vouchers | u
   }
 }
 
-function peerOf(socket: TLSSocket, vouchers: Vouchers | undefined): Peer {
+function peerOf(socket: TLSSocket, verifier: ClientCaVerifier | undefined): Peer {
   return {
-    certificate: certificateOf(socket, vouchers),
+    certificate: certificateOf(socket, verifier),
     remote: `${socket.remoteAddress}:${socket.remotePort}`,
     local: `${socket.localAddress}:${socket.localPort}`,
   }

@@ -1,10 +1,9 @@
-/** How the listener's TLS is set up: its own certificate, others by the name that a client calls, and the ciphers that are spoken. */
+/** The listener's TLS settings: its default certificate, SNI certificates and ciphers. */
 import { createPrivateKey } from 'node:crypto'
 import { createSecureContext, DEFAULT_CIPHERS, type SecureContext, type SecureContextOptions } from 'node:tls'
-import { sniPreferences } from '../../base/sni.js'
+import { sniPreferences } from '../../pki/sni.js'
 import type { ListenOptions, NamedCertificate } from '../listener.js'
 
-/** Options of a server that shows the right certificate to everybody. */
 export function tlsOptions(options: ListenOptions): SecureContextOptions & { SNICallback?: SniCallback } {
   const shared: SecureContextOptions = {
     ca: [options.clientCa, ...(options.frontProxy ? [options.frontProxy.ca] : [])],
@@ -23,7 +22,7 @@ export function tlsOptions(options: ListenOptions): SecureContextOptions & { SNI
 
 type SniCallback = (name: string, done: (error: Error | null, context?: SecureContext) => void) => void
 
-/** A name itself goes before a wildcard; undefined: the server's own certificate. */
+/** An exact name takes precedence over a wildcard. Undefined selects the default certificate. */
 function contextFor(name: string, named: readonly (NamedCertificate & { readonly context: SecureContext })[]): SecureContext | undefined {
   const wildcard = name.replace(/^[^.]+/, '*')
   const find = (wanted: string) => named.find(({ names }) => names.includes(wanted))?.context

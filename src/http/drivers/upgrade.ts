@@ -6,28 +6,28 @@ import type { Duplex } from 'node:stream'
 import { type WebSocket, WebSocketServer } from 'ws'
 import { limits } from '../../base/limits.js'
 import { isDisconnected } from '../../base/tcp-reset.js'
-import type { Incoming, Reply, Serve } from '../listener.js'
+import type { HttpRequest, HttpResponse, Serve } from '../listener.js'
 import { duplexOf } from './byte-duplex.js'
-import { outletOf } from './outlet.js'
 import { ownTurn } from './own-turn.js'
-import { discard, sendReply } from './reply.js'
+import { http1Writer } from './response-writer.js'
+import { discard, sendResponse } from './send-response.js'
 import { messageSocket } from './websocket.js'
 
-export function createUpgrader(serve: Serve, closing: AbortSignal, incomingOf: (request: IncomingMessage) => Incoming) {
+export function createUpgrader(serve: Serve, closing: AbortSignal, toHttpRequest: (request: IncomingMessage) => HttpRequest) {
   const sockets = new WebSocketServer({
     noServer: true,
     clientTracking: false,
     maxPayload: limits.messageBytesMax,
     perMessageDeflate: false,
   })
-  const chosen = new WeakMap<IncomingMessage, Extract<Reply, { type: 'websocket' }>>()
+  const chosen = new WeakMap<IncomingMessage, Extract<HttpResponse, { type: 'websocket' }>>()
   sockets.on('headers', (lines, request) => {
     const { protocol, headers = {} } = chosen.get(request) ?? {}
     if (protocol) lines.push(`Sec-WebSocket-Protocol: ${protocol}`)
     for (const [name, value] of Object.entries(headers)) for (const one of [value].flat()) lines.push(`${name}: ${one}`)
   })
   async function upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
-    const incoming = incomingOf(request)
+    const incoming = toHttpRequest(request)
     // As for any other request, a client that ends its side before the response is gone.
     const leave = (): void => void socket.destroy()
     socket.on('error', leave).once('end', leave)
@@ -47,7 +47,7 @@ export function createUpgrader(serve: Serve, closing: AbortSignal, incomingOf: (
         if (head.length > 0) socket.unshift(head)
         return runRaw(socket, reply)
       default:
-        return sendReply(incoming, outletOf(responseOn(request, socket as Socket)), reply, closing)
+        return sendResponse(incoming, http1Writer(responseOn(request, socket as Socket)), reply, closing)
     }
   }
   return {
@@ -72,7 +72,7 @@ function responseOn(request: IncomingMessage, socket: Socket): ServerResponse {
   return response.once('finish', () => socket.end())
 }
 
-async function runWebSocket(websocket: WebSocket, { protocol, run }: Extract<Reply, { type: 'websocket' }>): Promise<void> {
+async function runWebSocket(websocket: WebSocket, { protocol, run }: Extract<HttpResponse, { type: 'websocket' }>): Promise<void> {
   websocket.on('error', () => websocket.terminate())
   const socket = messageSocket(websocket, protocol)
   try {
@@ -83,7 +83,7 @@ async function runWebSocket(websocket: WebSocket, { protocol, run }: Extract<Rep
   }
 }
 
-async function runRaw(socket: Duplex, { run }: Extract<Reply, { type: 'raw' }>): Promise<void> {
+async function runRaw(socket: Duplex, { run }: Extract<HttpResponse, { type: 'raw' }>): Promise<void> {
   try {
     await run(duplexOf(socket))
     socket.end()

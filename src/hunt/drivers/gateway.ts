@@ -7,7 +7,7 @@ import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { type Duplex, pipeline } from 'node:stream'
 import { connect } from 'node:tls'
-import { issueByClusterCa } from '../../cluster/drivers/test-certificates.js'
+import { issueByClusterCa } from '../../cluster/handle/drivers/test-certificates.js'
 import type { Started } from '../../cluster/lifecycle.js'
 import type { Gateway, GatewayOptions } from '../ports.js'
 
@@ -17,7 +17,7 @@ const bodyBytesMax = 4 * 2 ** 20
 const localHeaders = ['authorization', 'connection', 'keep-alive', 'transfer-encoding', 'accept-encoding']
 
 export async function openGateway(cluster: Started, options: GatewayOptions): Promise<Gateway> {
-  const { pki, directory } = cluster.surroundings
+  const { pki, directory } = cluster.environment
   const { name, namespace } = options
   const { certificate: cert, key, ca } = issueByClusterCa(pki, { subject: { commonName: name }, usage: 'server', ipAddresses: [host] })
   const token = randomBytes(24).toString('hex')
@@ -84,7 +84,7 @@ async function forward(request: IncomingMessage, response: ServerResponse, { ser
   else response.destroy()
 }
 
-function tunnel({ server, surroundings: { pki } }: Started, { user }: GatewayOptions, request: IncomingMessage, socket: Duplex): void {
+function tunnel({ server, environment: { pki } }: Started, { user }: GatewayOptions, request: IncomingMessage, socket: Duplex): void {
   const { certificate: cert, key } = issueByClusterCa(pki, {
     subject: { commonName: user.name, organizations: user.groups },
     usage: 'client',

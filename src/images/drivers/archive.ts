@@ -1,9 +1,6 @@
-/** Reads `docker save` and OCI archives. Their files are staged under numbers, so a name in an archive never becomes a path. */
-import { createReadStream } from 'node:fs'
-import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
-import { join, posix } from 'node:path'
-import { CodedError, messageOf } from '../../base/errors.js'
-import { pathComponents } from '../file-tree.js'
+/** Finds the images in a `docker save` archive, an OCI archive or an OCI layout directory. */
+import { readFile } from 'node:fs/promises'
+import { CodedError } from '../../base/errors.js'
 import { asArray, asObject, asString, asStrings, type JsonObject } from '../json.js'
 import {
   type Descriptor,
@@ -11,16 +8,15 @@ import {
   type ImageContent,
   invalidImage,
   limits,
-  type Manifest,
   parseDescriptor,
   parseDocument,
   resolveManifest,
   tooLarge,
 } from '../manifest.js'
 import { formatReference, isDigest, parseReference } from '../reference.js'
-import type { TransferOptions } from '../types.js'
-import { checkDigest, Digester } from './files.js'
-import { type Chunks, decompress, observed, readTar } from './tar.js'
+import { ArchiveFiles, type ArchiveOptions, type CheckedFile } from './archive-files.js'
+import { checkDigest } from './files.js'
+import type { Chunks } from './tar.js'
 
 export interface ArchivedImage {
   readonly content: ImageContent
@@ -29,122 +25,87 @@ export interface ArchivedImage {
   readonly digest?: string | undefined
 }
 
-interface StagedFile extends Descriptor {
-  readonly path: string
-}
-
-const archiveEntriesMax = 100_000
-
-/** The bytes of an archive. Throws 'FileUnusable' when they cannot be read. */
-export async function* archiveBytes(source: string | Chunks, { signal, onProgress }: TransferOptions): Chunks {
-  const isPath = typeof source === 'string'
-  try {
-    const total = isPath ? (await stat(source)).size : 0
-    let bytes = 0
-    yield* observed(isPath ? createReadStream(source, { highWaterMark: 1 << 20 }) : source, (chunk) => {
-      signal?.throwIfAborted()
-      bytes += chunk.length
-      onProgress?.({ phase: 'read', item: isPath ? source : '-', bytes, total })
-    })
-  } catch (cause) {
-    throw new CodedError('FileUnusable', messageOf(cause), { cause })
-  }
-}
-
-function entryName(name: string): string {
-  const components = pathComponents(name)
-  if (components === undefined) throw invalidImage(`the path ${JSON.stringify(name)} leaves the root of the archive`)
-  return components.join('/')
-}
-
 export class Archive {
-  readonly #files = new Map<string, StagedFile>()
-  readonly #links = new Map<string, string>()
+  readonly #files: ArchiveFiles
+  readonly #options: ArchiveOptions
   readonly #pathsByDigest = new Map<string, string>()
 
-  /** Copies the archive's files into the new directory `staging`. */
-  static async stage(source: Chunks, staging: string, maxBytes: number): Promise<Archive> {
-    const archive = new Archive()
-    let [entries, bytes] = [0, 0]
-    await mkdir(staging)
-    const tar = observed(decompress(source), (chunk) => {
-      bytes += chunk.length
-      if (bytes > maxBytes) throw tooLarge('the archive', maxBytes)
-    })
-    await readTar(tar, async ({ name, type, linkname }, content) => {
-      if (++entries > archiveEntriesMax) throw new CodedError('ImageTooLarge', `the archive has more than ${archiveEntriesMax} entries`)
-      if (type === 'file') await archive.#stageFile(entryName(name), content, join(staging, String(entries)))
-      else if (linkname) archive.#links.set(entryName(name), entryName(type === 'link' ? linkname : `${posix.dirname(name)}/${linkname}`))
-    })
-    return archive
+  private constructor(files: ArchiveFiles, options: ArchiveOptions) {
+    this.#files = files
+    this.#options = options
   }
 
+  static async open(source: string | Chunks, options: ArchiveOptions): Promise<Archive> {
+    return new Archive(await ArchiveFiles.open(source, options), options)
+  }
+
+  /** The checked copy of a layer of images(). */
   pathOf(digest: string): string {
     return this.#pathsByDigest.get(digest) ?? ''
   }
 
+  /** Also copies the layers that the store lacks. */
   async images(platform: string): Promise<ArchivedImage[]> {
-    const [isOci, isDocker] = [this.#files.has('index.json'), this.#files.has('manifest.json')]
+    const [isOci, isDocker] = ['index.json', 'manifest.json'].map((name) => this.#files.sizeOf(name) !== undefined)
     if (!isOci && !isDocker) throw invalidImage('it has neither index.json nor manifest.json, so it is no OCI or "docker save" archive')
     const docker = isDocker ? asArray(await this.#document('manifest.json')).map(asObject) : []
     const index = isOci ? asArray((await this.#document('index.json'))['manifests']).map(asObject) : []
-    if (index.length === 0) return Promise.all(docker.map((entry) => this.#dockerImage(entry, platform)))
     // Docker 25 and later write both formats, and some tools put the names only in manifest.json.
     const tagsOf = ({ id }: ImageContent) =>
       docker.filter((entry) => asString(entry['Config']).includes(id.slice(7))).flatMap((entry) => asStrings(entry['RepoTags']))
-    const images = await Promise.all(groupIndex(index).map((group) => this.#ociImage(group, platform)))
-    return images.map((image) => ({ ...image, names: [...image.names, ...tagsOf(image.content)] }))
+    const images: ArchivedImage[] = []
+    for (const entry of index.length === 0 ? docker : []) images.push(await this.#dockerImage(entry, platform))
+    for (const group of groupIndex(index)) {
+      const image = await this.#ociImage(group, platform)
+      images.push({ ...image, names: [...image.names, ...tagsOf(image.content)] })
+    }
+    this.#files.finish()
+    return images
   }
 
-  async #stageFile(name: string, content: Chunks, path: string): Promise<void> {
-    const declared = name.replace(/^blobs\/(\w+)\//, '$1:').replace(/^(\w{64})[.]json$/, 'sha256:$1')
-    const digester = new Digester(isDigest(declared) ? declared : undefined)
-    await writeFile(
-      path,
-      observed(content, (chunk) => digester.update(chunk)),
-    )
-    const digest = digester.digest()
-    if (isDigest(declared)) checkDigest('a file in the archive', declared, digest)
-    this.#files.set(name, { path, digest, size: digester.size })
-    this.#pathsByDigest.set(digest, path)
-  }
-
-  #file(name: string): StagedFile {
-    const file = this.#files.get(this.#links.get(entryName(name)) ?? entryName(name))
-    if (file === undefined) throw invalidImage(`${JSON.stringify(name)} is missing from the archive`)
+  async #file(name: string, likely?: string): Promise<CheckedFile> {
+    const file = await this.#files.checked(name, likely)
+    this.#pathsByDigest.set(file.digest, file.path)
     return file
   }
 
-  #blob({ digest, size }: Descriptor): StagedFile {
-    const file = this.#file(`blobs/${digest.replace(':', '/')}`)
+  /** An archive may leave out a layer that the store has. */
+  async #blob({ digest, size }: Descriptor): Promise<CheckedFile> {
+    const path = await this.#options.stored({ digest, size })
+    if (path !== undefined) return { path, digest, size }
+    const file = await this.#file(`blobs/${digest.replace(':', '/')}`)
     checkDigest('a file in the archive', digest, file.digest)
     if (file.size !== size) throw invalidImage(`blob ${digest} has ${file.size} bytes, but its manifest declares ${size}`)
     return file
   }
 
-  #read({ path, size }: StagedFile): Promise<Uint8Array> {
+  #read({ path, size }: CheckedFile): Promise<Uint8Array> {
     if (size > limits.documentBytes) throw tooLarge('a manifest or configuration', limits.documentBytes)
     return readFile(path)
   }
 
   async #document(name: string): Promise<JsonObject> {
-    return parseDocument(await this.#read(this.#file(name)), name)
+    return parseDocument(await this.#read(await this.#file(name)), name)
   }
 
   async #dockerImage(entry: JsonObject, platform: string): Promise<ArchivedImage> {
-    const config = this.#file(asString(entry['Config']))
-    const manifest: Manifest = { config, layers: asStrings(entry['Layers']).map((name) => this.#file(name)) }
-    return { content: describeImage(manifest, await this.#read(config), platform), names: asStrings(entry['RepoTags']) }
+    const config = await this.#file(asString(entry['Config']))
+    const configBytes = await this.#read(config)
+    // Docker before 25 saves layers uncompressed under other names, so their digests are the diff ids.
+    const diffIds = asArray(asObject(parseDocument(configBytes, 'the image configuration')['rootfs'])['diff_ids']).filter(isDigest)
+    const layers: CheckedFile[] = []
+    for (const name of asStrings(entry['Layers'])) layers.push(await this.#file(name, diffIds[layers.length]))
+    return { content: describeImage({ config, layers }, configBytes, platform), names: asStrings(entry['RepoTags']) }
   }
 
   async #ociImage(manifests: readonly JsonObject[], platform: string): Promise<ArchivedImage> {
     let digest: string | undefined
-    const manifest = await resolveManifest({ manifests }, platform, (descriptor) => {
+    const manifest = await resolveManifest({ manifests }, platform, async (descriptor) => {
       digest ??= descriptor.digest
-      return this.#read(this.#blob(descriptor))
+      return this.#read(await this.#blob(descriptor))
     })
-    for (const layer of manifest.layers) this.#blob(layer)
-    const content = describeImage(manifest, await this.#read(this.#blob(manifest.config)), platform)
+    const content = describeImage(manifest, await this.#read(await this.#blob(manifest.config)), platform)
+    for (const layer of manifest.layers) await this.#blob(layer)
     return { content, digest, names: manifests.map(annotatedName).filter((name) => name !== '') }
   }
 }

@@ -1,4 +1,17 @@
-/** Limits on concurrent work within one process. */
+/** Keeps concurrent callers in one process from doing the same work twice, and long work from blocking them. */
+import { setImmediate } from 'node:timers/promises'
+
+const itemsPerTurn = 256
+
+/** Runs `work` for each item in turn, and lets the event loop run in between: the same thread relays the pods' DNS and API traffic. */
+export async function forEachYielding<T>(items: readonly T[], signal: AbortSignal, work: (item: T) => Promise<void> | void): Promise<void> {
+  for (const [index, item] of items.entries()) {
+    if (index % itemsPerTurn === itemsPerTurn - 1) await setImmediate()
+    signal.throwIfAborted()
+    const pending = work(item)
+    if (pending) await pending
+  }
+}
 
 /** Rejects as soon as `signal` aborts; `promise` itself runs on. */
 function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
@@ -39,15 +52,4 @@ export class SingleFlight<T> {
     this.#flights.set(key, flight)
     return flight.result
   }
-}
-
-/** Runs `task` for each item, `limit` at a time. After a failure it starts no more, waits for the running ones, and throws. */
-export async function forEachLimited<T>(items: readonly T[], limit: number, task: (item: T) => Promise<void>): Promise<void> {
-  const queue = items.values()
-  const failures: unknown[] = []
-  const worker = async () => {
-    for (const item of queue) if (failures.length === 0) await task(item).catch((error: unknown) => failures.push(error))
-  }
-  await Promise.all(Array.from({ length: limit }, worker))
-  if (failures.length > 0) throw failures[0]
 }

@@ -1,4 +1,4 @@
-/** The credentials that `docker login` saved: in config.json itself, or behind a credential helper. */
+/** The credentials that `docker login` or `podman login` saved: in a file, or behind a credential helper. */
 import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { matchCredentials, scopeOf } from '../credentials.js'
 import { asObject, asString, parseJson } from '../json.js'
 import type { Environment, RegistryCredential } from '../types.js'
 import { errnoOf } from './files.js'
-import { homeOf } from './settings.js'
+import { configHomeOf, dockerHomeOf } from './settings.js'
 
 export interface SavedCredentials {
   readonly credentials: readonly RegistryCredential[]
@@ -24,10 +24,29 @@ export async function savedCredentials(
   env: Environment,
   signal: AbortSignal,
 ): Promise<SavedCredentials> {
-  const path = join(env['DOCKER_CONFIG'] || join(homeOf(env), '.docker'), 'config.json')
+  const saved = await Promise.all(credentialFiles(env).map((path) => credentialsIn(path, registry, repository, env, signal)))
+  const problem = saved.flatMap((file) => file.problem ?? []).join('; ')
+  return { credentials: saved.flatMap((file) => file.credentials), ...(problem && { problem }) }
+}
+
+/** Docker's file, then those of containers-auth.json(5), which podman, buildah and skopeo use. */
+function credentialFiles(env: Environment): string[] {
+  const runtime = env['XDG_RUNTIME_DIR'] ? join(env['XDG_RUNTIME_DIR'], 'containers') : `/run/containers/${process.getuid?.()}`
+  const podman = [env['REGISTRY_AUTH_FILE'] || join(runtime, 'auth.json'), join(configHomeOf(env), 'containers/auth.json')]
+  return [...new Set([join(dockerHomeOf(env), 'config.json'), ...podman])]
+}
+
+async function credentialsIn(
+  path: string,
+  registry: string,
+  repository: string,
+  env: Environment,
+  signal: AbortSignal,
+): Promise<SavedCredentials> {
   let text: string
   try {
-    text = await readFile(path, 'utf8')
+    // Unlike readFile(), the decoder drops a byte order mark.
+    text = new TextDecoder().decode(await readFile(path))
   } catch (error) {
     return errnoOf(error) === 'ENOENT' ? { credentials: [] } : { credentials: [], problem: messageOf(error) }
   }

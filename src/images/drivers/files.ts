@@ -3,7 +3,7 @@ import { createHash, type Hash } from 'node:crypto'
 import { existsSync, mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { invalidImage } from '../manifest.js'
+import { type ImageContent, invalidImage, type Layer } from '../manifest.js'
 
 export const errnoOf = (error: unknown): string => String((error as NodeJS.ErrnoException | undefined)?.code)
 
@@ -41,6 +41,17 @@ export class Digester {
     return `${this.#algorithm}:${this.#hash.copy().digest('hex')}`
   }
 }
+
+/** For each layer, the digest that identifies it together with the layers below it, as the OCI image specification defines it. */
+export function chainIdsOf(layers: readonly Layer[]): string[] {
+  const ids: string[] = []
+  for (const { diffId } of layers)
+    ids.push(ids.length === 0 ? diffId : new Digester().update(Buffer.from(`${ids.at(-1)} ${diffId}`)).digest())
+  return ids
+}
+
+/** Everything that an image's files in the store are named after. */
+export const digestsOf = ({ id, layers }: ImageContent): string[] => [id, ...layers.map(({ digest }) => digest), ...chainIdsOf(layers)]
 
 export function checkDigest(what: string, expected: string, actual: string): void {
   if (actual !== expected) throw invalidImage(`${what} has the wrong digest: expected ${expected}, got ${actual}`)

@@ -1,17 +1,20 @@
-/** HTTP requests to registries: proxies, redirects, timeouts and retries. */
-import http, { type Agent, type IncomingMessage } from 'node:http'
+/** HTTP requests to registries: redirects, timeouts and retries. */
+
+import http, { type IncomingMessage } from 'node:http'
 import https from 'node:https'
-import { BlockList, isIP } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { readAtMost } from '../../base/bytes.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { asArray, asObject, asString, parseJson } from '../json.js'
 import { limits, tooLarge } from '../manifest.js'
-import type { Environment } from '../types.js'
+import { type Connection, connectionTo } from './connections.js'
 import { errnoOf } from './files.js'
-import { isLoopback, listOf, type Settings } from './settings.js'
+import type { Settings } from './settings.js'
 import type { Chunks } from './tar.js'
 
 const [attemptsMax, firstBackoffMs, backoffMsMax, idleMsMax, redirectsMax] = [4, 250, 10_000, 30_000, 10]
+/** A download that has received data has more to lose, so it outlasts an outage of about 15 s. */
+const resumeAttemptsMax = 7
 
 export interface Request {
   readonly url: URL
@@ -30,7 +33,7 @@ export interface Response {
 }
 
 /** A failure that another attempt may not meet. */
-class TransientError extends CodedError {
+export class TransientError extends CodedError {
   retryAfterMs = 0
 }
 
@@ -39,15 +42,18 @@ const unavailable = (message: string): CodedError => new CodedError('RegistryUna
 export class HttpClient {
   readonly #settings: Settings
   readonly #signal: AbortSignal
+  /** By origin. */
+  readonly #connections = new Map<string, Promise<Connection>>()
+  readonly #localHosts = new Set<string>()
 
   constructor(settings: Settings, signal: AbortSignal) {
     this.#settings = settings
     this.#signal = signal
   }
 
-  /** Whether plain HTTP and unverified certificates are acceptable. Loopback counts, as it does for Docker. */
+  /** Whether plain HTTP and unverified certificates are acceptable from a server that was sent a request. */
   isInsecure(url: URL): boolean {
-    return isLoopback(url) || this.#settings.insecureRegistries.includes(url.host)
+    return this.#localHosts.has(url.host) || this.#settings.insecureRegistries.includes(url.host)
   }
 
   /** Refuses to follow a registry from HTTPS to plain HTTP. */
@@ -57,12 +63,15 @@ export class HttpClient {
     throw unavailable(`${from.host} points to ${JSON.stringify(location.split('?')[0])}, which is not an HTTPS address`)
   }
 
-  async retrying<T>(attempt: () => Promise<T>): Promise<T> {
-    for (let attempts = 1; ; attempts++) {
+  /** The count of attempts starts again whenever `progress` reaches a new maximum. */
+  async retrying<T>(attempt: () => Promise<T>, progress: () => number = () => 0): Promise<T> {
+    for (let attempts = 1, furthest = 0; ; attempts++) {
       try {
         return await attempt()
       } catch (error) {
-        if (!(error instanceof TransientError) || attempts === attemptsMax || error.retryAfterMs > backoffMsMax) throw error
+        if (progress() > furthest) [attempts, furthest] = [1, progress()]
+        const isLast = attempts === (furthest > 0 ? resumeAttemptsMax : attemptsMax)
+        if (!(error instanceof TransientError) || isLast || error.retryAfterMs > backoffMsMax) throw error
         await sleep(Math.max(firstBackoffMs * 2 ** (attempts - 1), error.retryAfterMs), undefined, { signal: this.#signal })
       }
     }
@@ -82,8 +91,12 @@ export class HttpClient {
   }
 
   async #sendOnce({ url, method, headers, authorization, form }: Request): Promise<IncomingMessage> {
-    const proxy = proxyFor(url, this.#settings.env)
+    const connection = this.#connections.get(url.origin) ?? connectionTo(url, this.#settings, this.#signal)
+    this.#connections.set(url.origin, connection)
+    const { options: transport, isLocal, proxy } = await connection
+    if (isLocal) this.#localHosts.add(url.host)
     const options: https.RequestOptions = {
+      ...transport,
       method,
       headers: {
         'user-agent': 'troupe',
@@ -91,8 +104,6 @@ export class HttpClient {
         ...(authorization && { authorization }),
         ...(form && { 'content-type': 'application/x-www-form-urlencoded' }),
       },
-      agent: proxy && (await proxyAgent(url, proxy, this.#signal)),
-      rejectUnauthorized: !this.isInsecure(url),
     }
     return exchange(url, options, form?.toString(), this.#signal).catch((cause: unknown) => {
       throw connectionError(`${url.host}${proxy ? ` through the proxy ${proxy.host}` : ''}`, cause)
@@ -125,43 +136,19 @@ function exchange(url: URL, options: https.RequestOptions, body: string | undefi
   })
 }
 
+/** The error of a TLS client whose server replied in plain text. Its code depends on whether a write was pending. */
+export const lacksTls = (error: unknown): boolean =>
+  ['EPROTO', 'ERR_SSL_WRONG_VERSION_NUMBER', 'ERR_SSL_PACKET_LENGTH_TOO_LONG'].includes(errnoOf(error)) && !/alert/.test(messageOf(error))
+
 function connectionError(target: string, cause: unknown): CodedError {
   const errno = errnoOf(cause)
   const permanent = (reason: string) => new CodedError('RegistryUnavailable', `${target} ${reason}`, { cause })
-  if (errno === 'EPROTO') return permanent('does not speak TLS; list it in TROUPE_INSECURE_REGISTRIES to allow plain HTTP')
+  if (lacksTls(cause)) return permanent('does not speak TLS; list it in TROUPE_INSECURE_REGISTRIES to allow plain HTTP')
+  if (/alert (?:certificate required|bad certificate|unknown ca)/.test(messageOf(cause)))
+    return permanent('needs a client certificate; put client.cert and client.key in ~/.docker/certs.d/HOST/')
   if (/CERT|SIGNATURE/.test(errno))
-    return permanent(`has an untrusted certificate (${messageOf(cause)}); add its CA to NODE_EXTRA_CA_CERTS`)
+    return permanent(`has an untrusted certificate (${messageOf(cause)}); add its CA to the system's store or to NODE_EXTRA_CA_CERTS`)
   return new TransientError('RegistryUnavailable', `no connection to ${target}: ${messageOf(cause) || errno}`, { cause })
-}
-
-async function proxyAgent(url: URL, proxy: URL, signal: AbortSignal): Promise<Agent> {
-  if (url.protocol === 'https:') return new (await import('https-proxy-agent')).HttpsProxyAgent(proxy, { signal })
-  return new (await import('http-proxy-agent')).HttpProxyAgent(proxy, { signal })
-}
-
-/** The proxy for a URL by HTTPS_PROXY, HTTP_PROXY and NO_PROXY. Loopback is never proxied. */
-export function proxyFor(url: URL, env: Environment): URL | undefined {
-  const variable = (name: string) => env[name] || env[name.toLowerCase()]
-  const name = url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY'
-  const value = variable(name)
-  if (!value || isLoopback(url) || listOf(variable('NO_PROXY')).some((rule) => bypasses(rule.toLowerCase(), url))) return undefined
-  const proxy = value.includes('://') ? value : `http://${value}`
-  if (!/^https?:/.test(proxy) || !URL.canParse(proxy)) throw new CodedError('InvalidOption', `${name} must be an http:// or https:// URL`)
-  return new URL(proxy)
-}
-
-function bypasses(rule: string, url: URL): boolean {
-  const host = url.hostname.replace(/^\[|\]$/g, '')
-  const [, network = '', bits] = /^(.+)\/(\d+)$/.exec(rule) ?? []
-  if (isIP(network) !== 0) {
-    const [family, bitsMax] = isIP(network) === 4 ? (['ipv4', 32] as const) : (['ipv6', 128] as const)
-    const subnet = new BlockList()
-    subnet.addSubnet(network, Math.min(Number(bits), bitsMax), family)
-    return subnet.check(host, family)
-  }
-  const suffix = `.${rule.replace(/^\*?[.]/, '')}`
-  const port = url.port || (url.protocol === 'https:' ? 443 : 80)
-  return rule === '*' || `.${host}`.endsWith(suffix) || `.${url.hostname}:${port}`.endsWith(suffix)
 }
 
 export async function* bodyOf({ url, message }: Response, what: string): Chunks {
@@ -174,14 +161,9 @@ export async function* bodyOf({ url, message }: Response, what: string): Chunks 
 
 /** Reads a small body whole. */
 export async function readBody(response: Response, what: string): Promise<Buffer> {
-  const chunks: Uint8Array[] = []
-  let size = 0
-  for await (const chunk of bodyOf(response, what)) {
-    size += chunk.length
-    if (size > limits.documentBytes) throw tooLarge(what, limits.documentBytes)
-    chunks.push(chunk)
-  }
-  return Buffer.concat(chunks)
+  const body = await readAtMost(bodyOf(response, what), limits.documentBytes)
+  if (!body) throw tooLarge(what, limits.documentBytes)
+  return Buffer.from(body.buffer)
 }
 
 /** The error for a failed response, with the registry's own explanation. */

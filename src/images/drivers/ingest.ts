@@ -1,28 +1,20 @@
 /** Brings images into a store from registries and archives. An image enters the catalog only after all of its layers have been checked. */
-import { rm } from 'node:fs/promises'
-import { CodedError, codeOf } from '../../base/errors.js'
-import { findImage, type ImageName, type ImageRecord, withImage } from '../catalog.js'
-import { type ImageContent, invalidImage, type Layer, sizeOf, tooLarge } from '../manifest.js'
-import { formatReference, type Reference } from '../reference.js'
-import type { PullOptions, TransferOptions } from '../types.js'
-import { Archive, archiveBytes, importedNames } from './archive.js'
-import { forEachLimited, type KeyedMutex } from './concurrency.js'
-import { applyLayers } from './layers.js'
-import type { Layout } from './layout.js'
-import { Repository } from './repository.js'
-import type { RootfsWriter } from './rootfs-writer.js'
-import type { Session } from './session.js'
-import { endpointsFor, type Settings } from './settings.js'
-import type { Chunks } from './tar.js'
 
-/** What one call of the store works with. */
-export interface Operation extends TransferOptions {
-  readonly settings: Settings
-  readonly layout: Layout
-  readonly session: Session
-  readonly mutex: KeyedMutex
-  readonly signal: AbortSignal
-}
+import { mkdir, rm } from 'node:fs/promises'
+import { CodedError } from '../../base/errors.js'
+import { forEachLimited } from '../../base/limiter.js'
+import { findImage, type ImageName, type ImageRecord, withImage } from '../catalog.js'
+import { type Descriptor, type ImageContent, invalidImage, type Layer, sizeOf, tooLarge } from '../manifest.js'
+import { preferredPlatform } from '../platforms.js'
+import { formatReference, type Reference } from '../reference.js'
+import type { PullOptions } from '../types.js'
+import { Archive, importedNames } from './archive.js'
+import { digestsOf } from './files.js'
+import { applyLayers } from './layers.js'
+import type { Operation } from './operation.js'
+import { Repository } from './repository.js'
+import { endpointsFor } from './settings.js'
+import type { Chunks } from './tar.js'
 
 interface Candidate {
   readonly content: ImageContent
@@ -53,10 +45,11 @@ export async function pullImage(operation: Operation, reference: Reference, opti
 }
 
 async function pullFrom(operation: Operation, repository: Repository, reference: Reference, unpack: boolean): Promise<ImageRecord> {
-  const { layout, session, onProgress } = operation
+  const { layout, session, settings, onProgress } = operation
   const nameWith = (digest: string) => formatReference({ ...reference, digest })
   const cached = findImage(layout.readCatalog(), formatReference(reference))?.record
-  if (cached !== undefined && layout.isComplete(cached)) {
+  // The same index can also list an image for a platform that is preferred to the cached one.
+  if (cached?.platform === preferredPlatform(settings.platform) && layout.isComplete(cached)) {
     const current = await repository.currentDigest()
     if (current !== undefined && cached.names.some(({ name }) => name === nameWith(current))) return cached
   }
@@ -75,10 +68,18 @@ async function pullFrom(operation: Operation, repository: Repository, reference:
 }
 
 export async function importArchive(operation: Operation, source: string | Chunks, tag: string | undefined): Promise<ImageRecord[]> {
-  const { layout, session, settings } = operation
+  const { layout, session, settings, signal, onProgress } = operation
   const staging = session.temporaryPath()
+  const unpins: (() => void)[] = []
+  const stored = async (blob: Descriptor) => {
+    if (!layout.hasBlob(blob)) return undefined
+    unpins.push(await session.locked(() => session.pin([blob.digest])))
+    // Another process may have pruned it before it was pinned.
+    return layout.hasBlob(blob) ? layout.blobPath(blob.digest) : undefined
+  }
   try {
-    const archive = await Archive.stage(archiveBytes(source, operation), staging, settings.maxImageBytes)
+    await mkdir(staging)
+    const archive = await Archive.open(source, { staging, stored, maxBytes: settings.maxImageBytes, signal, onProgress })
     const images = await archive.images(settings.platform)
     const count = new Set(images.map(({ content }) => content.id)).size
     if (count === 0) throw invalidImage('the archive holds no image')
@@ -95,6 +96,7 @@ export async function importArchive(operation: Operation, source: string | Chunk
     for (const candidate of candidates) records.set(candidate.content.id, await admit(operation, candidate))
     return [...records.values()]
   } finally {
+    for (const unpin of unpins) unpin()
     await rm(staging, { recursive: true, force: true })
   }
 }
@@ -103,7 +105,7 @@ async function admit(operation: Operation, candidate: Candidate): Promise<ImageR
   const { layout, session, settings, mutex, signal } = operation
   const { content, names } = candidate
   if (sizeOf(content) > settings.maxImageBytes) throw tooLarge('the image', settings.maxImageBytes)
-  const unpin = await session.locked(() => session.pin([content.id, ...content.layers.map(({ digest }) => digest)]))
+  const unpin = await session.locked(() => session.pin(digestsOf(content)))
   try {
     return await mutex.run(`image ${content.id}`, signal, async () => {
       // The same id means the same files, however the layers are compressed.
@@ -128,27 +130,5 @@ async function addLayers(operation: Operation, { content, unpack, fetch }: Candi
     }),
   )
   // Unpacking makes the same checks, which saves a pass.
-  await (unpack && !layout.hasRootfs(content.id) ? unpackImage(operation, content) : readLayers(operation, content))
-}
-
-/** Unpacks a pinned image unless that has been done. */
-export function unpackImage(operation: Operation, content: ImageContent): Promise<void> {
-  const { layout, session, mutex, signal } = operation
-  return mutex.run(`rootfs ${content.id}`, signal, async () => {
-    if (!layout.hasRootfs(content.id)) await layout.addRootfs(session, content.id, (writer) => readLayers(operation, content, writer))
-  })
-}
-
-async function readLayers(
-  { layout, settings, signal, onProgress }: Operation,
-  { layers }: ImageContent,
-  writer?: RootfsWriter,
-): Promise<void> {
-  try {
-    await applyLayers(layers, { pathOf: (digest) => layout.blobPath(digest), maxBytes: settings.maxImageBytes, writer, signal, onProgress })
-  } catch (error) {
-    // If the damage happened on our own disk, the next pull must fetch the layer again.
-    if (codeOf(error) === 'InvalidImage' && !signal.aborted) await layout.dropDamagedBlobs(layers)
-    throw error
-  }
+  await applyLayers(operation, content, unpack && !layout.hasTree('rootfs', content.id))
 }

@@ -1,19 +1,32 @@
 /** The files of a store. Each one appears by a rename once it is complete, so readers need no lock and a crash leaves only garbage. */
-import { createReadStream, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError } from '../../base/errors.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import type { Catalog } from '../catalog.js'
+import type { LayerEntry } from '../file-tree.js'
 import { asObject, parseJson } from '../json.js'
-import type { Descriptor, ImageContent } from '../manifest.js'
-import { Digester, errnoOf, keyOf, makeDirectory } from './files.js'
+import type { Descriptor, ImageContent, Layer } from '../manifest.js'
+import { Digester, digestsOf, errnoOf, keyOf, makeDirectory } from './files.js'
 import { currentIdMapping, type IdMapping } from './ownership.js'
-import { type RootfsInfo, RootfsWriter } from './rootfs-writer.js'
 import type { Session } from './session.js'
+import { type TreeInfo, TreeWriter } from './tree-writer.js'
+
+/** Unpacked layers are named after their chain id, and whole root filesystems after their image. */
+type TreeKind = 'layers' | 'rootfs'
+
+/** The entries of a layer whose digest has been checked. */
+interface Listing {
+  /** Of the uncompressed tar. */
+  readonly bytes: number
+  readonly entries: readonly LayerEntry[]
+}
 
 const formatVersion = 1
-/** The key that a blob or root filesystem is named after; undefined for a file that is not the store's. */
+/** A listing of another version is made again from its blob. */
+const listingVersion = 1
+/** The key that a blob, listing or tree is named after; undefined for a file that is not the store's. */
 const keyIn = (name: string): string | undefined => /^sha\d+-[a-f0-9]{64,}/.exec(name)?.[0]
 
 export class Layout {
@@ -28,7 +41,7 @@ export class Layout {
 
   /** Only the owner may enter: images hold setuid programs and private content. */
   create(): void {
-    for (const name of ['blobs', 'rootfs', 'sessions', 'tmp']) makeDirectory(join(this.#dir, name))
+    for (const name of ['blobs', 'listings', 'layers', 'rootfs', 'sessions', 'tmp']) makeDirectory(join(this.#dir, name))
     if (process.geteuid && statSync(join(this.#dir, 'blobs')).uid !== process.geteuid())
       throw new CodedError('ImageStoreUnusable', `${this.#dir} belongs to another user; set TROUPE_IMAGE_DIR to a directory of your own`)
   }
@@ -44,13 +57,7 @@ export class Layout {
   writeCatalog(session: Session, catalog: Catalog): void {
     const images = catalog.toSorted((a, b) => (a.id < b.id ? -1 : 1))
     if (JSON.stringify(images) === JSON.stringify(this.readCatalog())) return
-    const temporary = session.temporaryPath()
-    try {
-      writeFileSync(temporary, JSON.stringify({ version: formatVersion, images }), { flush: true, mode: 0o600 })
-      renameSync(temporary, this.#catalogPath)
-    } finally {
-      rmSync(temporary, { force: true })
-    }
+    replaceFile(session, this.#catalogPath, JSON.stringify({ version: formatVersion, images }), { flush: true })
   }
 
   blobPath(digest: string): string {
@@ -81,47 +88,73 @@ export class Layout {
     }
   }
 
-  hasRootfs(id: string): boolean {
-    return existsSync(this.#rootfsDir(id))
+  /** Undefined unless this blob has been found to have this diff id. */
+  readListing({ digest, diffId }: Layer): Listing | undefined {
+    const stored = asObject(readJson(join(this.#dir, 'listings', keyOf(digest))))
+    return stored['version'] === listingVersion && stored['diffId'] === diffId ? (stored as unknown as Listing) : undefined
   }
 
-  rootfs(id: string): RootfsInfo & { readonly path: string } {
-    const dir = this.#rootfsDir(id)
+  writeListing(session: Session, { digest, diffId }: Layer, listing: Listing): void {
+    const text = JSON.stringify({ version: listingVersion, diffId, ...listing })
+    replaceFile(session, join(this.#dir, 'listings', keyOf(digest)), text, { flush: false })
+  }
+
+  hasTree(kind: TreeKind, digest: string): boolean {
+    return existsSync(this.#treeDir(kind, digest))
+  }
+
+  treePath(kind: TreeKind, digest: string): string {
+    return join(this.#treeDir(kind, digest), 'root')
+  }
+
+  treeInfo(kind: TreeKind, digest: string): TreeInfo {
+    const dir = this.#treeDir(kind, digest)
     const info = readInfo(dir)
-    if (info === undefined) throw new CodedError('ImageStoreUnusable', `${dir} is damaged; remove the image and pull or import it again`)
-    return { ...info, path: join(dir, 'root') }
+    if (info !== undefined) return info
+    throw new CodedError('ImageStoreUnusable', `${dir} is damaged; run "troupe image prune --all", and pull or import the image again`)
   }
 
-  async addRootfs(session: Session, id: string, fill: (writer: RootfsWriter) => Promise<void>): Promise<void> {
-    const temporary = session.temporaryPath()
+  combinedInfo(kind: TreeKind, digests: readonly string[]): Pick<TreeInfo, 'ownersPreserved' | 'warnings'> {
+    const infos = digests.map((digest) => this.treeInfo(kind, digest))
+    return { ownersPreserved: infos.every((info) => info.ownersPreserved), warnings: infos.flatMap((info) => info.warnings) }
+  }
+
+  async addTree(
+    { session, signal }: { readonly session: Session; readonly signal: AbortSignal },
+    kind: TreeKind,
+    digest: string,
+    fill: (writer: TreeWriter) => Promise<void>,
+  ): Promise<void> {
+    const [temporary, staging] = [session.temporaryPath(), session.temporaryPath()]
     try {
-      const writer = new RootfsWriter(join(temporary, 'root'), this.#ids)
+      for (const dir of [temporary, staging]) mkdirSync(dir)
+      const writer = new TreeWriter(join(temporary, 'root'), staging, this.#ids, signal)
       await fill(writer)
       writeFileSync(join(temporary, 'info.json'), JSON.stringify(writer.info))
-      await rename(temporary, this.#rootfsDir(id)).catch((error: unknown) => {
-        // Another process finished the same image first.
+      await rename(temporary, this.#treeDir(kind, digest)).catch((error: unknown) => {
+        // Another process finished the same tree first.
         if (!['ENOTEMPTY', 'EEXIST'].includes(errnoOf(error))) throw error
       })
     } finally {
-      await removeTree(temporary)
+      await Promise.all([temporary, staging].map(removeTree))
     }
   }
 
   /** Under the lock, deletes what neither `catalog` nor a pin needs. Directories are only moved aside, for the caller to delete afterwards. */
   sweep(session: Session, catalog: Catalog): { bytes: number; trash: string[] } {
     const needed = session.pinned()
-    for (const { id, layers } of catalog) for (const digest of [id, ...layers.map((layer) => layer.digest)]) needed.add(keyOf(digest))
+    for (const digest of catalog.flatMap(digestsOf)) needed.add(keyOf(digest))
     const garbageIn = (folder: string) =>
       readdirSync(join(this.#dir, folder)).flatMap((name) => {
         const key = keyIn(name)
         return key === undefined || needed.has(key) ? [] : [join(this.#dir, folder, name)]
       })
     let bytes = 0
-    for (const path of garbageIn('blobs')) {
+    for (const path of ['blobs', 'listings'].flatMap(garbageIn)) {
       bytes += statSync(path).size
       rmSync(path)
     }
-    const trash = garbageIn('rootfs').map((path) => {
+    const trash = ['rootfs', 'layers'].flatMap(garbageIn).map((path) => {
       bytes += readInfo(path)?.bytes ?? 0
       const moved = session.temporaryPath()
       renameSync(path, moved)
@@ -131,12 +164,20 @@ export class Layout {
   }
 
   /** Owners on disk depend on the id mapping, so each mapping has its own copy. */
-  #rootfsDir(id: string): string {
-    return join(this.#dir, 'rootfs', `${keyOf(id)}.${this.#ids.key}`)
+  #treeDir(kind: TreeKind, digest: string): string {
+    return join(this.#dir, kind, `${keyOf(digest)}.${this.#ids.key}`)
   }
 }
 
-function readInfo(dir: string): RootfsInfo | undefined {
-  const path = join(dir, 'info.json')
-  return existsSync(path) ? (parseJson(readFileSync(path)) as RootfsInfo | undefined) : undefined
+const readJson = (path: string): unknown => (existsSync(path) ? parseJson(readFileSync(path)) : undefined)
+const readInfo = (dir: string) => readJson(join(dir, 'info.json')) as TreeInfo | undefined
+
+function replaceFile(session: Session, path: string, text: string, { flush }: { readonly flush: boolean }): void {
+  const temporary = session.temporaryPath()
+  try {
+    writeFileSync(temporary, text, { flush, mode: 0o600 })
+    renameSync(temporary, path)
+  } finally {
+    rmSync(temporary, { force: true })
+  }
 }

@@ -15,7 +15,7 @@ import type { RegistryCredential } from '../types.js'
 import { authorize } from './auth.js'
 import { type SavedCredentials, savedCredentials } from './docker-config.js'
 import { checkDigest, Digester, errnoOf } from './files.js'
-import { bodyOf, HttpClient, type Request, type Response, readBody, responseError } from './http.js'
+import { bodyOf, HttpClient, lacksTls, type Request, type Response, readBody, responseError, TransientError } from './http.js'
 import type { Endpoint, Settings } from './settings.js'
 import { observed } from './tar.js'
 
@@ -29,6 +29,7 @@ export class Repository {
   readonly #query: string
   readonly #http: HttpClient
   readonly #loadCredentials: () => Promise<SavedCredentials>
+  readonly #hasGivenCredentials: boolean
   #credentials: Promise<SavedCredentials> | undefined
   #authorization: string | undefined
 
@@ -47,6 +48,7 @@ export class Repository {
     // As containerd does, so that one mirror can serve several registries.
     this.#query = isMirror ? `?ns=${encodeURIComponent(reference.registry)}` : ''
     this.#http = new HttpClient(settings, signal)
+    this.#hasGivenCredentials = !isMirror && given.length > 0
     this.#loadCredentials = async () => {
       const saved = await savedCredentials(canonicalRegistry(url.host), this.#name, settings.env, signal)
       // Credentials for a registry are not shown to its mirrors.
@@ -77,17 +79,28 @@ export class Repository {
   async download({ digest, size }: Descriptor, path: string, onBytes: (bytes: number) => void): Promise<void> {
     const what = `layer ${digest}`
     let received = new Digester(digest)
-    await this.#http.retrying(async () => {
-      const resumes = received.size > 0 && received.size < size
-      const response = await this.#request(`blobs/${digest}`, { headers: resumes ? { range: `bytes=${received.size}-` } : {} })
-      if (response.status !== 206) received = new Digester(digest)
+    const attempt = async (): Promise<void> => {
+      const start = received.size < size ? received.size : 0
+      const response = await this.#request(`blobs/${digest}`, { headers: start > 0 ? { range: `bytes=${start}-` } : {} })
+      const { headers } = response.message
+      const offset = response.status === 200 ? 0 : Number(/^bytes (\d+)-/.exec(headers['content-range'] ?? '')?.[1] ?? start)
+      if (offset === 0 || offset !== start || response.status === 416) received = new Digester(digest)
+      if (offset !== received.size || response.status === 416) {
+        response.message.destroy()
+        throw new TransientError('RegistryUnavailable', `${response.url.host} did not send the requested range of ${what}`)
+      }
       const chunks = observed(bodyOf(response, what), (chunk) => {
         if (received.update(chunk).size > size) throw invalidImage(`${what} is larger than the ${size} bytes that its manifest declares`)
         onBytes(received.size)
       })
-      await writeFile(path, chunks, { flag: response.status === 206 ? 'a' : 'w' })
-      if (received.size < size) throw invalidImage(`${what} is truncated: got ${received.size} of ${size} bytes`)
-    })
+      await writeFile(path, chunks, { flag: offset > 0 ? 'a' : 'w' })
+      if (received.size === size) return
+      const problem = `${what} is truncated: got ${received.size} of ${size} bytes`
+      // A server may send less than the range asked for, and a body without a length ends in the same way when it is cut.
+      const isWhole = response.status === 200 && (headers['content-length'] ?? headers['transfer-encoding']) !== undefined
+      throw isWhole ? invalidImage(problem) : new TransientError('RegistryUnavailable', problem)
+    }
+    await this.#http.retrying(attempt, () => received.size)
     checkDigest('a layer', digest, received.digest())
   }
 
@@ -103,7 +116,15 @@ export class Repository {
   /** A successful response. Logs in when challenged, which also replaces a token that expired during the pull. */
   async #request(path: string, request: Omit<Request, 'url'>): Promise<Response> {
     const send = (authorization: string | undefined) => this.#send(path, { ...request, authorization })
-    const response = await send(this.#authorization)
+    const earlier = this.#authorization
+    let response = await send(earlier)
+    // Some registries reject an expired token with 403, which has no challenge.
+    if (response.status === 403 && earlier !== undefined) {
+      response.message.destroy()
+      response = await send(undefined)
+    }
+    // download() recovers from a range that the server rejects.
+    if (response.status === 416 && request.headers?.['range']) return response
     if (response.status !== 401) return successful(response)
     response.message.destroy()
     // Some registries redirect to another registry. That one may hand out an anonymous token, but sees no credentials.
@@ -117,23 +138,25 @@ export class Repository {
   async #logIn(challenge: Response, send: (authorization: string | undefined) => Promise<Response>): Promise<Response> {
     this.#credentials ??= this.#loadCredentials()
     const { credentials, problem } = await this.#credentials
-    let refusal: unknown
-    for (const credential of credentials.length > 0 ? credentials : [{}]) {
+    const failures: unknown[] = []
+    // An expired login on the host must not block public images. A pod with wrong imagePullSecrets fails, as it does upstream.
+    for (const credential of this.#hasGivenCredentials ? credentials : [...credentials, {}]) {
       try {
         const authorization = await authorize(this.#http, challenge, this.#name, credential)
         const response = await successful(await send(authorization))
         this.#authorization = authorization
         return response
       } catch (error) {
-        if (codeOf(error) !== 'RegistryUnauthorized') throw error
-        refusal = error
+        if (!(error instanceof CodedError)) throw error
+        failures.push(error)
       }
     }
+    for (const failure of failures) if (codeOf(failure) !== 'RegistryUnauthorized') throw failure
     const cause =
       credentials.length > 0
         ? 'the credentials were rejected'
         : 'the repository does not exist or needs credentials (imagePullSecrets or "docker login")'
-    throw new CodedError('RegistryUnauthorized', `${cause}: ${messageOf(refusal)}${problem ? `; ${problem}` : ''}`)
+    throw new CodedError('RegistryUnauthorized', `${cause}: ${messageOf(failures[0])}${problem ? `; ${problem}` : ''}`)
   }
 
   async #send(path: string, request: Omit<Request, 'url'>): Promise<Response> {
@@ -141,9 +164,9 @@ export class Repository {
     try {
       return await this.#http.send({ ...request, url })
     } catch (error) {
-      const errno = errnoOf((error as Error).cause)
-      const lacksTls = errno === 'EPROTO' || (errno === 'ECONNREFUSED' && url.port === '')
-      if (!lacksTls || url.protocol !== 'https:' || !this.#http.isInsecure(url)) throw error
+      const { cause } = error as Error
+      const isPlain = lacksTls(cause) || (errnoOf(cause) === 'ECONNREFUSED' && url.port === '')
+      if (!isPlain || url.protocol !== 'https:' || !this.#http.isInsecure(url)) throw error
       this.#base.protocol = 'http:'
       return this.#send(path, request)
     }

@@ -1,19 +1,30 @@
 /** The store's settings from options and environment variables, and the endpoints to try for a registry. */
-import { homedir } from 'node:os'
+import type { Socket } from 'node:net'
 import { join, resolve } from 'node:path'
 import { CodedError } from '../../base/errors.js'
+import { homeDirectory } from '../../kernel/drivers/host-tools.js'
+import { isLocalName } from '../local-names.js'
 import { limits } from '../manifest.js'
+import { acceptedPlatforms } from '../platforms.js'
 import { canonicalRegistry } from '../reference.js'
 import type { Environment, ImageStoreOptions } from '../types.js'
 
 export interface Settings {
   readonly dir: string
   readonly maxImageBytes: number
+  /** The accepted platforms, comma-separated, the preferred one first. */
   readonly platform: string
   /** A mirror without a URL is `off`. */
   readonly mirrors: readonly { readonly registry: string; readonly url?: URL }[]
   readonly insecureRegistries: readonly string[]
   readonly env: Environment
+  readonly clusterNetwork?: ClusterNetwork | undefined
+}
+
+/** The addresses of a cluster's nodes, pods and Services, which do not exist in the host's network. */
+export interface ClusterNetwork {
+  contains(host: string): boolean
+  connect(address: { readonly host: string; readonly port: number }): Promise<Socket>
 }
 
 export interface Endpoint {
@@ -27,8 +38,9 @@ const goArchitectures: Readonly<Record<string, string>> = { x64: 'amd64', ia32: 
 export const hostArchitecture: string = goArchitectures[process.arch] ?? process.arch
 
 export const listOf = (text: string | undefined): string[] => (text ?? '').split(/[\s,]+/).filter((item) => item !== '')
-export const homeOf = (env: Environment): string => env['HOME'] || homedir()
-export const isLoopback = ({ hostname }: URL): boolean => /^(?:localhost|127(?:[.]\d+){3}|\[::1\])$/.test(hostname)
+const homeOf = (env: Environment): string => env['HOME'] || (homeDirectory() ?? '/')
+export const configHomeOf = (env: Environment): string => env['XDG_CONFIG_HOME'] || join(homeOf(env), '.config')
+export const dockerHomeOf = (env: Environment): string => env['DOCKER_CONFIG'] || join(homeOf(env), '.docker')
 
 /** Throws 'InvalidOption'. */
 export function readSettings({ dir, mirrors, maxImageBytes, env = process.env, ...unknown }: ImageStoreOptions): Settings {
@@ -36,11 +48,14 @@ export function readSettings({ dir, mirrors, maxImageBytes, env = process.env, .
   const maxBytes = maxImageBytes ?? Number(env['TROUPE_IMAGE_MAX_BYTES'] || limits.imageBytes)
   if (!Number.isSafeInteger(maxBytes) || maxBytes <= 0)
     throw new CodedError('InvalidOption', 'maxImageBytes (TROUPE_IMAGE_MAX_BYTES) must be a positive whole number of bytes')
+  const platform = [...listOf(env['TROUPE_IMAGE_PLATFORM']), `linux/${hostArchitecture}`].join(',')
+  // Throws for an invalid one.
+  acceptedPlatforms(platform)
   return {
     // The period keeps it apart from the data directory of a cluster named "images".
     dir: resolve(dir || env['TROUPE_IMAGE_DIR'] || join(env['XDG_DATA_HOME'] || join(homeOf(env), '.local/share'), 'troupe/.images')),
     maxImageBytes: maxBytes,
-    platform: `linux/${hostArchitecture}`,
+    platform,
     mirrors: listOf(mirrors ?? env['TROUPE_REGISTRY_MIRRORS']).map(parseMirror),
     insecureRegistries: listOf(env['TROUPE_INSECURE_REGISTRIES']),
     env,
@@ -55,12 +70,13 @@ function parseMirror(text: string): Settings['mirrors'][number] {
   throw new CodedError('InvalidOption', `invalid registry mirror ${JSON.stringify(text)}: expected REGISTRY=URL, *=URL or REGISTRY=off`)
 }
 
-/** The registry's mirrors, the wildcard mirrors, then the registry itself unless a wildcard or `off` applies. `*` leaves loopback alone. */
-export function endpointsFor(registry: string, { mirrors }: Settings): Endpoint[] {
+/** The registry's mirrors, the wildcard mirrors, then the registry itself unless a wildcard or `off` applies. `*` leaves out local ones. */
+export function endpointsFor(registry: string, { mirrors, clusterNetwork }: Settings): Endpoint[] {
   const address = `https://${registry === 'docker.io' ? 'registry-1.docker.io' : registry}`
   if (!URL.canParse(address)) throw new CodedError('InvalidImageName', `${registry} is not a valid registry address`)
   const origin = new URL(address)
-  const wildcards = mirrors.filter((mirror) => mirror.registry === '*' && !isLoopback(origin))
+  const isLocal = isLocalName(origin) || clusterNetwork?.contains(origin.hostname)
+  const wildcards = mirrors.filter((mirror) => mirror.registry === '*' && !isLocal)
   const matching = [...mirrors.filter((mirror) => mirror.registry === registry), ...wildcards]
   const endpoints = matching.flatMap(({ url }) => (url === undefined ? [] : [{ url, isMirror: true }]))
   return wildcards.length > 0 || endpoints.length < matching.length ? endpoints : [...endpoints, { url: origin, isMirror: false }]

@@ -2,33 +2,37 @@
 import { setMaxListeners } from 'node:events'
 import { CodedError, codeOf } from '../../base/errors.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
+import { shellImage } from '../advice.js'
 import { type Catalog, findImage, type ImageRecord, isTag, toImage, withoutNames } from '../catalog.js'
-import { parseReference } from '../reference.js'
+import { formatReference, parseReference } from '../reference.js'
 import type {
   Image,
   ImageLease,
   ImageRemoval,
-  ImageStore,
   ImageStoreOptions,
   ImportOptions,
+  LayeredImageStore,
+  LayerLease,
   PullOptions,
   TransferOptions,
 } from '../types.js'
 import { KeyedMutex, SingleFlight } from './concurrency.js'
 import { keyOf, storeError } from './files.js'
-import { importArchive, type Operation, pullImage, unpackImage } from './ingest.js'
+import { importArchive, pullImage } from './ingest.js'
+import { flatten, unpackLayers } from './layers.js'
 import { Layout } from './layout.js'
+import type { Operation } from './operation.js'
 import { Session } from './session.js'
-import { readSettings, type Settings } from './settings.js'
+import { type ClusterNetwork, readSettings, type Settings } from './settings.js'
 
 /** Opens the user's image store. Its directory is created on the first write. Throws 'InvalidOption'. */
-export function openImageStore(options: ImageStoreOptions = {}): ImageStore {
-  return new LocalImageStore(readSettings(options))
+export function openImageStore(options: ImageStoreOptions = {}, clusterNetwork?: ClusterNetwork): LayeredImageStore {
+  return new LocalImageStore({ ...readSettings(options), clusterNetwork })
 }
 
 const notInStore = () => new CodedError('ImageNotFound', 'it is not in the image store')
 
-class LocalImageStore implements ImageStore {
+class LocalImageStore implements LayeredImageStore {
   readonly dir: string
   readonly #settings: Settings
   readonly #layout: Layout
@@ -59,11 +63,11 @@ class LocalImageStore implements ImageStore {
     return this.#operate(`pull ${JSON.stringify(reference)}`, options, async (operation) => {
       if (!['Always', 'IfNotPresent', 'Never'].includes(policy))
         throw new CodedError('InvalidOption', 'the policy must be Always, IfNotPresent or Never')
-      const found = this.#find(reference)
+      const found = this.#find(reference) ?? (await this.#assemble(operation, reference))
       if (!found && policy === 'Never') throw new CodedError('ErrImageNeverPull', 'it is not present with pull policy of Never')
       const needsRegistry = !found || (policy === 'Always' && found.name?.imported === false)
       const record = needsRegistry ? await this.#download(operation, reference, options) : found.record
-      if (options.unpack && !this.#layout.hasRootfs(record.id)) await (await this.#lease(operation, record.id)).release()
+      if (options.unpack) await (await this.#lease(operation, record.id, unpackLayers)).release()
       return toImage(record)
     })
   }
@@ -77,7 +81,16 @@ class LocalImageStore implements ImageStore {
   }
 
   acquire(reference: string, options: TransferOptions = {}): Promise<ImageLease> {
-    return this.#operate(`unpack ${JSON.stringify(reference)}`, options, (operation) => this.#lease(operation, reference))
+    return this.#operate(`unpack ${JSON.stringify(reference)}`, options, async (operation) => {
+      const { layers, ...lease } = await this.#lease(operation, reference, flatten)
+      return { ...lease, rootfs: layers[0] ?? '' }
+    })
+  }
+
+  acquireLayers(reference: string, { flattened = false } = {}): Promise<LayerLease> {
+    return this.#operate(`unpack ${JSON.stringify(reference)}`, {}, (operation) =>
+      this.#lease(operation, reference, flattened ? flatten : unpackLayers),
+    )
   }
 
   remove(reference: string): Promise<ImageRemoval> {
@@ -113,6 +126,17 @@ class LocalImageStore implements ImageStore {
     return found && this.#layout.isComplete(found.record) ? found : undefined
   }
 
+  /** Makes the built-in image, if `name` is in its registry, which does not exist. Its name counts as imported. */
+  async #assemble(operation: Operation, name: string): Promise<ReturnType<typeof findImage>> {
+    const [wanted, own] = [parseReference(name), parseReference(shellImage)]
+    if (wanted.registry !== own.registry) return undefined
+    if (formatReference(wanted) !== formatReference(own)) throw new CodedError('ImageNotFound', `the only built-in image is ${shellImage}`)
+    await this.#mutex.run(shellImage, operation.signal, async () => {
+      if (!this.#find(name)) await importArchive(operation, (await import('./shell-image.js')).shellImageArchive(), undefined)
+    })
+    return this.#find(name)
+  }
+
   /** The pods of a Deployment pull at the same moment, and registries limit requests. Only equal credentials share a pull. */
   #download(operation: Operation, name: string, options: PullOptions): Promise<ImageRecord> {
     const reference = parseReference(name)
@@ -120,7 +144,7 @@ class LocalImageStore implements ImageStore {
     return this.#pulls.run(key, operation.signal, () => pullImage(operation, reference, options))
   }
 
-  async #lease(operation: Operation, reference: string): Promise<ImageLease> {
+  async #lease(operation: Operation, reference: string, unpack: typeof flatten): Promise<LayerLease> {
     const { session } = operation
     const { record, unpin } = await session.locked(() => {
       const found = this.#find(reference)
@@ -128,9 +152,7 @@ class LocalImageStore implements ImageStore {
       return { record: found.record, unpin: session.pin([found.record.id]) }
     })
     try {
-      await unpackImage(operation, record)
-      const { path, ownersPreserved, warnings } = this.#layout.rootfs(record.id)
-      return { image: toImage(record), rootfs: path, ownersPreserved, warnings, release: async () => unpin() }
+      return { image: toImage(record), ...(await unpack(operation, record)), release: async () => unpin() }
     } catch (error) {
       unpin()
       throw error

@@ -1,23 +1,23 @@
 /** Reads tar streams, plain or compressed with gzip or zstd. The libraries load on first use. */
 import { pipeline, Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import { createGunzip } from 'node:zlib'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { invalidImage } from '../manifest.js'
 import { isSystemError } from './files.js'
+import { nativeZstd } from './native-zstd.js'
+import { adjustParser, parserOptions, type TarHeader } from './tar-parser.js'
 
 export type Chunks = AsyncIterable<Uint8Array>
 
-export interface TarHeader {
-  readonly name: string
-  readonly type: string | null
-  readonly linkname: string | null
-  readonly size: number
-  readonly mode: number
-  readonly uid: number
-  readonly gid: number
-  readonly mtime: Date
-  readonly pax: Readonly<Record<string, string>> | null
+function compressionOf(head: Buffer): 'gzip' | 'zstd' | undefined {
+  const magic = head.toString('hex', 0, 4)
+  if (magic.startsWith('1f8b08')) return 'gzip'
+  return /^(?:28b52ffd|5.2a4d18)$/.test(magic) ? 'zstd' : undefined
 }
+
+/** `head` is the first four bytes. */
+export const isCompressed = async (head: Chunks): Promise<boolean> => compressionOf(await buffer(head)) !== undefined
 
 /** Passes chunks on after showing each to `observe`, which may throw. */
 export async function* observed(chunks: Chunks, observe: (chunk: Uint8Array) => void): AsyncGenerator<Uint8Array> {
@@ -41,10 +41,10 @@ export async function* decompress(chunks: Chunks): AsyncGenerator<Uint8Array> {
       if (done) break
       head = Buffer.concat([head, value])
     }
-    const magic = head.toString('hex', 0, 4)
+    const compression = compressionOf(head)
     // pipeline() destroys the gunzip stream with any error, which then reaches the reader.
-    if (magic.startsWith('1f8b08')) yield* pipeline(Readable.from(whole()), createGunzip({ chunkSize: 1 << 18 }), () => {})
-    else if (/^(?:28b52ffd|5.2a4d18)$/.test(magic)) yield* unzstd(whole())
+    if (compression === 'gzip') yield* pipeline(Readable.from(whole()), createGunzip({ chunkSize: 1 << 18 }), () => {})
+    else if (compression === 'zstd') yield* (nativeZstd ?? unzstd)(whole())
     else yield* whole()
   } finally {
     await rest.return?.()
@@ -69,14 +69,18 @@ async function* unzstd(chunks: Chunks): AsyncGenerator<Uint8Array> {
   yield* output
 }
 
-/** Calls `visit` for each entry in turn; content that it does not read is skipped. Throws 'InvalidImage' for a damaged stream. */
-export async function readTar(chunks: Chunks, visit: (header: TarHeader, content: Chunks) => Promise<void>): Promise<void> {
-  const extract = (await import('tar-stream')).extract()
+/**
+ * Calls `visit` for each entry in turn, until it returns 'stop'. Content that it does not read is skipped. Throws 'InvalidImage' for a
+ * damaged stream.
+ */
+export async function readTar(chunks: Chunks, visit: (header: TarHeader, content: Chunks) => Promise<unknown>): Promise<void> {
+  const extract = (await import('tar-stream')).extract(parserOptions)
+  adjustParser(extract)
   const source = Readable.from(chunks, { objectMode: false })
   source.on('error', (error) => extract.destroy(error)).pipe(extract as unknown as NodeJS.WritableStream)
   try {
     for await (const entry of extract) {
-      await visit(entry.header as TarHeader, entry as Chunks)
+      if ((await visit(entry.header as unknown as TarHeader, entry as Chunks)) === 'stop') break
       entry.resume()
     }
   } catch (error) {

@@ -1,6 +1,16 @@
 /** Finding system programs. Many live in sbin directories, which an ordinary user's PATH often lacks. */
 import { accessSync, constants, statSync } from 'node:fs'
+import { homedir } from 'node:os'
 import { delimiter, isAbsolute, join } from 'node:path'
+
+/** Undefined for a user who has neither $HOME nor a passwd entry. */
+export function homeDirectory(): string | undefined {
+  try {
+    return homedir() || undefined
+  } catch {
+    return undefined
+  }
+}
 
 /** PATH followed by the sbin directories. */
 export function toolPath(): string {

@@ -1,16 +1,14 @@
 /** Writes a file at a path that a user chose. A failure leaves the earlier file as it was. */
-import { randomBytes } from 'node:crypto'
+
 import { constants, type Stats } from 'node:fs'
-import { access, type FileHandle, open, readlink, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { access, type FileHandle, open, readlink, realpath, stat, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
-import { syncDirectory } from './sync-directory.js'
+import { type Content, writeAtomically } from './atomic-write.js'
 
 export interface ReplaceOptions {
   /** The content is secret: a new file, or one that every user can access, gets mode 0600. */
   readonly isPrivate?: boolean
 }
-
-type Content = string | AsyncIterable<Uint8Array>
 
 const errnoOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? ''
 const unlessMissing = (error: unknown): undefined => {
@@ -39,34 +37,17 @@ export async function replaceFile(path: string, content: Content, { isPrivate = 
   const target = await regularTargetOf(path)
   if (target === undefined) return writeFile(path, content, { flag: 'a' })
   const old = await stat(target).catch(unlessMissing)
-  if (!old) return writeAndRename(target, content, { mode: isPrivate ? 0o600 : 0o666 })
+  if (!old) return writeAtomically(target, content, { mode: isPrivate ? 0o600 : 0o666, flush: true })
   await access(target, constants.W_OK)
   const mode = isPrivate && old.mode & 0o007 ? 0o600 : old.mode & 0o7777
-  if (typeof content !== 'string') return writeAndRename(target, content, { mode, old })
+  const replace = () => writeAtomically(target, content, { mode: 0o600, flush: true, prepare: (file) => adopt(file, old, mode) })
+  if (typeof content !== 'string') return replace()
   if (old.nlink > 1) return overwrite(target, content, mode)
-  await writeAndRename(target, content, { mode, old }).catch((error: unknown) => {
+  await replace().catch((error: unknown) => {
     // The directory is read-only, the file is another user's, or it is mounted into a container.
     if (!['EACCES', 'EPERM', 'EROFS', 'EBUSY'].includes(errnoOf(error))) throw error
     return overwrite(target, content, mode)
   })
-}
-
-async function writeAndRename(target: string, content: Content, { mode, old }: { mode: number; old?: Stats }): Promise<void> {
-  const aside = join(dirname(target), `.troupe-${randomBytes(6).toString('hex')}.tmp`)
-  const file = await open(aside, 'wx', old ? 0o600 : mode)
-  try {
-    if (old) await adopt(file, old, mode)
-    await writeFile(file, content)
-    await file.sync()
-    await file.close()
-    await rename(aside, target)
-  } catch (error) {
-    await file.close()
-    await rm(aside, { force: true })
-    throw error
-  }
-  // Some file systems cannot flush a directory, and the file is already in place.
-  await syncDirectory(dirname(target)).catch(() => {})
 }
 
 async function adopt(file: FileHandle, { uid, gid }: Stats, mode: number): Promise<void> {

@@ -1,4 +1,4 @@
-/** What the nodes of a supervision tree have in common, and what they tell the world. */
+/** The types shared by the worker and supervisor nodes of a supervision tree, and the events that they emit. */
 import type { Clock } from '../../base/clock.js'
 import type { Random } from '../../base/random.js'
 import type { SupervisorRequest } from '../context.js'
@@ -6,18 +6,20 @@ import type { ExitReason, Host } from '../host.js'
 import type { ChildSpec } from './child-spec.js'
 
 /**
- * waiting: not started yet. stopped: ended without a failure and stays so. failed: ended and nobody starts it again.
- * degraded: its supervisor has given up on it for now; it is tried again now and then.
+ * - waiting: not started yet.
+ * - stopped: exited normally and will not be restarted.
+ * - failed: exited abnormally and will not be restarted.
+ * - degraded: its supervisor gave up on it, and retries it periodically.
  */
 export type ChildState = 'waiting' | 'starting' | 'running' | 'backing-off' | 'stopping' | 'stopped' | 'failed' | 'degraded'
 
-/** Something a supervisor did or saw. */
 export interface SupervisionEvent {
   readonly at: number
   /**
-   * 'escalated': a supervisor gave up and has failed for its parent. 'degraded': a supervisor gave up on one child, which
-   * is tried again after delayMs ('retrying'), until it has run for a period or was restarted by hand ('recovered').
-   * 'activated', 'dormant': an on-demand worker got or released its thread; neither is a restart.
+   * - 'escalated': a supervisor gave up and reported a failure to its parent.
+   * - 'degraded': a supervisor gave up on one child. It retries the child after delayMs ('retrying'), until the child has run for one
+   *   period or is restarted manually ('recovered').
+   * - 'activated', 'dormant': an on-demand worker got or released its thread. Neither counts as a restart.
    */
   readonly type:
     | 'starting'
@@ -37,37 +39,37 @@ export interface SupervisionEvent {
   readonly incarnation?: number
   readonly reason?: ExitReason
   readonly delayMs?: number
-  /** Of 'degraded', 'retrying', 'recovered': the supervisor that gave up. */
+  /** For 'degraded', 'retrying' and 'recovered': the supervisor that gave up. */
   readonly supervisor?: string
 }
 
-/** That a supervisor has given up on a child. */
+/** The status of a child that its supervisor gave up on. */
 export interface Degradation {
-  /** Wall time of the first giving up. */
+  /** Wall time at which the supervisor first gave up. */
   readonly since: number
   readonly reason: string
   readonly retries: number
 }
 
-/** A node of the tree as it stands. */
+/** A snapshot of one node of the tree. */
 export interface TreeNode {
   readonly name: string
   readonly type: 'worker' | 'supervisor'
   readonly role?: string
-  /** A supervisor is 'degraded' when it, or anybody below it, is. */
+  /** A supervisor is 'degraded' if it or any descendant is. */
   readonly state: ChildState
   readonly incarnation: number
   readonly restarts: number
   /** It is 'running', but has no thread until it has work. */
   readonly dormant?: boolean
   readonly lastExit?: ExitReason
-  /** Its supervisor has given up on it, and it has not yet run for long enough since. */
+  /** Set from when its supervisor gives up on it until it has recovered. */
   readonly degraded?: Degradation
   readonly children: readonly TreeNode[]
 }
 
-/** What nodes act on. */
-export interface World {
+/** The dependencies shared by all nodes of a tree. */
+export interface TreeEnvironment {
   readonly host: Host
   readonly clock: Clock
   readonly random: Random
@@ -75,20 +77,20 @@ export interface World {
   readonly emit: (event: SupervisionEvent) => void
 }
 
-/** A child as its supervisor sees it. */
+/** A supervisor's interface to one child. */
 export interface ChildNode {
   readonly spec: ChildSpec
   state: ChildState
-  /** Starts it. Resolves when it has been ready once, however many incarnations that takes, or stays down for good. */
+  /** Starts the child. Resolves when it first becomes ready, however many incarnations that takes, or when it will stay down. */
   start(): Promise<void>
-  /** Stops it within its budget; at once when it does not run. Idempotent. */
+  /** Stops the child within its shutdown timeout. Resolves immediately if it is not running. Idempotent. */
   stop(): Promise<void>
-  /** It stays down: who waits for its readiness waits no more. */
+  /** Resolves the promise that start() returned, even if the child is not ready. */
   settle(): void
   tree(): TreeNode
 }
 
-/** Whether a node has, or is about to have, something running. */
+/** Whether a node is starting, running or stopping. */
 export function isLive({ state }: { readonly state: ChildState }): boolean {
   return state === 'starting' || state === 'running' || state === 'stopping'
 }

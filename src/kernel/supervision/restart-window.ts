@@ -1,12 +1,12 @@
 /**
- * How often a supervisor may restart, and how long it waits before it does: OTP's intensity within a period, and an
- * exponential backoff with jitter that is reset once a child has run long enough (as Pekko's BackoffSupervisor).
+ * Limits and delays restarts: OTP's maximum restart intensity per period, and an exponential backoff with jitter that resets once a child
+ * has run long enough (like Pekko's BackoffSupervisor).
  */
 import type { Random } from '../../base/random.js'
 import type { Backoff } from './child-spec.js'
 
 export interface RestartWindow {
-  /** Counts a restart now; false when that is one too many. */
+  /** Records a restart. Returns false if it exceeds the intensity. */
   allow(nowMs: number): boolean
 }
 
@@ -22,7 +22,7 @@ export function createRestartWindow({ intensity, periodMs }: { readonly intensit
 }
 
 export interface BackoffCounter {
-  /** The delay before the restart of a child that ran for `ranMs`. */
+  /** Returns the delay before restarting a child that ran for `ranMs`. */
   next(ranMs: number): number
 }
 
@@ -31,7 +31,7 @@ export function createBackoff({ minMs, maxMs, jitter, resetAfterMs }: Backoff, r
   return {
     next(ranMs) {
       if (ranMs >= resetAfterMs) failures = 0
-      // The first restart comes at once when minMs is 0; a burst then doubles from 10 ms.
+      // The first delay is minMs, which may be 0. Later delays double, starting from at least 10 ms.
       const base = failures === 0 ? minMs : Math.min(maxMs, Math.max(minMs, 10) * 2 ** (failures - 1))
       failures++
       return Math.round(base * (1 + jitter * random.float()))

@@ -1,22 +1,30 @@
 /**
- * A supervisor in its tree. Everything it does is a plan: some children to stop, a delay, the same children to start.
- * Plans that touch the same children are never carried out side by side: the later one takes over what the earlier one
- * had still to do.
+ * A supervisor in a supervision tree. Every start and restart is a plan: stop some children, wait, then start them. Plans that share a
+ * child never run concurrently: the newer plan aborts the older one and inherits its remaining children.
  *
- *   a child ends ─ stays down ─────────────► perhaps auto-shutdown
- *        └─ restart: within intensity ─────► plan after the backoff
- *           └─ beyond it: gives up ─ escalate ► children stopped, has failed for its parent
- *                                  └ degrade ─► plan after the retry's backoff; recovered once it ran for a period
+ * When a child exits, the supervisor does one of the following:
+ * - If the child is not to be restarted, it checks for auto-shutdown.
+ * - Within the restart intensity, it runs a plan after the backoff.
+ * - Beyond the intensity, with 'escalate', it stops all children and reports a failure to its parent.
+ * - Beyond the intensity, with 'degrade', it runs a plan after the retry backoff. The child recovers once it has run for one period.
  */
 import { type Clock, sleep, type Timer } from '../../base/clock.js'
 import type { ExitReason } from '../host.js'
 import { type ChildSpec, degradedRetry, nameOf, type SupervisorSpec } from './child-spec.js'
-import { type ChildNode, type ChildState, type Degradation, isLive, type SupervisionEvent, type TreeNode, type World } from './node.js'
+import {
+  type ChildNode,
+  type ChildState,
+  type Degradation,
+  isLive,
+  type SupervisionEvent,
+  type TreeEnvironment,
+  type TreeNode,
+} from './node.js'
 import { type BackoffCounter, createBackoff, createRestartWindow, type RestartWindow } from './restart-window.js'
 import { planRestart } from './strategy.js'
 import { WorkerNode } from './worker-node.js'
 
-/** A child and what its supervisor keeps about it. */
+/** A child and its supervisor's bookkeeping for it. */
 export interface Entry {
   readonly node: WorkerNode | SupervisorNode
   readonly backoff: BackoffCounter
@@ -30,22 +38,22 @@ export interface Entry {
 }
 
 interface Plan {
-  /** Children it has still to start. */
+  /** The children that the plan has yet to start. */
   readonly left: Set<Entry>
   readonly abort: AbortController
 }
 
-/** Whose child a supervisor is. */
+/** Callbacks to a supervisor's parent. */
 export interface SupervisorParent {
-  /** It has ended by itself. */
+  /** The supervisor exited without being asked to. */
   ended(exit: ExitReason, ranMs: number): void
-  /** Only of the root: it gave up on a child. */
+  /** Set only for the root, which calls it when it gives up on a child. */
   gaveUp?(reason: ExitReason): void
 }
 
 export class SupervisorNode implements ChildNode {
   readonly spec: SupervisorSpec
-  readonly #world: World
+  readonly #environment: TreeEnvironment
   readonly #clock: Clock
   readonly #parent: SupervisorParent
   readonly #degrades: boolean
@@ -56,17 +64,17 @@ export class SupervisorNode implements ChildNode {
   #restarts = 0
   #starts = 0
   #startedAt = 0
-  /** It ends, or has: nothing is restarted any more. */
-  #over = true
-  #ending: Promise<void> | undefined
-  #asked = false
+  /** True unless the supervisor is starting or running. While it is true, no child is restarted. */
+  #isDown = true
+  #shuttingDown: Promise<void> | undefined
+  #stopRequested = false
   #ready: Promise<void> | undefined
   #settleReady: () => void = () => {}
 
-  constructor(spec: SupervisorSpec, world: World, parent: SupervisorParent) {
+  constructor(spec: SupervisorSpec, environment: TreeEnvironment, parent: SupervisorParent) {
     this.spec = spec
-    this.#world = world
-    this.#clock = world.clock
+    this.#environment = environment
+    this.#clock = environment.clock
     this.#parent = parent
     this.#degrades = parent.gaveUp !== undefined || spec.onGiveUp === 'degrade'
     this.#window = createRestartWindow(spec)
@@ -74,11 +82,12 @@ export class SupervisorNode implements ChildNode {
   }
 
   #add(spec: ChildSpec, dynamic: boolean): Entry {
-    const ended = (exit: ExitReason, ranMs: number) => this.#ended(entry, exit, ranMs)
+    const ended = (exit: ExitReason, ranMs: number) => this.#childExited(entry, exit, ranMs)
     const entry: Entry = {
-      node: spec.type === 'worker' ? new WorkerNode(spec, this.#world, ended) : new SupervisorNode(spec, this.#world, { ended }),
-      backoff: createBackoff(this.spec.backoff, this.#world.random),
-      retry: createBackoff(this.spec.degradedRetry ?? degradedRetry, this.#world.random),
+      node:
+        spec.type === 'worker' ? new WorkerNode(spec, this.#environment, ended) : new SupervisorNode(spec, this.#environment, { ended }),
+      backoff: createBackoff(this.spec.backoff, this.#environment.random),
+      retry: createBackoff(this.spec.degradedRetry ?? degradedRetry, this.#environment.random),
       dynamic,
       held: false,
       degraded: undefined,
@@ -89,7 +98,7 @@ export class SupervisorNode implements ChildNode {
   }
 
   #emit(event: Omit<SupervisionEvent, 'at'>): void {
-    this.#world.emit({ at: this.#clock.now(), ...event })
+    this.#environment.emit({ at: this.#clock.now(), ...event })
   }
 
   // Starting and stopping.
@@ -99,13 +108,13 @@ export class SupervisorNode implements ChildNode {
       this.#settleReady = resolve
     })
     const ready = this.#ready
-    this.#over = false
-    this.#asked = false
+    this.#isDown = false
+    this.#stopRequested = false
     this.#starts++
     this.#startedAt = this.#clock.monotonic()
     this.#window = createRestartWindow(this.spec)
     this.state = 'starting'
-    void this.#carryOut(this.entries, 0, 'waiting')
+    void this.#runPlan(this.entries, 0, 'waiting')
     return ready
   }
 
@@ -114,8 +123,8 @@ export class SupervisorNode implements ChildNode {
     this.#ready = undefined
   }
 
-  /** Stops these children, if they live, waits, and starts them; resolves when they are ready, or another plan took over. */
-  async #carryOut(children: readonly Entry[], delayMs: number, meanwhile: ChildState): Promise<void> {
+  /** Runs a plan: stops the live children, waits, then starts them all. Resolves when they are ready or a newer plan takes over. */
+  async #runPlan(children: readonly Entry[], delayMs: number, interimState: ChildState): Promise<void> {
     const left = new Set(children)
     for (const plan of this.#plans) {
       if (![...plan.left].some((entry) => left.has(entry))) continue
@@ -125,12 +134,12 @@ export class SupervisorNode implements ChildNode {
     }
     const plan: Plan = { left, abort: new AbortController() }
     this.#plans.add(plan)
-    await this.#steps(plan, delayMs, meanwhile)
-    if (this.#plans.delete(plan)) this.#settleWhenSettled()
+    await this.#runSteps(plan, delayMs, interimState)
+    if (this.#plans.delete(plan)) this.#checkReady()
   }
 
-  /** It is ready when every child has been, or will not be soon. */
-  #settleWhenSettled(): void {
+  /** Marks the supervisor as ready once every child is running, degraded or permanently down. */
+  #checkReady(): void {
     const settled = ({ degraded, node: { state } }: Entry) =>
       degraded || state === 'degraded' || state === 'running' || state === 'stopped' || state === 'failed'
     if (this.state !== 'starting' || !this.entries.every(settled)) return
@@ -138,13 +147,13 @@ export class SupervisorNode implements ChildNode {
     this.settle()
   }
 
-  async #steps({ left, abort: { signal } }: Plan, delayMs: number, meanwhile: ChildState): Promise<void> {
+  async #runSteps({ left, abort: { signal } }: Plan, delayMs: number, interimState: ChildState): Promise<void> {
     const ordered = this.entries.filter((entry) => left.has(entry))
     for (const { node } of [...ordered].reverse()) {
       if (isLive(node)) await node.stop()
       if (signal.aborted) return
     }
-    for (const { node, held } of ordered) if (!held) node.state = meanwhile
+    for (const { node, held } of ordered) if (!held) node.state = interimState
     if (delayMs > 0) await sleep(this.#clock, delayMs, signal).catch(() => {})
     if (signal.aborted) return
     if (this.spec.order === 'parallel') {
@@ -173,31 +182,31 @@ export class SupervisorNode implements ChildNode {
   }
 
   #recovered(entry: Entry): void {
-    if (!entry.degraded || this.#over) return
+    if (!entry.degraded || this.#isDown) return
     entry.degraded = undefined
     this.#emit({ type: 'recovered', name: nameOf(entry.node.spec), supervisor: this.spec.name })
   }
 
   stop(): Promise<void> {
-    this.#asked = true
+    this.#stopRequested = true
     if (this.state === 'stopped' || this.state === 'waiting') return Promise.resolve()
-    return this.#end().then(() => {
+    return this.#shutDown().then(() => {
       if (this.state === 'stopped') return
       this.state = 'stopped'
       this.#emit({ type: 'stopped', name: this.spec.name })
     })
   }
 
-  /** Ends all plans and children, in reverse order of start. */
-  #end(): Promise<void> {
-    this.#ending ??= this.#endChildren().finally(() => {
-      this.#ending = undefined
+  /** Aborts all plans and stops the children: in reverse start order, or all at once if they start in parallel. */
+  #shutDown(): Promise<void> {
+    this.#shuttingDown ??= this.#stopChildren().finally(() => {
+      this.#shuttingDown = undefined
     })
-    return this.#ending
+    return this.#shuttingDown
   }
 
-  async #endChildren(): Promise<void> {
-    this.#over = true
+  async #stopChildren(): Promise<void> {
+    this.#isDown = true
     this.state = 'stopping'
     for (const plan of this.#plans) plan.abort.abort()
     this.#plans.clear()
@@ -208,10 +217,10 @@ export class SupervisorNode implements ChildNode {
     this.settle()
   }
 
-  // What follows the end of a child.
+  // Handling child exits.
 
-  #ended(entry: Entry, exit: ExitReason, ranMs: number): void {
-    if (this.#over) return
+  #childExited(entry: Entry, exit: ExitReason, ranMs: number): void {
+    if (this.#isDown) return
     entry.probation?.cancel()
     const specs = this.entries.map(({ node }) => node.spec)
     const plan = planRestart(this.spec.strategy, specs, this.entries.indexOf(entry), exit)
@@ -220,11 +229,11 @@ export class SupervisorNode implements ChildNode {
     if (entry.degraded) return this.#degrade(entry, start, exit, ranMs)
     if (!this.#window.allow(this.#clock.monotonic())) return this.#giveUp(entry, start, exit, ranMs)
     this.#restarts++
-    // Who stopped by itself has not failed: nothing is gained by a pause.
+    // A clean exit is not a failure, so it needs no backoff.
     const delayMs = exit.type === 'shutdown' ? 0 : entry.backoff.next(ranMs)
     entry.node.state = 'backing-off'
     this.#emit({ type: 'restarting', name: nameOf(entry.node.spec), reason: exit, delayMs })
-    void this.#carryOut(start, delayMs, 'backing-off')
+    void this.#runPlan(start, delayMs, 'backing-off')
   }
 
   #giveUp(entry: Entry, start: readonly Entry[], last: ExitReason, ranMs: number): void {
@@ -236,10 +245,10 @@ export class SupervisorNode implements ChildNode {
     }
     if (this.#degrades) return this.#degrade(entry, start, reason, ranMs)
     this.#emit({ type: 'escalated', name, reason })
-    this.#leave('failed', reason)
+    this.#shutDownSelf('failed', reason)
   }
 
-  /** The child, and who depends on it, is down for a while; it is tried again. What else runs is worth more than a clean end. */
+  /** Leaves the child and its dependants down until the next retry. Keeping the other children running is better than shutting down. */
   #degrade(entry: Entry, start: readonly Entry[], reason: ExitReason, ranMs: number): void {
     const delayMs = entry.retry.next(ranMs)
     const { since = this.#clock.now(), retries = 0 } = entry.degraded ?? {}
@@ -247,16 +256,16 @@ export class SupervisorNode implements ChildNode {
     entry.node.state = 'degraded'
     this.#emit({ type: 'degraded', name: nameOf(entry.node.spec), supervisor: this.spec.name, reason, delayMs })
     this.#parent.gaveUp?.(reason)
-    void this.#carryOut(start, delayMs, 'degraded')
+    void this.#runPlan(start, delayMs, 'degraded')
     entry.node.settle()
-    this.#settleWhenSettled()
+    this.#checkReady()
   }
 
   #staysDown(entry: Entry): void {
     const { spec } = entry.node
     if (entry.dynamic && spec.restart === 'temporary') this.#remove(entry)
     entry.node.settle()
-    this.#settleWhenSettled()
+    this.#checkReady()
     if (!spec.significant) return
     const { autoShutdown = 'never' } = this.spec
     const isDown = ({ node }: Entry) => node.state === 'stopped' || node.state === 'failed'
@@ -265,32 +274,32 @@ export class SupervisorNode implements ChildNode {
       (autoShutdown === 'all-significant' && this.entries.filter(({ node }) => node.spec.significant).every(isDown))
     if (!ends) return
     const reason: ExitReason = { type: 'shutdown', message: `significant child "${nameOf(spec)}" ended` }
-    this.#leave('stopped', reason)
+    this.#shutDownSelf('stopped', reason)
   }
 
-  /** Ends by its own decision and tells its parent. */
-  #leave(state: 'failed' | 'stopped', reason: ExitReason): void {
+  /** Shuts down on the supervisor's own initiative, then notifies the parent. */
+  #shutDownSelf(state: 'failed' | 'stopped', reason: ExitReason): void {
     const ranMs = this.#clock.monotonic() - this.#startedAt
-    void this.#end().then(() => {
-      if (this.#asked) return
+    void this.#shutDown().then(() => {
+      if (this.#stopRequested) return
       this.state = state
       if (state === 'stopped') this.#emit({ type: 'stopped', name: this.spec.name, reason })
       this.#parent.ended(reason, ranMs)
     })
   }
 
-  // At run time.
+  // Manual control.
 
-  /** Whether it has children that run, or will. */
+  /** Whether the supervisor is starting or running. */
   get isUp(): boolean {
-    return !this.#over
+    return !this.#isDown
   }
 
-  /** Stops the child, if it lives, and starts it, whatever state it is in; nobody else is touched, and nothing is counted. */
+  /** Restarts one child from any state. Its siblings are unaffected, and the restart does not count towards the intensity. */
   async restartChild(entry: Entry): Promise<void> {
     entry.held = false
     if (entry.node instanceof WorkerNode) entry.node.isWanted = true
-    await this.#carryOut([entry], 0, 'backing-off')
+    await this.#runPlan([entry], 0, 'backing-off')
     if (entry.node.state !== 'running') return
     entry.probation?.cancel()
     this.#recovered(entry)
@@ -300,12 +309,12 @@ export class SupervisorNode implements ChildNode {
     entry.held = true
     entry.degraded = undefined
     await entry.node.stop()
-    this.#settleWhenSettled()
+    this.#checkReady()
   }
 
   async addChild(spec: ChildSpec): Promise<Entry> {
     const entry = this.#add(spec, true)
-    if (!this.#over) await this.#carryOut([entry], 0, 'waiting')
+    if (!this.#isDown) await this.#runPlan([entry], 0, 'waiting')
     return entry
   }
 
@@ -323,14 +332,14 @@ export class SupervisorNode implements ChildNode {
     this.#emit({ type: 'removed', name: nameOf(entry.node.spec) })
   }
 
-  // What is seen of it.
+  // Inspection.
 
   tree(): TreeNode {
     const children = this.entries.map(({ node, degraded }) => {
       const tree = node.tree()
-      return degraded ? { ...(node.state === 'degraded' ? shade(tree) : tree), degraded } : tree
+      return degraded ? { ...(node.state === 'degraded' ? markDegraded(tree) : tree), degraded } : tree
     })
-    const isDegraded = !this.#over && children.some(({ state, degraded }) => degraded || state === 'degraded')
+    const isDegraded = !this.#isDown && children.some(({ state, degraded }) => degraded || state === 'degraded')
     return {
       name: this.spec.name,
       type: 'supervisor',
@@ -342,7 +351,7 @@ export class SupervisorNode implements ChildNode {
   }
 }
 
-/** What is stopped because of what is above it is degraded, too. */
-function shade(node: TreeNode): TreeNode {
-  return { ...node, state: node.state === 'stopped' ? 'degraded' : node.state, children: node.children.map(shade) }
+/** Reports the stopped nodes of a degraded subtree as degraded. */
+function markDegraded(node: TreeNode): TreeNode {
+  return { ...node, state: node.state === 'stopped' ? 'degraded' : node.state, children: node.children.map(markDegraded) }
 }

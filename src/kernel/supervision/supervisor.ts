@@ -1,32 +1,31 @@
 /**
- * Carries a supervision tree out against a Host: starts children in order, stops them in reverse, restarts those that
- * die as their supervisor's strategy says. A supervisor that restarts too often gives up; the root, and who else is told
- * to, then degrades: the child that fails is down, visibly, and tried again now and then, and what still runs goes on
- * running: never a silent exit.
+ * Runs a supervision tree on a Host. Children start in order, stop in reverse order, and are restarted according to their supervisor's
+ * strategy. A supervisor that exceeds its restart intensity gives up. The root, and any supervisor configured to, then degrades: it reports
+ * the failing child as degraded and retries it periodically while the rest keeps running. The tree never exits silently.
  *
- * Read: child-spec.ts, strategy.ts, restart-window.ts, node.ts, worker-node.ts, supervisor-node.ts.
+ * child-spec.ts describes a tree. supervisor-node.ts and worker-node.ts implement its nodes.
  */
 import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
 import type { ExitReason, FaultHost, Host, Incarnation } from '../host.js'
 import { type ChildSpec, checkTree, nameOf, type SupervisorSpec } from './child-spec.js'
-import type { SupervisionEvent, TreeNode, World } from './node.js'
+import type { SupervisionEvent, TreeEnvironment, TreeNode } from './node.js'
 import { type Entry, SupervisorNode } from './supervisor-node.js'
 import { WorkerNode } from './worker-node.js'
 
-export type { ChildState, Degradation, SupervisionEvent, TreeNode } from './node.js'
+export type { ChildState, SupervisionEvent, TreeNode } from './node.js'
 
 export interface Supervisor {
   /**
-   * Starts the tree; resolves when every child has been ready once (or is down for good, or degraded by a supervisor
-   * below the root), rejects when the root gives up on a child before.
+   * Starts the tree. Resolves when every child has been ready once, is permanently down, or was degraded by a supervisor below the root.
+   * Rejects if the root gives up on a child before that.
    */
   start(): Promise<void>
-  /** Stops everybody in reverse order of start. */
+  /** Stops all children in reverse start order. */
   stop(): Promise<void>
   tree(): TreeNode
-  /** The incarnation of a worker that runs or starts now; undefined while it is dormant. */
+  /** Returns a worker's latest incarnation, or undefined while it is dormant. */
   incarnation(name: string): Incarnation | undefined
   /** Gives a dormant worker its thread, and resolves when that is ready. Does nothing for any other name. */
   activate(name: string): Promise<void>
@@ -34,40 +33,40 @@ export interface Supervisor {
   kill(name: string, message: string): Promise<void> | undefined
   /** Stops a worker or supervisor and keeps it stopped until restart(). Throws 'NoSuchActor'. */
   stopChild(name: string): Promise<void>
-  /** Names of the workers. */
+  /** Returns the names of all workers. */
   names(): readonly string[]
   /**
-   * Stops a worker or supervisor, if it runs, and starts it: the way back from 'degraded', 'failed' and 'stopped'. When a
-   * supervisor above it is down, that one is started. Resolves when it is ready. Throws 'NoSuchActor', 'StartFailed'.
+   * Restarts a worker or supervisor, including one that is degraded, failed or stopped. If an ancestor is down, the ancestor is started
+   * instead. Resolves when it is ready. Throws 'NoSuchActor' or 'StartFailed'.
    */
   restart(name: string): Promise<void>
   /**
-   * Adds a child to a running supervisor, behind the others, and resolves when it is ready; of a simple-one-for-one
-   * supervisor it is made from the template. Throws 'NoSuchActor', 'InvalidChildSpec', 'StartFailed'.
+   * Appends a child to a running supervisor and resolves when the child is ready. A simple-one-for-one supervisor takes only a name and a
+   * config. Throws 'NoSuchActor', 'InvalidChildSpec' or 'StartFailed'.
    */
   startChild(supervisor: string, child: ChildSpec | { readonly name: string; readonly config: unknown }): Promise<void>
-  /** Stops a child and forgets it. Throws 'NoSuchActor'. */
+  /** Stops a child and removes it from the tree. Throws 'NoSuchActor'. */
   removeChild(name: string): Promise<void>
 }
 
-/** A supervisor of `spec`'s tree. Throws code 'InvalidChildSpec'. */
+/** Throws code 'InvalidChildSpec' if the tree is invalid. */
 export function createSupervisor(
   spec: SupervisorSpec,
-  world: { host: Host; clock: Clock; random: Random; onEvent?: (event: SupervisionEvent) => void },
+  options: { host: Host; clock: Clock; random: Random; onEvent?: (event: SupervisionEvent) => void },
 ): Supervisor {
   checkTree(spec)
   const worker = (name: string): WorkerNode | undefined => {
     const node = pathTo(root, name)?.at(-1)?.entry.node
     return node instanceof WorkerNode ? node : undefined
   }
-  const { host, clock, random, onEvent = () => {} } = world
-  const shared: World = { host, clock, random, emit: onEvent, request: ({ type, name }) => void worker(name)?.[type]() }
+  const { host, clock, random, onEvent = () => {} } = options
+  const environment: TreeEnvironment = { host, clock, random, emit: onEvent, request: ({ type, name }) => void worker(name)?.[type]() }
   let reject: (error: Error) => void = () => {}
-  const gaveUp = new Promise<never>((_, refuse) => {
-    reject = refuse
+  const gaveUp = new Promise<never>((_, rejectStart) => {
+    reject = rejectStart
   })
   gaveUp.catch(() => {})
-  const root = new SupervisorNode(spec, shared, {
+  const root = new SupervisorNode(spec, environment, {
     ended: () => {},
     gaveUp: (reason: ExitReason) => reject(new CodedError('StartFailed', `"${spec.name}" gave up: ${reason.message}`)),
   })
@@ -92,9 +91,9 @@ export function createSupervisor(
   }
 }
 
-/** The same faults, except that one that names a dormant worker activates it first. */
+/** Wraps a FaultHost so that injecting a fault into a dormant worker activates it first. */
 export function activatingFaults(faults: FaultHost, supervisor: Supervisor): FaultHost {
-  /** A heal must not overtake the fault that it ends. */
+  /** Activations in progress. heal() waits for them, so that it cannot overtake its fault. */
   const activations = new Map<string, Promise<void>>()
   return {
     async fault(name, spec) {
@@ -117,7 +116,7 @@ interface Step {
   readonly entry: Entry
 }
 
-/** From the root down to the child of this name. */
+/** Returns the path from `supervisor` down to the named child. */
 function pathTo(supervisor: SupervisorNode, name: string): readonly Step[] | undefined {
   for (const entry of supervisor.entries) {
     const { node } = entry
@@ -163,8 +162,8 @@ async function startChild(
   const spec = 'type' in child ? child : fromTemplate(found.spec, child)
   if (found.spec.template && 'type' in child)
     throw new CodedError('InvalidChildSpec', `Cannot start "${nameOf(child)}": children of "${name}" are made from its template`)
-  // Checked as it would stand in the tree: its names must not be taken, its significance must mean something.
-  const taken = (one: string) => one === root.spec.name || pathTo(root, one) !== undefined
+  // Validate the child in its place in the tree: its names must be free, and a significant child needs auto-shutdown.
+  const taken = (candidate: string) => candidate === root.spec.name || pathTo(root, candidate) !== undefined
   const { template: _, ...rest } = found.spec
   checkTree({ ...rest, strategy: 'one-for-one', name: ' ', children: [spec] })
   if (namesIn(spec).some(taken)) throw new CodedError('InvalidChildSpec', `Cannot start "${nameOf(spec)}": a name of it is taken`)

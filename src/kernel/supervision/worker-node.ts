@@ -1,41 +1,41 @@
 /**
- * A worker in its supervisor's tree. It starts incarnations, ends those that start too slowly, and reports ends that nobody asked
- * for. Its supervisor decides whether to start it again.
+ * A worker in a supervision tree. It starts incarnations, kills those that miss the start timeout, and reports unrequested exits. Its
+ * supervisor decides whether to restart it.
  *
  * An on-demand worker is 'running' to its supervisor whether or not it has a thread. Activation and release are not restarts:
  *
- *   dormant ─activate→ activating ─ready→ active ─release→ releasing ─exit→ dormant (activating, if it was asked for meanwhile)
+ * dormant ─activate→ activating ─ready→ active ─release→ releasing ─exit→ dormant (or activating, if activated meanwhile)
  */
 import { assert } from '../../base/assert.js'
 import type { ExitReason, Incarnation } from '../host.js'
 import type { WorkerSpec } from './child-spec.js'
-import { type ChildNode, type ChildState, isLive, type SupervisionEvent, type TreeNode, type World } from './node.js'
+import { type ChildNode, type ChildState, isLive, type SupervisionEvent, type TreeEnvironment, type TreeNode } from './node.js'
 
-/** 24 days, the longest timer. */
+/** The longest delay that a timer supports, about 24 days. */
 const foreverMs = 2 ** 31 - 1
 
 export class WorkerNode implements ChildNode {
   readonly spec: WorkerSpec
-  readonly #world: World
+  readonly #environment: TreeEnvironment
   readonly #ended: (exit: ExitReason, ranMs: number) => void
   /** Undefined while it is dormant. */
   incarnation: Incarnation | undefined
   state: ChildState = 'waiting'
-  /** Whether it should have a thread while it runs. */
+  /** Whether it should have a thread while it is 'running'. */
   isWanted: boolean
   #starts = 0
   #startedAt = 0
   #isReleasing = false
   #lastExit: ExitReason | undefined
   #stopping: Promise<void> | undefined
-  /** Settles at the first readiness after start() was called, however many incarnations that takes. */
+  /** Resolves when the worker first becomes ready after start(), however many incarnations that takes. */
   #ready: Promise<void> | undefined
   #settleReady: () => void = () => {}
 
-  /** `ended` is called when it ended and nobody had asked it to. */
-  constructor(spec: WorkerSpec, world: World, ended: (exit: ExitReason, ranMs: number) => void) {
+  /** `ended` is called on every unrequested exit. */
+  constructor(spec: WorkerSpec, environment: TreeEnvironment, ended: (exit: ExitReason, ranMs: number) => void) {
     this.spec = spec
-    this.#world = world
+    this.#environment = environment
     this.#ended = ended
     this.isWanted = spec.onDemand !== 'dormant'
   }
@@ -45,7 +45,7 @@ export class WorkerNode implements ChildNode {
   }
 
   #emit(type: SupervisionEvent['type'], reason?: ExitReason): void {
-    const { clock, emit } = this.#world
+    const { clock, emit } = this.#environment
     emit({ at: clock.now(), type, name: this.spec.start.name, incarnation: this.#starts, ...(reason ? { reason } : {}) })
   }
 
@@ -56,7 +56,7 @@ export class WorkerNode implements ChildNode {
     })
     const ready = this.#ready
     this.#starts++
-    this.#startedAt = this.#world.clock.monotonic()
+    this.#startedAt = this.#environment.clock.monotonic()
     this.incarnation = undefined
     if (this.isWanted) {
       this.#launch()
@@ -73,15 +73,15 @@ export class WorkerNode implements ChildNode {
   }
 
   #launch(): void {
-    const { clock, host, request } = this.#world
+    const { clock, host, request } = this.#environment
     const { start, startMs } = this.spec
     const incarnation = host.start(start, request)
     this.incarnation = incarnation
-    const giveUp = () => incarnation.kill('killed', `not ready within ${startMs} ms`)
-    const late = incarnation.deadline?.(startMs, giveUp) ?? clock.after(startMs, giveUp)
+    const onStartTimeout = () => incarnation.kill('killed', `not ready within ${startMs} ms`)
+    const startTimer = incarnation.deadline?.(startMs, onStartTimeout) ?? clock.after(startMs, onStartTimeout)
     incarnation.ready.then(
       () => {
-        late.cancel()
+        startTimer.cancel()
         if (this.incarnation !== incarnation) return
         if (this.state === 'starting') this.#becameReady()
         else if (this.state === 'running') this.#emit('activated')
@@ -89,7 +89,7 @@ export class WorkerNode implements ChildNode {
       () => {},
     )
     void incarnation.exit.then((exit) => {
-      late.cancel()
+      startTimer.cancel()
       this.#exited(exit)
     })
   }
@@ -105,7 +105,7 @@ export class WorkerNode implements ChildNode {
     this.#lastExit = exit
     if (this.state === 'stopping') return
     this.state = exit.type === 'shutdown' ? 'stopped' : 'failed'
-    this.#ended(exit, this.#world.clock.monotonic() - this.#startedAt)
+    this.#ended(exit, this.#environment.clock.monotonic() - this.#startedAt)
   }
 
   /** Resolves when a running worker's thread is ready or has failed. One that is down gets its thread when it next starts. */

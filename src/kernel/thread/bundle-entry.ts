@@ -1,4 +1,4 @@
-/** What the thread of an actor begins with when its entry is a bundle, which its first argument names. */
+/** The worker script for an actor whose entry is a bundle. The first argument is the bundle's path. */
 import { runBundle } from './bundle.js'
 
 runBundle(process.argv[2] ?? '')

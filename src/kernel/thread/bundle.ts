@@ -1,25 +1,24 @@
 /**
- * Runs an entry's bundle with the code that V8 made of it at build time: a cluster starts two dozen threads, and compiling takes each of them
- * ten times as long as reading that. Without a usable cache, the bundle is compiled.
+ * Runs an entry's bundle with a V8 code cache made at build time. A cluster starts two dozen threads, and compiling a bundle takes ten
+ * times as long as reading its cache. Without a usable cache, the bundle is compiled.
  */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
-import { becomeCarrier } from './carrier.js'
 import { readCodeCache, writeCodeCache } from './code-cache.js'
+import { setRegistrar } from './shared-worker.js'
 
-/** Whether an entry is a bundle and not a module. */
 export const isBundle = (entry: string): boolean => entry.endsWith('.cjs')
 
 /**
- * As around every CommonJS module, with one parameter more: code that is run this way cannot import(), so the build has written
- * importModule() for that.
+ * The CommonJS module wrapper, with one extra parameter. Code run this way cannot use import(), so the build replaces it with
+ * importModule().
  */
 const wrapped = (code: string): string => `(function (exports, require, module, __filename, __dirname, importModule) { ${code}\n})`
 
-/** Runs this file as a CommonJS module. */
+/** Runs a bundle as a CommonJS module. */
 export function runBundle(file: string): Script {
   const source = readFileSync(file)
   const cachedData = readCodeCache(file, source)
@@ -30,14 +29,17 @@ export function runBundle(file: string): Script {
   return script
 }
 
-/** Runs an entry, given as the text of a URL: a bundle, or a module as the tests' actors are. */
+/** Runs an entry, given as a URL string. It is either a bundle or, like the tests' actors, an ES module. */
 export async function runEntry(entry: string): Promise<void> {
   if (isBundle(entry)) runBundle(fileURLToPath(entry))
   else await import(entry)
 }
 
-/** For the build: writes what V8 makes of the bundle, and of the functions that run while it is loaded. No actor starts. */
+/**
+ * Loads the bundle without starting an actor, and writes its code cache, including the functions that ran.
+ * @public build.mjs imports it from dist/, where knip cannot follow it before the first build.
+ */
 export function writeCode(file: string): void {
-  becomeCarrier(() => {})
+  setRegistrar(() => {})
   writeCodeCache(file, runBundle(file).createCachedData())
 }

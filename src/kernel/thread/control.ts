@@ -1,7 +1,8 @@
 /**
- * The control plane of one thread over comlink: stop, health, inspect, metrics. comlink alone never settles a call to a
- * thread that has died, and drops the reply when its proxy is collected, so every call here is raced with the thread's
- * exit and a deadline, and the proxy is held for as long as the thread lives. The data plane does not use comlink.
+ * The host's control calls to an actor's thread, over comlink. Messages between actors do not use comlink.
+ *
+ * comlink never settles a call to a dead thread, and drops a reply if the proxy was garbage collected. Every call is therefore raced
+ * against the thread's exit and a deadline, and the proxy is held for the thread's lifetime.
  */
 import type { MessagePort } from 'node:worker_threads'
 import { expose, type Remote, wrap } from 'comlink'
@@ -13,7 +14,7 @@ import type { DeadLetterReport } from '../dead-letters.js'
 import type { FaultSpec } from '../faults.js'
 import type { ClockOffset } from '../offset-clock.js'
 
-/** What a thread can be told. An allow-list: nothing else of the thread can be reached. */
+/** The control calls. This is an allowlist: the host can reach nothing else in the thread. */
 export interface Control {
   stop(): Promise<void>
   health(): ActorHealth
@@ -25,12 +26,12 @@ export interface Control {
   setClockOffset(offset: ClockOffset): void
 }
 
-/** Serves the control plane in a thread. */
+/** Serves control calls in the actor's thread. */
 export function serveControl(port: MessagePort, control: Control): void {
   const facade: Control = Object.assign(Object.create(null), {
     stop: () => control.stop(),
     health: () => control.health(),
-    // Whatever a behaviour shows of itself must survive structured cloning.
+    // The JSON round trip ensures that the result can be structured-cloned.
     inspect: () => JSON.parse(JSON.stringify(control.inspect() ?? null)),
     deadLetters: () => control.deadLetters(),
     metrics: () => control.metrics(),
@@ -47,47 +48,47 @@ export interface ControlClient {
   inspect(): Promise<unknown>
   deadLetters(): Promise<DeadLetterReport>
   metrics(): Promise<string>
-  /** Resolves when it is in force, or when the thread does not answer any more because of it. */
+  /** Resolves when the fault is active. Rejects if the thread exits or stops responding first, which a fatal fault may cause. */
   fault(spec: FaultSpec): Promise<void>
   heal(id: string): Promise<number>
   setClockOffset(offset: ClockOffset): Promise<void>
   release(): void
 }
 
-/** How long a thread may take to answer a question about itself. */
+/** The deadline of every control call except stop(). */
 const inspectTimeoutMs = 2_000
 
-/** The control plane of a thread, seen from its host. `exit` resolves when the thread is over. */
+/** Creates the host's client for a thread's control calls. `exit` must resolve when the thread exits. */
 export function connectControl(port: MessagePort, name: string, exit: Promise<unknown>, deadline: Clock['after']): ControlClient {
   const remote: Remote<Control> = wrap<Control>(nodeEndpoint(port))
   const gone = exit.then(() => {
     throw new CodedError('ActorDown', `Actor "${name}" ended before it responded`)
   })
   gone.catch(() => {})
-  const within = async <T>(answer: Promise<T>): Promise<T> => {
+  const withDeadline = async <T>(response: Promise<T>): Promise<T> => {
     let timer: Timer | undefined
-    const late = new Promise<never>((_, reject) => {
+    const timeout = new Promise<never>((_, reject) => {
       timer = deadline(inspectTimeoutMs, () =>
         reject(new CodedError('DeadlineExceeded', `Actor "${name}" did not respond within ${inspectTimeoutMs} ms`)),
       )
     })
     try {
-      return await Promise.race([answer, gone, late])
+      return await Promise.race([response, gone, timeout])
     } finally {
       timer?.cancel()
     }
   }
   return {
-    // Its deadline is the child spec's shutdown, which the host keeps.
+    // No deadline here: the host enforces the child spec's shutdown timeout.
     stop: () => Promise.race([remote.stop(), gone]),
-    health: () => within(remote.health()),
-    inspect: () => within(remote.inspect()),
-    deadLetters: () => within(remote.deadLetters()),
-    metrics: () => within(remote.metrics()),
-    fault: (spec) => within(remote.fault(spec)),
-    heal: (id) => within(remote.heal(id)),
-    setClockOffset: (offset) => within(remote.setClockOffset(offset)),
-    // comlink holds the port until its proxy is collected, and the port's listener holds the proxy through any call that got no reply.
+    health: () => withDeadline(remote.health()),
+    inspect: () => withDeadline(remote.inspect()),
+    deadLetters: () => withDeadline(remote.deadLetters()),
+    metrics: () => withDeadline(remote.metrics()),
+    fault: (spec) => withDeadline(remote.fault(spec)),
+    heal: (id) => withDeadline(remote.heal(id)),
+    setClockOffset: (offset) => withDeadline(remote.setClockOffset(offset)),
+    // comlink holds the port until its proxy is collected, and an unanswered call's listener on the port holds the proxy.
     release: () => port.removeAllListeners().close(),
   }
 }

@@ -1,7 +1,7 @@
 /**
- * runActor(): what every file in actors/ calls. It runs in the worker thread: it makes the platform out of the machine,
- * starts the behaviour, and serves the control plane. An uncaught error or rejection anywhere in the thread is a crash.
- * In a carrier (carrier.ts) it only says what it can play.
+ * The worker side of the thread host. Every file in actors/ calls runActor(), which builds a Platform from the real machine, starts the
+ * behaviour and serves control calls. An uncaught exception or unhandled rejection anywhere in the thread crashes the actor. In a shared
+ * worker (shared-worker.ts), runActor() only registers the behaviour, and the shared worker starts the actors.
  */
 import { setMaxListeners } from 'node:events'
 import { threadId, workerData } from 'node:worker_threads'
@@ -10,192 +10,204 @@ import { CodedError, messageOf, rootCauseOf, toWire } from '../../base/errors.js
 import { programmingErrorOf } from '../../base/programming-error.js'
 import { createRandom } from '../../base/random.js'
 import { type RunningActor, startActor } from '../actor.js'
+import type { Address } from '../address.js'
 import type { Behaviour } from '../behaviour.js'
 import type { Link } from '../link.js'
+import type { ClockOffset } from '../offset-clock.js'
 import type { Platform } from '../platform.js'
 import type { Culprit } from '../poison.js'
 import type { Protocol } from '../protocol.js'
-import { currentCarrier, type Play, type Seat } from './carrier.js'
-import { serveControl } from './control.js'
-import { createHurt } from './hurt.js'
+import { type Control, serveControl } from './control.js'
+import { controlRecording, deliver, isRecordingMessage } from './dispatch.js'
 import type { FromThread, ThreadStart, ToThread } from './messages.js'
 import { createSystemClock, defer, unrecordedSlots } from './platform.js'
 import { createPortLink } from './port-link.js'
+import { currentRegistrar, type RunActor, type WorkerSlot } from './shared-worker.js'
+import { createFatalFaultInjector } from './thread-faults.js'
 import { nameThread } from './thread-name.js'
 import { createTraceStream, type TraceStream } from './trace-stream.js'
-import { beat, showInHand } from './vital-signs.js'
+import { beat, publishCurrentMessage } from './vital-signs.js'
 
-/** Runs this behaviour with these ports as the actor that the thread was started as. */
+/** Runs `behaviour` as the actor that the host started this thread for. */
 export async function runActor<P extends Protocol, Config, Ports>(behaviour: Behaviour<P, Config, Ports>, ports: Ports): Promise<void> {
-  const play: Play = (start, seat) => playActor(behaviour, ports, start, seat)
-  const carrier = currentCarrier()
-  if (carrier) return carrier(play)
+  const run: RunActor = async (start, workerSlot) => new WorkerActor(start, workerSlot).run(behaviour, ports)
+  const registrar = currentRegistrar()
+  if (registrar) return registrar(run)
   const start = workerData as ThreadStart
   assert(start?.address, `thread ${threadId} was started by a host`)
-  await play(start, { solo: true, exit: (code) => process.exit(code) })
+  await run(start, { solo: true, exit: (code) => process.exit(code) })
 }
 
-async function playActor<P extends Protocol, Config, Ports>(
-  behaviour: Behaviour<P, Config, Ports>,
-  ports: Ports,
-  start: ThreadStart,
-  seat: Seat,
-): Promise<void> {
-  const { address, slot, config, host } = start
-  const post = (message: FromThread) => host.postMessage(message)
-  post({ type: 'loaded' })
-  const connecting = new Map<number, { resolve: (link: Link) => void; reject: (error: unknown) => void; name: string }>()
-  let requests = 0
-  let { clockOffset } = start
-  let actor: RunningActor | undefined
-  const early: ToThread[] = []
-  const traces = createTraceStream(address.name, (batch) => post({ type: 'trace', batch }))
+interface PendingConnect {
+  readonly name: string
+  readonly resolve: (link: Link) => void
+  readonly reject: (error: unknown) => void
+}
 
-  const failed = (error: unknown, culprit?: Culprit) => {
-    if (hasLeft) return
-    traces.flush()
-    const root = rootCauseOf(error)
-    const stack = root instanceof Error ? root.stack : undefined
-    const isCodedError = root instanceof CodedError
-    const about = { stack, isCodedError, programmingError: programmingErrorOf(error) }
-    post({ type: 'failed', error: toWire(error), ...about, trace: actor?.trace() ?? [], ...(culprit ? { culprit } : {}) })
-    leave(1)
-  }
-  const stopBeat = beat(start.heartbeat, start.heartbeatPeriodMs)
-  let hasLeft = false
-  const leave = (code: number) => {
-    if (hasLeft) return
-    hasLeft = true
-    traces.flush()
-    if (code !== 0) post({ type: 'dead' })
-    actor?.halt()
-    stopBeat()
-    // In a turn of its own: exiting from a callback of Node's HTTP parser can abort the whole process.
-    setImmediate(() => {
-      seat.exit(code)
-      host.close()
-      start.control.close()
-    })
-  }
-  seat.onEnd = () => leave(1)
-  // Every call and stream of an actor may listen to its one stop signal: many listeners are no leak here.
-  setMaxListeners(0)
-  if (seat.solo) {
-    nameThread(address.name)
-    process.on('uncaughtException', (error) => failed(error))
-    process.on('unhandledRejection', (error) => failed(error))
+const healthBeforeStart = { mailbox: 0, handled: 0, handledFrom: {}, deadLetters: {}, waitingFor: {} }
+
+/** Connects one incarnation to its host. thread-incarnation.ts is the other end. */
+class WorkerActor {
+  readonly #start: ThreadStart
+  readonly #workerSlot: WorkerSlot
+  readonly #traces: TraceStream
+  readonly #connects = new Map<number, PendingConnect>()
+  #connectCount = 0
+  /** Host messages that arrived before the actor existed. */
+  readonly #backlog: ToThread[] = []
+  #clockOffset: ClockOffset
+  #actor: RunningActor | undefined
+  #stopHeartbeat: () => void = () => {}
+  #hasExited = false
+
+  constructor(start: ThreadStart, workerSlot: WorkerSlot) {
+    this.#start = start
+    this.#workerSlot = workerSlot
+    this.#clockOffset = start.clockOffset
+    this.#traces = createTraceStream(start.address.name, (batch) => this.#post({ type: 'trace', batch }))
   }
 
-  const platform: Platform = {
-    clock: createSystemClock(),
-    random: createRandom(start.seed),
-    defer,
-    log: (record) => post({ type: 'log', record }),
-    failed,
-    hurt: createHurt(start.heartbeat, () => leave(1)),
-    faultHit: (id, count) => post({ type: 'fault-hit', id, count }),
-    finished: () => post({ type: 'finish' }),
-    supervise: (request) => post({ type: 'supervise', request }),
-    tracing: { unrecordedSlots, ringEvents: seat.solo ? 512 : 32 },
-    waiting: (waits) => post({ type: 'waiting', waits }),
-    inHand: (message) => showInHand(start.heartbeat, message),
-    connect: (peer) =>
-      new Promise((resolve, reject) => {
-        const request = ++requests
-        connecting.set(request, { resolve, reject, name: peer.name })
-        post({ type: 'connect', request, address: peer })
-      }),
+  /** Resolves when the behaviour's init has finished or failed. */
+  async run<P extends Protocol, Config, Ports>(behaviour: Behaviour<P, Config, Ports>, ports: Ports): Promise<void> {
+    const { address, slot, config, faults, poison, recording } = this.#start
+    this.#attachToHost()
+    try {
+      if (recording) await this.#traces.begin(recording)
+      await startActor(behaviour as unknown as Behaviour<Protocol, Config, Ports>, {
+        address,
+        slot,
+        config: config as Config,
+        ports,
+        platform: this.#platform(),
+        faults,
+        poison,
+        started: (actor) => this.#adopt(actor),
+      })
+    } catch (error) {
+      return this.#fail(new Error(`init failed: ${messageOf(error)}`, { cause: error }))
+    }
+    if (!this.#hasExited) this.#post({ type: 'ready' })
   }
 
-  const receive = (message: ToThread): void => {
-    if (message.type === 'end') return leave(1)
-    if (message.type === 'connected') return connected(message)
-    if (isOfRecording(message)) return record(traces, message)
-    if (!actor) return void early.push(message)
-    deliver(actor, message)
-  }
-  const connected = ({ request, port, peer }: ToThread & { type: 'connected' }): void => {
-    const waiting = connecting.get(request)
-    connecting.delete(request)
-    if (port && peer) waiting?.resolve(createPortLink(port, peer))
-    else waiting?.reject(new CodedError('ActorNotRunning', `Cannot reach "${waiting.name}": it is not running`))
+  /** Runs before init, so that an actor with a slow start can still be stopped. */
+  #attachToHost(): void {
+    const { address, heartbeat, heartbeatPeriodMs, running, host, control } = this.#start
+    this.#post({ type: 'loaded' })
+    this.#stopHeartbeat = beat(heartbeat, heartbeatPeriodMs)
+    this.#workerSlot.onEnd = () => this.#exit(1)
+    // Every call and stream may listen to the actor's stop signal, so many listeners do not indicate a leak.
+    setMaxListeners(0)
+    if (this.#workerSlot.solo) {
+      nameThread(address.name)
+      process.on('uncaughtException', (error) => this.#fail(error))
+      process.on('unhandledRejection', (error) => this.#fail(error))
+    }
+    for (const peer of running) this.#backlog.push({ type: 'directory', event: { type: 'up', address: peer } })
+    host.on('message', (message: ToThread) => this.#receive(message))
+    serveControl(control, this.#control())
   }
 
-  for (const peer of start.running) early.push({ type: 'directory', event: { type: 'up', address: peer } })
-  host.on('message', receive)
-  // Comes before the behaviour's init, so that a thread that takes long to start can still be asked to stop.
-  serveControl(start.control, {
-    async stop() {
-      await actor?.stop()
-      leave(0)
-    },
-    health: () => ({ ...(actor?.health() ?? idle), heapBytes: process.memoryUsage().heapUsed }),
-    inspect: () => actor?.inspect(),
-    deadLetters: () => actor?.deadLetters() ?? { counts: {}, recent: [] },
-    metrics: () => actor?.metrics() ?? '',
-    fault: (spec) => actor?.fault(spec),
-    heal: (id) => actor?.heal(id) ?? 0,
-    setClockOffset(offset) {
-      clockOffset = offset
-      actor?.setClockOffset(offset)
-    },
-  })
+  #adopt(actor: RunningActor): void {
+    this.#actor = actor
+    actor.setClockOffset(this.#clockOffset)
+    this.#traces.attach(actor)
+    for (const message of this.#backlog.splice(0)) this.#receive(message)
+  }
 
-  try {
-    if (start.recording) await traces.begin(start.recording)
-    actor = await startActor(behaviour as unknown as Behaviour<Protocol, Config, Ports>, {
-      address,
-      slot,
-      config: config as Config,
-      ports,
-      platform,
-      faults: start.faults,
-      poison: start.poison,
-      started: (running) => {
-        actor = running
-        running.setClockOffset(clockOffset)
-        traces.attach(running)
-        for (const message of early.splice(0)) receive(message)
+  #platform(): Platform {
+    const { seed, heartbeat } = this.#start
+    return {
+      clock: createSystemClock(),
+      random: createRandom(seed),
+      defer,
+      log: (record) => this.#post({ type: 'log', record }),
+      failed: (error, culprit) => this.#fail(error, culprit),
+      injectFatalFault: createFatalFaultInjector(heartbeat, () => this.#exit(1)),
+      faultHit: (id, count) => this.#post({ type: 'fault-hit', id, count }),
+      finished: () => this.#post({ type: 'finish' }),
+      supervise: (request) => this.#post({ type: 'supervise', request }),
+      tracing: { unrecordedSlots, ringEvents: this.#workerSlot.solo ? 512 : 32 },
+      waiting: (waits) => this.#post({ type: 'waiting', waits }),
+      currentMessage: (message) => publishCurrentMessage(heartbeat, message),
+      connect: (peer) => this.#connect(peer),
+    }
+  }
+
+  #control(): Control {
+    return {
+      stop: async () => {
+        await this.#actor?.stop()
+        this.#exit(0)
       },
+      health: () => ({ ...(this.#actor?.health() ?? healthBeforeStart), heapBytes: process.memoryUsage().heapUsed }),
+      inspect: () => this.#actor?.inspect(),
+      deadLetters: () => this.#actor?.deadLetters() ?? { counts: {}, recent: [] },
+      metrics: () => this.#actor?.metrics() ?? '',
+      fault: (spec) => this.#actor?.fault(spec),
+      heal: (id) => this.#actor?.heal(id) ?? 0,
+      setClockOffset: (offset) => {
+        this.#clockOffset = offset
+        this.#actor?.setClockOffset(offset)
+      },
+    }
+  }
+
+  #post(message: FromThread): void {
+    this.#start.host.postMessage(message)
+  }
+
+  #receive(message: ToThread): void {
+    if (message.type === 'end') return this.#exit(1)
+    if (message.type === 'connected') return this.#connected(message)
+    if (isRecordingMessage(message)) return controlRecording(this.#traces, message)
+    if (this.#actor) deliver(this.#actor, message)
+    else this.#backlog.push(message)
+  }
+
+  #connect(peer: Address): Promise<Link> {
+    return new Promise((resolve, reject) => {
+      const request = ++this.#connectCount
+      this.#connects.set(request, { resolve, reject, name: peer.name })
+      this.#post({ type: 'connect', request, address: peer })
     })
-  } catch (error) {
-    failed(new Error(`init failed: ${messageOf(error)}`, { cause: error }))
-    return
   }
-  if (!hasLeft) post({ type: 'ready' })
-}
 
-const idle = { mailbox: 0, handled: 0, handledFrom: {}, deadLetters: {}, waitingFor: {} }
-
-type OfRecording = Extract<ToThread, { type: 'record' | 'recorded' | 'record-end' }>
-
-/** Whether a message is not for the actor but for the recording of it. */
-export function isOfRecording(message: ToThread): message is OfRecording {
-  return message.type === 'record' || message.type === 'recorded' || message.type === 'record-end'
-}
-
-/** Does what a host says of a recording. */
-export function record(traces: TraceStream, message: OfRecording): void {
-  switch (message.type) {
-    case 'record':
-      return void traces.begin(message.order)
-    case 'recorded':
-      return traces.taken(message.events)
-    case 'record-end':
-      return traces.end()
+  #connected({ request, port, peer }: ToThread & { type: 'connected' }): void {
+    const pending = this.#connects.get(request)
+    this.#connects.delete(request)
+    if (port && peer) pending?.resolve(createPortLink(port, peer))
+    else pending?.reject(new CodedError('ActorNotRunning', `Cannot reach "${pending.name}": it is not running`))
   }
-}
 
-/** Hands an actor what its host says to it. */
-export function deliver(actor: RunningActor, message: Exclude<ToThread, OfRecording | { type: 'connected' | 'end' }>): void {
-  switch (message.type) {
-    case 'directory':
-      return actor.directory(message.event)
-    case 'accept':
-      return actor.accept(createPortLink(message.port, message.peer))
-    case 'park':
-      return actor.park(message.parked)
-    case 'fail-call':
-      return actor.failCall(message.wait, message.message)
+  /** Sends the host a crash report, and exits. */
+  #fail(error: unknown, culprit?: Culprit): void {
+    if (this.#hasExited) return
+    this.#traces.flush()
+    const root = rootCauseOf(error)
+    this.#post({
+      type: 'failed',
+      error: toWire(error),
+      stack: root instanceof Error ? root.stack : undefined,
+      isCodedError: root instanceof CodedError,
+      programmingError: programmingErrorOf(error),
+      trace: this.#actor?.trace() ?? [],
+      ...(culprit ? { culprit } : {}),
+    })
+    this.#exit(1)
+  }
+
+  #exit(code: number): void {
+    if (this.#hasExited) return
+    this.#hasExited = true
+    this.#traces.flush()
+    if (code !== 0) this.#post({ type: 'dead' })
+    this.#actor?.halt()
+    this.#stopHeartbeat()
+    // Exit asynchronously: exiting from a callback of Node's HTTP parser can abort the whole process.
+    setImmediate(() => {
+      this.#workerSlot.exit(code)
+      this.#start.host.close()
+      this.#start.control.close()
+    })
   }
 }

@@ -1,6 +1,8 @@
-/** The host's own thread as one more actor: the same Actor as in a worker, fed directly instead of through a port. */
+/**
+ * Runs an actor on the host's own thread, so that the main program can call other actors. Such a guest uses the same Actor class as a
+ * worker, but receives host messages by function call instead of through a port.
+ */
 import { setMaxListeners } from 'node:events'
-import type { MessagePort } from 'node:worker_threads'
 import { CodedError } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
 import { createRandom } from '../../base/random.js'
@@ -10,28 +12,20 @@ import type { Behaviour } from '../behaviour.js'
 import type { Link } from '../link.js'
 import type { Protocol } from '../protocol.js'
 import type { ReportedWait } from '../wait-graph.js'
-import type { ToThread } from './messages.js'
+import { controlRecording, deliver, isRecordingMessage } from './dispatch.js'
+import type { Member } from './member-table.js'
 import { createSystemClock, defer, unrecordedSlots } from './platform.js'
 import { createPortLink } from './port-link.js'
-import { createTraceStream, type RecordingOrder, type TraceBatch } from './trace-stream.js'
+import { createTraceStream, type RecordingSpec, type TraceBatch } from './trace-stream.js'
 
-/** Somebody the host tells of starts and deaths and can join to others. */
-export interface Member {
-  readonly address: Address
-  readonly isReady: boolean
-  /** See StartSpec.leaf. */
-  readonly isLeaf?: boolean
-  post(message: ToThread, transfer?: MessagePort[]): void
-}
-
-/** What a member may ask of its host. */
+/** The host's services for a guest. */
 export interface HostDirectory {
   running(forLeaf?: boolean): Address[]
   connect(from: Member, request: number, address: Address): void
-  /** What to record from the first message on. */
-  recording(): RecordingOrder | undefined
+  /** The active recording, if any. A new member records from its first message. */
+  recording(): RecordingSpec | undefined
   trace(from: Member, batch: TraceBatch): void
-  /** A member's long waits. */
+  /** Reports a member's long-outstanding calls. */
   waiting(from: Member, waits: readonly ReportedWait[]): void
 }
 
@@ -39,7 +33,7 @@ export interface Guest extends Member {
   leave(): Promise<void>
 }
 
-/** Runs the behaviour on the calling thread. A failure of it is thrown where it happens: there is no supervisor here. */
+/** Runs the behaviour on the calling thread. A guest has no supervisor, so a crash is thrown where it happens. */
 export async function joinAsGuest<P extends Protocol>(
   behaviour: Behaviour<P, undefined, undefined>,
   {
@@ -58,28 +52,13 @@ export async function joinAsGuest<P extends Protocol>(
     address,
     isReady: true,
     post(message) {
-      switch (message.type) {
-        case 'directory':
-          return actor?.directory(message.event)
-        case 'accept':
-          return actor?.accept(createPortLink(message.port, message.peer))
-        case 'park':
-          return actor?.park(message.parked)
-        case 'fail-call':
-          return actor?.failCall(message.wait, message.message)
-        case 'record':
-          return void traces.begin(message.order)
-        case 'recorded':
-          return traces.taken(message.events)
-        case 'record-end':
-          return traces.end()
-        case 'connected': {
-          const waiting = connecting.get(message.request)
-          connecting.delete(message.request)
-          if (message.port && message.peer) waiting?.resolve(createPortLink(message.port, message.peer))
-          else waiting?.reject(new CodedError('ActorNotRunning', 'Cannot connect: it is not running'))
-        }
-      }
+      if (message.type === 'end') return
+      if (isRecordingMessage(message)) return controlRecording(traces, message)
+      if (message.type !== 'connected') return actor && deliver(actor, message)
+      const pending = connecting.get(message.request)
+      connecting.delete(message.request)
+      if (message.port && message.peer) pending?.resolve(createPortLink(message.port, message.peer))
+      else pending?.reject(new CodedError('ActorNotRunning', 'Cannot connect: it is not running'))
     },
     async leave() {
       await actor?.stop()

@@ -1,16 +1,16 @@
 /**
- * Limits how many threads load their code at once: one per core, in the order requested. Loading is pure computation, so more would
- * only delay the store and the API server, which are requested first and which every other actor waits for.
+ * Limits how many threads load their code at once to one per core, in request order. Loading is CPU-bound, so more would only delay the
+ * store and the API server, which are requested first and which every other actor waits for.
  */
 import { availableParallelism } from 'node:os'
 import { whenNoHeapFloor } from './heap-floor.js'
 
-export interface Launcher {
-  /** Runs `launch` when it is its turn; `launch` calls `loaded` once, when the next may begin. */
-  ask(launch: (loaded: () => void) => void): void
+export interface LoadLimiter {
+  /** Queues `launch`, which must call `loaded` to let the next thread start. */
+  schedule(launch: (loaded: () => void) => void): void
 }
 
-export function createLauncher(atOnce = availableParallelism()): Launcher {
+export function createLoadLimiter(atOnce = availableParallelism()): LoadLimiter {
   const waiting: ((loaded: () => void) => void)[] = []
   let loading = 0
   const next = (): void => {
@@ -29,7 +29,7 @@ export function createLauncher(atOnce = availableParallelism()): Launcher {
     }
   }
   return {
-    ask(launch) {
+    schedule(launch) {
       waiting.push(launch)
       next()
     },

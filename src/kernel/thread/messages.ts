@@ -1,6 +1,6 @@
 /**
- * What a thread and its host say to each other besides the control plane: starts and deaths of others, links, logs, and
- * the actor's own readiness or failure. One closed union each way; both ends refuse anything else.
+ * The messages between a thread and its host, apart from control calls (control.ts): directory events, links, logs, traces, and the actor's
+ * readiness or failure.
  */
 import type { MessagePort } from 'node:worker_threads'
 import type { WireError } from '../../base/errors.js'
@@ -9,12 +9,12 @@ import type { Address } from '../address.js'
 import type { MonitorEvent, SupervisorRequest } from '../context.js'
 import type { FaultSpec } from '../faults.js'
 import type { ClockOffset } from '../offset-clock.js'
-import type { Culprit, PoisonBrief } from '../poison.js'
+import type { Culprit, PoisonState } from '../poison.js'
 import type { TraceEvent } from '../tracer.js'
 import type { ReportedWait } from '../wait-graph.js'
-import type { RecordingOrder, TraceBatch } from './trace-stream.js'
+import type { RecordingSpec, TraceBatch } from './trace-stream.js'
 
-/** What a worker is started with (workerData). */
+/** A worker's workerData. */
 export interface ThreadStart {
   readonly address: Address
   readonly slot: number
@@ -22,36 +22,36 @@ export interface ThreadStart {
   readonly config: unknown
   readonly control: MessagePort
   readonly host: MessagePort
-  /** See vital-signs.ts; it beats every heartbeatPeriodMs while the event loop turns. */
+  /** Shared memory (see vital-signs.ts) that the thread updates every heartbeatPeriodMs while its event loop runs. */
   readonly heartbeat: SharedArrayBuffer
   readonly heartbeatPeriodMs: number
-  /** Who runs already. */
+  /** The actors that are already running. */
   readonly running: readonly Address[]
-  /** Faults in force from the first moment on. */
+  /** Faults to inject before init runs. */
   readonly faults: readonly FaultSpec[]
   readonly clockOffset: ClockOffset
-  readonly poison: PoisonBrief
-  /** What to record from the first message on. */
-  readonly recording?: RecordingOrder
+  readonly poison: PoisonState
+  /** Set if the thread must record from its first message. */
+  readonly recording?: RecordingSpec
 }
 
 export type ToThread =
-  /** Be over at once, as if killed. */
+  /** Exit immediately, without a graceful stop. */
   | { readonly type: 'end' }
   | { readonly type: 'directory'; readonly event: MonitorEvent }
-  | { readonly type: 'park'; readonly parked: PoisonBrief['parked'] }
+  | { readonly type: 'park'; readonly parked: PoisonState['parked'] }
   | { readonly type: 'fail-call'; readonly wait: string; readonly message: string }
-  /** What is sent and received is recorded from now on; the host has taken so many events; no more is wanted. */
-  | { readonly type: 'record'; readonly order: RecordingOrder }
+  /** 'record' starts a recording, 'recorded' acknowledges a number of events, and 'record-end' stops it. */
+  | { readonly type: 'record'; readonly order: RecordingSpec }
   | { readonly type: 'recorded'; readonly events: number }
   | { readonly type: 'record-end' }
   /** A peer has connected. */
   | { readonly type: 'accept'; readonly peer: Address; readonly port: MessagePort }
-  /** The answer to 'connect'; without a port there is no such incarnation. */
+  /** The response to 'connect'. It has no port if that incarnation is not running. */
   | { readonly type: 'connected'; readonly request: number; readonly peer?: Address; readonly port?: MessagePort }
 
 export type FromThread =
-  /** Its modules are there and the actor begins. */
+  /** The code is loaded and the actor is starting. */
   | { readonly type: 'loaded' }
   | { readonly type: 'ready' }
   | {
@@ -64,7 +64,7 @@ export type FromThread =
       readonly trace: readonly TraceEvent[]
       readonly culprit?: Culprit
     }
-  /** The last word of an actor that failed or was ended: the thread takes several milliseconds more to go. */
+  /** The last message of a crashed or killed actor. Its thread takes a few more milliseconds to exit. */
   | { readonly type: 'dead' }
   /** The actor has done its work and asks to be stopped. */
   | { readonly type: 'finish' }

@@ -1,12 +1,12 @@
-/** The machine's clock, chance and turns: the only place where ambient time and randomness are read. */
+/** The real clock, random seeds and event loop scheduling. Code that needs the machine's time or randomness gets it here. */
 import { AsyncLocalStorage, createHook } from 'node:async_hooks'
 import { randomBytes } from 'node:crypto'
 import type { Clock } from '../../base/clock.js'
 
-/** Node's longest timer, 24 days; what asks for more means never. */
+/** Node's longest timer delay, about 24 days. Longer delays are treated as "never" and clamped. */
 const timerMsMax = 2 ** 31 - 1
 
-/** The machine's time. Its timers do not keep the process alive by themselves when `unref` is set. */
+/** Returns the real clock. With `unref`, its timers do not keep the process alive. */
 export function createSystemClock({ unref = false }: { readonly unref?: boolean } = {}): Clock {
   return {
     now: () => Date.now(),
@@ -24,36 +24,36 @@ export function createSystemClock({ unref = false }: { readonly unref?: boolean 
   }
 }
 
-/** A seed that nobody can guess. */
+/** Returns a cryptographically random seed. */
 export function randomSeed(): string {
   return randomBytes(16).toString('hex')
 }
 
-/** Runs `run` in a later turn of the event loop, after the I/O that is due. */
+/** Runs `run` in a later event loop iteration, after pending I/O. */
 export function defer(run: () => void): void {
   setImmediate(run)
 }
 
-/** Turns that are ordered at once. */
+/** The number of setImmediate() callbacks that are scheduled in one batch. */
 const turnsAhead = 64
 let waiting: (() => void)[] = []
-let ordered = 0
+let scheduled = 0
 
 function turn(): void {
-  ordered--
+  scheduled--
   const due = waiting
   waiting = []
   for (const run of due) run()
 }
 
 /**
- * Calls `run` when all promise callbacks that can run have run. That is so between any two callbacks of setImmediate(): several are ordered at
- * once, because going round the whole event loop for each costs three times as much.
+ * Calls `run` once the microtask queue has drained. Node drains it between any two setImmediate() callbacks, so these are scheduled in
+ * batches: a full event loop iteration for each would cost three times as much.
  */
 export function nextTurn(run: () => void): void {
   waiting.push(run)
-  if (ordered > 0) return
-  for (; ordered < turnsAhead; ordered++) setImmediate(turn)
+  if (scheduled > 0) return
+  for (; scheduled < turnsAhead; scheduled++) setImmediate(turn)
 }
 
 const scope = new AsyncLocalStorage<{ readonly handle: (error: unknown) => void; readonly onTimer: (() => void) | undefined }>()

@@ -1,21 +1,24 @@
 /**
- * Piscina for stateless CPU jobs: never for actors, because a pooled thread that waits for its next task turns no event
- * loop. One pool per process user, a bounded queue, an AbortSignal for every task.
+ * A Piscina pool for stateless, CPU-bound jobs, with a bounded queue and cancellation. Actors never run in it, because an idle pooled
+ * thread blocks its event loop while it waits for a task.
  */
 import { Piscina } from 'piscina'
 import { CodedError, fromWire, type WireError } from '../../base/errors.js'
 
-/** What a job answers. Its error is one with a code; a bug is thrown. */
+/** A job's return value. Expected failures are returned as coded errors, and bugs are thrown. */
 export type JobOutcome<Result> = { readonly result: Result } | { readonly error: WireError }
 
 export interface JobPool {
-  /** Runs a named export of the jobs entry, which answers with a JobOutcome; jobs begin in the order of the calls. Rejects with the job's error, or when the signal is aborted. */
+  /**
+   * Runs a named export of the jobs entry, which must return a JobOutcome. Jobs start in call order. Rejects with the job's error, or when
+   * the signal is aborted.
+   */
   run<T>(job: string, params: unknown, signal?: AbortSignal): Promise<T>
-  /** Ends the threads. Jobs that are still running reject. */
+  /** Terminates the threads. Running jobs reject. */
   close(): Promise<void>
 }
 
-/** Megabytes for what a job has just made, four times V8's own choice: a simulated cluster makes much, of which next to nothing lasts. */
+/** Four times V8's default, because a simulated cluster allocates many short-lived objects. */
 const youngGenerationMb = 192
 
 export function createJobPool({
@@ -37,7 +40,7 @@ export function createJobPool({
     resourceLimits: { maxYoungGenerationSizeMb: youngGenerationMb },
     env: { ...process.env, NODE_OPTIONS: '' } as Record<string, string>,
   })
-  // Piscina mixes up jobs that wait and can be aborted: it is given no more of them than it begins at once.
+  // Piscina reorders queued jobs that have an AbortSignal, so jobs wait here until a thread is free.
   const waiting: (() => void)[] = []
   let running = 0
   let closed = false
@@ -46,7 +49,7 @@ export function createJobPool({
       if (waiting.length >= queueMax) throw new CodedError('Overloaded', `Cannot run "${job}": ${queueMax} jobs are already queued`)
       if (running < threadsMax) running++
       else await new Promise<void>((resolve) => waiting.push(resolve))
-      // When a thread exits during a job, Piscina may hold nothing open until it learns of that. The process would exit with 0.
+      // If a thread exits during a job, Piscina may hold no handle until it notices, and the process would exit with status 0.
       const keepAlive = setInterval(() => {}, 60_000)
       try {
         signal?.throwIfAborted()
@@ -63,7 +66,7 @@ export function createJobPool({
     },
     close() {
       closed = true
-      // Piscina's close() waits for running jobs, and never learns of one whose thread exits meanwhile.
+      // Piscina's close() waits for running jobs, and hangs if a job's thread exits meanwhile.
       return pool.destroy()
     },
   }

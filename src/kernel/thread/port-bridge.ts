@@ -1,24 +1,24 @@
 /**
- * MessagePorts over a channel between two processes: what arrives at a port is sent along with the port's number, and ports
- * that travel inside a message get numbers of their own. Order holds per port, as everywhere. When either end of a port
- * closes the other does; when the channel breaks, all do.
+ * Multiplexes MessagePorts over an IPC channel between two processes. Each port has a number, which accompanies its messages, and a port
+ * sent inside a message gets a new number. Order is preserved per port. Closing either end of a port closes the other, and losing the
+ * channel closes all ports.
  */
 import { MessageChannel, MessagePort } from 'node:worker_threads'
 
-/** What travels between two bridges. */
+/** A message between two bridges. `carries` is the number of a port that is sent with it. */
 export type Bridged =
   | { readonly type: 'message'; readonly port: number; readonly message: unknown; readonly carries?: number }
   | { readonly type: 'closed'; readonly port: number }
 
 export interface PortBridge {
-  /** Carries a port under a number both sides know. */
+  /** Bridges a port under a number that both sides know. */
   adopt(port: MessagePort, number: number): void
   receive(message: Bridged): void
-  /** The channel is gone: closes every port. */
+  /** Closes every port, after the channel was lost. */
   close(): void
 }
 
-/** The side that starts gives ports in messages their numbers from `firstNumber` on; the other side never sends ports. */
+/** Ports inside messages are numbered from `firstNumber`. Only the parent process sends ports. */
 export function createPortBridge(send: (message: Bridged) => void, firstNumber: number): PortBridge {
   const ports = new Map<number, MessagePort>()
   let next = firstNumber

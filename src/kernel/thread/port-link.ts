@@ -1,7 +1,7 @@
 /**
- * A Link over a MessagePort. What is sent in one turn of the event loop leaves together at its end: waking another thread costs more than
- * encoding a message does, and a peer that gets much at once answers at once (the store writes it to disk together, too). The peer's death
- * closes the port within about 1 ms.
+ * A Link over a MessagePort. Frames sent in one event loop iteration are posted together at its end. Waking another thread costs more than
+ * encoding a message, and a peer that receives a batch can also respond, and write to disk, in a batch. The port closes within about 1 ms
+ * of the peer's death.
  */
 import type { MessagePort } from 'node:worker_threads'
 import type { Address } from '../address.js'
@@ -9,43 +9,43 @@ import type { Link } from '../link.js'
 
 type Frame = Uint8Array<ArrayBuffer>
 
-/** What travels through a port: one frame, or several in order. */
-type Parcel = Frame | readonly Frame[]
+/** One port message: a frame, or several in order. */
+type FrameBatch = Frame | readonly Frame[]
 
-/** Frames of so many bytes are handed over; copying a smaller one costs less than giving its memory to another thread. */
+/** Frames of at least this size are transferred. Copying a smaller one is cheaper. */
 const transferBytesMin = 16 * 1024
 
-/** What sends the frames of each link that has some. */
-let departures: (() => void)[] = []
+/** The flush functions of the links that have unsent frames. */
+let pendingFlushes: (() => void)[] = []
 
-function departAll(): void {
-  const due = departures
-  departures = []
-  for (const depart of due) depart()
+function flushAll(): void {
+  const due = pendingFlushes
+  pendingFlushes = []
+  for (const flush of due) flush()
 }
 
 export function createPortLink(port: MessagePort, peer: Address): Link {
   let closed = false
   let outbox: Frame[] = []
-  const depart = (): void => {
+  const flush = (): void => {
     const frames = outbox
     const [first] = frames
     if (closed || !first) return
     outbox = []
     const large = frames.filter(({ byteLength }) => byteLength >= transferBytesMin).map(({ buffer }) => buffer)
-    const parcel: Parcel = frames.length === 1 ? first : frames
-    port.postMessage(parcel, large)
+    const batch: FrameBatch = frames.length === 1 ? first : frames
+    port.postMessage(batch, large)
   }
   return {
     peer,
     send(frame) {
       if (closed) return
       if (outbox.push(frame) > 1) return
-      if (departures.push(depart) === 1) setImmediate(departAll)
+      if (pendingFlushes.push(flush) === 1) setImmediate(flushAll)
     },
     listen(onFrame, onClose) {
-      port.on('message', (parcel: Parcel) => {
-        const frames = parcel instanceof Uint8Array ? [parcel] : parcel
+      port.on('message', (batch: FrameBatch) => {
+        const frames = batch instanceof Uint8Array ? [batch] : batch
         for (const frame of frames) if (!closed) onFrame(frame)
       })
       port.on('messageerror', onClose)
@@ -56,7 +56,7 @@ export function createPortLink(port: MessagePort, peer: Address): Link {
     },
     close() {
       if (closed) return
-      depart()
+      flush()
       closed = true
       port.close()
     },

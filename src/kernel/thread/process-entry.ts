@@ -1,10 +1,12 @@
-/** A process that plays one actor (see process-vessel.ts). It ends with its actor, and when its host is gone. */
+/**
+ * The main script of a child process that runs one actor (see process-worker.ts). It exits with its actor, or when its host disconnects.
+ */
 import { MessageChannel } from 'node:worker_threads'
 import { defined } from '../../base/assert.js'
 import { runEntry } from './bundle.js'
-import { becomeCarrier, type Play, type Seat } from './carrier.js'
 import { type Bridged, createPortBridge } from './port-bridge.js'
-import type { FromProcess, ProcessStart } from './process-vessel.js'
+import type { FromProcess, ProcessStart } from './process-worker.js'
+import { type RunActor, setRegistrar, type WorkerSlot } from './shared-worker.js'
 import { createVitalSigns, headBytes } from './vital-signs.js'
 
 const send = (message: FromProcess, sent: () => void = () => {}) => {
@@ -13,10 +15,10 @@ const send = (message: FromProcess, sent: () => void = () => {}) => {
 }
 const bridge = createPortBridge(send, 0)
 
-async function play({ entry, start }: ProcessStart): Promise<void> {
-  let found: Play | undefined
-  becomeCarrier((own) => {
-    found = own
+async function runProcessActor({ entry, start }: ProcessStart): Promise<void> {
+  let found: RunActor | undefined
+  setRegistrar((registered) => {
+    found = registered
   })
   await runEntry(entry)
   const [control, host] = [new MessageChannel(), new MessageChannel()]
@@ -25,25 +27,25 @@ async function play({ entry, start }: ProcessStart): Promise<void> {
   started = true
   for (const message of early.splice(0)) bridge.receive(message)
   const heartbeat = createVitalSigns()
-  // What lies behind the head is of no use to who cannot read it after a hang.
+  // Send only the header. The current message is useful only after a hang, when nothing can be sent.
   setInterval(() => send({ type: 'signs', signs: new Uint8Array(heartbeat).slice(0, headBytes) }), start.heartbeatPeriodMs)
   let leaving = false
-  const seat: Seat = {
+  const workerSlot: WorkerSlot = {
     solo: true,
     exit(code) {
       if (leaving) return
       leaving = true
-      // What the actor said last is still in its ports: a turn for them, another for the channel.
+      // The actor's last messages are still in its ports. Wait one iteration for the ports and one for the IPC channel.
       setImmediate(() => setImmediate(() => send({ type: 'signs', signs: new Uint8Array(0) }, () => process.exit(code))))
     },
   }
-  await defined(found, `${entry} plays an actor`)({ ...start, control: control.port1, host: host.port1, heartbeat }, seat)
+  await defined(found, `${entry} calls runActor()`)({ ...start, control: control.port1, host: host.port1, heartbeat }, workerSlot)
 }
 
 const early: Bridged[] = []
 let started = false
 process.on('message', (message: ProcessStart | Bridged) => {
-  if (message.type === 'start') void play(message)
+  if (message.type === 'start') void runProcessActor(message)
   else if (started) bridge.receive(message)
   else early.push(message)
 })

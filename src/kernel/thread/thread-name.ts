@@ -1,11 +1,11 @@
-/** Gives threads their actors' names where the system shows them: `top -H`, `ps -L`, `perf`. Linux only; elsewhere nothing happens. */
+/** Names a thread after its actor, for `top -H`, `ps -L` and `perf`. Does nothing outside Linux. */
 import { writeFileSync } from 'node:fs'
 
-/** Names the calling thread; the system keeps the first 15 characters. */
+/** Names the calling thread. Linux keeps the first 15 characters. */
 export function nameThread(name: string): void {
   try {
     writeFileSync('/proc/thread-self/comm', name)
   } catch {
-    // Only for people who look.
+    // The name is only a debugging aid.
   }
 }

@@ -1,21 +1,21 @@
 /**
- * What the system says of a thread's time, so that one that stands still is told apart from one that is not given a core. Only Linux
- * tells (/proc/[tid]/schedstat and stat); elsewhere there is nothing to read.
+ * Reads a thread's scheduler statistics, to distinguish a hung thread from one that is starved of CPU. They exist only on Linux
+ * (/proc/[tid]/schedstat and stat).
  */
 import { readFileSync, readlinkSync } from 'node:fs'
 import { availableParallelism, loadavg } from 'node:os'
 import type { Timer } from '../../base/clock.js'
 
 export interface ThreadTime {
-  /** Milliseconds on a core since it began. */
+  /** Total milliseconds spent running on a core. */
   readonly ranMs: number
-  /** Milliseconds for which it could run and had no core; not yet those for which it waits now. */
+  /** Total milliseconds spent waiting for a core, excluding a wait in progress. */
   readonly queuedMs: number
-  /** It waits for something else than a core: a lock, a disk, other threads. */
+  /** Whether it is blocked on something other than a core, such as a lock, a disk or another thread. */
   readonly sleeps: boolean
 }
 
-/** The calling thread's id in the system; 0 where that is not told. */
+/** Returns the calling thread's OS id, or 0 if it is unavailable. */
 export function ownThreadId(): number {
   try {
     return Number(readlinkSync('/proc/thread-self').split('/').at(-1))
@@ -24,45 +24,45 @@ export function ownThreadId(): number {
   }
 }
 
-/** Undefined where the system does not tell, and of a thread that is over. */
+/** Returns undefined if the statistics are unavailable or the thread has exited. */
 export function readThreadTime(id: number): ThreadTime | undefined {
   if (id === 0) return undefined
   try {
     const [ran = 0, queued = 0] = readFileSync(`/proc/${id}/schedstat`, 'latin1').split(' ').map(Number)
     const stat = readFileSync(`/proc/${id}/stat`, 'latin1')
-    // The state follows the name, which may have any character in it.
+    // The state field follows the thread's name, which may contain any character.
     return { ranMs: ran / 1e6, queuedMs: queued / 1e6, sleeps: stat.charAt(stat.lastIndexOf(')') + 2) !== 'R' }
   } catch {
     return undefined
   }
 }
 
-/** What is known of one stretch of time in which a thread's event loop did not turn. */
-export interface Stretch {
+/** An interval during which a thread's event loop was blocked. */
+export interface BlockedInterval {
   readonly ms: number
   readonly before: ThreadTime | undefined
   readonly after: ThreadTime | undefined
-  /** How many threads want each core, at least 1. */
+  /** Runnable threads per core, at least 1. */
   readonly load: number
-  /** Whoever looks was late himself: nothing but what the system says can be blamed on the thread. */
+  /** The observer's own timer was late, so only measured CPU time is charged to the thread. */
   readonly starved: boolean
 }
 
 /**
- * For how much of it the thread can be blamed, in milliseconds: the time it had a core counts in full, the time it waited for one not at all. What
- * it waits for else may itself wait for a core (memory is collected by several threads), so that time counts by the load, as all does
- * where the system does not tell.
+ * Returns how many milliseconds of an interval count as the thread's own time. Time on a core counts in full, and time waiting for a core
+ * not at all. Other waiting is divided by the load, because the thread may be waiting for helpers that need a core, as in parallel garbage
+ * collection. Without statistics, the whole interval is divided by the load.
  */
-export function blamedMs({ ms, before, after, load, starved }: Stretch): number {
+export function chargedMs({ ms, before, after, load, starved }: BlockedInterval): number {
   const known = before && after
   const ranMs = known ? after.ranMs - before.ranMs : 0
   const queuedMs = known ? after.queuedMs - before.queuedMs : 0
   const isDoubtful = known ? after.sleeps : true
-  return Math.min(stretchMsMax, ranMs + (isDoubtful && !starved ? Math.max(0, ms - ranMs - queuedMs) / load : 0))
+  return Math.min(intervalMsMax, ranMs + (isDoubtful && !starved ? Math.max(0, ms - ranMs - queuedMs) / load : 0))
 }
 
 /** A paused virtual machine may book the whole pause as CPU time of the thread that was running. */
-const stretchMsMax = 1_000
+const intervalMsMax = 1_000
 /** In a container the load average is that of the whole host, so it may stretch a deadline only this much. */
 const loadMax = 4
 
@@ -72,11 +72,11 @@ export function currentLoad(): number {
 }
 
 /**
- * Calls `run` once a thread has had `limitMs` of its own time, as blamedMs() counts it. `threadId` returns undefined while the
- * thread has not been launched; that time does not count.
+ * Calls `run` once a thread has used `limitMs` of its own time, as chargedMs() counts it. `threadId` returns undefined until the thread is
+ * launched, and that time does not count.
  */
 export function afterThreadTime(limitMs: number, threadId: () => number | undefined, run: () => void): Timer {
-  const periodMs = Math.min(stretchMsMax, limitMs / 4)
+  const periodMs = Math.min(intervalMsMax, limitMs / 4)
   let usedMs = 0
   let lastAt = performance.now()
   let before: ThreadTime | undefined
@@ -86,7 +86,7 @@ export function afterThreadTime(limitMs: number, threadId: () => number | undefi
     const id = threadId()
     if (id === undefined) return
     const after = readThreadTime(id)
-    usedMs += blamedMs({ ms: Math.min(ms, 2 * periodMs), before, after, load: currentLoad(), starved: false })
+    usedMs += chargedMs({ ms: Math.min(ms, 2 * periodMs), before, after, load: currentLoad(), starved: false })
     before = after
     if (usedMs < limitMs) return
     clearInterval(timer)

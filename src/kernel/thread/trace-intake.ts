@@ -1,36 +1,36 @@
-/** The host's end of a recording: batches of all threads, and what the host itself knows of starts and deaths. */
+/** The host's side of a recording. It merges the threads' event batches with its own start, exit and fault events. */
 import { CodedError } from '../../base/errors.js'
 import type { Address } from '../address.js'
 import type { ExitReason } from '../host.js'
-import type { StageEvent } from '../recording.js'
-import type { Member } from './guest.js'
-import type { RecordingOrder, TraceBatch } from './trace-stream.js'
+import type { HostTraceEvent } from '../recording.js'
+import type { Member } from './member-table.js'
+import type { RecordingSpec, TraceBatch } from './trace-stream.js'
 
 export interface RecordingOptions {
   /** A module that exports `describe` (see recording.ts); every thread loads it. */
   readonly describer: URL
-  /** What times count from, in milliseconds since 1970. */
+  /** The origin of event times, in milliseconds since the Unix epoch. */
   readonly epochMs: number
-  /** Gets each event; an actor's own in order. Must not throw. */
-  readonly sink: (event: StageEvent) => void
+  /** Receives every event, in order for each actor. Must not throw. */
+  readonly sink: (event: HostTraceEvent) => void
 }
 
 export interface TraceIntake {
-  /** What new members are to record. */
-  readonly order: RecordingOrder | undefined
+  /** The active recording, which new members must join. */
+  readonly order: RecordingSpec | undefined
   begin(options: RecordingOptions): { end(): void }
   batch(from: Member, batch: TraceBatch): void
-  life(address: Address, type: 'started' | 'ready'): void
-  /** A fault was put in force, or ended. */
+  lifecycle(address: Address, type: 'started' | 'ready'): void
+  /** Records that a fault was injected or healed. */
   fault(address: Address, detail: string): void
   ended(address: Address, reason: ExitReason): void
 }
 
-/** `members` are all that run; `slotOf` is an actor's place in vector clocks. */
+/** `members` lists the running actors. `slotOf` returns an actor's vector clock slot. */
 export function createTraceIntake(members: () => Iterable<Member>, slotOf: (name: string) => number): TraceIntake {
-  let current: { readonly order: RecordingOrder; readonly sink: (event: StageEvent) => void } | undefined
+  let current: { readonly order: RecordingSpec; readonly sink: (event: HostTraceEvent) => void } | undefined
   let recordings = 0
-  const tell = (event: (at: number) => StageEvent): void => {
+  const emit = (event: (at: number) => HostTraceEvent): void => {
     if (current) current.sink(event(performance.timeOrigin + performance.now() - current.order.epochMs))
   }
   return {
@@ -40,12 +40,12 @@ export function createTraceIntake(members: () => Iterable<Member>, slotOf: (name
     begin({ describer, epochMs, sink }) {
       if (current) throw new CodedError('AlreadyRecording', 'Cannot record: a recording is under way')
       const order = { number: ++recordings, describer: describer.href, epochMs }
-      const own = { order, sink }
-      current = own
+      const recording = { order, sink }
+      current = recording
       for (const member of members()) member.post({ type: 'record', order })
       return {
         end() {
-          if (current !== own) return
+          if (current !== recording) return
           current = undefined
           for (const member of members()) member.post({ type: 'record-end' })
         },
@@ -57,10 +57,10 @@ export function createTraceIntake(members: () => Iterable<Member>, slotOf: (name
       const { address } = from
       const slot = slotOf(address.name)
       if (events.length > 0) current.sink({ type: 'messages', address, slot, events })
-      if (dropped > 0) tell((at) => ({ type: 'dropped', address, slot, at, events: dropped }))
+      if (dropped > 0) emit((at) => ({ type: 'dropped', address, slot, at, events: dropped }))
     },
-    life: (address, type) => tell((at) => ({ type, address, slot: slotOf(address.name), at })),
-    fault: (address, detail) => tell((at) => ({ type: 'fault', address, slot: slotOf(address.name), at, detail })),
-    ended: (address, reason) => tell((at) => ({ type: 'ended', address, slot: slotOf(address.name), at, reason })),
+    lifecycle: (address, type) => emit((at) => ({ type, address, slot: slotOf(address.name), at })),
+    fault: (address, detail) => emit((at) => ({ type: 'fault', address, slot: slotOf(address.name), at, detail })),
+    ended: (address, reason) => emit((at) => ({ type: 'ended', address, slot: slotOf(address.name), at, reason })),
   }
 }

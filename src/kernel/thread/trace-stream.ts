@@ -1,22 +1,21 @@
 /**
- * A thread's end of a recording: its actor's message events go to the host in batches. Nothing here ever waits: what
- * the host has not taken yet is bounded, and so is what waits to be sent; events beyond that are counted instead of kept,
- * and the next batch tells how many.
+ * A thread's side of a recording. It sends the actor's message events to the host in batches, and never blocks the actor. Unacknowledged
+ * and buffered events are both bounded. Events beyond the bounds are dropped, and the next batch reports their number.
  */
 import type { RunningActor } from '../actor.js'
 import { createRecording, type Describe, type RecordedEvent } from '../recording.js'
 
-/** What a thread is told to record. */
-export interface RecordingOrder {
-  /** Names the recording: what comes late from an earlier one is not mixed into it. */
+/** The parameters of a recording, as sent to each thread. */
+export interface RecordingSpec {
+  /** Identifies the recording, so that late batches of an earlier one are ignored. */
   readonly number: number
   /** URL of a module that exports `describe` (see recording.ts). */
   readonly describer: string
-  /** What times count from, in milliseconds since 1970. */
+  /** The origin of event times, in milliseconds since the Unix epoch. */
   readonly epochMs: number
 }
 
-/** Events, and how many were not kept after them. */
+/** `dropped` counts the events that were lost after these. */
 export interface TraceBatch {
   readonly number: number
   readonly events: readonly RecordedEvent[]
@@ -24,54 +23,54 @@ export interface TraceBatch {
 }
 
 export interface TraceStream {
-  /** Loads what a recording needs and begins it, for the actor when there is one and else as soon as there is one. */
-  begin(order: RecordingOrder): Promise<void>
+  /** Loads the describer and starts recording, or arranges to start when an actor is attached. */
+  begin(order: RecordingSpec): Promise<void>
   attach(actor: RunningActor): void
   end(): void
-  /** The host has taken so many events. */
+  /** Acknowledges events that the host has received. */
   taken(events: number): void
-  /** Sends what there is: before the thread ends, whatever the bounds. */
+  /** Sends all buffered events regardless of the bounds. Called before the thread exits. */
   flush(): void
 }
 
-/** Bounds in events. What the host has not taken, and what waits here, for it. */
-const underWayMax = 16_384
-const waitingMax = 16_384
+/** The maximum numbers of unacknowledged events and of buffered events. */
+const unacknowledgedMax = 16_384
+const bufferedMax = 16_384
 const batchEvents = 512
 const flushMs = 20
 
 export function createTraceStream(name: string, post: (batch: TraceBatch) => void): TraceStream {
   let actor: RunningActor | undefined
-  let current: { readonly order: RecordingOrder; readonly describe: Describe } | undefined
-  let waiting: RecordedEvent[] = []
+  let current: { readonly order: RecordingSpec; readonly describe: Describe } | undefined
+  let buffered: RecordedEvent[] = []
   let dropped = 0
-  let underWay = 0
+  let unacknowledged = 0
   let timer: NodeJS.Timeout | undefined
 
   const send = (): void => {
     clearTimeout(timer)
     timer = undefined
-    if (!current || (waiting.length === 0 && dropped === 0)) return
-    underWay += waiting.length
-    post({ number: current.order.number, events: waiting, dropped })
-    waiting = []
+    if (!current || (buffered.length === 0 && dropped === 0)) return
+    unacknowledged += buffered.length
+    post({ number: current.order.number, events: buffered, dropped })
+    buffered = []
     dropped = 0
   }
   const sendWithinBounds = (): void => {
     timer = undefined
-    if (underWay < underWayMax) send()
+    if (unacknowledged < unacknowledgedMax) send()
   }
   const observe = (): void => {
     if (!actor || !current) return
     const { order, describe } = current
     const shift = performance.timeOrigin - order.epochMs
     const keep = (event: RecordedEvent): void => {
-      if (waiting.length >= waitingMax) {
+      if (buffered.length >= bufferedMax) {
         dropped++
         return
       }
-      waiting.push({ ...event, at: event.at + shift })
-      if (waiting.length >= batchEvents) sendWithinBounds()
+      buffered.push({ ...event, at: event.at + shift })
+      if (buffered.length >= batchEvents) sendWithinBounds()
       else timer ??= setTimeout(sendWithinBounds, flushMs).unref()
     }
     actor.observe(createRecording(name, describe, keep))
@@ -80,8 +79,8 @@ export function createTraceStream(name: string, post: (batch: TraceBatch) => voi
     async begin(order) {
       const { describe } = (await import(order.describer)) as { readonly describe: Describe }
       current = { order, describe }
-      waiting = []
-      dropped = underWay = 0
+      buffered = []
+      dropped = unacknowledged = 0
       observe()
     },
     attach(running) {
@@ -94,8 +93,8 @@ export function createTraceStream(name: string, post: (batch: TraceBatch) => voi
       current = undefined
     },
     taken(events) {
-      underWay = Math.max(0, underWay - events)
-      if (waiting.length >= batchEvents || dropped > 0) sendWithinBounds()
+      unacknowledged = Math.max(0, unacknowledged - events)
+      if (buffered.length >= batchEvents || dropped > 0) sendWithinBounds()
     },
     flush: send,
   }

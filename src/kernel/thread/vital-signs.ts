@@ -1,25 +1,30 @@
 /**
- * What a thread shows of itself in memory it shares with its host, so that it can be read when the thread answers no
- * more: that its event loop turns, how much memory it holds, and, when it is asked to, the message it has in hand.
+ * A thread's heartbeat, memory usage and current message. They are kept in shared memory, so that the host can read them even when the
+ * thread is hung or dead.
  *
- * Layout, in 32-bit words: [0] beats, [1] heap in KiB, [2] memory outside the heap (ArrayBuffers above all) in KiB,
- * [3] bytes of the message in hand, 0 for none, [4] the thread's id in the system, 0 where that is not told,
- * [5] set by the host when the actor must end; then that message as JSON.
+ * Layout, in 32-bit words:
+ * [0] heartbeat count
+ * [1] heap size, in KiB
+ * [2] memory outside the heap (mostly ArrayBuffers), in KiB
+ * [3] byte length of the current message, or 0 for none
+ * [4] the thread's OS id, or 0 if unavailable
+ * [5] set by the host to ask the actor to exit
+ * The current message follows as JSON. It is published only while the host is looking for a poison message.
  */
 import type { Culprit } from '../poison.js'
 import { ownThreadId } from './thread-time.js'
 
-/** The words before the message. */
+/** The size of the words before the message. */
 export const headBytes = 24
-const inHandBytesMax = 4_072
+const messageBytesMax = 4_072
 
 export function createVitalSigns(): SharedArrayBuffer {
-  return new SharedArrayBuffer(headBytes + inHandBytesMax)
+  return new SharedArrayBuffer(headBytes + messageBytesMax)
 }
 
 const memoryPeriodMs = 400
 
-/** The actors of a shared thread beat on one timer. */
+/** The actors of a shared thread use one heartbeat timer. */
 const beating = new Set<Int32Array>()
 let timer: NodeJS.Timeout | undefined
 let threadId: number | undefined
@@ -31,14 +36,14 @@ function beatOne(cells: Int32Array): void {
   Atomics.store(cells, 2, Math.round(memory.external / 1024))
 }
 
-/** One beat of every actor in this thread. */
+/** Records a heartbeat for every actor in this thread. */
 export function beatNow(): void {
   const at = performance.now()
   if (at - memory.at >= memoryPeriodMs) memory = { at, ...process.memoryUsage() }
   for (const cells of beating) beatOne(cells)
 }
 
-/** Beats from now on, in the thread, until the function it returns is called. */
+/** Starts an actor's heartbeat in the calling thread. Returns a function that stops it. */
 export function beat(signs: SharedArrayBuffer, periodMs: number): () => void {
   const cells = new Int32Array(signs)
   threadId ??= ownThreadId()
@@ -54,7 +59,7 @@ export function beat(signs: SharedArrayBuffer, periodMs: number): () => void {
   }
 }
 
-/** Reaches an actor that reads no messages because of an injected hang. */
+/** Asks an actor to exit. Unlike a message, this also reaches an actor during an injected hang. */
 export function requestEnd(signs: SharedArrayBuffer): void {
   Atomics.store(new Int32Array(signs), 5, 1)
 }
@@ -66,7 +71,7 @@ export function isEndRequested(signs: SharedArrayBuffer): boolean {
 export interface VitalSigns {
   readonly beats: number
   readonly heapBytes: number
-  /** ArrayBuffers and whatever else the thread holds outside its heap; no heap limit bounds it. */
+  /** Memory outside the heap, such as ArrayBuffers. The heap limit does not cover it. */
   readonly externalBytes: number
   /** For readThreadTime(). */
   readonly threadId: number
@@ -82,20 +87,20 @@ export function readVitalSigns(signs: SharedArrayBuffer): VitalSigns {
   }
 }
 
-/** Shows the message whose handler is about to run, or that it is over. */
-export function showInHand(signs: SharedArrayBuffer, message: Culprit | undefined): void {
+/** Publishes the message whose handler is about to run. Undefined clears it. */
+export function publishCurrentMessage(signs: SharedArrayBuffer, message: Culprit | undefined): void {
   const cells = new Int32Array(signs)
   if (!message) return void Atomics.store(cells, 3, 0)
   const bytes = new TextEncoder().encode(JSON.stringify(message))
-  if (bytes.length > inHandBytesMax) return void Atomics.store(cells, 3, 0)
+  if (bytes.length > messageBytesMax) return void Atomics.store(cells, 3, 0)
   new Uint8Array(signs, headBytes).set(bytes)
   Atomics.store(cells, 3, bytes.length)
 }
 
-/** The message that a thread which is over had in hand. */
-export function readInHand(signs: SharedArrayBuffer): Culprit | undefined {
+/** Returns the message that a dead thread was handling, if it was published. */
+export function readCurrentMessage(signs: SharedArrayBuffer): Culprit | undefined {
   const length = Atomics.load(new Int32Array(signs), 3)
   if (length === 0) return undefined
-  // A TextDecoder takes no shared memory.
+  // Copied, because TextDecoder does not accept shared memory.
   return JSON.parse(new TextDecoder().decode(new Uint8Array(signs, headBytes, length).slice())) as Culprit
 }

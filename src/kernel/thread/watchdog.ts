@@ -1,31 +1,31 @@
 /**
- * Detects hangs from outside. A thread is stalled while its event loop is busy and its heartbeat does not move: a busy loop that
- * still turns keeps beating, and an idle loop is not busy. A stall is measured in the thread's own time (thread-time.ts), so a thread
- * that waits for a core, or whose machine was suspended, is not hung. A thread that is still starting has its start deadline instead.
+ * Detects hangs from outside. A thread is stalled while its event loop is busy and its heartbeat does not advance: a busy loop that makes
+ * progress keeps beating, and an idle loop is not busy. A stall is measured in the thread's own time (thread-time.ts), so a thread that
+ * waits for a core, or whose machine was suspended, is not hung. A starting thread is covered by its start timeout instead.
  *
- * Also limits memory outside the heap (ArrayBuffers), which V8's heap limit does not cover.
+ * The watchdog also limits memory outside the heap (ArrayBuffers), which V8's heap limit does not cover.
  */
 import type { Worker } from 'node:worker_threads'
 import { type Incarnation, injectedHangMs, type Usage } from '../host.js'
-import { blamedMs, currentLoad, readThreadTime, type ThreadTime } from './thread-time.js'
+import { chargedMs, currentLoad, readThreadTime, type ThreadTime } from './thread-time.js'
 import { readVitalSigns, type VitalSigns } from './vital-signs.js'
 
 export interface WatchdogOptions {
   /**
-   * A stalled event loop is ended within this time, and not before four fifths of it; 0 turns hang detection off.
-   * Default: 5,000, and 500 during an injected hang.
+   * A stalled thread is killed after between four fifths of this time and all of it. 0 disables hang detection. Default: 5,000, or 500
+   * during an injected hang.
    */
   readonly hangMs?: number | undefined
-  /** MiB outside the heap that a thread may hold for five watchdog periods before it is ended. Default 4,096; 0 is unlimited. */
+  /** MiB outside the heap above which a thread is killed after five watchdog periods. Default: 4,096. 0 is unlimited. */
   readonly externalMiBMax?: number
 }
 
 export interface Watchdog {
-  /** How often watched threads must beat. */
+  /** The heartbeat period that watched threads must use. */
   readonly periodMs: number
-  /** Without a worker it is a process, of which only the heartbeat is visible. */
+  /** `worker` is undefined for a child process, where only the heartbeat is visible. */
   watch(incarnation: Incarnation, worker: Worker | undefined, signs: SharedArrayBuffer): void
-  /** A hang of this length was just injected, so a stall cannot be mistaken for work or starvation. */
+  /** Announces an injected hang. The stall that follows cannot be work or starvation, so it is detected sooner. */
   expectHang(incarnation: Incarnation, forMs: number): void
   forget(incarnation: Incarnation): void
   usage(incarnation: Incarnation): Usage | undefined
@@ -34,7 +34,7 @@ export interface Watchdog {
 
 /** Well above the longest legitimate turn of an event loop, such as a full garbage collection of a large heap on a slow core. */
 export const hangMsDefault = 5_000
-/** Share of a period for which a loop must be busy to count as stalled. */
+/** The event loop utilization from which a loop without heartbeats counts as stalled. */
 const busyShare = 0.98
 const heavyPeriodsMax = 5
 
@@ -42,7 +42,7 @@ const heavyPeriodsMax = 5
 class WatchedLoop {
   readonly actors = new Map<Incarnation, SharedArrayBuffer>()
   utilization = 0
-  /** Length of the current stall: on the clock, and in the thread's own time. */
+  /** The length of the current stall, in wall time and in the thread's own time. */
   stall: { wallMs: number; ownMs: number; time: ThreadTime | undefined } | undefined
   injectedUntil = 0
   heavyPeriods = 0
@@ -54,7 +54,7 @@ class WatchedLoop {
     this.worker = worker
   }
 
-  /** Accounts for the last `ms`. `starved`: the watchdog itself was late. */
+  /** Updates the stall for the last `ms`. `starved` means that the watchdog itself was late. */
   measure({ beats, threadId }: VitalSigns, ms: number, starved: boolean): void {
     const hasBeaten = beats !== this.#beats
     this.#beats = beats
@@ -67,10 +67,10 @@ class WatchedLoop {
     }
     const { wallMs = 0, ownMs = 0, time: before } = this.stall ?? {}
     const after = readThreadTime(threadId)
-    this.stall = { wallMs: wallMs + ms, ownMs: ownMs + blamedMs({ ms, before, after, load: currentLoad(), starved }), time: after }
+    this.stall = { wallMs: wallMs + ms, ownMs: ownMs + chargedMs({ ms, before, after, load: currentLoad(), starved }), time: after }
   }
 
-  /** Ends its actors. The list is copied because a kill may remove them. */
+  /** Kills the loop's actors. The list is copied because a kill may remove them. */
   kill(type: 'hung' | 'out-of-memory', message: string): void {
     for (const incarnation of [...this.actors.keys()]) incarnation.kill(type, message)
   }
@@ -83,14 +83,14 @@ export function createWatchdog({ hangMs, externalMiBMax = 4_096 }: WatchdogOptio
   const injectedLimitMs = hangMs ?? injectedHangMs
   const periodMs = Math.min(500, Math.max(20, (limitMs || hangMsDefault) / 10))
   /** The period during a stall, so that the limit is not missed by a whole period. */
-  const closePeriodMs = Math.min(20, periodMs / 5)
-  let lastLookAt = performance.now()
-  let timer = setTimeout(look, periodMs).unref()
+  const stallPeriodMs = Math.min(20, periodMs / 5)
+  let lastCheckAt = performance.now()
+  let timer = setTimeout(check, periodMs).unref()
 
-  function look(): void {
+  function check(): void {
     const now = performance.now()
-    const ms = now - lastLookAt
-    lastLookAt = now
+    const ms = now - lastCheckAt
+    lastCheckAt = now
     let nextMs = periodMs
     for (const loop of loops.values()) {
       const [incarnation, buffer] = loop.actors.entries().next().value ?? []
@@ -101,15 +101,15 @@ export function createWatchdog({ hangMs, externalMiBMax = 4_096 }: WatchdogOptio
       if (limitMs === 0 || !incarnation?.isReady) loop.stall = undefined
       else nextMs = Math.min(nextMs, checkStall(loop, now < loop.injectedUntil))
     }
-    timer = setTimeout(look, nextMs).unref()
+    timer = setTimeout(check, nextMs).unref()
   }
 
-  /** Returns when to look again. A stall may have begun one period before it was first seen. */
+  /** Kills a hung loop, and returns the delay until the next check. A stall may have begun one period before it was first seen. */
   function checkStall(loop: WatchedLoop, isInjected: boolean): number {
     const { wallMs = 0, ownMs = 0 } = loop.stall ?? {}
-    const leftMs = (isInjected ? injectedLimitMs - wallMs - closePeriodMs : limitMs - ownMs - periodMs) - closePeriodMs
+    const leftMs = (isInjected ? injectedLimitMs - wallMs - stallPeriodMs : limitMs - ownMs - periodMs) - stallPeriodMs
     if (loop.stall && leftMs <= 0) loop.kill('hung', `the event loop was blocked for ${Math.round(wallMs)} ms`)
-    return isInjected ? closePeriodMs : Math.max(closePeriodMs, leftMs)
+    return isInjected ? stallPeriodMs : Math.max(stallPeriodMs, leftMs)
   }
 
   function checkMemory(loop: WatchedLoop, { externalBytes }: VitalSigns, ms: number): void {
@@ -130,11 +130,11 @@ export function createWatchdog({ hangMs, externalMiBMax = 4_096 }: WatchdogOptio
       const loop = loopOf.get(incarnation)
       if (!loop || forMs < injectedLimitMs) return
       clearTimeout(timer)
-      look()
+      check()
       loop.stall = undefined
       loop.injectedUntil = performance.now() + forMs
       clearTimeout(timer)
-      timer = setTimeout(look, closePeriodMs).unref()
+      timer = setTimeout(check, stallPeriodMs).unref()
     },
     forget(incarnation) {
       const loop = loopOf.get(incarnation)

@@ -1,9 +1,9 @@
-/** Questions and answers of the Domain Name System as plain data (RFC 1035, 2782, 3596); drivers/wire.ts has their bytes. */
+/** DNS questions and responses as plain data (RFC 1035, 2782, 3596). drivers/wire.ts encodes them. */
 
 export interface Question {
-  /** As it was asked, without the dot at its end; '' is the root. Case has no meaning. */
+  /** The name as queried, without the trailing dot. '' is the root. Names are case-insensitive. */
   readonly name: string
-  /** 'A', 'SRV', ...; 'ANY' is all there are. */
+  /** A record type such as 'A' or 'SRV', or 'ANY' for all types. */
   readonly type: string
 }
 
@@ -13,6 +13,8 @@ export type RecordData =
   | { readonly type: 'SRV'; readonly priority: number; readonly weight: number; readonly port: number; readonly target: string }
   | { readonly type: 'TXT'; readonly text: string }
   | { readonly type: 'SOA'; readonly primary: string; readonly mailbox: string; readonly serial: number; readonly ttl: number }
+  /** Another server's record that is passed on unread. */
+  | { readonly type: 'opaque'; readonly recordType: string; readonly value: unknown }
 
 export interface DnsRecord {
   readonly name: string
@@ -21,18 +23,20 @@ export interface DnsRecord {
   readonly data: RecordData
 }
 
-export type ResponseCode = 'NOERROR' | 'FORMERR' | 'SERVFAIL' | 'NXDOMAIN' | 'NOTIMP' | 'REFUSED'
+/** Indexed by RCODE. */
+export const responseCodes = ['NOERROR', 'FORMERR', 'SERVFAIL', 'NXDOMAIN', 'NOTIMP', 'REFUSED'] as const
+export type ResponseCode = (typeof responseCodes)[number]
 
-export interface Answer {
+export interface DnsResponse {
   readonly code: ResponseCode
-  /** Whether it comes from who is responsible for the name. */
+  /** Whether the response comes from the zone's authoritative server. */
   readonly authoritative: boolean
   readonly answers: readonly DnsRecord[]
   readonly authorities: readonly DnsRecord[]
   readonly additionals: readonly DnsRecord[]
 }
 
-/** An answer that says no more than this. */
-export function onlyCode(code: ResponseCode): Answer {
+/** Returns a response with this code and no records. */
+export function emptyResponse(code: ResponseCode): DnsResponse {
   return { code, authoritative: false, answers: [], authorities: [], additionals: [] }
 }

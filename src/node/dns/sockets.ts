@@ -1,23 +1,31 @@
-/** The NameSockets port: how questions reach the cluster's DNS, and how it asks the resolvers that the machine has. */
-import type { Answer, Question } from './message.js'
+/** The NameSockets port, through which the cluster DNS receives queries and queries other servers. */
+import type { DnsResponse, Question } from './message.js'
 
-/** A question as it came. */
+/** A received query. */
 export interface Query {
   readonly question: Question
   readonly protocol: 'udp' | 'tcp'
-  /** The whole message, to be handed on as it is. */
+  /** The raw message, for forwarding. */
   readonly bytes: Uint8Array
+}
+
+/** A DNS server, or the host's resolvers. */
+export type Upstream = { readonly ip: string; readonly port: number } | 'host'
+
+export interface Upstreams {
+  readonly servers: readonly Upstream[]
+  readonly isTcp: boolean
 }
 
 export interface NameSockets {
   /**
-   * Answers questions from now on, with an answer or with the message of somebody who was asked. Rejects with the system's
-   * code ('EADDRINUSE') when the address cannot be had.
+   * Starts serving. The handler returns a response, or the raw response of another resolver. Rejects with the system's error code, such as
+   * 'EADDRINUSE', if the address cannot be bound.
    */
-  serve(at: { readonly ip: string; readonly port: number }, answer: (query: Query) => Promise<Answer | Uint8Array>): Promise<void>
-  /** The answer of the machine's resolvers; undefined when there is none or none of them says anything. */
-  forward(query: Query): Promise<Uint8Array | undefined>
-  /** The same for a question of one's own. */
-  ask(question: Question): Promise<Answer | undefined>
+  serve(at: { readonly ip: string; readonly port: number }, answer: (query: Query) => Promise<DnsResponse | Uint8Array>): Promise<void>
+  /** Forwards a query to one server after another. Returns the raw response, or undefined if none responds. */
+  forward(query: Query, upstreams: Upstreams): Promise<Uint8Array | undefined>
+  /** Like forward(), for a question that this server originates. */
+  resolve(question: Question, upstreams: Upstreams): Promise<DnsResponse | undefined>
   close(): Promise<void>
 }

@@ -1,65 +1,66 @@
 /**
- * What the cluster's domain answers: the Kubernetes DNS specification (kubernetes/dns docs/specification.md, schema 1.1.0),
- * with the details of CoreDNS' kubernetes plugin where it leaves them open. Pure: a question and what the cluster has in,
- * an answer out.
+ * The records of the cluster domain. Follows the Kubernetes DNS specification (kubernetes/dns docs/specification.md, schema 1.1.0), and
+ * CoreDNS's kubernetes plugin where the specification is silent. The functions are pure.
  *
- * A name has records or none; it exists, too, when a name below it does (RFC 8020). NODATA is an answer without records for
- * a name that exists, NXDOMAIN one for a name that does not; both bring the zone's SOA, by which they may be remembered.
+ * A name exists if it has records or a name below it exists (RFC 8020). A response without records is NODATA if the name exists, and
+ * NXDOMAIN if not. Both include the zone's SOA record, which allows negative caching.
  */
 import type { Service } from '../../api/types/core-v1.js'
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.js'
-import { formatIp, parseIp } from '../../api/validation/ip.js'
-import type { Answer, DnsRecord, Question, RecordData } from './message.js'
+import { addressOfReverse, addressRecord, canonicalAddress } from './addresses.js'
+import type { DnsRecord, DnsResponse, Question, RecordData } from './message.js'
 
-/** What the zone reads of the cluster. Names are in lower case, addresses in their canonical form. */
+/** The cluster state behind the zone. Names are in lower case, and addresses are in canonical form. */
 export interface ZoneSource {
   hasNamespace(name: string): boolean
   service(namespace: string, name: string): Service | undefined
   /** The slices of a Service. */
   slices(namespace: string, service: string): readonly EndpointSlice[]
-  /** Services with this cluster address. */
+  /** Services with this cluster IP. */
   servicesAt(address: string): readonly Service[]
   /** Slices with an endpoint at this address. */
   slicesAt(address: string): readonly EndpointSlice[]
 }
 
-/** The version of the specification that this is; the answer to dns-version. */
+/** The specification's version, served at dns-version. */
 const schemaVersion = '1.1.0'
-/** Seconds that answers may be remembered for: CoreDNS' default. */
+/** The TTL of all records in seconds, which is CoreDNS's default. */
 const ttl = 5
 export const serviceNameLabel = 'kubernetes.io/service-name'
 const nameServer = 'kube-dns.kube-system.svc'
 
-/** The answer to a question about `domain`, such as cluster.local, or an address of the cluster; undefined for all else. */
-export function answerOf(domain: string, source: ZoneSource, question: Question): Answer | undefined {
+/**
+ * Answers a question about `domain`, such as cluster.local, or a reverse lookup of a cluster address. Returns undefined for other names.
+ */
+export function lookUp(domain: string, source: ZoneSource, question: Question): DnsResponse | undefined {
   const zone = domain.toLowerCase()
   const name = question.name.toLowerCase()
   const address = addressOfReverse(name)
   if (address !== undefined) {
     const records = reverseRecords(zone, source, address)
-    return records.length > 0 ? answerWith(zone, question, records, []) : undefined
+    return records.length > 0 ? responseWith(zone, question, records, []) : undefined
   }
   if (name !== zone && !name.endsWith(`.${zone}`)) return undefined
   const labels = name === zone ? [] : name.slice(0, -zone.length - 1).split('.')
   const found = recordsAt(zone, source, labels)
-  return answerWith(zone, question, found?.records, found?.additionals ?? [])
+  return responseWith(zone, question, found?.records, found?.additionals ?? [])
 }
 
 interface Found {
   readonly records: readonly RecordData[]
-  /** Addresses of what SRV records name. */
+  /** The address records of SRV targets. */
   readonly additionals?: readonly DnsRecord[]
 }
 
-/** No record: the name exists, and there is nothing more to say of it. */
+/** The name exists but has no records. */
 const noData: Found = { records: [] }
 
-function answerWith(
+function responseWith(
   zone: string,
   { name, type }: Question,
   records: readonly RecordData[] | undefined,
   additionals: readonly DnsRecord[],
-): Answer {
+): DnsResponse {
   const wanted = (records ?? []).filter((data) => type === 'ANY' || data.type === type || data.type === 'CNAME')
   return {
     code: records ? 'NOERROR' : 'NXDOMAIN',
@@ -74,7 +75,7 @@ function authority(zone: string): RecordData {
   return { type: 'SOA', primary: `${nameServer}.${zone}`, mailbox: `hostmaster.${zone}`, serial: 1, ttl }
 }
 
-/** All records of a name of the zone; undefined when there is no such name. */
+/** Returns all records of a name in the zone, or undefined if the name does not exist. */
 function recordsAt(zone: string, source: ZoneSource, labels: readonly string[]): Found | undefined {
   const [kind = '', namespace = '', ...below] = labels.toReversed()
   if (labels.length === 0) return { records: [authority(zone), { type: 'NS', target: `${nameServer}.${zone}` }] }
@@ -88,13 +89,13 @@ function recordsAt(zone: string, source: ZoneSource, labels: readonly string[]):
   return service && serviceRecords(zone, source, service, below.slice(1))
 }
 
-/** `10-0-0-1`, whether or not there is such a Pod: the specification's deprecated records. */
+/** The specification's deprecated pod records. `10-0-0-1` resolves whether or not such a pod exists. */
 function podRecords(label: string): Found | undefined {
   const data = addressRecord(label.replaceAll('-', /^\d+(-\d+){3}$/.test(label) ? '.' : ':'))
   return data && { records: [data] }
 }
 
-/** `below`: the labels before the Service's, the nearest first. */
+/** `below` holds the labels to the left of the Service's name, from right to left. */
 function serviceRecords(zone: string, source: ZoneSource, service: Service, below: readonly string[]): Found | undefined {
   const { metadata, spec = {} } = service
   const own = `${metadata.name}.${metadata.namespace}.svc.${zone}`
@@ -118,7 +119,7 @@ function serviceRecords(zone: string, source: ZoneSource, service: Service, belo
   return chosen.length > 0 ? serviceLocations(chosen) : undefined
 }
 
-/** Where a named port is: what SRV records are made of. */
+/** A named port and its host, from which an SRV record is built. */
 interface Target {
   readonly port: string
   readonly protocol: string
@@ -166,7 +167,7 @@ interface KnownEndpoint {
   readonly slice: EndpointSlice
 }
 
-/** Those that are ready, or all of a Service that publishes them before they are. */
+/** Returns the ready endpoints, or all endpoints if the Service has publishNotReadyAddresses. */
 function endpointsOf(source: ZoneSource, { metadata, spec }: Service): KnownEndpoint[] {
   return source
     .slices(metadata.namespace ?? '', metadata.name)
@@ -177,29 +178,18 @@ function endpointsOf(source: ZoneSource, { metadata, spec }: Service): KnownEndp
     )
 }
 
-/** Its own, or one made of its address. */
+/** Returns the endpoint's hostname, or one derived from its address. */
 function hostnameOf({ hostname, addresses }: Endpoint): string {
   return (hostname || (addresses[0] ?? '').replaceAll(/[.:]/g, '-')).toLowerCase()
 }
 
-/** A name without addresses is none: so does the specification want it for headless Services. */
+/** A name without addresses does not exist, as the specification requires for headless Services. */
 function addresses(found: readonly string[]): Found | undefined {
   const records = [...new Set(found)].flatMap((address) => addressRecord(address) ?? [])
   return records.length > 0 ? { records } : undefined
 }
 
-function addressRecord(text: string): RecordData | undefined {
-  const ip = parseIp(text)
-  return ip && { type: ip.family === 4 ? 'A' : 'AAAA', address: formatIp(ip) }
-}
-
-/** An address as ZoneSource files it; '' for text that is none. */
-export function canonicalAddress(text: string): string {
-  const ip = parseIp(text)
-  return ip ? formatIp(ip) : ''
-}
-
-/** Names of Services, and of the ready endpoints of headless ones, at an address. */
+/** Returns the PTR records of an address: its Services, or the ready endpoints of headless Services. */
 function reverseRecords(zone: string, source: ZoneSource, address: string): RecordData[] {
   const pointer = (target: string): RecordData => ({ type: 'PTR', target: `${target}.svc.${zone}` })
   const services = source.servicesAt(address)
@@ -212,14 +202,4 @@ function reverseRecords(zone: string, source: ZoneSource, address: string): Reco
       .map(({ hostname }) => `${hostname}.${service.metadata.name}.${metadata.namespace}`)
   })
   return [...new Set(names)].map(pointer)
-}
-
-/** The address that a name below in-addr.arpa or ip6.arpa stands for. */
-function addressOfReverse(name: string): string | undefined {
-  const four = /^((?:\d{1,3}\.){4})in-addr\.arpa$/.exec(name)?.[1]
-  if (four) return canonicalAddress(four.split('.').slice(0, 4).toReversed().join('.'))
-  const six = /^((?:[\da-f]\.){32})ip6\.arpa$/.exec(name)?.[1]
-  if (!six) return undefined
-  const digits = six.replaceAll('.', '').split('').toReversed().join('')
-  return canonicalAddress(digits.replaceAll(/(....)(?=.)/g, '$1:'))
 }

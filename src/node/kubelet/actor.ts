@@ -1,9 +1,8 @@
 /**
- * The behaviour of one kubelet: it keeps its node in the API and, for every pod bound to that node, a worker that makes
- * the runtime match the pod. It holds no state that cannot be found again in the API and the runtime, so it may crash at
- * any time: its containers go on, and its successor takes them over.
+ * The kubelet actor. It registers its node and runs one pod worker for each pod bound to that node. All its state can be rebuilt from the
+ * API and the container runtime, so it may crash at any time: the containers keep running, and the next incarnation adopts them.
  *
- * Read next: pod-lifecycle.ts (what is decided), pod-worker.ts (how it is done), node-registration.ts.
+ * pod-lifecycle.ts has the pod state machine, and pod-worker.ts executes its actions.
  */
 
 import type { Pod, Service } from '../../api/types/core-v1.js'
@@ -11,57 +10,62 @@ import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import { createClient } from '../../client/client.js'
 import { createEventRecorder } from '../../client/events.js'
-import { createInformer } from '../../client/informer.js'
+import { createInformer, type Informer } from '../../client/informer.js'
 import { pods, services } from '../../client/resources.js'
 import type { Transport } from '../../client/transport.js'
 import { createActorTransport } from '../../client/transport-actor.js'
 import type { Behaviour } from '../../kernel/behaviour.js'
 import type { Context } from '../../kernel/context.js'
 import type { Forwarder } from '../network/forwarder.js'
-import { addressAt, createAddressPool, parseCidr } from '../network/ipam.js'
-import type { Runtime, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
+import { addressAt, createAddressPool, ipv4Range } from '../network/ipam.js'
+import type { Runtime, RuntimeEvent, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
 import { Attachments } from './attachments.js'
 import { type KubeletConfig, reservedAddresses } from './config.js'
 import type { CsiHost } from './csi/host.js'
 import { CsiMounts } from './csi/mounts.js'
+import { PreparedClaims } from './dra/prepared-claims.js'
 import { ConfigError } from './environment.js'
-import { createEvictionManager } from './eviction.js'
+import { createEvictionManager, type EvictionManager } from './eviction.js'
 import { createHostPorts } from './host-ports.js'
 import { createHttpApi } from './http-api.js'
 import { enforcePodFailures, killContainers } from './injected-faults.js'
-import { mutated } from './mutants.js'
-import { keepNodeRegistered } from './node-registration.js'
+import { synchronizeLogLinks } from './log-links.js'
+import { keepNodeRegistered, type NodeRegistration } from './node-registration.js'
 import { nodeReference } from './node-status.js'
 import { createObjectCache } from './object-cache.js'
 import type { KubeletParts } from './parts.js'
+import { PluginRegistry } from './plugin-registry.js'
 import { type CreatePodKey, createPodCertificates } from './pod-certificates.js'
 import { PodManager } from './pod-manager.js'
-import { isStaticPod } from './pod-state.js'
+import { isStaticPod, type PodState } from './pod-state.js'
+import type { PodWorker } from './pod-worker.js'
 import type { Prober } from './probes.js'
 import type { KubeletProtocol } from './protocol.js'
 import { RetainedLogs } from './retained-logs.js'
 import { type KubeletInstance, type Listen, withServer } from './server.js'
+import { shutDownPods } from './shutdown.js'
 import { createStaticPods, type ReadManifests, type StaticPods } from './static-pods.js'
 import { kubeletStreams, type StreamParts, streamingUrlOf } from './streams.js'
+import { timeRelists, withOperationMetrics } from './timings.js'
 import { createTokenSource } from './tokens.js'
 import type { Volumes } from './volumes.js'
 
-/** Made for each incarnation, since some need its context. */
+/** The kubelet's dependencies. They are created for each incarnation, because some need its context. */
 export interface KubeletPorts {
   runtime(config: KubeletConfig, context: Context): Runtime | Promise<Runtime>
   volumes(config: KubeletConfig, context: Context): Volumes
   prober(config: KubeletConfig, context: Context): Prober
-  /** Leads hostPorts to Pods. */
+  /** Forwards hostPorts to pods. */
   forwarder(config: KubeletConfig, context: Context): Forwarder
-  /** Undefined: the node runs no CSI drivers. */
+  /** Returns undefined if the node cannot run CSI and DRA drivers. */
   csi?(config: KubeletConfig): CsiHost | undefined
-  /** Makes keys for podCertificate volumes; absent: there are none of these. */
+  /** Generates keys for podCertificate volumes. If absent, these volumes are unsupported. */
   readonly createPodKey?: CreatePodKey
-  /** Absent: there are no static pods. */
+  /** If absent, static pods are unsupported. */
   readonly readManifests?: ReadManifests
-  /** Needed when the configuration has `server`. */
+  /** Required if the configuration has `server`. */
   readonly listen?: Listen
-  /** How it reaches the API; default: messages to the actor 'apiserver'. */
+  /** The transport to the API server. The default sends messages to the actor 'apiserver'. */
   transport?(config: KubeletConfig, context: Context): Transport
 }
 
@@ -76,186 +80,238 @@ const staticPodsMs = 2_000
 export const kubeletActor: Behaviour<KubeletProtocol, KubeletConfig, KubeletPorts> = {
   role: 'kubelet',
   async init(context, config, ports) {
-    const runtime = await ports.runtime(config, context)
+    const opened = await ports.runtime(config, context)
+    const runtime = config.runtime === 'sim' ? opened : withOperationMetrics(opened, context)
     const transport = ports.transport?.(config, context) ?? createActorTransport(context)
-    const given = {
-      runtime,
-      volumes: ports.volumes(config, context),
-      prober: ports.prober(config, context),
-      createPodKey: ports.createPodKey ?? noKeys,
-    }
-    return withServer({ context, config, transport, listen: ports.listen }, (bound) =>
-      begin(context, bound, transport, given, ports.forwarder(config, context), ports),
-    )
+    const volumes = ports.volumes(config, context)
+    const prober = ports.prober(config, context)
+    return withServer({ context, config, transport, listen: ports.listen }, (bound) => {
+      const forwarder = ports.forwarder(config, context)
+      return new Kubelet({ context, config: bound, transport, runtime, volumes, prober, forwarder, ports }).start()
+    })
   },
 }
 
-function begin(
-  context: Context,
-  config: KubeletConfig,
-  transport: Transport,
-  { createPodKey, ...given }: Pick<KubeletParts, 'runtime' | 'volumes' | 'prober'> & Required<Pick<KubeletPorts, 'createPodKey'>>,
-  forwarder: Forwarder,
-  { readManifests, csi: openCsiHost }: KubeletPorts,
-): KubeletInstance {
-  const { clock } = context
-  const client = createClient({ transport, clock, userAgent: 'kubelet' })
-  const range = parseCidr(config.podCidr)
-  const nodeIp = config.nodeIp ?? addressAt(range, 1)
-  const recorder = createEventRecorder({ context, client, component: 'kubelet', host: config.node })
-  const attachments: Attachments = new Attachments({ context, client, node: config.node, changed: () => registration.refresh() })
-  const registration = keepNodeRegistered({
-    context,
-    client,
-    recorder,
-    runtime: given.runtime,
-    config,
-    nodeIp,
-    pressure: () => eviction.pressure(),
-    volumesInUse: (current) => attachments.report(current),
-  })
-  const isSimulated = config.runtime === 'sim'
-  // Services only feed environment variables, which simulated containers never read.
-  const serviceInformer = isSimulated ? undefined : createInformer<Service>(context, client, services)
-  const podInformer = createInformer<Pod>(context, client, pods, { select: { fieldSelector: `spec.nodeName=${config.node}` } })
-  const pool = createAddressPool(range, reservedAddresses)
-  const objects = createObjectCache(client, clock)
-  const tokens = createTokenSource(client, clock)
-  const csiHost = openCsiHost?.(config)
-  const csi =
-    csiHost && new CsiMounts({ context, config, client, objects, tokens, attachments, recorder, node: registration.node }, csiHost)
-  const parts: KubeletParts = {
-    context,
-    config,
-    client,
-    ...given,
-    nodeIp,
-    recorder,
-    hostPorts: createHostPorts({ context, node: config.node, nodeIp, forwarder, prober: given.prober, recorder }),
-    objects,
-    attachments,
-    csi,
-    retainedLogs: config.retainsLogs ? new RetainedLogs({ context, config, ...given }) : undefined,
-    tokens,
-    certificates: createPodCertificates({ context, client, objects, recorder, node: registration.node, createKey: createPodKey }),
-    addresses: { ...pool, ...(mutated(config.mutants, 'addresses-forgotten') ? { take: () => {} } : {}) },
-    judgeResize: async (state) => manager?.admitResize(state),
-    runtimeInfo: async () => registration.runtimeInfo() ?? given.runtime.info(),
-    apiPod: (pod) => staticPods?.mirrorOf(pod.metadata.uid ?? '') ?? pod,
-    node: registration.node,
-    services: () => serviceInformer?.cache.list() ?? [],
-  }
-  const eviction = createEvictionManager(parts)
-  // Both exist once the runtime has been listed.
-  let manager: PodManager | undefined
-  let staticPods: StaticPods | undefined
-  const workers = () => [...(manager?.workers.values() ?? [])]
+interface KubeletOptions extends Pick<KubeletParts, 'context' | 'config' | 'runtime' | 'volumes' | 'prober'> {
+  readonly transport: Transport
+  readonly forwarder: Forwarder
+  readonly ports: Pick<KubeletPorts, 'csi' | 'createPodKey' | 'readManifests'>
+}
 
-  // First of all: a runtime that comes up later than its kubelet makes the node ready at that moment.
-  given.runtime.watch((event) => {
-    if (event.type === 'container') return manager?.workers.get(event.container.podUid)?.observe(event.container)
-    registration.refresh()
-    if (event.type === 'up') void attempt(context, 'relist', relist)
-  })
-  enforcePodFailures(context, given.runtime)
-  if (serviceInformer) context.spawn('services', () => serviceInformer.run())
-  context.spawn('kubelet', async () => {
-    await registration.registered
-    recorder.event(nodeReference(config), 'Normal', 'Starting', 'Starting kubelet.')
-    manager = new PodManager({
-      parts,
-      ...(await untilListed(context, given.runtime)),
-      admit: eviction.admit,
-      rereadNode: registration.reread,
+/** One incarnation of the kubelet. The constructor starts node registration, and start() begins to manage pods. */
+class Kubelet {
+  readonly #parts: KubeletParts
+  readonly #registration: NodeRegistration
+  readonly #eviction: EvictionManager
+  readonly #podInformer: Informer<Pod>
+  /** Absent on simulated nodes. Services only feed environment variables, which simulated containers never read. */
+  readonly #serviceInformer: Informer<Service> | undefined
+  readonly #plugins: PluginRegistry | undefined
+  readonly #readManifests: ReadManifests | undefined
+  // Both are created after the first successful list of the runtime.
+  #manager: PodManager | undefined
+  #staticPods: StaticPods | undefined
+
+  constructor({ context, config, transport, runtime, volumes, prober, forwarder, ports }: KubeletOptions) {
+    const { clock } = context
+    const client = createClient({ transport, clock, userAgent: 'kubelet' })
+    const range = ipv4Range(config.podCidr)
+    const nodeIp = config.nodeIp ?? addressAt(range, 1)
+    const recorder = createEventRecorder({ context, client, component: 'kubelet', host: config.node })
+    const attachments = new Attachments({ context, client, node: config.node, changed: () => this.#registration.refresh() })
+    this.#registration = keepNodeRegistered({
+      context,
+      client,
+      recorder,
+      runtime,
+      config,
+      nodeIp,
+      pressure: () => this.#eviction.pressure(),
+      volumesInUse: (current) => attachments.report(current),
     })
-    staticPods = createStaticPods(parts, manager, readManifests)
-    if (serviceInformer) await settled(serviceInformer.synced(), context)
-    const update = (pod: Pod) => (isStaticPod(pod) ? staticPods?.observe(pod) : manager?.update(pod))
-    podInformer.addHandler({ add: update, update: (_, pod) => update(pod), delete: ({ metadata }) => manager?.remove(metadata.uid ?? '') })
+    const { node } = this.#registration
+    this.#serviceInformer = config.runtime === 'sim' ? undefined : createInformer<Service>(context, client, services)
+    this.#podInformer = createInformer<Pod>(context, client, pods, { select: { fieldSelector: `spec.nodeName=${config.node}` } })
+    const addresses = createAddressPool(range, reservedAddresses)
+    const objects = createObjectCache(client, clock)
+    const tokens = createTokenSource(client, clock)
+    const shared = { context, config, client, objects, tokens, attachments, recorder, node }
+    const csiHost = ports.csi?.(config)
+    const plugins = csiHost && new PluginRegistry(context, csiHost)
+    this.#plugins = plugins
+    this.#parts = {
+      ...shared,
+      runtime,
+      volumes,
+      prober,
+      nodeIp,
+      addresses,
+      csi: plugins && new CsiMounts(shared, csiHost, plugins),
+      dra: plugins && new PreparedClaims({ ...shared, volumes }, csiHost, plugins),
+      pods: () => this.#states(),
+      hostPorts: createHostPorts({ context, node: config.node, nodeIp, forwarder, prober, recorder }),
+      retainedLogs: config.retainsLogs ? new RetainedLogs({ context, config, runtime, volumes }) : undefined,
+      certificates: createPodCertificates({ context, client, objects, recorder, node, createKey: ports.createPodKey ?? noKeys }),
+      admitResize: async (state) => this.#manager?.admitResize(state),
+      runtimeInfo: async () => this.#registration.runtimeInfo() ?? runtime.info(),
+      apiPod: (pod) => this.#staticPods?.mirrorOf(pod.metadata.uid ?? '') ?? pod,
+      services: () => this.#serviceInformer?.cache.list() ?? [],
+    }
+    this.#eviction = createEvictionManager(this.#parts)
+    this.#readManifests = ports.readManifests
+  }
+
+  /** Starts the background tasks and returns the actor's message handlers. */
+  start(): KubeletInstance {
+    const parts = this.#parts
+    const { context, runtime } = parts
+    const serviceInformer = this.#serviceInformer
+    // Subscribe first, so that the node becomes ready at once if the runtime starts after the kubelet.
+    runtime.watch((event) => this.#onRuntimeEvent(event))
+    enforcePodFailures(context, runtime)
+    if (serviceInformer) context.spawn('services', () => serviceInformer.run())
+    context.spawn('kubelet', () => this.#run())
+    const http = createHttpApi(parts, () => this.#workers())
+    const streamParts: StreamParts = { ...parts, find: (namespace, name, uid) => this.#manager?.find(namespace, name, uid) }
+    return {
+      calls: {
+        http: ({ path }: { path: string }) => http(path),
+        shutDown: ({ graceMs }) => shutDownPods(parts, this.#manager?.freeze() ?? [], graceMs).then(() => ({})),
+        powerOff: () => this.#powerOff(),
+        killContainers: ({ ids }) => killContainers(runtime, ({ id }) => ids.includes(id)),
+      },
+      streams: kubeletStreams(streamParts),
+      streamingUrl: streamingUrlOf(streamParts),
+      inspect: () => this.#states().map(summarize),
+      terminate: () => this.#terminate(),
+    }
+  }
+
+  #workers(): PodWorker[] {
+    return [...(this.#manager?.workers.values() ?? [])]
+  }
+
+  #states(): PodState[] {
+    return this.#workers().map(({ state }) => state)
+  }
+
+  #onRuntimeEvent(event: RuntimeEvent): void {
+    if (event.type === 'container') return this.#manager?.workers.get(event.container.podUid)?.observe(event.container)
+    this.#registration.refresh()
+    if (event.type === 'up') void attempt(this.#parts.context, 'relist', () => this.#relist())
+  }
+
+  /** Waits for the Node and the runtime, syncs the informers, and starts the periodic tasks. */
+  async #run(): Promise<void> {
+    const parts = this.#parts
+    const { context, config, recorder, runtime } = parts
+    const podInformer = this.#podInformer
+    await this.#registration.registered
+    recorder.event(nodeReference(config), 'Normal', 'Starting', 'Starting kubelet.')
+    const listed = await untilListed(context, runtime)
+    this.#manager = new PodManager({ parts, ...listed, admit: this.#eviction.admit, rereadNode: this.#registration.reread })
+    this.#staticPods = createStaticPods(parts, this.#manager, this.#readManifests)
+    if (this.#serviceInformer) await unlessStopped(this.#serviceInformer.synced(), context)
+    const update = (pod: Pod) => (isStaticPod(pod) ? this.#staticPods?.observe(pod) : this.#manager?.update(pod))
+    const remove = ({ metadata }: Pod) => this.#manager?.remove(metadata.uid ?? '')
+    podInformer.addHandler({ add: update, update: (_, pod) => update(pod), delete: remove })
     context.spawn('pods', () => podInformer.run())
-    await settled(podInformer.synced(), context)
-    // Before housekeeping, which would take the sandboxes of static pods for orphans.
-    const syncStaticPods = async () => staticPods?.synchronize(() => podInformer.cache.list())
+    await unlessStopped(podInformer.synced(), context)
+    // This must precede housekeeping, which would remove the sandboxes of static pods as orphans.
+    const syncStaticPods = async () => this.#staticPods?.synchronize(() => podInformer.cache.list())
     await attempt(context, 'static pods', syncStaticPods)
     if (config.staticPodPath) repeat(context, 'static pods', staticPodsMs, syncStaticPods)
-    repeat(context, 'housekeeping', isSimulated ? simulatedPeriodMs : housekeepingMs, async () => {
-      await removeOrphans(parts, await relist(), (uid) => Boolean(manager?.workers.has(uid) || staticPods?.has(uid)))
-      if (!csi || csi.isRecovered()) attachments.reconstruct(workers().map(({ state }) => state))
-    })
+    this.#startPeriodicTasks()
+  }
+
+  #startPeriodicTasks(): void {
+    const { context, config, csi, dra, runtime } = this.#parts
+    const isSimulated = config.runtime === 'sim'
+    const relist = timeRelists(context, () => this.#relist())
+    repeat(context, 'housekeeping', isSimulated ? simulatedPeriodMs : housekeepingMs, () => this.#housekeeping(relist))
     repeat(context, 'volumes', isSimulated ? simulatedPeriodMs : volumeRefreshMs, async () => {
-      for (const worker of workers()) await worker.refreshVolumes()
+      for (const worker of this.#workers()) await worker.refreshVolumes()
     })
-    if (csi) {
-      repeat(context, 'CSI drivers', pluginsMs, () => csi.plugins.synchronize())
+    if (csi && dra) {
+      repeat(context, 'plugins', pluginsMs, async () => {
+        await this.#plugins?.scan()
+        await Promise.all([csi.plugins.synchronize(), dra.plugins.removeStaleSlices()])
+      })
       repeat(context, 'CSI volumes', volumeRefreshMs, () => csi.refresh())
     }
-    if (given.runtime.diskUsage || config.evictionHard) repeat(context, 'eviction', evictionMs, () => eviction.synchronize(workers()))
-  })
+    if (runtime.diskUsage || config.evictionHard) repeat(context, 'eviction', evictionMs, () => this.#eviction.synchronize(this.#workers()))
+  }
 
-  async function relist(): Promise<RuntimeState> {
-    // A sandbox created while the list is on its way would look lost.
-    const before = workers().map((worker) => ({ worker, sandboxId: worker.state.sandboxId }))
-    const found = await given.runtime.list()
+  async #housekeeping(relist: () => Promise<RuntimeState>): Promise<void> {
+    const { csi, attachments } = this.#parts
+    const isKnown = (uid: string) => Boolean(this.#manager?.workers.has(uid) || this.#staticPods?.has(uid))
+    await removeOrphans(this.#parts, await synchronizeLogLinks(this.#parts, relist), isKnown)
+    if (!csi || csi.isRecovered()) attachments.reconstruct(this.#states())
+  }
+
+  /** Lists the runtime and reconciles every pod worker with the result, like upstream's PLEG. */
+  async #relist(): Promise<RuntimeState> {
+    const { runtime } = this.#parts
+    // A sandbox created during the list call would otherwise appear lost.
+    const before = this.#workers().map((worker) => ({ worker, sandboxId: worker.state.sandboxId }))
+    const found = await runtime.list()
     for (const { worker, sandboxId } of before) if (worker.state.sandboxId === sandboxId) worker.reconcile(found)
     // A previous kubelet's request can create a sandbox after this one has looked for sandboxes to adopt.
     for (const sandbox of found.sandboxes) {
-      const own = manager?.workers.get(sandbox.config.uid)?.state.sandboxId
-      if (sandbox.ready && own && own !== sandbox.id) await given.runtime.removeSandbox(sandbox.id)
+      const own = this.#manager?.workers.get(sandbox.config.uid)?.state.sandboxId
+      if (sandbox.ready && own && own !== sandbox.id) await runtime.removeSandbox(sandbox.id)
     }
     return found
   }
-  async function powerOff(): Promise<Record<never, never>> {
-    for (const worker of workers()) worker.stop()
-    manager = undefined
-    staticPods = undefined
-    const { sandboxes } = await given.runtime.list()
-    await Promise.all(sandboxes.map(({ id }) => given.runtime.removeSandbox(id)))
+
+  async #powerOff(): Promise<Record<never, never>> {
+    const { runtime } = this.#parts
+    for (const worker of this.#workers()) worker.stop()
+    this.#manager = undefined
+    this.#staticPods = undefined
+    const { sandboxes } = await runtime.list()
+    await Promise.all(sandboxes.map(({ id }) => runtime.removeSandbox(id)))
     return {}
   }
-  const http = createHttpApi(parts, () => workers().map(({ state }) => state))
-  const streamParts: StreamParts = { ...parts, find: (namespace, name, uid) => manager?.find(namespace, name, uid) }
+
+  async #terminate(): Promise<void> {
+    for (const worker of this.#workers()) worker.stop()
+    this.#parts.runtime.close()
+    await this.#parts.hostPorts.terminate()
+  }
+}
+
+/** Returns a pod's entry in the actor's inspect() output. */
+function summarize(state: PodState) {
   return {
-    calls: {
-      http: ({ path }: { path: string }) => http(path),
-      powerOff,
-      killContainers: ({ ids }) => killContainers(given.runtime, ({ id }) => ids.includes(id)),
-    },
-    streams: kubeletStreams(streamParts),
-    streamingUrl: streamingUrlOf(streamParts),
-    inspect: () =>
-      workers().map(({ state }) => ({
-        pod: `${state.pod.metadata.namespace}/${state.pod.metadata.name}`,
-        uid: state.pod.metadata.uid,
-        sandbox: state.sandbox,
-        ip: state.ip,
-        ending: state.ending?.type,
-        terminal: state.terminal?.phase,
-        containers: Object.fromEntries(state.containers.map(({ name, phase }) => [name, phase])),
-      })),
-    async terminate() {
-      for (const worker of workers()) worker.stop()
-      given.runtime.close()
-      await parts.hostPorts.terminate()
-    },
+    pod: `${state.pod.metadata.namespace}/${state.pod.metadata.name}`,
+    uid: state.pod.metadata.uid,
+    sandbox: state.sandbox,
+    ip: state.ip,
+    ending: state.ending?.type,
+    terminal: state.terminal?.phase,
+    containers: Object.fromEntries(state.containers.map(({ name, phase }) => [name, phase])),
   }
 }
 
 /** Removes the sandboxes and directories of pods that this node no longer has. */
 async function removeOrphans(
-  { runtime, volumes, csi, config, retainedLogs }: KubeletParts,
+  { context, runtime, volumes, csi, dra, config, retainedLogs }: KubeletParts,
   found: RuntimeState,
   isKnown: (uid: string) => boolean,
 ): Promise<void> {
   for (const sandbox of found.sandboxes) if (!isKnown(sandbox.config.uid)) await runtime.removeSandbox(sandbox.id)
   csi?.removeOrphans(isKnown)
+  if (dra) void attempt(context, 'orphaned devices', () => dra.release((uid) => !isKnown(uid)))
   const isInUse = (uid: string) => isKnown(uid) || csi?.holds(uid)
   await retainedLogs?.synchronize(isKnown)
   for (const parent of [`${config.directory}/pods`, ...(retainedLogs ? [] : [`${config.directory}/logs`])])
     for (const name of await volumes.list(parent))
       if (!isInUse(name.slice(name.lastIndexOf('_') + 1))) await volumes.remove(`${parent}/${name}`)
+  if (runtime.releaseLocal) void attempt(context, 'unused devices', async () => runtime.releaseLocal?.(config.directory))
 }
 
-/** Runs a task now and after each pause, until the actor ends. */
+/** Runs a task now and after each pause, until the actor stops. */
 function repeat(context: Context, task: string, pauseMs: number, run: () => Promise<unknown>): void {
   context.spawn(task, async () => {
     while (!context.signal.aborted) {
@@ -273,7 +329,7 @@ const noKeys: CreatePodKey = async () => {
   throw new ConfigError('this node does not support podCertificate volumes')
 }
 
-/** The runtime's first list, waiting for a runtime that is not there yet. */
+/** Returns the runtime's info and first list, retrying until the runtime is available. */
 async function untilListed(context: Context, runtime: Runtime): Promise<{ info: RuntimeInfo; found: RuntimeState }> {
   for (;;) {
     try {
@@ -284,8 +340,8 @@ async function untilListed(context: Context, runtime: Runtime): Promise<{ info: 
   }
 }
 
-/** Resolves with the promise, or rejects when the actor ends first. */
-function settled(promise: Promise<void>, { signal }: Context): Promise<void> {
+/** Waits for the promise, but rejects if the actor stops first. */
+function unlessStopped(promise: Promise<void>, { signal }: Context): Promise<void> {
   return new Promise((resolve, reject) => {
     signal.addEventListener('abort', () => reject(signal.reason), { once: true })
     promise.then(resolve, reject)

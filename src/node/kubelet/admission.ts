@@ -1,6 +1,6 @@
 /**
- * What a kubelet turns away although the scheduler (or nobody) sent it here: resources, ports, node selectors and operating
- * system, in upstream's words (pkg/kubelet/lifecycle/predicate.go). Pure.
+ * Kubelet admission. Checks a bound pod's sysctls, operating system, node affinity, resources, taints and host ports, with upstream's
+ * messages (pkg/kubelet/lifecycle/predicate.go). The functions are pure.
  */
 
 import { matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
@@ -16,8 +16,8 @@ export interface Rejection {
   readonly message: string
 }
 
-/** Why this node does not take the pod beside those it has; undefined: it does. */
-export function judgePod(pod: Pod, others: readonly Pod[], node: Node, unsafeSysctls: readonly string[] = []): Rejection | undefined {
+/** Returns why the pod does not fit on the node beside `others`, or undefined if it is admitted. */
+export function admitPod(pod: Pod, others: readonly Pod[], node: Node, unsafeSysctls: readonly string[] = []): Rejection | undefined {
   const isAllowed = (name: string) =>
     safeSysctls.includes(name) || unsafeSysctls.some((each) => (each.endsWith('*') ? name.startsWith(each.slice(0, -1)) : name === each))
   const unsafe = pod.spec?.securityContext?.sysctls?.map(({ name }) => sysctlName(name)).find((name) => !isAllowed(name))
@@ -43,7 +43,7 @@ export function judgePod(pod: Pod, others: readonly Pod[], node: Node, unsafeSys
   return undefined
 }
 
-/** The first resource of which the node has too little left for the pod. */
+/** Returns the first resource of which the node has too little left for the pod. */
 function shortageOf(
   pod: Pod,
   others: readonly Pod[],
@@ -52,32 +52,35 @@ function shortageOf(
   const requests = podRequests(pod)
   for (const name of Object.keys(requests).sort()) {
     const capacity = Quantity.tryParse(allocatable[name]) ?? Quantity.zero
-    const wanted = requests[name] ?? Quantity.zero
-    if (wanted.isZero() || (name.includes('/') && allocatable[name] === undefined)) continue
+    const requested = requests[name] ?? Quantity.zero
+    if (requested.isZero() || (name.includes('/') && allocatable[name] === undefined)) continue
     const used = others.reduce((sum, other) => sum.add(podRequests(other)[name] ?? Quantity.zero), Quantity.zero)
-    if (used.add(wanted).cmp(capacity) <= 0) continue
-    const amounts = `requested: ${shown(name, wanted)}, used: ${shown(name, used)}, capacity: ${shown(name, capacity)}`
+    if (used.add(requested).cmp(capacity) <= 0) continue
+    const amounts = `requested: ${formatAmount(name, requested)}, used: ${formatAmount(name, used)}, capacity: ${formatAmount(name, capacity)}`
     return { name, message: `Node didn't have enough resource: ${name}, ${amounts}` }
   }
   return undefined
 }
 
-const shown = (name: string, quantity: Quantity): string => (name === 'cpu' ? quantity.milliValue() : quantity.value()).toString()
+const formatAmount = (name: string, quantity: Quantity): string => (name === 'cpu' ? quantity.milliValue() : quantity.value()).toString()
 
-/** Why the node does not give a running pod what its spec asks for by now: never, or not beside the others (pkg/kubelet/allocation canResizePod). */
-export function judgeResize(pod: Pod, others: readonly Pod[], node: Node): ResizeRefusal | undefined {
+/**
+ * Checks an in-place resize. It is Infeasible if it exceeds the node's capacity, and Deferred if it does not fit beside the other pods
+ * (pkg/kubelet/allocation canResizePod).
+ */
+export function checkResizeFits(pod: Pod, others: readonly Pod[], node: Node): ResizeRefusal | undefined {
   const allocatable = node.status?.allocatable ?? {}
   const requests = podRequests(pod)
   for (const name of ['memory', 'cpu']) {
-    const [wanted, capacity] = [requests[name] ?? Quantity.zero, Quantity.tryParse(allocatable[name]) ?? Quantity.zero]
-    const amounts = `requested: ${shown(name, wanted)}, capacity: ${shown(name, capacity)}`
-    if (wanted.cmp(capacity) > 0) return { reason: 'Infeasible', message: `Node didn't have enough capacity: ${name}, ${amounts}` }
+    const [requested, capacity] = [requests[name] ?? Quantity.zero, Quantity.tryParse(allocatable[name]) ?? Quantity.zero]
+    const amounts = `requested: ${formatAmount(name, requested)}, capacity: ${formatAmount(name, capacity)}`
+    if (requested.cmp(capacity) > 0) return { reason: 'Infeasible', message: `Node didn't have enough capacity: ${name}, ${amounts}` }
   }
   const shortage = shortageOf(pod, others, allocatable)
   return shortage && { reason: 'Deferred', message: shortage.message }
 }
 
-/** With dots, however it was written: a name may have slashes, and dots within its parts then (sysctl.d(5)). */
+/** Normalizes a sysctl name to dot separators. If the first separator is a slash, slashes and dots are swapped (sysctl.d(5)). */
 export function sysctlName(name: string): string {
   const separator = name.search(/[./]/)
   if (name[separator] !== '/') return name

@@ -1,6 +1,5 @@
 /** A kubelet's configuration: plain data, sent to its thread when it starts. */
 import type { Taint } from '../../api/types/core-v1.js'
-import type { KubeletMutant } from './mutants.js'
 
 export interface KubeletConfig {
   /** The node's name. */
@@ -8,28 +7,30 @@ export interface KubeletConfig {
   readonly runtime: 'cri' | 'oci' | 'process' | 'sim'
   /** Absolute path for this node's volumes and logs; its parent must exist. */
   readonly directory: string
-  /** Path of the runtime's unix socket. Not for 'sim'. */
+  /** Path of the runtime's unix socket. Unused with 'sim'. */
   readonly socket?: string
   /** Directory of the port map, on hosts whose loopback has only 127.0.0.1. */
   readonly portMap?: string
-  /** Pod addresses, such as 127.244.1.0/24; the first ten are the node's. */
+  /** The pod address range, such as 127.244.1.0/24. The first ten addresses are reserved for the node. */
   readonly podCidr: string
-  /** The node's InternalIP; default: the first address of podCidr. */
+  /** The node's InternalIP. Defaults to the first address of podCidr. */
   readonly nodeIp?: string
-  /** Path of a joined node's kubeconfig. Without it the API is reached by messages. */
+  /** Path of a joined node's kubeconfig. Without it, the kubelet reaches the API server through actor messages. */
   readonly kubeconfig?: string
   readonly labels?: Readonly<Record<string, string>>
   readonly taints?: readonly Taint[]
-  /** Address of the cluster's DNS, at port 53; absent: pods have the resolvers of the host. */
+  /** Address of the cluster DNS on port 53. If absent, pods use the host's resolvers. */
   readonly clusterDns?: string
-  /** Where the same answers on a port that anybody may have, as `ip:port`: for programs that cannot be told by resolv.conf. */
+  /** The cluster DNS on an unprivileged port, as `ip:port`, for programs that cannot be configured through resolv.conf. */
   readonly nameServer?: string
   readonly clusterDomain?: string
-  /** Serves the kubelet API over HTTPS. Absent: it is reached only by messages. */
+  /** Serves the kubelet API over HTTPS. If absent, that API is available only through actor messages. */
   readonly server?: KubeletServerConfig
-  /** Pods this node takes; default 110. */
+  /** The maximum number of pods. Default 110. */
   readonly maxPods?: number
-  /** Overrides what the runtime says the machine has. */
+  /** The most processes and threads in a pod. 0 and -1 mean no limit. See pidsLimitOf() for the default. */
+  readonly podPidsLimit?: number
+  /** Overrides the capacity that the runtime reports. */
   readonly capacity?: Readonly<Record<string, string>>
   /** The node's spec.providerID. */
   readonly providerId?: string
@@ -37,21 +38,19 @@ export interface KubeletConfig {
   readonly staticPodPath?: string
   /** Node-pressure eviction thresholds, each a quantity or a percentage. Default none. */
   readonly evictionHard?: Readonly<Partial<Record<'memory.available' | 'nodefs.available', string>>>
-  /** Names, or prefixes that end in `*`. */
+  /** Sysctl names, or prefixes that end in `*`. */
   readonly allowedUnsafeSysctls?: readonly string[]
   /** The longest delay between restarts of a crashing container. Default 300 s. */
   readonly maxRestartDelayMs?: number
   /** Keeps deleted pods' logs for a while (retained-logs.ts). */
   readonly retainsLogs?: boolean | undefined
-  /** Feature gates that are on though they are off by default. */
+  /** Feature gates to enable that are off by default. */
   readonly gatesOn?: readonly string[]
-  /** Bugs to have on purpose (mutants.ts), for tests and simulations. Default none. */
-  readonly mutants?: readonly KubeletMutant[]
 }
 
 export interface KubeletServerConfig {
   readonly address: string
-  /** 0: any free port. */
+  /** 0 picks any free port. */
   readonly port: number
   /** CA bundle (PEM) used to verify client certificates. */
   readonly clientCa: string
@@ -60,8 +59,11 @@ export interface KubeletServerConfig {
   readonly keyFile: string
 }
 
-/** Whether pods are real images in namespaces of their own. */
+/** Reports whether pods run real images in their own namespaces. */
 export const runsContainers = ({ runtime }: KubeletConfig): boolean => runtime === 'oci' || runtime === 'cri'
 
-/** Addresses at the start of a node's range that no pod gets. */
+/** Upstream has no limit by default. Here the nodes are often the user's own machine, which a runaway pod must not exhaust. */
+export const pidsLimitOf = ({ podPidsLimit = 4096 }: KubeletConfig): number | undefined => (podPidsLimit > 0 ? podPidsLimit : undefined)
+
+/** The number of addresses at the start of a node's range that are not assigned to pods. */
 export const reservedAddresses = 10

@@ -1,4 +1,4 @@
-/** From a container's spec to what the runtime is asked to run: command, environment, mounts and security. */
+/** Builds the runtime's ContainerConfig from a container spec: command, environment, mounts and security. */
 
 import type { Container, Pod, VolumeMount } from '../../api/types/core-v1.js'
 import { networkEnvironment } from '../network/loopback.js'
@@ -10,20 +10,23 @@ import { hasFeature } from './pod-fields.js'
 import { runtimeResources, withPodLimits } from './pod-resources.js'
 import { containerSpec, formatPod, type PodState } from './pod-state.js'
 import { allocatedPod } from './resize.js'
-import type { VolumePlace } from './volumes.js'
+import type { MountedVolume } from './volumes.js'
 
 export interface ContainerParts {
   readonly attempt: number
   readonly logPath: string
   /** The pod's volumes by name. */
-  readonly places: ReadonlyMap<string, VolumePlace>
+  readonly volumes: ReadonlyMap<string, MountedVolume>
   readonly sources: EnvironmentSources
   readonly image: PulledImage
   readonly config: KubeletConfig
   readonly info: RuntimeInfo
 }
 
-/** Labels that tie a container to its pod, as upstream's (pkg/kubelet/types/labels.go), and what the pod asks of a simulated runtime. */
+/**
+ * Returns upstream's labels that tie a container to its pod (pkg/kubelet/types/labels.go), and the pod's troupe.dev/ annotations for the
+ * sim runtime.
+ */
 export function containerLabels(pod: Pod, container: string): Record<string, string> {
   return {
     'io.kubernetes.pod.name': pod.metadata.name,
@@ -34,7 +37,7 @@ export function containerLabels(pod: Pod, container: string): Record<string, str
   }
 }
 
-/** Throws ConfigError when the spec cannot be carried out. */
+/** Throws ConfigError if the spec cannot be satisfied. */
 export async function containerConfig(state: PodState, container: Container, parts: ContainerParts): Promise<ContainerConfig> {
   const { pod } = state
   const security = securityOf(pod, container, parts)
@@ -74,29 +77,31 @@ export async function containerConfig(state: PodState, container: Container, par
   }
 }
 
-/** Init containers, and the main containers of Jobs and of pods that are Helm hooks. */
+/** True for regular init containers, and for the main containers of Jobs and Helm hook pods. */
 function runsToCompletion({ metadata, spec }: Pod, { name, restartPolicy }: Container): boolean {
   if (spec?.initContainers?.some((each) => each.name === name)) return restartPolicy !== 'Always'
   if ((restartPolicy ?? spec?.restartPolicy) === 'Always' || !spec?.containers.some((each) => each.name === name)) return false
   return metadata.ownerReferences?.some(({ kind }) => kind === 'Job') || metadata.annotations?.['helm.sh/hook'] !== undefined
 }
 
-function placeOf(volume: string, container: Container, { places }: ContainerParts): VolumePlace {
-  const place = places.get(volume)
-  if (!place) throw new ConfigError(`cannot find volume "${volume}" to mount into container "${container.name}"`)
-  return place
+function volumeOf(volume: string, container: Container, { volumes }: ContainerParts): MountedVolume {
+  const location = volumes.get(volume)
+  if (!location) throw new ConfigError(`cannot find volume "${volume}" to mount into container "${container.name}"`)
+  return location
 }
 
 function mountOf(mount: VolumeMount, container: Container, parts: ContainerParts, values: ReadonlyMap<string, string>): Mount {
   const { mountPath, mountPropagation: propagation, recursiveReadOnly = 'Disabled' } = mount
-  const { hostPath, image, readOnly } = placeOf(mount.name, container, parts)
+  const { hostPath, onNode, image, readOnly, generated, isEmptyDir } = volumeOf(mount.name, container, parts)
   const subPath = subPathOf(mount, values)
   const propagates = propagation === 'HostToContainer' || propagation === 'Bidirectional'
   return {
     hostPath,
     containerPath: mountPath.startsWith('/') ? mountPath : `/${mountPath}`,
     readOnly: Boolean(readOnly || mount.readOnly),
+    ...(onNode ? { onNode } : {}),
     ...(image ? { image: image.name } : {}),
+    ...(generated || isEmptyDir ? { podVolume: generated ? 'generated' : 'emptyDir' } : {}),
     ...(subPath ? { subPath } : {}),
     ...(propagates && hasFeature(parts.info, 'mountPropagation') ? { propagation } : {}),
     ...(recursiveReadOnly !== 'Disabled' && hasFeature(parts.info, 'recursiveReadOnlyMounts') ? { recursiveReadOnly: true } : {}),
@@ -113,21 +118,20 @@ function subPathOf({ subPath, subPathExpr }: VolumeMount, values: ReadonlyMap<st
 }
 
 /** fsGroup is applied once per pod, before the volume's first use. Applying it again would undo the modes that containers have set. */
-function ownershipOf({ pod, containers }: PodState, volume: string, { places, info }: ContainerParts): Pick<Mount, 'ownership'> {
+function ownershipOf({ pod, containers }: PodState, volume: string, { volumes, info }: ContainerParts): Pick<Mount, 'ownership'> {
   const { fsGroup, fsGroupChangePolicy } = pod.spec?.securityContext ?? {}
-  const { managed, generated = false } = places.get(volume) ?? {}
+  const { managed, shared, generated = false } = volumes.get(volume) ?? {}
   if (fsGroup === undefined || !managed || !hasFeature(info, 'users')) return {}
   const wasUsed = containers.some(({ id, name }) => id && containerSpec(pod, name)?.volumeMounts?.some((mount) => mount.name === volume))
   if (wasUsed && !generated) return {}
-  return {
-    ownership: { fsGroup, changePolicy: fsGroupChangePolicy === 'OnRootMismatch' ? 'OnRootMismatch' : 'Always', readOnly: generated },
-  }
+  const changePolicy = shared || fsGroupChangePolicy === 'OnRootMismatch' ? 'OnRootMismatch' : 'Always'
+  return { ownership: { fsGroup, changePolicy, readOnly: generated } }
 }
 
 function devicesOf(container: Container, parts: ContainerParts): Pick<ContainerConfig, 'devices'> {
   if (!container.volumeDevices || !hasFeature(parts.info, 'blockDevices')) return {}
   const devices = container.volumeDevices.map(({ name, devicePath }) => {
-    const { hostPath, readOnly = false } = placeOf(name, container, parts)
+    const { hostPath, readOnly = false } = volumeOf(name, container, parts)
     return { hostPath, containerPath: devicePath, readOnly }
   })
   return { devices }
@@ -146,26 +150,27 @@ function profileOf({ type, localhostProfile }: { type: string; localhostProfile?
   return { type: type === 'Unconfined' ? type : 'RuntimeDefault' }
 }
 
-/** The container's security context over the pod's. */
-function securityOf(pod: Pod, container: Container, { config, info }: ContainerParts): ContainerSecurity {
-  const [of, over] = [pod.spec?.securityContext ?? {}, container.securityContext ?? {}]
-  const user = over.runAsUser ?? of.runAsUser
-  const group = over.runAsGroup ?? of.runAsGroup
-  const seccomp = over.seccompProfile ?? of.seccompProfile
-  const appArmor = over.appArmorProfile ?? of.appArmorProfile
-  const seLinux = (over.seLinuxOptions ?? of.seLinuxOptions) as ContainerSecurity['seLinux']
-  const groups = [...(of.supplementalGroups ?? []), ...(of.fsGroup === undefined ? [] : [of.fsGroup])]
+/** Merges the pod's and the container's security contexts. The container's takes precedence. */
+function securityOf(pod: Pod, container: Container, { config, info, volumes }: ContainerParts): ContainerSecurity {
+  const [podContext, own] = [pod.spec?.securityContext ?? {}, container.securityContext ?? {}]
+  const user = own.runAsUser ?? podContext.runAsUser
+  const group = own.runAsGroup ?? podContext.runAsGroup
+  const seccomp = own.seccompProfile ?? podContext.seccompProfile
+  const appArmor = own.appArmorProfile ?? podContext.appArmorProfile
+  const seLinux = (own.seLinuxOptions ?? podContext.seLinuxOptions) as ContainerSecurity['seLinux']
+  const ofVolumes = hasFeature(info, 'users') ? [...volumes.values()].flatMap((volume) => volume.group ?? []) : []
+  const groups = [...(podContext.supplementalGroups ?? []), ...(podContext.fsGroup === undefined ? [] : [podContext.fsGroup]), ...ofVolumes]
   return {
     ...(user === undefined ? {} : { runAsUser: user }),
     ...(group === undefined ? {} : { runAsGroup: group }),
     supplementalGroups: groups,
-    privileged: over.privileged ?? false,
-    readOnlyRootFilesystem: over.readOnlyRootFilesystem ?? false,
-    noNewPrivileges: over.allowPrivilegeEscalation === false && !over.privileged,
-    addCapabilities: over.capabilities?.add ?? [],
-    dropCapabilities: over.capabilities?.drop ?? [],
-    ...(of.supplementalGroupsPolicy === 'Strict' ? { supplementalGroupsPolicy: 'Strict' } : {}),
-    ...(over.procMount === 'Unmasked' ? { procMount: 'Unmasked' } : {}),
+    privileged: own.privileged ?? false,
+    readOnlyRootFilesystem: own.readOnlyRootFilesystem ?? false,
+    noNewPrivileges: own.allowPrivilegeEscalation === false && !own.privileged,
+    addCapabilities: own.capabilities?.add ?? [],
+    dropCapabilities: own.capabilities?.drop ?? [],
+    ...(podContext.supplementalGroupsPolicy === 'Strict' ? { supplementalGroupsPolicy: 'Strict' } : {}),
+    ...(own.procMount === 'Unmasked' ? { procMount: 'Unmasked' } : {}),
     ...(seccomp ? { seccomp: profileOf(seccomp, `${config.directory}/seccomp/`) } : {}),
     ...(appArmor && hasFeature(info, 'appArmor') ? { appArmor: profileOf(appArmor, '') } : {}),
     ...(seLinux && hasFeature(info, 'seLinux') ? { seLinux } : {}),

@@ -1,19 +1,19 @@
 /**
- * The container's part of a pod's life: what becomes of a record when it is started, fails, is probed or ends. Whether
- * something follows for the pod is decided in pod-lifecycle.ts.
+ * The per-container part of the pod state machine: how a ContainerRecord changes when the container starts, fails, is probed or exits.
+ * pod-lifecycle.ts derives the consequences for the pod.
  */
 import { type ContainerRecord, containerSpec, type PodAction, type PodEvent, type PodState, type Termination } from './pod-state.js'
 
 export const backoff = {
-  /** Restarts of a crashing container and image pulls: 10 s, doubled up to 300 s, forgotten after 10 min of running. */
+  /** The back-off for container restarts and image pulls starts at 10 s, doubles up to 300 s, and resets after 10 min of running. */
   firstMs: 10_000,
   maxMs: 300_000,
   forgetMs: 600_000,
-  /** Retries of volumes, sandboxes and container configurations. */
+  /** The retry interval for volumes, sandboxes and container configuration errors. */
   syncMs: 2_000,
 } as const
 
-/** Milliseconds that ErrImagePull is shown before it becomes ImagePullBackOff. */
+/** How long the status shows ErrImagePull before it changes to ImagePullBackOff. */
 const pullErrorShownMs = 1_000
 
 /** Events about one container. */
@@ -22,7 +22,7 @@ export type ContainerEvent = Extract<
   { type: 'container-created' | 'container-started' | 'container-failed' | 'container-exited' | 'hook-done' | 'hook-failed' | 'probe' }
 >
 
-/** Applies what happened to one container. */
+/** Applies a container event to its record, and appends the resulting actions. */
 export function applyToContainer(state: PodState, event: ContainerEvent, now: number, actions: PodAction[]): void {
   const record =
     event.type === 'container-exited'
@@ -43,45 +43,45 @@ export function applyToContainer(state: PodState, event: ContainerEvent, now: nu
       record.pullBackoffMs = 0
       record.everStarted = true
       record.hookPending = event.hook
-      return settleReadiness(state, record)
+      return updateReadiness(state, record)
     case 'container-failed':
       if (record.phase === 'starting') failedToStart(record, event, now, state.ending ? [] : actions)
       return
     case 'container-exited':
-      // Told again of the run before: the runtime lists it until the next one is there.
-      return record.last?.containerId === event.id ? undefined : exited(record, event.exit)
+      // Ignore a repeated report of the previous run, which the runtime lists until the next run exists.
+      return record.last?.containerId === event.id ? undefined : markExited(record, event.exit)
     case 'hook-done':
       if (record.id !== event.id) return
       record.hookPending = false
-      return settleReadiness(state, record)
+      return updateReadiness(state, record)
     case 'hook-failed':
       if (record.id !== event.id || record.phase !== 'running') return
       record.hookPending = false
       actions.push({ type: 'event', level: 'Warning', reason: 'FailedPostStartHook', message: event.message, container: record.name })
-      return takeDown(state, record, actions, { why: 'FailedPostStartHook', restart: true, graceMs: graceOf(state) })
+      return killContainer(state, record, actions, { message: 'FailedPostStartHook', restart: true, graceMs: graceOf(state) })
     case 'probe':
       return applyProbe(state, record, event, actions)
   }
 }
 
-export function takeDown(
+export function killContainer(
   state: PodState,
   record: ContainerRecord,
   actions: PodAction[],
-  { why, restart, graceMs }: { why: string; restart: boolean; graceMs: number },
+  { message, restart, graceMs }: { message: string; restart: boolean; graceMs: number },
 ): void {
   record.phase = 'stopping'
   record.restartAnyway = restart && restartPolicyOf(state, record) !== 'Never'
-  // A pod that ends stays ready until it is gone: its Service may still need it (KEP-1669).
+  // A terminating pod stays ready until it is gone, because its Service may still need it (KEP-1669).
   if (restart) record.ready = false
-  actions.push({ type: 'event', level: 'Normal', reason: 'Killing', message: why, container: record.name })
-  // Stopped twice in one step, by a probe and by the pod's end: the later reason has the say.
+  actions.push({ type: 'event', level: 'Normal', reason: 'Killing', message, container: record.name })
+  // If a probe failure and pod termination both stop the container in one step, the later action wins.
   const earlier = actions.findIndex((action) => action.type === 'stop-container' && action.name === record.name)
   if (earlier >= 0) actions.splice(earlier, 1)
   actions.push({ type: 'stop-container', name: record.name, id: record.id ?? '', graceMs, runPreStop: true })
 }
 
-export function exited(record: ContainerRecord, exit: Termination): void {
+export function markExited(record: ContainerRecord, exit: Termination): void {
   if (record.phase === 'exited') return
   record.phase = 'exited'
   record.exit = exit
@@ -99,7 +99,7 @@ function failedToStart(record: ContainerRecord, event: FailedEvent, now: number,
   record.shown = undefined
   if (event.exit) {
     failed(`Error: ${event.message}`)
-    exited(record, event.exit)
+    markExited(record, event.exit)
     return
   }
   record.phase = 'waiting'
@@ -129,26 +129,26 @@ function applyProbe(state: PodState, record: ContainerRecord, event: Extract<Pod
   if (event.healthy) {
     if (event.probe !== 'startup') return
     record.started = true
-    return settleReadiness(state, record)
+    return updateReadiness(state, record)
   }
   const spec = containerSpec(state.pod, record.name)
   const probe = event.probe === 'startup' ? spec?.startupProbe : spec?.livenessProbe
   const graceMs = probe?.terminationGracePeriodSeconds === undefined ? graceOf(state) : Number(probe.terminationGracePeriodSeconds) * 1000
-  takeDown(state, record, actions, {
-    why: `Container ${record.name} failed ${event.probe} probe, will be restarted`,
+  killContainer(state, record, actions, {
+    message: `Container ${record.name} failed ${event.probe} probe, will be restarted`,
     restart: true,
     graceMs,
   })
 }
 
-/** A container without probes is started and ready as soon as it runs and its hook is done. */
-export function settleReadiness(state: PodState, record: ContainerRecord): void {
+/** A container without probes is started and ready once it runs and its postStart hook has finished. */
+export function updateReadiness(state: PodState, record: ContainerRecord): void {
   const spec = containerSpec(state.pod, record.name)
   if (!spec?.startupProbe || record.started) record.started = !record.hookPending
   if (record.started && !spec?.readinessProbe) record.ready = true
 }
 
-/** Whether policy has this exited container run again. */
+/** Reports whether the restart policy restarts this exited container. */
 export function willRestart(state: PodState, record: ContainerRecord): boolean {
   if (!record.exit || record.role === 'ephemeral') return false
   if (record.restartAnyway || record.role === 'sidecar' || ruleAction(state, record) !== undefined) return true
@@ -158,7 +158,7 @@ export function willRestart(state: PodState, record: ContainerRecord): boolean {
     case 'OnFailure':
       return record.exit.code !== 0
     default:
-      // An init container that succeeded is done even where others are restarted for ever.
+      // A successful init container is not restarted, even with restartPolicy Always.
       return record.role === 'main' || record.exit.code !== 0
   }
 }

@@ -1,11 +1,12 @@
 /**
- * A container's environment: values, references and Service variables, expanded as upstream does
- * (pkg/kubelet/kubelet_pods.go makeEnvironmentVariables, third_party/forked/golang/expansion, pkg/kubelet/envvars). What cannot
- * be resolved is an error whose text becomes the CreateContainerConfigError message.
+ * Builds a container's environment from values, references and Service variables, expanded as upstream does (pkg/kubelet/kubelet_pods.go
+ * makeEnvironmentVariables, third_party/forked/golang/expansion, pkg/kubelet/envvars). An unresolvable reference throws an error that
+ * becomes the CreateContainerConfigError message.
  */
 
 import { Quantity } from '../../api/meta/quantity.js'
 import type { ConfigMap, Container, EnvVarSource, FileKeySelector, Pod, Secret, Service } from '../../api/types/core-v1.js'
+import { bytesOfBase64 } from '../../base/bytes.js'
 import { messageOf } from '../../base/errors.js'
 import { getOwn } from '../../base/records.js'
 import { envFileValue } from './env-file.js'
@@ -29,7 +30,7 @@ export class ConfigError extends Error {
   override readonly name = 'ConfigError'
 }
 
-/** The environment in the order it is set; later values of a name win. */
+/** Returns the variables in the order in which they are first set. A later value overrides an earlier one. */
 export async function environmentOf(container: Container, sources: EnvironmentSources): Promise<{ name: string; value: string }[]> {
   const { pod } = sources
   const result = new Map<string, string>()
@@ -154,7 +155,7 @@ function formatMap(map: Readonly<Record<string, string>>): string {
     .join('\n')
 }
 
-/** A resource of a container in units of the divisor, rounded up; limits default to what the node has. */
+/** Returns a container's request or limit in units of the divisor, rounded up. An unset limit defaults to `allocatable`. */
 export function resourceValue(
   resource: string,
   divisor: string | undefined,
@@ -176,7 +177,7 @@ function findContainer(pod: Pod, name: string): Container | undefined {
   return [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])].find((container) => container.name === name)
 }
 
-/** Replaces $(NAME) by its value where there is one; $$ is a dollar sign. */
+/** Replaces $(NAME) with its value, if defined, and $$ with a dollar sign. */
 export function expand(text: string, values: ReadonlyMap<string, string>): string {
   return text.replace(/\$(\$|\(([^)]*)\))/g, (whole, what: string, name: string | undefined) =>
     what === '$' ? '$' : (values.get(name ?? '') ?? whole),
@@ -184,12 +185,7 @@ export function expand(text: string, values: ReadonlyMap<string, string>): strin
 }
 
 /** Docker-link style variables of the services a pod may see (pkg/kubelet/envvars/envvars.go). */
-export function serviceEnvironment(
-  services: readonly Service[],
-  namespace: string,
-  masterNamespace: string,
-  links: boolean,
-): Map<string, string> {
+function serviceEnvironment(services: readonly Service[], namespace: string, masterNamespace: string, links: boolean): Map<string, string> {
   const result = new Map<string, string>()
   const seen = [...services]
     .filter(
@@ -223,10 +219,5 @@ export function serviceEnvironment(
 }
 
 export function decodeText(base64: string): string {
-  return new TextDecoder().decode(decodeBase64(base64))
-}
-
-/** The bytes of base64 text. */
-export function decodeBase64(base64: string): Uint8Array {
-  return Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
+  return new TextDecoder().decode(bytesOfBase64(base64))
 }

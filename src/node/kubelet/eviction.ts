@@ -52,7 +52,10 @@ export function createEvictionManager(parts: KubeletParts): EvictionManager {
       for (const { condition } of found) lastSeen.set(condition, clock.monotonic())
       if (!found[0]) return
       const victim = await chooseVictim(parts, workers.filter(isEvictable), found[0].resource)
-      if (victim) evict(victim, found[0].message, true)
+      if (!victim) return
+      evict(victim, found[0].message, true)
+      const labels = { eviction_signal: found[0].resource === 'memory' ? 'memory.available' : 'nodefs.available' }
+      parts.context.metrics.counter('kubelet_evictions', 'Pods evicted under node pressure').add(1, labels)
     },
     admit(pod) {
       const conditions = pressure()
@@ -96,6 +99,7 @@ export async function storageUsage(parts: KubeletParts, state: PodState) {
   const containers = running.map(({ name }, i) => ({
     name,
     bytes: (usage?.containers[i] ?? 0) + (usage?.directories[i] ?? 0),
+    logBytes: usage?.directories[i] ?? 0,
     limit: containerSpec(state.pod, name)?.resources?.limits?.['ephemeral-storage'],
   }))
   const volumes = emptyDirs.map(({ name, emptyDir }, i) => ({

@@ -1,4 +1,4 @@
-/** hostPorts: ports of the node that lead to a pod. */
+/** Forwards a pod's hostPorts from the node to the pod. */
 import type { ContainerPort, Pod } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
@@ -22,22 +22,22 @@ export interface HostPortsOptions {
 }
 
 export interface HostPorts {
-  /** Opens the ports of a Pod that has this address; one that is open already stays so. */
+  /** Opens the hostPorts of the pod at this IP address. Calling it again is harmless. */
   open(pod: Pod, ip: string): void
   close(pod: Pod): void
-  /** Closes all. */
+  /** Closes the ports of all pods. */
   terminate(): Promise<void>
 }
 
-interface Opened {
+interface PodForwards {
   readonly pod: Pod
   readonly forwards: Forward[]
 }
 
-/** Where a port without an address is also reached, as users of a local cluster expect. */
+/** A hostPort without a hostIP is also served here, as users of a local cluster expect. */
 const loopback = '127.0.0.1'
-const askMsMin = 100
-const askMsMax = 5_000
+const pollMsMin = 100
+const pollMsMax = 5_000
 
 export function createHostPorts(options: HostPortsOptions): HostPorts {
   const { podNetwork } = options.forwarder
@@ -71,21 +71,21 @@ function mappedHostPorts(network: NetworkClient, recorder: EventRecorder): HostP
 /** A port is opened only after the pod listens, so that a program that binds every address of the machine finds none taken. */
 function forwardedHostPorts({ context, node, nodeIp, forwarder, prober, recorder }: HostPortsOptions): HostPorts {
   const { clock, signal } = context
-  const pods = new Map<string, Opened>()
+  const pods = new Map<string, PodForwards>()
   const balancer = createBalancer(context.random.fork('host-ports'))
 
-  /** Resolves with whether the Pod was still there when its port answered. */
-  async function answers(uid: string, { protocol, containerPort }: ContainerPort, ip: string): Promise<boolean> {
-    for (let waitMs = askMsMin; pods.has(uid); waitMs = Math.min(waitMs * 2, askMsMax)) {
+  /** Polls until the container port accepts connections. Returns false if the pod is removed first. */
+  async function waitUntilListening(uid: string, { protocol, containerPort }: ContainerPort, ip: string): Promise<boolean> {
+    for (let waitMs = pollMsMin; pods.has(uid); waitMs = Math.min(waitMs * 2, pollMsMax)) {
       if (protocol === 'UDP' || (await prober.tcp({ host: ip, port: containerPort, timeoutMs: 1_000 })).ok) return pods.has(uid)
       await sleep(clock, waitMs, signal)
     }
     return false
   }
-  async function open(opened: Opened, port: ContainerPort, ip: string): Promise<void> {
+  async function open(opened: PodForwards, port: ContainerPort, ip: string): Promise<void> {
     const { pod, forwards } = opened
     const { hostIP, hostPort = 0, containerPort } = port
-    if (!(await answers(pod.metadata.uid ?? '', port, ip))) return
+    if (!(await waitUntilListening(pod.metadata.uid ?? '', port, ip))) return
     const protocol = (port.protocol ?? 'TCP') as ForwardProtocol
     const own = addressesOf(hostIP).map(
       (at): Forward => ({
@@ -99,7 +99,7 @@ function forwardedHostPorts({ context, node, nodeIp, forwarder, prober, recorder
       }),
     )
     forwards.push(...own)
-    for (const problem of await apply()) if (own.includes(problem.forward)) failed(opened, problem, hostIP)
+    for (const problem of await apply()) if (own.includes(problem.forward)) reportBindFailure(opened, problem, hostIP)
   }
   const addressesOf = (hostIP: string | undefined): string[] => (isAnyAddress(hostIP) ? [...new Set([nodeIp, loopback])] : [hostIP ?? ''])
   const apply = () =>
@@ -107,9 +107,10 @@ function forwardedHostPorts({ context, node, nodeIp, forwarder, prober, recorder
       [...pods.values()].flatMap(({ forwards }) => forwards),
       balancer,
     )
-  function failed({ pod, forwards }: Opened, { forward, code, message }: ForwardProblem, hostIP: string | undefined): void {
+  function reportBindFailure({ pod, forwards }: PodForwards, { forward, code, message }: ForwardProblem, hostIP: string | undefined): void {
     forwards.splice(forwards.indexOf(forward), 1)
-    // A program that listens on all addresses has the port itself; and one of the nodes of this machine has the shared address.
+    // EADDRINUSE is expected if the pod's own program listens on all addresses, or if another node on this machine already has the loopback
+    // port.
     const isServed =
       code === 'EADDRINUSE' && (forward.targets[0]?.port === forward.port || (isAnyAddress(hostIP) && forward.ip === loopback))
     if (!isServed)
@@ -120,7 +121,7 @@ function forwardedHostPorts({ context, node, nodeIp, forwarder, prober, recorder
       const uid = pod.metadata.uid ?? ''
       const ports = hostPortsOf(pod)
       if (!ports.length || pods.has(uid) || pod.spec?.hostNetwork) return
-      const opened: Opened = { pod, forwards: [] }
+      const opened: PodForwards = { pod, forwards: [] }
       pods.set(uid, opened)
       for (const port of ports)
         if (port.protocol !== 'SCTP')

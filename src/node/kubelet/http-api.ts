@@ -1,30 +1,38 @@
 /** The read-only paths of the kubelet API (pkg/kubelet/server). Logs, exec and port-forward are streams (protocol.ts). */
 import type { Pod } from '../../api/types/core-v1.js'
-import { metricsContentType } from '../../telemetry/metrics.js'
+import { metricsContentType } from '../../base/metrics.js'
+import { cadvisorMetrics } from './cadvisor.js'
+import { pidsLimitOf } from './config.js'
 import { nodeLogs } from './node-logs.js'
+import { podMetrics, probeMetrics } from './node-metrics.js'
 import type { KubeletParts } from './parts.js'
 import type { PodState } from './pod-state.js'
+import type { PodWorker } from './pod-worker.js'
 import { type NodeAnswer, retainedLogsPath } from './protocol.js'
-import { cadvisorMetrics, resourceMetrics, statsSummary } from './stats.js'
+import { resourceMetrics, statsSummary } from './stats.js'
 import { UsageMeter } from './usage-meter.js'
 
 const healthPaths: ReadonlySet<string> = new Set(['/healthz', '/healthz/ping', '/healthz/log', '/healthz/syncloop'])
+/** A kubelet that responds passes its ping check. */
+const healthMetrics = `# HELP kubernetes_healthcheck The result of a health check
+# TYPE kubernetes_healthcheck gauge
+kubernetes_healthcheck{name="ping",type="healthz"} 1
+`
 const notFound: NodeAnswer = { status: 404, contentType: 'text/plain; charset=utf-8', body: '404 page not found\n' }
 
-/** Answers a GET of a path with its query. */
-export function createHttpApi(parts: KubeletParts, states: () => readonly PodState[]): (path: string) => Promise<NodeAnswer> {
+/** Returns a handler for GET requests. Its argument is the path with the query string. */
+export function createHttpApi(parts: KubeletParts, workers: () => readonly PodWorker[]): (path: string) => Promise<NodeAnswer> {
   const { context, config } = parts
+  const states = (): PodState[] => workers().map(({ state }) => state)
   const present = (): PodState[] => states().filter(({ gone }) => !gone)
   const pods = (): Pod[] => present().map(({ pod }) => pod)
   const meter = new UsageMeter(parts, present)
   context.metrics.gauge('kubelet_node_name', "The node's name. The count is always 1.").set(1, { node: config.node })
-  const runningPods = context.metrics.gauge('kubelet_running_pods', 'Number of pods that have a running pod sandbox')
-  const runningContainers = context.metrics.gauge('kubelet_running_containers', 'Number of containers currently running')
   const running = (): Pod[] => pods().filter(({ status }) => status?.phase === 'Running')
   return async (target) => {
     const [path = ''] = target.split('?', 1)
     const query = new URLSearchParams(target.slice(path.length + 1))
-    if (healthPaths.has(path)) return answer('text/plain; charset=utf-8', 'ok')
+    if (healthPaths.has(path)) return ok('text/plain; charset=utf-8', 'ok')
     if (path.startsWith(retainedLogsPath)) return retained(parts, states(), path.slice(retainedLogsPath.length))
     if (path.startsWith('/logs/')) return nodeLogs(parts, states(), path)
     switch (path.replace(/(.)\/$/, '$1')) {
@@ -34,23 +42,21 @@ export function createHttpApi(parts: KubeletParts, states: () => readonly PodSta
         return json(listOf(running()))
       case '/configz': {
         const { node, runtime, podCidr, maxPods = 110, clusterDomain = 'cluster.local', gatesOn = [] } = config
-        return json({ kubeletconfig: { node, runtime, podCIDR: podCidr, maxPods, clusterDomain, featureGates: gatesOn } })
+        const podPidsLimit = pidsLimitOf(config) ?? -1
+        return json({ kubeletconfig: { node, runtime, podCIDR: podCidr, maxPods, podPidsLimit, clusterDomain, featureGates: gatesOn } })
       }
       case '/metrics':
-        runningPods.set(running().length)
-        runningContainers.set(
-          running().flatMap(({ status }) => status?.containerStatuses?.filter(({ state }) => state?.running) ?? []).length,
-          {
-            container_state: 'running',
-          },
-        )
-        return answer(metricsContentType, context.metrics.text())
+        return ok(metricsContentType, context.metrics.text() + (await podMetrics(parts, workers())))
+      case '/metrics/probes':
+        return ok(metricsContentType, probeMetrics(workers()))
+      case '/metrics/slis':
+        return ok(metricsContentType, healthMetrics)
       case '/metrics/resource':
-        return answer(metricsContentType, resourceMetrics(await meter.measure().catch(() => undefined)))
+        return ok(metricsContentType, resourceMetrics(await meter.measure().catch(() => undefined)))
       case '/metrics/cadvisor':
-        return answer(metricsContentType, cadvisorMetrics(await meter.measure()))
+        return ok(metricsContentType, await cadvisorMetrics(parts, await meter.measure()))
       case '/stats/summary':
-        return json(await statsSummary(parts, await meter.measure(), query.get('only_cpu_and_memory') !== 'true'))
+        return json(await statsSummary(parts, await meter.measure(), workers(), query.get('only_cpu_and_memory') !== 'true'))
       default:
         return notFound
     }
@@ -70,9 +76,9 @@ function listOf(items: readonly Pod[]): object {
 }
 
 function json(value: object): NodeAnswer {
-  return answer('application/json', JSON.stringify(value))
+  return ok('application/json', JSON.stringify(value))
 }
 
-function answer(contentType: string, body: string): NodeAnswer {
+function ok(contentType: string, body: string): NodeAnswer {
   return { status: 200, contentType, body }
 }

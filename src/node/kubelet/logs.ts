@@ -1,18 +1,16 @@
-/**
- * From CRI log lines to what a client asked for: since, timestamps, a limit in bytes. Pure; the lines come from the runtime.
- */
+/** Converts CRI log lines from the runtime into the output of `kubectl logs`, applying since, timestamps and limitBytes. It does no I/O. */
 
 import { parseTime } from '../../api/meta/time.js'
 import { joinBytes } from '../../base/bytes.js'
 
 export interface LogFilter {
   readonly timestamps: boolean
-  /** Milliseconds since the epoch; lines before it are left out. */
+  /** Milliseconds since the epoch. Earlier lines are skipped. */
   readonly since: number | undefined
   readonly limitBytes: number | undefined
 }
 
-/** Turns chunks of a CRI log into chunks of text; done when the limit is reached. */
+/** Converts chunks of a CRI log into chunks of output. `done` is true once limitBytes is reached. */
 export function createLogFormatter({ timestamps, since, limitBytes }: LogFilter): {
   feed(chunk: Uint8Array): { readonly bytes: Uint8Array; readonly done: boolean }
 } {
@@ -48,7 +46,7 @@ const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 const newline = new Uint8Array([10])
 
-/** `<time> <stream> <F|P> <text>`; undefined for what is no such line. */
+/** Parses `<time> <stream> <F|P> <text>`. Returns undefined for a malformed line. */
 function parseLine(line: Uint8Array): { stamp: string; at: number; whole: boolean; text: Uint8Array } | undefined {
   const first = line.indexOf(32)
   const second = line.indexOf(32, first + 1)

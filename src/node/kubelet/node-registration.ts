@@ -1,6 +1,6 @@
 /**
- * Keeps the node in the API: registers it and its CSINode, renews its Lease every 10 s, and posts its status when the API's copy differs, or every five
- * minutes (pkg/kubelet/kubelet_node_status.go, component-helpers lease controller).
+ * Registers the Node and its CSINode, renews the node's Lease every 10 s, and patches the status when it differs from the API's copy or is
+ * five minutes old (pkg/kubelet/kubelet_node_status.go, component-helpers lease controller).
  */
 
 import { joinedLabel } from '../../api/meta/joined-nodes.js'
@@ -28,15 +28,15 @@ const maxImages = 50
 const runtimeSilenceMs = 15_000
 
 export interface NodeRegistration {
-  /** As last seen or written. */
+  /** The Node as last read or written. */
   node(): Node
   /** As last reported by the runtime. */
   runtimeInfo(): RuntimeInfo | undefined
-  /** Asks the API for the node now; resolves also when that fails. */
+  /** Reads the Node from the API now. Never rejects. */
   reread(): Promise<void>
-  /** Resolves when the node is in the API with a status. */
+  /** Resolves once the Node exists and has a status. */
   readonly registered: Promise<void>
-  /** Post the status soon: something about the runtime changed. */
+  /** Triggers a status update, for example after a change in the runtime. */
   refresh(): void
 }
 
@@ -51,7 +51,7 @@ export interface RegistrationParts {
   volumesInUse(current: readonly string[] | undefined): string[]
 }
 
-/** Starts the loops; they end with the actor. */
+/** Starts the status and lease loops, which run until the actor stops. */
 export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
   const { context, config, nodeIp } = parts
   let node = newNode(config, undefined, nodeIp)
@@ -60,7 +60,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
   const registered = new Promise<void>((done) => (resolve = done))
   let info: RuntimeInfo | undefined
   let isLost = false
-  const nap = (ms: number) => sleep(context.clock, ms, wake.signal).catch(() => {})
+  const pause = (ms: number) => sleep(context.clock, ms, wake.signal).catch(() => {})
   context.signal.addEventListener('abort', () => wake.abort(), { once: true })
 
   context.spawn('node status', async () => {
@@ -70,7 +70,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
       if (wake.signal.aborted) wake = new AbortController()
       try {
         const { problem, images, ...seen } = await checkRuntime(parts)
-        // A runtime that is down leaves the node's capacity as it was.
+        // While the runtime is down, keep its last info so that the node's capacity does not change.
         info = seen.info ?? info
         node = await ensureNode(parts, info)
         if (isLost) context.problem?.('node', undefined)
@@ -89,7 +89,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
           await ensureCsiNode(parts, node)
           csiNodeOf = node.metadata.uid ?? ''
         }
-        await nap(statusMs)
+        await pause(statusMs)
       } catch (error) {
         if (context.signal.aborted) return
         if (codeOf(error) === 'NodeLost') {
@@ -97,7 +97,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
           context.problem?.('node', messageOf(error))
           isLost = true
         } else context.log.debug('node status not posted', { error: messageOf(error) })
-        await nap(isLost ? statusMs : 500)
+        await pause(isLost ? statusMs : 500)
       }
     }
   })
@@ -152,7 +152,7 @@ function recordTransitions({ recorder, config }: RegistrationParts, before: Node
   }
 }
 
-/** The node as it is in the API, made or brought up to date if need be. */
+/** Returns the Node from the API, after creating it or patching its labels and annotations if necessary. */
 async function ensureNode({ client, config, nodeIp }: RegistrationParts, info: RuntimeInfo | undefined): Promise<Node> {
   const wanted = newNode(config, info, nodeIp)
   // A joined node gets its name and pod range when it starts. Once its Node is deleted, another host may be given either.
@@ -182,7 +182,10 @@ async function ensureNode({ client, config, nodeIp }: RegistrationParts, info: R
   })
 }
 
-/** What CSI drivers of the node are entered in (pkg/volume/csi/nodeinfomanager); one of an earlier node of this name goes. */
+/**
+ * Creates the CSINode in which the node's CSI drivers are listed (pkg/volume/csi/nodeinfomanager). Replaces one that belongs to an earlier
+ * Node of the same name.
+ */
 async function ensureCsiNode({ client, config }: RegistrationParts, node: Node): Promise<void> {
   const { name, uid = '' } = node.metadata
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name, uid }]

@@ -1,4 +1,4 @@
-/** The Node object a kubelet registers and keeps up: labels, addresses, capacity, conditions. Pure. */
+/** Pure functions that build the kubelet's Node object: labels, addresses, capacity and conditions. */
 
 import { transportAnnotation } from '../../api/meta/joined-nodes.js'
 import { Quantity } from '../../api/meta/quantity.js'
@@ -9,16 +9,18 @@ import type { RuntimeInfo } from '../runtime/runtime.js'
 import type { KubeletConfig } from './config.js'
 import { hasFeature } from './pod-fields.js'
 
-export const kubeletVersion = 'v1.36.0'
+const kubeletVersion = 'v1.36.0'
 
-/** Features that the scheduler and admission look for before they send a pod or a resize here (KEP-5328). Sorted. */
+/**
+ * The node's status.declaredFeatures, sorted. The scheduler and admission check them before they send a pod or a resize here (KEP-5328).
+ */
 const declaredFeatures = [
   'InPlacePodLevelResourcesVerticalScaling',
   'InPlacePodVerticalScalingInitContainers',
   'RestartAllContainersOnContainerExits',
 ]
 
-/** What the kubelet has just observed of its node. */
+/** The kubelet's latest observations of its node. */
 export interface NodeHealth {
   /** Why the runtime is unavailable. */
   readonly problem: string | undefined
@@ -32,7 +34,7 @@ export function nodeReference({ node }: KubeletConfig) {
   return { kind: 'Node', apiVersion: 'v1', name: node, uid: node }
 }
 
-/** The object to create. */
+/** Returns the Node to register. */
 export function newNode(config: KubeletConfig, info: RuntimeInfo | undefined, nodeIp: string): Node {
   const os = info?.operatingSystem ?? 'linux'
   const arch = info?.architecture ?? 'amd64'
@@ -60,7 +62,7 @@ export function newNode(config: KubeletConfig, info: RuntimeInfo | undefined, no
   }
 }
 
-/** What a reader should know of how this node runs pods. */
+/** Returns the node's annotations, including the runtime's isolation level. */
 function nodeAnnotations(info: RuntimeInfo | undefined, nodeIp: string): Record<string, string> {
   return {
     'alpha.kubernetes.io/provided-node-ip': nodeIp,
@@ -69,7 +71,7 @@ function nodeAnnotations(info: RuntimeInfo | undefined, nodeIp: string): Record<
   }
 }
 
-/** The status now; transition times are kept where a condition did not change. */
+/** Returns the current status. Unchanged conditions keep their transition time. */
 export function nodeStatus(
   config: KubeletConfig,
   info: RuntimeInfo | undefined,

@@ -8,6 +8,7 @@ import type { Runtime, RuntimeInfo } from '../runtime/runtime.js'
 import type { Attachments } from './attachments.js'
 import type { KubeletConfig } from './config.js'
 import type { CsiMounts } from './csi/mounts.js'
+import type { PreparedClaims } from './dra/prepared-claims.js'
 import type { HostPorts } from './host-ports.js'
 import type { ObjectCache } from './object-cache.js'
 import type { PodCertificates } from './pod-certificates.js'
@@ -24,8 +25,9 @@ export interface KubeletParts {
   readonly runtime: Runtime
   readonly volumes: Volumes
   readonly attachments: Attachments
-  /** Present on nodes that can run CSI drivers. */
+  /** Both are present on nodes that can run drivers. */
   readonly csi: CsiMounts | undefined
+  readonly dra: PreparedClaims | undefined
   /** Present when the cluster runs the logs add-on. */
   readonly retainedLogs: RetainedLogs | undefined
   readonly prober: Prober
@@ -36,11 +38,12 @@ export interface KubeletParts {
   readonly addresses: AddressPool
   readonly hostPorts: HostPorts
   readonly nodeIp: string
-  /** Why this node does not give a Pod's containers the resources that its spec asks for by now. */
-  judgeResize(state: PodState): Promise<ResizeRefusal | undefined>
+  /** Admits the resources in a pod's current spec. Returns the reason if the resize is deferred or infeasible. */
+  admitResize(state: PodState): Promise<ResizeRefusal | undefined>
   runtimeInfo(): Promise<RuntimeInfo>
-  /** The pod as the API knows it: for a static pod, its mirror pod. */
+  /** Returns the pod's API object, which for a static pod is its mirror pod. */
   apiPod(pod: Pod): Pod
   node(): Node
+  pods(): readonly PodState[]
   services(): readonly Service[]
 }

@@ -1,29 +1,40 @@
-/** The work behind a pod's actions: volumes, starting and stopping containers, and removing every trace. */
+/** Implements the actions of the pod state machine: setting up volumes, starting and stopping containers, and cleaning up. */
 
-import type { Container, Pod, Service, Volume } from '../../api/types/core-v1.js'
+import type { Container, PersistentVolume, Pod, Service, Volume } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
-import { clusterTrustBundles, configMaps, endpoints, persistentVolumeClaims, persistentVolumes, secrets } from '../../client/resources.js'
+import { clusterTrustBundles, configMaps, endpoints, secrets } from '../../client/resources.js'
+import { podLogsOf } from '../runtime/node-layout.js'
 import type { PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo } from '../runtime/runtime.js'
 import { AttachLimitError } from './attachments.js'
+import { annotatedGroup, boundVolume, usedVolumes, VolumeError } from './claims.js'
 import { runsContainers } from './config.js'
 import { containerConfig } from './container-config.js'
-import { inKubeletDirectory } from './csi/host.js'
 import { ConfigError, type EnvironmentSources } from './environment.js'
+import { locateOnNode, setUpHostPath } from './host-paths.js'
 import { ensureImage } from './image-pull.js'
 import { refuseFailedPod } from './injected-faults.js'
+import { setUpLocal } from './local-volumes.js'
+import { linkLog } from './log-links.js'
 import type { KubeletParts } from './parts.js'
 import { describeUnsupported, hasFeature, unsupportedFields } from './pod-fields.js'
 import { containerReference, containerSpec, isStaticPod, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
 import { runHandler } from './probes.js'
 import { allocatedPod, allocatedSpec } from './resize.js'
 import { widenSandbox } from './resize-actions.js'
-import { nestedMountPoints, type VolumeContent, type VolumePlace, type VolumeSources, volumeContent } from './volumes.js'
+import {
+  type MountedVolume,
+  nestedMountPoints,
+  persistentContent,
+  type VolumeContent,
+  type VolumeSources,
+  volumeContent,
+} from './volumes.js'
 
-/** What was prepared for a pod's containers. */
-export interface PodGround {
+/** The resources that a pod worker holds for its pod. */
+export interface PodSetup {
   /** Volumes by name. */
-  readonly places: Map<string, VolumePlace>
+  readonly volumes: Map<string, MountedVolume>
   /** Monotonic time of the pod's arrival. It must not get ConfigMaps or Secrets that were cached earlier. */
   readonly arrivedAt: number
   /** Whether `state.ip` is reserved in the node's pool. A pod that finished under an earlier kubelet only remembers its address. */
@@ -40,17 +51,17 @@ export function podDirectory({ config }: KubeletParts, { pod }: PodState): strin
   return `${config.directory}/pods/${pod.metadata.uid ?? ''}`
 }
 
-/** `<directory>/logs/<namespace>_<name>_<uid>`, as /var/log/pods has it. */
+/** Returns `<directory>/logs/<namespace>_<name>_<uid>`, the layout of /var/log/pods. */
 export function logDirectory({ config }: KubeletParts, { pod }: PodState): string {
   const { namespace = '', name, uid = '' } = pod.metadata
-  return `${config.directory}/logs/${namespace}_${name}_${uid}`
+  return `${podLogsOf(config.directory)}/${namespace}_${name}_${uid}`
 }
 
 export function logPath(parts: KubeletParts, state: PodState, container: string, attempt: number): string {
   return `${logDirectory(parts, state)}/${container}/${attempt}.log`
 }
 
-function sourcesOf(parts: KubeletParts, state: PodState, { places, arrivedAt }: PodGround): VolumeSources & EnvironmentSources {
+function sourcesOf(parts: KubeletParts, state: PodState, { volumes, arrivedAt }: PodSetup): VolumeSources & EnvironmentSources {
   const pod = allocatedPod(state)
   const { readVolumeFile } = parts.runtime
   const namespace = pod.metadata.namespace ?? ''
@@ -61,7 +72,7 @@ function sourcesOf(parts: KubeletParts, state: PodState, { places, arrivedAt }: 
     services: parts.services(),
     masterNamespace: 'default',
     allocatable: { ...parts.node().status?.allocatable, ...state.allocated?.limits },
-    volumeFile: readVolumeFile && ((volume, path) => readVolumeFile(places.get(volume)?.hostPath ?? '', path)),
+    volumeFile: readVolumeFile && ((volume, path) => readVolumeFile(volumes.get(volume)?.hostPath ?? '', path)),
     async configMap(name) {
       if (name !== 'kube-root-ca.crt') return parts.objects.get(configMaps, namespace, name, arrivedAt)
       // Nearly every pod mounts the root CA. It hardly ever changes, and a simulated pod cannot read it.
@@ -69,9 +80,6 @@ function sourcesOf(parts: KubeletParts, state: PodState, { places, arrivedAt }: 
       return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { 'ca.crt': '' } }
     },
     secret: (name) => parts.objects.get(secrets, namespace, name, arrivedAt),
-    hostPath: (path) => (parts.csi ? inKubeletDirectory(parts.config.directory, path) : path),
-    claim: (name) => parts.objects.get(persistentVolumeClaims, namespace, name, arrivedAt),
-    persistentVolume: (name) => parts.objects.get(persistentVolumes, '', name),
     attached: (volume) => parts.attachments.acquire(state, volume),
     async trustBundles() {
       const inBeta = await parts.objects.list(clusterTrustBundles)
@@ -83,65 +91,74 @@ function sourcesOf(parts: KubeletParts, state: PodState, { places, arrivedAt }: 
   }
 }
 
-/** Creates or refreshes volumes, by default all. One that fails does not hold up the others. */
+/** Creates or refreshes volumes, by default all that the pod uses. A failure does not stop the others, and is thrown at the end. */
 export async function setUpVolumes(
   parts: KubeletParts,
   state: PodState,
-  ground: PodGround,
-  volumes: readonly Volume[] = state.pod.spec?.volumes ?? [],
+  setup: PodSetup,
+  volumes: readonly Volume[] = usedVolumes(parts, state.pod),
 ): Promise<void> {
   if (!volumes.length) return
-  const sources = sourcesOf(parts, state, ground)
+  const sources = sourcesOf(parts, state, setup)
   const failures: string[] = []
   for (const volume of volumes) {
+    let persistent: PersistentVolume | undefined
     try {
-      const content = await volumeContent(volume, sources)
+      persistent = await boundVolume(parts, state, volume, setup.arrivedAt)
+      const content = await (persistent ? persistentContent(persistent, sources) : volumeContent(volume, sources))
       const byDriver = content.type === 'csi' ? await parts.csi?.setUp(state, volume, content.persistent) : undefined
-      ground.places.set(volume.name, byDriver ?? (await placeVolume(parts, state, ground, volume, content)))
+      const mounted = byDriver ?? (await mountVolume(parts, state, setup, volume, content))
+      setup.volumes.set(volume.name, { ...mounted, group: annotatedGroup(persistent) })
     } catch (error) {
       if (error instanceof AttachLimitError) throw error
-      failures.push(`MountVolume.SetUp failed for volume "${volume.name}" : ${messageOf(error)}`)
+      const step = persistent?.spec?.volumeMode === 'Block' ? 'MapVolume.MapPodDevice' : 'MountVolume.SetUp'
+      failures.push(messageOf(error instanceof VolumeError ? error : VolumeError.at(step, (persistent?.metadata ?? volume).name, error)))
     }
   }
-  if (failures.length) throw new Error(failures.join('; '))
+  if (failures.length) throw new VolumeError(failures.join('; '))
 }
 
-async function placeVolume(
+async function mountVolume(
   parts: KubeletParts,
   state: PodState,
-  { places }: PodGround,
-  { name, persistentVolumeClaim }: Volume,
+  { volumes }: PodSetup,
+  volume: Volume,
   content: VolumeContent,
-): Promise<VolumePlace> {
+): Promise<MountedVolume> {
+  const { name, persistentVolumeClaim } = volume
+  if (content.type === 'local') return setUpLocal(parts, state, volume, content.persistent, content.path)
   if (content.type === 'image') return { hostPath: '', readOnly: true, image: { name: content.image, pullPolicy: content.pullPolicy } }
   const directory = `${podDirectory(parts, state)}/volumes/${name}`
   if (content.type === 'files') {
     const mountPoints = runsContainers(parts.config) ? nestedMountPoints(state.pod, name) : []
     return { hostPath: await parts.volumes.setUp(directory, { ...content, mountPoints }), generated: true, readOnly: true, managed: true }
   }
+  if (content.type === 'host') return setUpHostPath(parts, state, content, persistentVolumeClaim?.readOnly === true)
   const hostPath = await parts.volumes.setUp(directory, content)
-  if (persistentVolumeClaim?.readOnly || (content.type === 'host' && content.readOnly)) return { hostPath, readOnly: true }
-  if (content.type !== 'empty') return { hostPath, managed: content.type === 'host' && content.managed === true }
-  if (!content.memory) return { hostPath, managed: true }
+  if (content.type !== 'empty') return { hostPath, readOnly: persistentVolumeClaim?.readOnly === true }
+  if (!content.memory) return { hostPath, isEmptyDir: true, managed: true }
   const inMemory = await parts.runtime.mountMemory(hostPath, content.memory)
-  // Where the runtime has no file systems in memory the volume stays on disk, and the pod's events say so.
-  if (!inMemory && !places.has(name))
+  // If the runtime cannot mount a tmpfs, the volume stays on disk and the pod gets a warning.
+  if (!inMemory && !volumes.has(name))
     parts.recorder.event(
       podReference(state.pod),
       'Warning',
       'VolumeMediumNotSupported',
       `Volume "${name}" is on disk: the container runtime of this node has no medium "Memory"`,
     )
-  return { hostPath, mounted: inMemory, managed: true }
+  return { hostPath, isEmptyDir: true, mounted: inMemory, managed: true }
 }
 
 type StartAction = Extract<PodAction, { type: 'start-container' }>
 
-/** Pulls, creates and starts a container, then runs its postStart hook; what fails on the way is the event returned. */
+/**
+ * Pulls, creates and starts a container, then runs its postStart hook. Returns the final event, which reports a failure or the hook's
+ * result.
+ */
 export async function startContainer(
   parts: KubeletParts,
   state: PodState,
-  ground: PodGround,
+  setup: PodSetup,
   { name, attempt }: StartAction,
   dispatch: (event: PodEvent) => void,
 ): Promise<PodEvent | undefined> {
@@ -149,13 +166,13 @@ export async function startContainer(
   const spec = allocatedSpec(state, name)
   const failed = (reason: string, error: unknown): PodEvent => ({ type: 'container-failed', name, reason, message: messageOf(error) })
   if (!spec) return failed('CreateContainerConfigError', new Error(`container "${name}" is not in the pod's spec`))
-  const say = (reason: string, message: string) => parts.recorder.event(containerReference(state, name), 'Normal', reason, message)
+  const recordEvent = (reason: string, message: string) => parts.recorder.event(containerReference(state, name), 'Normal', reason, message)
   const info = await parts.runtimeInfo()
   const refusal = checkFields(parts, state, name, info)
   if (refusal) return failed('CreateContainerConfigError', new Error(refusal))
   let image: PulledImage | undefined
   try {
-    image = state.ending ? undefined : await untilEnding(ground, pullImages(parts, state.pod, ground, spec, say))
+    image = state.ending ? undefined : await untilEnding(setup, pullImages(parts, state.pod, setup, spec, recordEvent))
   } catch (error) {
     const code = codeOf(error)
     return failed(
@@ -164,15 +181,15 @@ export async function startContainer(
     )
   }
   if (!image) return { type: 'container-failed', name, reason: 'ContainerCreating', message: '' }
-  if (image.standIn) say('StandInImage', image.standIn)
+  if (image.standIn) recordEvent('StandInImage', image.standIn)
   for (const warning of image.warnings ?? []) parts.recorder.event(containerReference(state, name), 'Warning', 'ImageIncomplete', warning)
   let id: string
   try {
-    const sources = { ...sourcesOf(parts, state, ground), services: await reachableServices(parts, info) }
+    const sources = { ...sourcesOf(parts, state, setup), services: await reachableServices(parts, info) }
     const given = {
       attempt,
       logPath: logPath(parts, state, name, attempt),
-      places: ground.places,
+      volumes: setup.volumes,
       config: parts.config,
       sources,
       image,
@@ -180,7 +197,11 @@ export async function startContainer(
     }
     refuseFailedPod(parts.context, state.pod.metadata.uid ?? '')
     await widenSandbox(parts, state)
-    id = await runtime.createContainer(state.sandboxId ?? '', await containerConfig(state, spec, given))
+    const config = await containerConfig(state, spec, given)
+    id = await runtime.createContainer(
+      state.sandboxId ?? '',
+      (await parts.dra?.addDevices(state.pod, spec, config, (path) => locateOnNode(parts, path))) ?? config,
+    )
   } catch (error) {
     return failed(
       error instanceof ConfigError || codeOf(error) === 'CreateContainerConfig' ? 'CreateContainerConfigError' : 'CreateContainerError',
@@ -191,16 +212,16 @@ export async function startContainer(
   const runs =
     attempt > 0 ? (await runtime.list()).containers.filter((each) => each.podUid === state.pod.metadata.uid && each.name === name) : []
   dispatch({ type: 'container-created', name, id, imageId: image.id })
-  say('Created', 'Container created')
+  recordEvent('Created', 'Container created')
   await removeOldRuns(runtime, runs)
-  return runContainer(parts, state, spec, id, dispatch)
+  return runContainer(parts, state, spec, { id, attempt }, dispatch)
 }
 
 async function runContainer(
   parts: KubeletParts,
   state: PodState,
   spec: Container,
-  id: string,
+  { id, attempt }: { readonly id: string; readonly attempt: number },
   dispatch: (event: PodEvent) => void,
 ): Promise<PodEvent | undefined> {
   const { runtime } = parts
@@ -218,6 +239,8 @@ async function runContainer(
       exit: { code: 128, reason: 'StartError', message, startedAt: 0, finishedAt: at, containerId: id },
     }
   }
+  // Housekeeping makes up for a failure.
+  void linkLog(parts, { id, name, logPath: logPath(parts, state, name, attempt) }).catch(() => {})
   parts.recorder.event(containerReference(state, name), 'Normal', 'Started', 'Container started')
   const hook = spec.lifecycle?.postStart
   dispatch({ type: 'container-started', name, id, hook: hook !== undefined })
@@ -239,20 +262,20 @@ function checkFields({ config, recorder }: KubeletParts, state: PodState, name: 
 async function pullImages(
   parts: KubeletParts,
   pod: Pod,
-  { places }: PodGround,
+  { volumes }: PodSetup,
   spec: Container,
   record: (reason: string, message: string) => void,
 ): Promise<PulledImage> {
   const pulled = await ensureImage(parts, pod, spec, record)
   for (const { name } of spec.volumeMounts ?? []) {
-    const image = places.get(name)?.image
+    const image = volumes.get(name)?.image
     if (image) await ensureImage(parts, pod, { image: image.name, imagePullPolicy: image.pullPolicy }, record)
   }
   return pulled
 }
 
 /** The result of `work`, or undefined as soon as the pod begins to terminate. */
-function untilEnding<T>({ onEnding }: PodGround, work: Promise<T>): Promise<T | undefined> {
+function untilEnding<T>({ onEnding }: PodSetup, work: Promise<T>): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     const abandon = () => resolve(undefined)
     onEnding.add(abandon)
@@ -285,16 +308,16 @@ async function removeOldRuns(runtime: Runtime, runs: readonly RuntimeContainer[]
 export async function stopContainer(
   parts: KubeletParts,
   state: PodState,
-  ground: PodGround,
+  setup: PodSetup,
   { name, id, graceMs, runPreStop }: Extract<PodAction, { type: 'stop-container' }>,
 ): Promise<void> {
   const { clock } = parts.context
   const sidecars = state.ending ? state.containers.filter(({ role }) => role === 'sidecar') : []
   const runsHooks = runPreStop && graceMs > 0
-  // Sidecars are signalled last, but their hooks start with everyone else's (KEP-753).
+  // Sidecars are signalled last, but their preStop hooks start together with the other containers' (KEP-753).
   if (runsHooks)
-    for (const each of sidecars) if (each.phase === 'running' && each.id) void preStop(parts, state, ground, each.name, each.id, graceMs)
-  const hook = runsHooks ? preStop(parts, state, ground, name, id, graceMs) : undefined
+    for (const each of sidecars) if (each.phase === 'running' && each.id) void preStop(parts, state, setup, each.name, each.id, graceMs)
+  const hook = runsHooks ? preStop(parts, state, setup, name, id, graceMs) : undefined
   const deadline = clock.monotonic() + graceMs
   if (hook)
     await new Promise<void>((resolve) => {
@@ -305,11 +328,11 @@ export async function stopContainer(
   await parts.runtime.stopContainer(id, hasWaited ? Math.max(hookMinimumMs, deadline - clock.monotonic()) : graceMs)
 }
 
-/** Starts the container's preStop hook unless it has been started. Undefined when there is none; never rejects. */
+/** Starts the container's preStop hook if it has not started yet. Returns undefined if there is no hook. Never rejects. */
 function preStop(
   parts: KubeletParts,
   state: PodState,
-  { preStops }: PodGround,
+  { preStops }: PodSetup,
   name: string,
   id: string,
   graceMs: number,
@@ -326,21 +349,24 @@ function preStop(
   return preStops.get(name)?.done
 }
 
-/** Ends the sandbox and gives back its address; containers and logs stay to be looked at. */
-export async function cleanUp(parts: KubeletParts, state: PodState, ground: PodGround): Promise<void> {
+/** Stops the sandbox and releases its address and volumes. Containers and logs are kept for inspection. */
+export async function cleanUp(parts: KubeletParts, state: PodState, setup: PodSetup): Promise<void> {
   parts.hostPorts.close(state.pod)
   if (state.sandboxId) await parts.runtime.stopSandbox(state.sandboxId)
-  if (state.ip && ground.holdsAddress && !state.pod.spec?.hostNetwork) parts.addresses.release(state.ip)
-  ground.holdsAddress = false
+  if (state.ip && setup.holdsAddress && !state.pod.spec?.hostNetwork) parts.addresses.release(state.ip)
+  setup.holdsAddress = false
+  if (parts.dra) await parts.dra.release((uid) => uid === state.pod.metadata.uid)
   if (parts.csi) await parts.csi.tearDown(state)
   await parts.volumes.remove(podDirectory(parts, state))
+  // Housekeeping repeats this after a failure.
+  if ([...setup.volumes.values()].some(({ mounted }) => mounted)) await parts.runtime.releaseLocal?.(parts.config.directory).catch(() => {})
   parts.attachments.release(state.pod.metadata.uid ?? '')
   parts.tokens.forget(state.pod.metadata.uid ?? '')
   parts.certificates.forget(state.pod.metadata.uid ?? '')
 }
 
-/** Nothing of the pod remains on this node, except logs that are retained. */
-export async function removeTraces(parts: KubeletParts, state: PodState): Promise<void> {
+/** Removes the pod's sandboxes, containers and logs, except logs that are retained. */
+export async function removePodRemains(parts: KubeletParts, state: PodState): Promise<void> {
   // A static pod can return with the same uid, and must then start with empty logs.
   const retained = isStaticPod(state.pod) ? undefined : parts.retainedLogs
   if (retained) await retained.add(state, logDirectory(parts, state))

@@ -1,6 +1,6 @@
 /**
- * After a kubelet's restart: what is known of a pod from its status in the API and from the runtime, where its containers
- * went on. The runtime is believed about what runs; the API about what came before.
+ * Rebuilds a pod's state after a kubelet restart, from its status in the API and the containers that kept running. The runtime is
+ * authoritative for the present state, and the API for the history.
  */
 
 import { Quantity } from '../../api/meta/quantity.js'
@@ -8,10 +8,10 @@ import { parseTime } from '../../api/meta/time.js'
 import type { ContainerStatus, ResourceRequirements } from '../../api/types/core-v1.js'
 import type { AddressPool } from '../network/ipam.js'
 import type { Container, RuntimeState } from '../runtime/runtime.js'
-import { settleReadiness } from './container-lifecycle.js'
+import { updateReadiness } from './container-lifecycle.js'
 import type { ContainerRecord, PodState, Termination } from './pod-state.js'
 
-/** Fills a new state from what was found. */
+/** Fills a new PodState from the pod's status and the runtime's list. */
 export function adopt(state: PodState, found: RuntimeState, addresses: AddressPool): void {
   const { pod } = state
   const { status } = pod
@@ -42,8 +42,8 @@ export function adopt(state: PodState, found: RuntimeState, addresses: AddressPo
       before.find(({ name }) => name === record.name),
     )
     record.inherited = state.actual
-    // Its start may have been news that the predecessor did not live to tell.
-    if (record.phase === 'running') settleReadiness(state, record)
+    // The previous kubelet may have died before it reported this container's start.
+    if (record.phase === 'running') updateReadiness(state, record)
   }
   const mains = state.containers.filter(({ role }) => role === 'main')
   if (sandbox && mains.some(({ phase }) => phase === 'running' || phase === 'exited')) state.initialized = true
@@ -70,12 +70,12 @@ function adoptPodResources(state: PodState, totals: ResourceRequirements): void 
 function adoptContainer(record: ContainerRecord, runs: readonly Container[], before: ContainerStatus | undefined): void {
   record.restartCount = before?.restartCount ?? 0
   record.last = termination(before?.lastState?.terminated)
-  // What it was given may be less or more than its spec asks for by now.
+  // The status has the resources in effect, which differ from the spec if a resize is pending.
   if (before?.resources) record.allocated = record.actual = before.resources
   const newest = runs.at(-1)
   if (newest) {
     record.restartCount = Math.max(record.restartCount, newest.attempt)
-    // One that was only created is removed and created again, so its end must not count as an exit.
+    // A container that was created but not started is removed and created again, so its removal must not count as an exit.
     if (newest.state.type !== 'created') record.id = newest.id
     record.imageId = newest.imageId
     record.user = newest.user
@@ -104,7 +104,7 @@ function adoptContainer(record: ContainerRecord, runs: readonly Container[], bef
     record.id = ended.containerId
     record.everStarted = true
   } else if (before.state?.running) {
-    // It ran when it was last heard of, and the runtime knows nothing of it.
+    // The status says running, but the runtime does not have the container.
     const at = parseTime(before.state.running.startedAt ?? '') ?? 0
     record.phase = 'exited'
     record.id = idOf(before.containerID)

@@ -1,38 +1,40 @@
 /**
- * Certificates that Pods have in projected volumes. The key is made here, a PodCertificateRequest asks its signer for a
- * certificate, and in time for the next one (pkg/kubelet/podcertificate):
+ * Manages the certificates of podCertificate projected volumes (pkg/kubelet/podcertificate). The kubelet generates a key and creates a
+ * PodCertificateRequest. Once the certificate is issued, it requests the next one at beginRefreshAt. A denied or failed request is
+ * permanent.
  *
- *   nothing ──> asked ──> issued ──> asked again, from beginRefreshAt on ──> issued ...
- *                 └──> refused, for good           └──> refused
- *
- * A step is taken whenever the volume is looked at. Who starts anew knows no key, and asks again for all.
+ * The state advances each time the volume is set up or refreshed. Keys are held only in memory, so a restarted kubelet requests all
+ * certificates again.
  */
 import type { PodCertificateRequest } from '../../api/types/certificates-v1beta1.js'
 import type { Pod, PodCertificateProjection } from '../../api/types/core-v1.js'
-import { pemOfDer } from '../../base/der.js'
-import { pemBlocks } from '../../base/pem.js'
 import type { Client } from '../../client/client.js'
 import type { EventRecorder } from '../../client/events.js'
 import { podCertificateRequests, serviceAccounts } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { parseTime } from '../../client/time.js'
 import type { Context } from '../../kernel/context.js'
+import { pemOfDer } from '../../pki/der.js'
+import { pemBlocks } from '../../pki/pem.js'
 import { ConfigError } from './environment.js'
 import type { ObjectCache } from './object-cache.js'
 
-/** A new key of a type as podCertificate volumes name it, in PEM, and a PKCS #10 request without a subject, in base64. */
+/** Generates a key of a podCertificate keyType. Returns the key in PEM, and a PKCS #10 request without a subject in base64. */
 export type CreatePodKey = (type: string) => Promise<{ readonly key: string; readonly request: string }>
 
-/** PEM. */
+/** A private key and its certificate chain, in PEM. */
 export interface PodCredentials {
   readonly key: string
   readonly certificates: string
 }
 
 export interface PodCertificates {
-  /** What the pod has at this place by now. Throws ConfigError while or because it has nothing. */
-  credentials(pod: Pod, place: string, projection: PodCertificateProjection): Promise<PodCredentials>
-  /** Forgets those of a pod. */
+  /**
+   * Returns the current credentials of one projection, which the second argument identifies within the pod. Throws ConfigError if none are
+   * issued yet or the request failed.
+   */
+  credentials(pod: Pod, state: string, projection: PodCertificateProjection): Promise<PodCredentials>
+  /** Drops a pod's credentials. */
   forget(uid: string): void
 }
 
@@ -41,90 +43,90 @@ interface Parts {
   readonly client: Client
   readonly objects: ObjectCache
   readonly recorder: EventRecorder
-  /** Name and uid. */
+  /** Returns the Node, for its name and UID. */
   readonly node: () => { readonly metadata: { readonly name: string; readonly uid?: string | undefined } }
   readonly createKey: CreatePodKey
 }
 
-/** What is known of one place. */
-interface Place {
+/** The state of one podCertificate projection. */
+interface ProjectionState {
   step?: Promise<void> | undefined
-  asked?: { readonly key: string; readonly name: string } | undefined
+  pending?: { readonly key: string; readonly name: string } | undefined
   issued?: (PodCredentials & { readonly refreshAt: number; readonly notAfter: number }) | undefined
-  refusal?: string
-  /** The last thing that an event has told of the certificate's age. */
-  told?: string | undefined
+  failure?: string
+  /** The reason of the last warning event about the certificate's age. */
+  lastWarning?: string | undefined
 }
 
-/** So much later than it may, at random, a pod asks again: not all of them at once. */
+/** The maximum random delay after beginRefreshAt, so that pods do not all refresh at once. */
 const jitterMs = 5 * 60_000
-/** So long after it could have been there a new certificate is overdue. */
+/** A refresh that has not finished this long after it was due is overdue. */
 const overdueMs = 10 * 60_000
 
 export function createPodCertificates(parts: Parts): PodCertificates {
   const { clock } = parts.context
   const random = parts.context.random.fork('pod-certificates')
-  const places = new Map<string, Place>()
+  const states = new Map<string, ProjectionState>()
 
-  async function advance(pod: Pod, projection: PodCertificateProjection, place: Place): Promise<void> {
-    const { asked, issued, refusal } = place
-    if (refusal !== undefined) return
-    const request = asked && (await find(parts.client, pod, asked.name))
-    if (asked && request) settle(pod, place, asked.key, request)
-    else if (!issued || clock.now() >= issued.refreshAt) place.asked = await ask(parts, pod, projection)
-    if (place.issued) tellAge(pod, place, place.issued)
+  async function advance(pod: Pod, projection: PodCertificateProjection, state: ProjectionState): Promise<void> {
+    const { pending, issued, failure } = state
+    if (failure !== undefined) return
+    const request = pending && (await getRequest(parts.client, pod, pending.name))
+    if (pending && request) recordOutcome(pod, state, pending.key, request)
+    else if (!issued || clock.now() >= issued.refreshAt) state.pending = await createRequest(parts, pod, projection)
+    if (state.issued) warnIfStale(pod, state, state.issued)
   }
 
-  function settle(pod: Pod, place: Place, key: string, { metadata, status = {} }: PodCertificateRequest): void {
+  function recordOutcome(pod: Pod, state: ProjectionState, key: string, { metadata, status = {} }: PodCertificateRequest): void {
     const { type, reason, message } = status.conditions?.find((one) => ['Issued', 'Denied', 'Failed'].includes(one.type)) ?? {}
     if (type === undefined) return
-    place.asked = undefined
+    state.pending = undefined
     if (type === 'Issued') {
       const certificates = pemBlocks(status.certificateChain ?? '').map(({ bytes }) => pemOfDer(bytes, 'CERTIFICATE'))
       const refreshAt = (parseTime(status.beginRefreshAt) ?? clock.now()) + random.between(0, jitterMs)
-      place.issued = { key, certificates: certificates.join(''), refreshAt, notAfter: parseTime(status.notAfter) ?? refreshAt }
+      state.issued = { key, certificates: certificates.join(''), refreshAt, notAfter: parseTime(status.notAfter) ?? refreshAt }
       return
     }
     const why = `reason=${JSON.stringify(reason)}`
-    const words = type === 'Denied' ? 'was denied' : 'failed'
-    const text = `PodCertificateRequest ${metadata.namespace}/${metadata.name} ${words}, ${why}, message=${JSON.stringify(message)}`
+    const outcome = type === 'Denied' ? 'was denied' : 'failed'
+    const text = `PodCertificateRequest ${metadata.namespace}/${metadata.name} ${outcome}, ${why}, message=${JSON.stringify(message)}`
     parts.recorder.event(pod, 'Warning', type, text)
-    place.refusal = `PodCertificateRequest was permanently ${type.toLowerCase()}: ${why} message=${JSON.stringify(message)}`
+    state.failure = `PodCertificateRequest was permanently ${type.toLowerCase()}: ${why} message=${JSON.stringify(message)}`
   }
 
-  function tellAge(pod: Pod, place: Place, { refreshAt, notAfter }: NonNullable<Place['issued']>): void {
+  function warnIfStale(pod: Pod, state: ProjectionState, { refreshAt, notAfter }: NonNullable<ProjectionState['issued']>): void {
     const now = clock.now()
     const isExpired = now > notAfter
     const reason = isExpired ? 'CertificateExpired' : now > refreshAt + overdueMs ? 'CertificateOverdueForRefresh' : undefined
-    if (reason !== undefined && place.told !== reason)
+    if (reason !== undefined && state.lastWarning !== reason)
       parts.recorder.event(pod, 'Warning', reason, isExpired ? 'PodCertificate expired' : 'PodCertificate refresh overdue')
-    place.told = reason
+    state.lastWarning = reason
   }
 
   return {
     async credentials(pod, at, projection) {
       const id = `${pod.metadata.uid}/${at}`
-      const place = places.get(id) ?? {}
-      places.set(id, place)
-      place.step ??= advance(pod, projection, place).finally(() => {
-        place.step = undefined
+      const state = states.get(id) ?? {}
+      states.set(id, state)
+      state.step ??= advance(pod, projection, state).finally(() => {
+        state.step = undefined
       })
-      // While there is one that still serves, a failure to get the next is no reason to do without.
-      await place.step.catch((error: unknown) => {
-        if (!place.issued) throw error
+      // If a refresh hits an error, keep serving the current certificate.
+      await state.step.catch((error: unknown) => {
+        if (!state.issued) throw error
       })
-      if (place.refusal !== undefined) throw new ConfigError(place.refusal)
-      if (!place.issued) throw new ConfigError('credential bundle is not issued yet')
-      return place.issued
+      if (state.failure !== undefined) throw new ConfigError(state.failure)
+      if (!state.issued) throw new ConfigError('credential bundle is not issued yet')
+      return state.issued
     },
     forget(uid) {
-      for (const id of places.keys()) if (id.startsWith(`${uid}/`)) places.delete(id)
+      for (const id of states.keys()) if (id.startsWith(`${uid}/`)) states.delete(id)
     },
   }
 }
 
-/** Undefined when it has been deleted. */
-async function find(client: Client, pod: Pod, name: string): Promise<PodCertificateRequest | undefined> {
+/** Returns undefined if the request has been deleted. */
+async function getRequest(client: Client, pod: Pod, name: string): Promise<PodCertificateRequest | undefined> {
   try {
     return await client.get(podCertificateRequests, name, { namespace: pod.metadata.namespace ?? '' })
   } catch (error) {
@@ -133,7 +135,11 @@ async function find(client: Client, pod: Pod, name: string): Promise<PodCertific
   }
 }
 
-async function ask({ client, objects, node, createKey }: Parts, pod: Pod, projection: PodCertificateProjection): Promise<Place['asked']> {
+async function createRequest(
+  { client, objects, node, createKey }: Parts,
+  pod: Pod,
+  projection: PodCertificateProjection,
+): Promise<ProjectionState['pending']> {
   const { name: podName, namespace = '', uid: podUID = '' } = pod.metadata
   const serviceAccountName = pod.spec?.serviceAccountName ?? ''
   const account = await objects.get(serviceAccounts, namespace, serviceAccountName)

@@ -15,14 +15,13 @@ import type {
 import type { RuntimeFeature, RuntimeInfo } from '../runtime/runtime.js'
 
 /** Features that no runtime has, with the reason. */
-export const absentFeatures = {
+const absentFeatures = {
   windows: 'Windows containers are not supported',
-  deviceDrivers: 'devices are allocated and reserved, but the node has no DRA driver to add them to containers',
 } as const
 
-export type Feature = RuntimeFeature | keyof typeof absentFeatures
+type Feature = RuntimeFeature | keyof typeof absentFeatures
 
-export interface Requirement<T = never> {
+interface Requirement<T = never> {
   readonly feature: Feature
   /** Whether this value needs the feature. Default: any value that is not false, 0 or empty. */
   readonly when?: (value: T) => unknown

@@ -1,24 +1,26 @@
 /**
- * The life of a pod as a state machine: advance(state, event, now) changes the state and says what is to be done. It does
- * nothing itself, so every order of events can be tried in a test. pod-worker.ts carries the actions out and reports what
- * became of them as the next events.
+ * The pod state machine. advance(state, event, now) updates the state and returns the actions to take. It does no I/O, so tests can try
+ * every order of events. pod-worker.ts executes the actions and feeds their results back as events.
  *
- * A pod: admitted -> volumes -> sandbox -> init containers one by one -> all main containers -> end -> cleaned up.
- * A container: see ContainerRecord.phase. What leads from one to the other:
- *   waiting --due--> starting --started--> running --exit--> exited --restart is due--> waiting ...
- *   running --ending, probe, changed image--> stopping --exit--> exited
- *   starting --no image, bad config--> waiting (with a reason, retried)
+ * A pod goes through: admitted -> volumes -> sandbox -> init containers one by one -> main containers -> terminating -> cleaned up.
  *
- * Invariants (pod-invariants.ts):
- *   1. No container is started before sandbox and volumes are ready, nor once the pod is ending or at its end.
- *   2. No main container is started before all init containers have done their part.
- *   3. At most one start or stop of a container is under way (its phase says so); a stop may be repeated with less grace.
- *   4. Clean-up begins only when no container runs.
+ * A container's phase (ContainerRecord.phase) changes as follows:
+ * - waiting -> starting, when its start is due
+ * - starting -> running, or back to waiting with a reason after an image or configuration error
+ * - running -> stopping, on pod termination, a failed probe or a changed image
+ * - running or stopping -> exited
+ * - exited -> waiting, if it is to be restarted
+ *
+ * Invariants, checked by pod-invariants.ts:
+ * 1. A container starts only while sandbox and volumes are ready, and never in a terminating or terminal pod.
+ * 2. A main container starts only after all init containers have succeeded and all sidecars have started.
+ * 3. A container has at most one start or stop in progress. A stop may be repeated with a shorter grace period.
+ * 4. Clean-up begins only when no container runs.
  *
  * Upstream: pkg/kubelet/kuberuntime computePodActions, pkg/kubelet/pod_workers.go.
  */
-import { applyToContainer, backoff, exited, graceOf, ruleAction, takeDown, willRestart } from './container-lifecycle.js'
-import { invariantOf } from './pod-invariants.js'
+import { applyToContainer, backoff, graceOf, killContainer, markExited, ruleAction, willRestart } from './container-lifecycle.js'
+import { checkInvariants } from './pod-invariants.js'
 import {
   type ContainerRecord,
   containerSpec,
@@ -29,14 +31,14 @@ import {
   recordsOf,
   type Termination,
 } from './pod-state.js'
-import { applyResize, carryOnResize, noticeResize } from './resize.js'
+import { applyResize, detectResize, syncResize } from './resize.js'
 
-/** Applies one event at `now` (milliseconds since the epoch); returns what is to be done, in order. */
+/** Applies one event at `now` (milliseconds since the epoch) and returns the actions to execute, in order. */
 export function advance(state: PodState, event: PodEvent, now: number): PodAction[] {
   const actions: PodAction[] = []
   apply(state, event, now, actions)
   decide(state, now, actions)
-  invariantOf(state, actions)
+  checkInvariants(state, actions)
   return actions
 }
 
@@ -46,7 +48,7 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
       return applySpec(state, event.pod, now, actions)
     case 'gone':
       state.gone = true
-      return end(state, now, {
+      return beginTermination(state, now, {
         type: 'deleted',
         reason: '',
         message: '',
@@ -59,14 +61,19 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
       return
     case 'fail':
       if (event.disruption) state.disrupted = true
-      return end(state, now, { type: 'failed', reason: event.reason, message: event.message, graceMs: event.graceMs ?? graceOf(state) })
+      return beginTermination(state, now, {
+        type: 'failed',
+        reason: event.reason,
+        message: event.message,
+        graceMs: event.graceMs ?? graceOf(state),
+      })
     case 'volumes-ready':
       state.volumes = 'ready'
       return
     case 'volumes-failed':
       state.volumes = 'failed'
       state.volumesRetryAt = now + backoff.syncMs
-      return void actions.push({ type: 'event', level: 'Warning', reason: 'FailedMount', message: event.message })
+      return void actions.push({ type: 'event', level: 'Warning', reason: event.reason ?? 'FailedMount', message: event.message })
     case 'sandbox-ready':
       state.sandbox = 'ready'
       state.sandboxId = event.id
@@ -83,12 +90,12 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
       return void actions.push({ type: 'event', level: 'Warning', reason, message: `Failed to ${what}: ${event.message}` })
     }
     case 'sandbox-lost':
-      return applyLoss(state, now, actions)
+      return applySandboxLoss(state, now, actions)
     case 'cleaned':
       state.cleanup = 'done'
       if (state.sandbox !== 'none') state.sandbox = 'stopped'
       return
-    case 'resize-judged':
+    case 'resize-decided':
     case 'container-resized':
     case 'sandbox-resized':
       return applyResize(state, event, now, actions)
@@ -103,9 +110,9 @@ function applySpec(state: PodState, pod: PodState['pod'], now: number, actions: 
   state.pod = pod
   state.containers = recordsOf(pod, state.containers)
   if (pod.metadata.deletionTimestamp) {
-    // Even a force-deleted pod gets its stop signal and a second (pod_workers.go, calculateEffectiveGracePeriod).
+    // Even a force-deleted pod gets its stop signal and one second of grace (pod_workers.go, calculateEffectiveGracePeriod).
     const graceMs = Math.max(1, Number(pod.metadata.deletionGracePeriodSeconds ?? 30)) * 1000
-    end(state, now, { type: 'deleted', reason: '', message: '', graceMs })
+    beginTermination(state, now, { type: 'deleted', reason: '', message: '', graceMs })
     return
   }
   for (const record of state.containers) {
@@ -117,20 +124,27 @@ function applySpec(state: PodState, pod: PodState['pod'], now: number, actions: 
     record.pullBackoffShownAt = 0
     record.backoffMs = 0
     if (record.phase === 'running') {
-      takeDown(state, record, actions, {
-        why: `Container ${record.name} definition changed, will be restarted`,
+      killContainer(state, record, actions, {
+        message: `Container ${record.name} definition changed, will be restarted`,
         restart: true,
         graceMs: graceOf(state),
       })
-      // One run follows the other at once, and nobody is told of the moment between them: the pod stays as ready as it was.
+      // The new run follows immediately, so the status keeps showing the old one and the pod's readiness does not flap.
       if (record.restartAnyway) record.shown = before
     } else if (record.phase === 'waiting') record.retryAt = now
   }
-  noticeResize(state)
+  detectResize(state)
 }
 
-/** Begins the pod's end, or shortens the grace of one that has begun; a deletion outranks a failure only in what follows. */
-function end(state: PodState, now: number, ending: { type: 'deleted' | 'failed'; reason: string; message: string; graceMs: number }): void {
+/**
+ * Starts terminating the pod, or shortens the grace period if it is already terminating. Deleting a failing pod keeps the failure's reason
+ * and message.
+ */
+function beginTermination(
+  state: PodState,
+  now: number,
+  ending: { type: 'deleted' | 'failed'; reason: string; message: string; graceMs: number },
+): void {
   state.restartingAll = false
   const known = state.ending
   if (!known) state.ending = { ...ending, since: now }
@@ -144,19 +158,19 @@ function end(state: PodState, now: number, ending: { type: 'deleted' | 'failed';
     }
     if (graceMs >= left) return
   }
-  // A stop under way runs on the old grace: let decide() repeat it.
+  // A stop in progress uses the old grace period, so let decide() issue it again.
   for (const record of state.containers) {
     if (record.phase === 'stopping') record.phase = 'running'
     record.shown = undefined
   }
 }
 
-function applyLoss(state: PodState, now: number, actions: PodAction[]): void {
+function applySandboxLoss(state: PodState, now: number, actions: PodAction[]): void {
   if (state.sandbox !== 'ready') return
   const lost = state.containers.filter(({ phase }) => phase === 'running' || phase === 'stopping' || phase === 'starting')
   for (const record of state.containers) record.shown = undefined
   for (const record of lost)
-    exited(record, {
+    markExited(record, {
       code: 137,
       reason: 'ContainerStatusUnknown',
       message: 'The container could not be located when the pod was terminated',
@@ -177,7 +191,7 @@ function applyLoss(state: PodState, now: number, actions: PodAction[]): void {
   repeatInitContainers(state)
 }
 
-/** A new sandbox begins with the init containers again. */
+/** Resets the init containers, which must run again in a new sandbox. */
 export function repeatInitContainers(state: PodState): void {
   if (isComplete(state)) return
   state.initialized = !state.containers.some(({ role }) => role === 'init' || role === 'sidecar')
@@ -190,7 +204,7 @@ export function repeatInitContainers(state: PodState): void {
     }
 }
 
-/** What is to be done in this state. */
+/** Appends the actions that the current state calls for. */
 function decide(state: PodState, now: number, actions: PodAction[]): void {
   const { pod } = state
   if (state.rejected) return finish(state, actions)
@@ -204,7 +218,7 @@ function decide(state: PodState, now: number, actions: PodAction[]): void {
         reason: 'DeadlineExceeded',
         message: 'Pod was active on the node longer than the specified deadline',
       })
-      end(state, now, {
+      beginTermination(state, now, {
         type: 'failed',
         reason: 'DeadlineExceeded',
         message: 'Pod was active on the node longer than the specified deadline',
@@ -212,25 +226,25 @@ function decide(state: PodState, now: number, actions: PodAction[]): void {
       })
     } else actions.push({ type: 'wake', at })
   }
-  if (state.ending) return windDown(state, now, actions)
+  if (state.ending) return terminate(state, now, actions)
   if (state.terminal) return finish(state, actions)
-  carryOnResize(state, now, actions)
-  if (!bringUpGround(state, now, actions)) return
+  syncResize(state, now, actions)
+  if (!ensureVolumesAndSandbox(state, now, actions)) return
   if (!isComplete(state)) {
     if (restartAll(state, now, actions)) return
     for (const record of state.containers)
       if (record.exit && willRestart(state, record)) queueRestart(state, record, record.exit, now, actions)
     return startContainers(state, now, actions)
   }
-  // Nothing is left to do but to stop what served the others, last started first.
+  // The main containers are done. Stop the remaining ones, with sidecars in reverse start order.
   if (stopInOrder(state, actions, graceOf(state))) return
-  const good = state.containers.every(({ role, exit }) => role !== 'main' || exit?.code === 0)
-  state.terminal = { phase: good ? 'Succeeded' : 'Failed', reason: '', message: '' }
+  const succeeded = state.containers.every(({ role, exit }) => role !== 'main' || exit?.code === 0)
+  state.terminal = { phase: succeeded ? 'Succeeded' : 'Failed', reason: '', message: '' }
   finish(state, actions)
 }
 
-/** Volumes, then the sandbox; true when both are there, or no sandbox is needed because all is over. */
-function bringUpGround(state: PodState, now: number, actions: PodAction[]): boolean {
+/** Sets up the volumes, then the sandbox. Returns true when both are ready, or when the pod is complete and needs no sandbox. */
+function ensureVolumesAndSandbox(state: PodState, now: number, actions: PodAction[]): boolean {
   if (state.volumes === 'failed' && now < state.volumesRetryAt) return wake(actions, state.volumesRetryAt)
   if (state.volumes === 'none' || state.volumes === 'failed') {
     state.volumes = 'pending'
@@ -246,7 +260,7 @@ function bringUpGround(state: PodState, now: number, actions: PodAction[]): bool
   return state.sandbox === 'ready'
 }
 
-/** Every main container has ended for good, or an init container has failed for good. */
+/** Reports whether all main containers have exited, or an init container has failed, with no restart to come. */
 function isComplete(state: PodState): boolean {
   if (state.restartingAll) return false
   const isFinal = (record: ContainerRecord) => record.phase === 'exited' && !willRestart(state, record)
@@ -255,7 +269,9 @@ function isComplete(state: PodState): boolean {
   return state.containers.every((record) => record.role !== 'main' || isFinal(record))
 }
 
-/** RestartAllContainers (KEP-5532): kills every container, then starts over in the same sandbox. True while some are still alive. */
+/**
+ * RestartAllContainers (KEP-5532): kills every container, then starts over in the same sandbox. Returns true while some are still alive.
+ */
 function restartAll(state: PodState, now: number, actions: PodAction[]): boolean {
   state.restartingAll ||= state.containers.some((record) => ruleAction(state, record) === 'RestartAllContainers')
   if (!state.restartingAll) return false
@@ -278,7 +294,7 @@ function restartAll(state: PodState, now: number, actions: PodAction[]): boolean
   return false
 }
 
-/** Makes an exited container wait for its next run. */
+/** Schedules the restart of an exited container, with crash loop back-off. */
 function queueRestart(state: PodState, record: ContainerRecord, exit: Termination, now: number, actions: PodAction[]): void {
   if (exit.finishedAt - record.lastRestartAt > backoff.forgetMs) record.backoffMs = 0
   record.phase = 'waiting'
@@ -355,25 +371,26 @@ function startIfDue(state: PodState, record: ContainerRecord, now: number, actio
   actions.push({ type: 'start-container', name: record.name, attempt: record.restartCount })
 }
 
-/** Stops what runs and cleans up; a deleted pod's object goes last. */
-function windDown(state: PodState, now: number, actions: PodAction[]): void {
+/** Stops the containers of a terminating pod, then cleans up. A deleted pod's API object is removed last. */
+function terminate(state: PodState, now: number, actions: PodAction[]): void {
   const { ending } = state
   if (!ending) return
   if (state.volumes === 'pending' || state.sandbox === 'pending' || state.containers.some(({ phase }) => phase === 'starting')) return
   if (stopInOrder(state, actions, Math.max(0, ending.graceMs - (now - ending.since)))) return
   if (!state.terminal) {
-    const good =
+    const succeeded =
       ending.type === 'deleted' && !ending.reason && state.containers.every(({ role, exit }) => role !== 'main' || exit?.code === 0)
-    state.terminal = { phase: good ? 'Succeeded' : 'Failed', reason: ending.reason, message: ending.message }
+    state.terminal = { phase: succeeded ? 'Succeeded' : 'Failed', reason: ending.reason, message: ending.message }
   }
   finish(state, actions)
 }
 
-/** Main containers first, then sidecars one by one in reverse; true while something still runs. */
+/** Stops all non-sidecar containers first, then the sidecars one by one in reverse order. Returns true while any container still runs. */
 function stopInOrder(state: PodState, actions: PodAction[], graceMs: number): boolean {
   const runs = ({ phase }: ContainerRecord) => phase === 'starting' || phase === 'running' || phase === 'stopping'
   const stop = (record: ContainerRecord) => {
-    if (record.phase === 'running') takeDown(state, record, actions, { why: `Stopping container ${record.name}`, restart: false, graceMs })
+    if (record.phase === 'running')
+      killContainer(state, record, actions, { message: `Stopping container ${record.name}`, restart: false, graceMs })
   }
   const others = state.containers.filter((record) => record.role !== 'sidecar' && runs(record))
   if (others.length) {
@@ -404,7 +421,7 @@ function wake(actions: PodAction[], at: number): false {
   return false
 }
 
-/** `10s`, `2m40s`: as Go prints a duration. */
+/** Formats a delay as Go does, such as `10s` or `2m40s`. */
 function formatDelay(ms: number): string {
   const seconds = ms / 1000
   return seconds < 60 ? `${seconds}s` : `${Math.floor(seconds / 60)}m${seconds % 60}s`

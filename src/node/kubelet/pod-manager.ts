@@ -2,11 +2,12 @@
 import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
-import { judgePod, judgeResize, type Rejection } from './admission.js'
+import { admitPod, checkResizeFits, type Rejection } from './admission.js'
 import type { KubeletParts } from './parts.js'
 import type { PodState, ResizeRefusal } from './pod-state.js'
-import { createPodWorker, type PodWorker } from './pod-worker.js'
+import { PodWorker } from './pod-worker.js'
 import { allocatedPod } from './resize.js'
+import type { FrozenPod } from './shutdown.js'
 
 export interface PodManagerOptions {
   readonly parts: KubeletParts
@@ -25,6 +26,7 @@ export class PodManager {
   readonly #options: Omit<PodManagerOptions, 'found'>
   /** The sandboxes and containers that no worker has adopted yet. */
   #found: RuntimeState
+  #isFrozen = false
 
   constructor({ found, ...options }: PodManagerOptions) {
     this.#options = options
@@ -65,6 +67,12 @@ export class PodManager {
     this.remove(uid)
   }
 
+  /** Stops every worker, and starts no more. The workers stay listed, so that housekeeping keeps their pods' files. */
+  freeze(): FrozenPod[] {
+    this.#isFrozen = true
+    return [...this.workers.values()].map((worker) => worker.freeze())
+  }
+
   find(namespace: string, name: string, uid?: string): PodWorker | undefined {
     return [...this.workers.values()].findLast(
       ({ state: { pod } }) => pod.metadata.name === name && pod.metadata.namespace === namespace && (!uid || pod.metadata.uid === uid),
@@ -76,7 +84,7 @@ export class PodManager {
     if (!this.#options.info.resizes) return { reason: 'Infeasible', message: 'In-place pod resize is not supported on this node' }
     const counted = new Map(this.#active().map((each) => [each, allocatedPod(each)]))
     const check = (one: PodState) =>
-      judgeResize(
+      checkResizeFits(
         one.pod,
         [...counted].flatMap(([other, pod]) => (other === one ? [] : [pod])),
         this.#options.parts.node(),
@@ -98,10 +106,11 @@ export class PodManager {
     const hasStarted =
       (pod.status?.phase ?? 'Pending') !== 'Pending' || this.#found.sandboxes.some(({ config, ready }) => ready && config.uid === uid)
     if (hasStarted || deletionTimestamp) return undefined
-    return admit(pod) ?? judgePod(pod, this.#active().map(allocatedPod), parts.node(), parts.config.allowedUnsafeSysctls)
+    return admit(pod) ?? admitPod(pod, this.#active().map(allocatedPod), parts.node(), parts.config.allowedUnsafeSysctls)
   }
 
   #startWorker(pod: Pod, rejection: Rejection | undefined): void {
+    if (this.#isFrozen) return
     const { parts, info } = this.#options
     const uid = pod.metadata.uid ?? ''
     const found = this.#found
@@ -109,7 +118,7 @@ export class PodManager {
       sandboxes: found.sandboxes.filter(({ config }) => config.uid !== uid),
       containers: found.containers.filter(({ podUid }) => podUid !== uid),
     }
-    const worker = createPodWorker({ parts, pod, found, info, forgotten: () => void this.workers.delete(uid) })
+    const worker = new PodWorker({ parts, pod, found, info, forgotten: () => void this.workers.delete(uid) })
     this.workers.set(uid, worker)
     worker.dispatch(rejection ? { type: 'rejected', ...rejection } : { type: 'spec', pod })
   }

@@ -1,5 +1,6 @@
 /** Keeps one probe loop running for each probe that a pod's containers need in their current state. */
 import type { Container, Probe } from '../../api/types/core-v1.js'
+import type { Labels } from '../../base/metrics.js'
 import type { KubeletParts } from './parts.js'
 import { type ContainerRecord, containerReference, containerSpec, type PodEvent, type PodState } from './pod-state.js'
 import { type ProbeLoop, runProbe, startProbeLoop } from './probes.js'
@@ -8,6 +9,8 @@ const titles = { startup: 'Startup', liveness: 'Liveness', readiness: 'Readiness
 type ProbeKind = keyof typeof titles
 
 export interface PodProbes {
+  /** How often each container's probes have had each result, with the labels of prober_probe_total. */
+  readonly counts: ReadonlyMap<string, { readonly count: number; readonly labels: Labels }>
   /** Starts and stops loops to match the pod's state. */
   update(): void
   stop(): void
@@ -15,6 +18,7 @@ export interface PodProbes {
 
 export function createPodProbes(parts: KubeletParts, state: PodState, dispatch: (event: PodEvent) => void): PodProbes {
   const loops = new Map<string, ProbeLoop>()
+  const counts = new Map<string, { count: number; labels: Labels }>()
   function start(record: ContainerRecord, container: Container, kind: ProbeKind, probe: Probe): ProbeLoop {
     const { clock } = parts.context
     const { name, id = '' } = record
@@ -25,12 +29,15 @@ export function createPodProbes(parts: KubeletParts, state: PodState, dispatch: 
       probe,
       ageMs: Math.max(0, clock.now() - (record.startedAt ?? 0)),
       eager: kind !== 'liveness',
-      async ask() {
-        const answer = await runProbe(probe, { container, containerId: id, podIp: state.ip ?? parts.nodeIp }, parts)
-        if (answer.ok && answer.message.startsWith('Probe terminated redirects')) warn('ProbeWarning', `warning: ${answer.message}`)
-        return answer
+      async run() {
+        const result = await runProbe(probe, { container, containerId: id, podIp: state.ip ?? parts.nodeIp }, parts)
+        const labels = { container: name, probe_type: titles[kind], result: result.ok ? 'successful' : 'failed' }
+        const key = Object.values(labels).join()
+        counts.set(key, { labels, count: (counts.get(key)?.count ?? 0) + 1 })
+        if (result.ok && result.message.startsWith('Probe terminated redirects')) warn('ProbeWarning', `warning: ${result.message}`)
+        return result
       },
-      verdict(healthy) {
+      onResult(healthy) {
         if (healthy && parts.prober.alwaysSucceeds) loop.cancel()
         if (kind === 'readiness' ? record.ready === healthy : kind === 'liveness' && healthy) return
         dispatch({ type: 'probe', name, id, probe: kind, healthy })
@@ -40,6 +47,7 @@ export function createPodProbes(parts: KubeletParts, state: PodState, dispatch: 
     return loop
   }
   return {
+    counts,
     update() {
       const unneeded = new Map(loops)
       for (const record of state.containers)

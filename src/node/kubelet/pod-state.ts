@@ -1,12 +1,12 @@
 /**
- * What a kubelet knows of one pod, the events that change it, and the actions that follow. Plain data, so that a test, the
- * simulator and an inspector read it as it is. Read next: pod-lifecycle.ts.
+ * The state, events and actions of the pod state machine in pod-lifecycle.ts. All are plain data, so tests, the simulator and inspectors
+ * can read them directly.
  */
 import type { Container, EphemeralContainer, Pod, ResourceRequirements } from '../../api/types/core-v1.js'
 import type { ContainerUser } from '../runtime/runtime.js'
 
 /** main: spec.containers. sidecar: an init container with restartPolicy Always (KEP-753). */
-export type ContainerRole = 'init' | 'sidecar' | 'main' | 'ephemeral'
+type ContainerRole = 'init' | 'sidecar' | 'main' | 'ephemeral'
 
 /** How a container's run ended. Times are milliseconds since the epoch. */
 export interface Termination {
@@ -23,15 +23,16 @@ export interface ContainerRecord {
   readonly name: string
   readonly role: ContainerRole
   /**
-   * waiting   not there: never started, or to be started again at retryAt
-   * starting  a start action is under way
-   * running   stopping: running, and a stop action is under way
-   * exited    ended, and nothing has been decided yet or nothing is to follow
+   * - waiting: never started, or to be restarted at retryAt
+   * - starting: a start action is in progress
+   * - running
+   * - stopping: still running, and a stop action is in progress
+   * - exited: terminated, with no restart scheduled so far
    */
   phase: 'waiting' | 'starting' | 'running' | 'stopping' | 'exited'
-  /** Why it waits, as its status says; undefined: ContainerCreating or PodInitializing. */
+  /** The waiting reason for the status. If undefined, it is ContainerCreating or PodInitializing. */
   waiting?: { readonly reason: string; readonly message: string } | undefined
-  /** Of the current or last run. */
+  /** The container id of the current or last run. */
   id?: string
   imageId?: string
   user?: ContainerUser | undefined
@@ -40,18 +41,18 @@ export interface ContainerRecord {
   last?: Termination | undefined
   /** The number of the current run, or of the next one while the container waits. */
   restartCount: number
-  /** Whether it was started at all since its sandbox was made. */
+  /** Whether it has started at least once in this sandbox. */
   everStarted: boolean
-  /** Startup probe passed and postStart done. */
+  /** The startup probe has passed and the postStart hook has finished. */
   started: boolean
-  /** The readiness probe's verdict; true without one. */
+  /** The readiness probe's result, or true if there is no probe. */
   ready: boolean
   hookPending: boolean
-  /** Restart it when it has exited, whatever its exit code: a probe or a changed image took it down. */
+  /** Restart it regardless of its exit code, because the kubelet killed it for a failed probe or a changed image. */
   restartAnyway: boolean
-  /** What its status is made of while a run makes way for one of another image: the record as it was, until that has started or failed. */
+  /** During a restart for a new image: the previous record, which the status shows until the new run has started or failed. */
   shown?: ContainerRecord | undefined
-  /** The resources it may have, those that its run was given, and how giving it others goes (resize.ts). */
+  /** `allocated` is the resources that the node has admitted, and `actual` those that the running container has (resize.ts). */
   allocated?: ResourceRequirements | undefined
   actual?: ResourceRequirements | undefined
   /** The pod-level resources whose limits its run inherited. */
@@ -61,25 +62,25 @@ export interface ContainerRecord {
   resizeRetryAt?: number
   /** The image it was last started with. */
   image: string
-  /** Crash back-off: the delay before the next restart, 0 for at once. */
+  /** The crash loop back-off before the next restart. 0 restarts at once. */
   backoffMs: number
   lastRestartAt: number
   retryAt: number
   pullBackoffMs: number
-  /** When ErrImagePull becomes ImagePullBackOff; 0: not pending. */
+  /** When ErrImagePull changes to ImagePullBackOff, or 0 if that is not pending. */
   pullBackoffShownAt: number
 }
 
-export interface Ending {
+interface Ending {
   readonly type: 'deleted' | 'failed'
-  /** status.reason and message of a pod that is made to fail. */
+  /** With `message`, the status.reason of a pod that the kubelet fails. */
   readonly reason: string
   readonly message: string
   graceMs: number
   readonly since: number
 }
 
-/** Why a node does not give what is asked: not now, or never. */
+/** Why a resize is not admitted: Deferred may fit later, and Infeasible never will. */
 export interface ResizeRefusal {
   readonly reason: 'Deferred' | 'Infeasible'
   readonly message: string
@@ -88,7 +89,7 @@ export interface ResizeRefusal {
 export interface PodState {
   pod: Pod
   readonly createdAt: number
-  /** When the kubelet took the pod on: status.startTime. */
+  /** When the kubelet accepted the pod (status.startTime). */
   startedAt: number
   volumes: 'none' | 'pending' | 'ready' | 'failed'
   volumesRetryAt: number
@@ -98,8 +99,8 @@ export interface PodState {
   sandboxRetryAt: number
   ip?: string | undefined
   containers: ContainerRecord[]
-  /** The spec asks for other resources than are allocated: since which generation, and what the node said to it. */
-  resize?: { readonly generation: number; readonly refusal?: ResizeRefusal; readonly retryAt: number; isJudging: boolean }
+  /** Set while the spec's resources differ from the allocated ones. Has the spec's generation and the admission result. */
+  resize?: { readonly generation: number; readonly refusal?: ResizeRefusal; readonly retryAt: number; isAdmitting: boolean }
   /** Pod-level resources: those that the node has admitted, and those that the sandbox has. */
   allocated?: ResourceRequirements | undefined
   actual?: ResourceRequirements | undefined
@@ -114,33 +115,33 @@ export interface PodState {
   runtimeScheme?: string
   /** The pod was evicted because of node pressure, which is reported as the DisruptionTarget condition. */
   disrupted?: boolean
-  /** All init containers are done; not taken back while the sandbox lives. */
+  /** All init containers are done. This is reset only by a new sandbox or by RestartAllContainers. */
   initialized: boolean
   rejected?: { readonly reason: string; readonly message: string }
   ending?: Ending
-  /** Set when the pod has reached its end; nothing is started any more. */
+  /** Set once the pod has reached a terminal phase. No container starts after that. */
   terminal?: { readonly phase: 'Succeeded' | 'Failed'; readonly reason: string; readonly message: string }
-  /** none -> pending -> done: sandbox stopped, volumes taken down. */
+  /** Progress of stopping the sandbox and tearing down the volumes. */
   cleanup: 'none' | 'pending' | 'done'
-  /** The object is being deleted by us; gone: it is deleted. */
+  /** `deleting`: the kubelet has requested the final deletion of the API object. `gone`: the object no longer exists. */
   deleting: boolean
   gone: boolean
 }
 
 export type PodEvent =
   | { readonly type: 'spec'; readonly pod: Pod }
-  /** The object is gone from the API. */
+  /** The pod's object was removed from the API. */
   | { readonly type: 'gone' }
   | { readonly type: 'rejected'; readonly reason: string; readonly message: string }
-  /** Made to fail by the kubelet: eviction. */
+  /** The kubelet fails the pod, for example to evict it. */
   | { readonly type: 'fail'; readonly reason: string; readonly message: string; readonly graceMs?: number; readonly disruption?: boolean }
   | { readonly type: 'volumes-ready' }
-  | { readonly type: 'volumes-failed'; readonly message: string }
+  | { readonly type: 'volumes-failed'; readonly message: string; readonly reason?: string | undefined }
   | { readonly type: 'sandbox-ready'; readonly id: string; readonly ip: string }
   | { readonly type: 'sandbox-failed'; readonly message: string }
-  /** It has no sandbox because it may not use what it claims. */
+  /** No sandbox was created, because the pod's ResourceClaims could not be prepared. */
   | { readonly type: 'devices-refused'; readonly message: string }
-  /** The runtime no longer knows the sandbox or its containers. */
+  /** The runtime no longer has the sandbox or its containers. */
   | { readonly type: 'sandbox-lost' }
   | { readonly type: 'container-created'; readonly name: string; readonly id: string; readonly imageId: string }
   | { readonly type: 'container-started'; readonly name: string; readonly id: string; readonly hook: boolean }
@@ -161,9 +162,9 @@ export type PodEvent =
       readonly probe: 'startup' | 'liveness' | 'readiness'
       readonly healthy: boolean
     }
-  /** What the node says to the resources that the spec of this generation asks for. */
-  | { readonly type: 'resize-judged'; readonly generation: number; readonly refusal: ResizeRefusal | undefined }
-  /** A running container was given these, or not for the reason in `message`. */
+  /** The admission result for the resources in this generation of the spec. */
+  | { readonly type: 'resize-decided'; readonly generation: number; readonly refusal: ResizeRefusal | undefined }
+  /** The result of resizing a running container. `message` is set on failure. */
   | {
       readonly type: 'container-resized'
       readonly name: string
@@ -181,7 +182,7 @@ export type PodAction =
   | { readonly type: 'run-sandbox'; readonly attempt: number }
   | { readonly type: 'start-container'; readonly name: string; readonly attempt: number }
   | { readonly type: 'stop-container'; readonly name: string; readonly id: string; readonly graceMs: number; readonly runPreStop: boolean }
-  | { readonly type: 'judge-resize'; readonly generation: number }
+  | { readonly type: 'admit-resize'; readonly generation: number }
   | {
       readonly type: 'resize-container'
       readonly name: string
@@ -200,10 +201,10 @@ export type PodAction =
       readonly message: string
       readonly container?: string
     }
-  /** Come back with a timer event then. */
+  /** Dispatch a 'timer' event at this time. */
   | { readonly type: 'wake'; readonly at: number }
 
-/** The state of a pod that was just bound to this node. */
+/** Returns the initial state of a pod that was just bound to this node. */
 export function newPodState(pod: Pod, now: number): PodState {
   return {
     pod,
@@ -224,7 +225,7 @@ export function newPodState(pod: Pod, now: number): PodState {
   }
 }
 
-/** The records of a pod's containers in the order init, main, ephemeral; known ones are kept. */
+/** Returns a record for each container, in the order init, main, ephemeral. Existing records are reused. */
 export function recordsOf(pod: Pod, known: readonly ContainerRecord[]): ContainerRecord[] {
   const make =
     (role: ContainerRole) =>
@@ -255,13 +256,13 @@ export function recordsOf(pod: Pod, known: readonly ContainerRecord[]): Containe
   ]
 }
 
-/** The spec of a container by name, wherever in the pod it is. */
+/** Finds an init, main or ephemeral container's spec by name. */
 export function containerSpec(pod: Pod, name: string): Container | undefined {
   const { initContainers = [], containers = [], ephemeralContainers = [] } = pod.spec ?? {}
   return [...initContainers, ...containers, ...(ephemeralContainers as Container[])].find((container) => container.name === name)
 }
 
-/** `name_namespace(uid)`: how the kubelet's messages name a pod (format.Pod). */
+/** Formats a pod as `name_namespace(uid)` for messages (format.Pod). */
 export function formatPod({ metadata }: Pod): string {
   return `${metadata.name}_${metadata.namespace ?? ''}(${metadata.uid ?? ''})`
 }

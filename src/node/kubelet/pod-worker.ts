@@ -1,272 +1,331 @@
 /**
- * Carries out what pod-lifecycle.ts decides for one pod and reports back what became of it. All work runs beside the
- * state machine, which is told of results as events, so a slow image or a hanging hook holds up nothing else.
- *
- * Read next: pod-actions.ts (the work itself), status-sync.ts (the pod's status in the API).
+ * A pod worker drives the state machine in pod-lifecycle.ts for one pod. It executes actions asynchronously and dispatches their results as
+ * events, so a slow image pull or a hanging hook blocks nothing else. pod-actions.ts implements the actions, and status-sync.ts writes the
+ * pod's status to the API.
  */
 
-import type { Pod } from '../../api/types/core-v1.js'
+import type { Pod, PodStatus } from '../../api/types/core-v1.js'
 import { unreachable } from '../../base/assert.js'
 import type { Timer } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Container, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
 import { AttachLimitError } from './attachments.js'
+import { VolumeError } from './claims.js'
 import { followClockSteps, inKubeletTime } from './clock-step.js'
-import { devicesRefusal } from './devices.js'
+import { reservedClaims } from './dra/reserved-claims.js'
 import type { KubeletParts } from './parts.js'
-import { cleanUp, type PodGround, removeTraces, setUpVolumes, startContainer, stopContainer } from './pod-actions.js'
+import { cleanUp, type PodSetup, removePodRemains, setUpVolumes, startContainer, stopContainer } from './pod-actions.js'
 import { adopt } from './pod-adoption.js'
 import { hasFeature } from './pod-fields.js'
 import { advance, repeatInitContainers } from './pod-lifecycle.js'
-import { createPodProbes } from './pod-probes.js'
-import { containerReference, newPodState, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
+import { createPodProbes, type PodProbes } from './pod-probes.js'
+import { containerReference, containerSpec, newPodState, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
 import { resizeContainer, resizeSandbox } from './resize-actions.js'
 import { completeSandbox, runSandbox } from './sandbox.js'
+import type { FrozenPod } from './shutdown.js'
 import { podStatus } from './status.js'
-import { createStatusSync } from './status-sync.js'
-
-export interface PodWorker {
-  readonly uid: string
-  /** To be read, not changed. */
-  readonly state: PodState
-  dispatch(event: PodEvent): void
-  /** What the runtime has now: what is missing is lost, what has exited has exited. */
-  reconcile(found: RuntimeState): void
-  /** Takes note of one container's state in the runtime. */
-  observe(container: Container): void
-  /** Brings volumes made of API objects up to date. */
-  refreshVolumes(): Promise<void>
-  /** Stops timers and probes; containers are left alone. */
-  stop(): void
-}
+import { createStatusSync, type StatusSync } from './status-sync.js'
+import { observePodStart } from './timings.js'
 
 export interface PodWorkerOptions {
   readonly parts: KubeletParts
   readonly pod: Pod
-  /** What the runtime had of this pod when the worker was made. */
+  /** The runtime's state when the worker is created, for adopting the pod's containers. */
   readonly found: RuntimeState
   readonly info: RuntimeInfo
-  /** The pod is over and its traces are gone. */
+  /** Called once the pod has been deleted and removed from the node. */
   readonly forgotten: () => void
 }
 
 const containerTypes = { main: 'container', init: 'init_container', sidecar: 'init_container', ephemeral: 'ephemeral_container' } as const
 
-export function createPodWorker({ parts, pod, found, info, forgotten }: PodWorkerOptions): PodWorker {
-  const { context } = parts
-  const { clock } = context
-  const state = newPodState(pod, clock.now())
-  state.maxRestartDelayMs = parts.config.maxRestartDelayMs
-  state.recursiveReadOnly = hasFeature(info, 'recursiveReadOnlyMounts')
-  if (parts.config.runtime === 'cri') state.runtimeScheme = info.name
-  adopt(state, found, parts.addresses)
-  // The sandbox died while no kubelet was running, as in a reboot.
-  if (
-    state.sandbox === 'none' &&
-    !state.terminal &&
-    !pod.metadata.deletionTimestamp &&
-    found.sandboxes.some(({ config }) => config.uid === pod.metadata.uid)
-  )
-    repeatInitContainers(state)
-  const ground: PodGround = {
-    places: new Map(),
-    arrivedAt: clock.monotonic(),
-    holdsAddress: !state.terminal || state.sandbox === 'ready',
-    onEnding: new Set(),
-    preStops: new Map(),
-  }
-  const probes = createPodProbes(parts, state, dispatch)
-  const sync = createStatusSync(parts, () => parts.apiPod(state.pod))
-  // The previous kubelet may have been starting these. Left alone, they would run beside their replacements.
-  const halfStarted = found.containers.filter((each) => each.podUid === pod.metadata.uid && each.state.type === 'created')
-  const adjustDeadlines = followClockSteps(clock, state)
-  let timer: Timer | undefined
-  let wakeAt = Number.POSITIVE_INFINITY
-  let stopped = false
-  let shown = pod.status ?? {}
+export class PodWorker {
+  readonly uid: string
+  /** Callers must not modify it. */
+  readonly state: PodState
+  readonly #parts: KubeletParts
+  readonly #setup: PodSetup
+  readonly #probes: PodProbes
+  readonly #statusSync: StatusSync
+  /** Containers that the previous kubelet may have been starting. Unless removed, they would run beside their replacements. */
+  readonly #halfStarted: readonly Container[]
+  readonly #adjustDeadlines: () => void
+  readonly #forgotten: () => void
+  /** The last status that was computed. */
+  #status: PodStatus
+  #timer: Timer | undefined
+  /** The earliest 'wake' action of the current step. */
+  #wakeAt = Number.POSITIVE_INFINITY
+  #stopped = false
 
-  function dispatch(event: PodEvent): void {
-    if (stopped) return
-    adjustDeadlines()
-    const now = clock.now()
-    const actions = advance(state, event, now)
-    wakeAt = Number.POSITIVE_INFINITY
-    // Before the actions: a deletion among them waits for the last status to be sent.
-    shown = podStatus(state, parts.nodeIp, now, shown)
-    sync.push(shown)
-    for (const action of actions) carryOut(action)
-    if (stopped) return
-    setTimer(now)
-    probes.update()
-    if (state.ending) for (const abandon of ground.onEnding) abandon()
+  constructor(options: PodWorkerOptions) {
+    const { parts, pod, found } = options
+    const { clock, log } = parts.context
+    const state = initialState(options)
+    this.uid = pod.metadata.uid ?? ''
+    this.state = state
+    this.#parts = parts
+    this.#setup = {
+      volumes: new Map(),
+      arrivedAt: clock.monotonic(),
+      holdsAddress: !state.terminal || state.sandbox === 'ready',
+      onEnding: new Set(),
+      preStops: new Map(),
+    }
+    this.#probes = createPodProbes(parts, state, (event) => this.dispatch(event))
+    this.#statusSync = createStatusSync(parts, () => parts.apiPod(state.pod))
+    this.#halfStarted = found.containers.filter((each) => each.podUid === pod.metadata.uid && each.state.type === 'created')
+    this.#adjustDeadlines = followClockSteps(clock, state)
+    this.#forgotten = options.forgotten
+    this.#status = pod.status ?? {}
+    if (state.sandbox === 'ready' && state.ip && !state.terminal)
+      completeSandbox(parts, state, state.ip).catch((error: unknown) => log.warn('hosts file not written', { error: messageOf(error) }))
   }
-  function setTimer(now: number): void {
-    timer?.cancel()
-    if (wakeAt < Number.POSITIVE_INFINITY && !stopped) timer = clock.after(Math.max(1, wakeAt - now), () => dispatch({ type: 'timer' }))
+
+  /** The volumes that have been set up, by name. */
+  get volumes(): PodSetup['volumes'] {
+    return this.#setup.volumes
   }
-  /** Runs work whose failure is an event, and lets the state machine go on. */
-  function work(run: () => Promise<PodEvent | undefined>, failed: (message: string, error: unknown) => PodEvent | undefined): void {
-    run()
-      .catch((error: unknown) => failed(messageOf(error), error))
-      .then((event) => event && dispatch(event))
-      .catch((error: unknown) => context.crash(error))
+
+  get probeCounts(): PodProbes['counts'] {
+    return this.#probes.counts
   }
-  function carryOut(action: PodAction): void {
+
+  /** Runs one step of the state machine, publishes the new status, and starts the step's actions. */
+  dispatch(event: PodEvent): void {
+    if (this.#stopped) return
+    this.#adjustDeadlines()
+    const now = this.#parts.context.clock.now()
+    const actions = advance(this.state, event, now)
+    this.#wakeAt = Number.POSITIVE_INFINITY
+    // Push the status before the actions run, because 'delete-object' waits for the last status to be sent.
+    const before = this.#status.phase
+    this.#status = podStatus(this.state, this.#parts.nodeIp, now, this.#status)
+    if (before === 'Pending' && this.#status.phase === 'Running') observePodStart(this.#parts.context, this.#setup.arrivedAt)
+    this.#statusSync.push(this.#status)
+    for (const action of actions) this.#execute(action)
+    if (this.#stopped) return
+    this.#setTimer(now)
+    this.#probes.update()
+    if (this.state.ending) for (const abandon of this.#setup.onEnding) abandon()
+  }
+
+  /** Reconciles with a full list from the runtime, which reveals a lost sandbox and missed exits. */
+  reconcile(found: RuntimeState): void {
+    const { state } = this
+    const own = found.containers.filter(({ podUid }) => podUid === this.uid)
+    if (state.sandbox === 'ready' && !found.sandboxes.some(({ id, ready }) => id === state.sandboxId && ready))
+      return this.dispatch({ type: 'sandbox-lost' })
+    for (const container of own) this.observe(container)
+  }
+
+  /** Processes one container's state from the runtime. */
+  observe(container: Container): void {
+    const { context, runtime } = this.#parts
+    const record = this.state.containers.find(({ id }) => id === container.id)
+    if (!record || record.exit || record.last?.containerId === container.id) return
+    record.user = container.user
+    if (container.state.type !== 'exited' || container.state.reason === 'StartError') return
+    const { type: _, ...exit } = inKubeletTime(container.state, runtime, context.clock)
+    context.metrics
+      .counter('kubelet_terminated_containers_total', 'Cumulative number of container terminations.')
+      .add(1, { container_type: containerTypes[record.role], exit_code: String(exit.code), reason: exit.reason })
+    this.dispatch({ type: 'container-exited', id: container.id, exit: { ...exit, containerId: container.id } })
+  }
+
+  /** Refreshes the volumes that are generated from API objects, and completes resizes of local volumes. */
+  async refreshVolumes(): Promise<void> {
+    const { state } = this
+    const { config, context } = this.#parts
+    if (state.volumes !== 'ready' || state.terminal || this.#stopped) return
+    // Simulated volumes hold no files. Only the renewal of pod certificates is visible, in the API.
+    const changing = (state.pod.spec?.volumes ?? []).filter(({ name, projected }) =>
+      config.runtime === 'sim' ? projected?.sources?.some((source) => source.podCertificate) : this.#setup.volumes.get(name)?.generated,
+    )
+    await setUpVolumes(this.#parts, state, this.#setup, changing).catch((error: unknown) =>
+      context.log.debug('volumes not refreshed', { pod: state.pod.metadata.name, error: messageOf(error) }),
+    )
+    for (const [name, { expand }] of this.#setup.volumes)
+      await expand?.().catch((error: unknown) => context.log.debug('volume not resized', { volume: name, error: messageOf(error) }))
+  }
+
+  /** Stops timers and probes. Containers keep running. */
+  stop(): void {
+    this.#stopped = true
+    this.#timer?.cancel()
+    this.#probes.stop()
+  }
+
+  /** Stops the worker and hands its pod to the node's shutdown. */
+  freeze(): FrozenPod {
+    this.stop()
+    const { nodeIp, context } = this.#parts
+    const publish = (state: PodState): Promise<void> => {
+      this.#statusSync.push(podStatus(state, nodeIp, context.clock.now(), this.#status))
+      return this.#statusSync.flushed()
+    }
+    return { state: this.state, setup: this.#setup, publish }
+  }
+
+  #setTimer(now: number): void {
+    this.#timer?.cancel()
+    if (this.#wakeAt === Number.POSITIVE_INFINITY) return
+    this.#timer = this.#parts.context.clock.after(Math.max(1, this.#wakeAt - now), () => this.dispatch({ type: 'timer' }))
+  }
+
+  #execute(action: PodAction): void {
+    const [parts, state, setup] = [this.#parts, this.state, this.#setup]
     switch (action.type) {
       case 'set-up-volumes':
-        return work(
-          () => setUpVolumes(parts, state, ground).then(() => ({ type: 'volumes-ready' })),
-          (message, error) => {
-            if (error instanceof AttachLimitError) dispatch({ type: 'fail', reason: 'VolumeAttachmentLimitExceeded', message })
-            return { type: 'volumes-failed', message }
-          },
+        return this.#inBackground(
+          () => setUpVolumes(parts, state, setup).then(() => ({ type: 'volumes-ready' })),
+          (message, error) => this.#volumesFailed(message, error),
         )
       case 'run-sandbox':
-        return work(
-          async () => {
-            const refusal = await devicesRefusal(parts.client, state.pod, parts.config.gatesOn)
-            if (refusal !== undefined) return { type: 'devices-refused', message: refusal }
-            // Mounts may have been lost together with the last sandbox.
-            const isRepeated = action.attempt > 0 || state.sandboxRetryAt > 0
-            if (isRepeated && [...ground.places.values()].some(({ mounted }) => mounted)) await setUpVolumes(parts, state, ground)
-            return { type: 'sandbox-ready', ...(await runSandbox(parts, state, action.attempt)) }
-          },
+        return this.#inBackground(
+          () => this.#runSandbox(action.attempt),
           (message) => ({ type: 'sandbox-failed', message }),
         )
       case 'start-container':
-        return work(
-          async () => {
-            for (const { id, name } of halfStarted) if (name === action.name) await parts.runtime.removeContainer(id)
-            return startContainer(parts, state, ground, action, dispatch)
-          },
+        return this.#inBackground(
+          () => this.#startContainer(action),
           (message) => ({ type: 'container-failed', name: action.name, reason: 'CreateContainerError', message }),
         )
       case 'stop-container':
-        return work(
-          () => stopContainer(parts, state, ground, action).then(() => undefined),
-          (message) => lostContainer(action.id, message),
+        return this.#inBackground(
+          () => stopContainer(parts, state, setup, action).then(() => undefined),
+          (message) => this.#stopFailed(action.id, message),
         )
-      case 'judge-resize': {
-        const { generation } = action
-        return work(
-          () => parts.judgeResize(state).then((refusal) => ({ type: 'resize-judged', generation, refusal })),
-          (message) => ({ type: 'resize-judged', generation, refusal: { reason: 'Deferred', message } }),
-        )
-      }
+      case 'admit-resize':
+        return this.#admitResize(action.generation)
       case 'resize-container':
-        return work(
+        return this.#inBackground(
           () => resizeContainer(parts, state, action).then(() => ({ ...action, type: 'container-resized' })),
           (message) => ({ ...action, type: 'container-resized', message }),
         )
       case 'resize-sandbox':
-        return work(
+        return this.#inBackground(
           () => resizeSandbox(parts, state).then(() => ({ type: 'sandbox-resized' })),
           (message) => ({ type: 'sandbox-resized', message }),
         )
       case 'clean-up':
-        return work(
-          () => retry(() => cleanUp(parts, state, ground)).then(() => ({ type: 'cleaned' })),
-          () => undefined,
-        )
+        return this.#inBackground(() => this.#retry(() => cleanUp(parts, state, setup)).then(() => ({ type: 'cleaned' })))
       case 'delete-object':
-        // What it waits for now is the informer's word that the object is gone: finalizers may hold it.
-        return work(
-          () => retry(() => sync.deleteObject()).then(() => undefined),
-          () => undefined,
-        )
+        // The 'gone' event comes from the informer, because finalizers may still hold the object.
+        return this.#inBackground(() => this.#retry(() => this.#statusSync.deleteObject()).then(() => undefined))
       case 'forget':
-        return forget()
-      case 'event':
-        return parts.recorder.event(
-          action.container ? containerReference(state, action.container) : podReference(state.pod),
-          action.level,
-          action.reason,
-          action.message,
-        )
+        return this.#forget()
+      case 'event': {
+        const about = action.container ? containerReference(state, action.container) : podReference(state.pod)
+        return parts.recorder.event(about, action.level, action.reason, action.message)
+      }
       case 'wake':
-        wakeAt = Math.min(wakeAt, action.at)
+        this.#wakeAt = Math.min(this.#wakeAt, action.at)
         return
       default:
         unreachable(action)
     }
   }
-  /** A stop that failed: the runtime is away (reconcile() follows), or has no such container. */
-  function lostContainer(id: string, message: string): PodEvent | undefined {
-    const record = state.containers.find((each) => each.id === id)
+
+  /** Runs an action without waiting for it, and dispatches the event for its result or failure. */
+  #inBackground(run: () => Promise<PodEvent | undefined>, failed?: (message: string, error: unknown) => PodEvent | undefined): void {
+    run()
+      .catch((error: unknown) => failed?.(messageOf(error), error))
+      .then((event) => event && this.dispatch(event))
+      .catch((error: unknown) => this.#parts.context.crash(error))
+  }
+
+  /** Retries with exponential back-off until `run` succeeds or the worker stops. */
+  async #retry(run: () => Promise<void>): Promise<void> {
+    const { clock, log } = this.#parts.context
+    for (let delayMs = 50; !this.#stopped; delayMs = Math.min(delayMs * 2, 5_000))
+      try {
+        return await run()
+      } catch (error) {
+        log.debug('pod action failed', { pod: this.state.pod.metadata.name, error: messageOf(error) })
+        await new Promise<void>((resolve) => clock.after(delayMs, resolve))
+      }
+  }
+
+  #volumesFailed(message: string, error: unknown): PodEvent {
+    if (error instanceof AttachLimitError) this.dispatch({ type: 'fail', reason: 'VolumeAttachmentLimitExceeded', message })
+    // Operators and hooks often create the Secrets of their other pods, which they cannot do when they are simulated.
+    const secret = this.#parts.config.runtime === 'sim' && /secret "(.+)" not found/.exec(message)?.[1]
+    const create = `kubectl -n ${this.state.pod.metadata.namespace} create secret generic ${secret}`
+    const reason = error instanceof VolumeError ? error.reason : undefined
+    return {
+      type: 'volumes-failed',
+      reason,
+      message: secret ? `${message}. If a simulated program would create it, run: ${create}` : message,
+    }
+  }
+
+  async #runSandbox(attempt: number): Promise<PodEvent> {
+    const [parts, state, setup] = [this.#parts, this.state, this.#setup]
+    try {
+      await (parts.dra ? parts.dra.prepare(state.pod) : reservedClaims(parts, state.pod))
+    } catch (error) {
+      return { type: 'devices-refused', message: `prepare dynamic resources: ${messageOf(error)}` }
+    }
+    // Mounts may have been lost together with the last sandbox.
+    const isRepeated = attempt > 0 || state.sandboxRetryAt > 0
+    if (isRepeated && [...setup.volumes.values()].some(({ mounted }) => mounted)) await setUpVolumes(parts, state, setup)
+    return { type: 'sandbox-ready', ...(await runSandbox(parts, state, attempt)) }
+  }
+
+  async #startContainer(action: Extract<PodAction, { type: 'start-container' }>): Promise<PodEvent | undefined> {
+    for (const { id, name } of this.#halfStarted) if (name === action.name) await this.#parts.runtime.removeContainer(id)
+    // An ephemeral container can be the first to use a volume.
+    const { volumeMounts = [], volumeDevices = [] } = containerSpec(this.state.pod, action.name) ?? {}
+    const missing = [...volumeMounts, ...volumeDevices].map(({ name }) => name).filter((name) => !this.#setup.volumes.has(name))
+    const volumes = this.state.pod.spec?.volumes?.filter(({ name }) => missing.includes(name)) ?? []
+    if (volumes.length > 0) await setUpVolumes(this.#parts, this.state, this.#setup, volumes)
+    return startContainer(this.#parts, this.state, this.#setup, action, (event) => this.dispatch(event))
+  }
+
+  /** Treats a failed stop as an exit: either the runtime is down, and reconcile() will follow, or it has no such container. */
+  #stopFailed(id: string, message: string): PodEvent | undefined {
+    const record = this.state.containers.find((each) => each.id === id)
     if (record?.phase !== 'stopping') return undefined
-    const now = clock.now()
+    const now = this.#parts.context.clock.now()
     return {
       type: 'container-exited',
       id,
       exit: { code: 137, reason: 'ContainerStatusUnknown', message, startedAt: record.startedAt ?? now, finishedAt: now, containerId: id },
     }
   }
-  async function retry(run: () => Promise<void>): Promise<void> {
-    for (let delayMs = 50; !stopped; delayMs = Math.min(delayMs * 2, 5_000))
-      try {
-        return await run()
-      } catch (error) {
-        context.log.debug('pod action failed', { pod: state.pod.metadata.name, error: messageOf(error) })
-        await new Promise<void>((resolve) => clock.after(delayMs, resolve))
-      }
+
+  #admitResize(generation: number): void {
+    this.#inBackground(
+      () => this.#parts.admitResize(this.state).then((refusal) => ({ type: 'resize-decided', generation, refusal })),
+      (message) => ({ type: 'resize-decided', generation, refusal: { reason: 'Deferred', message } }),
+    )
   }
-  function forget(): void {
-    stop()
+
+  #forget(): void {
+    this.stop()
     const done = () => {
-      forgotten()
+      this.#forgotten()
       return undefined
     }
-    work(() => removeTraces(parts, state).then(done), done)
-  }
-  function stop(): void {
-    stopped = true
-    timer?.cancel()
-    probes.stop()
-  }
-
-  function reconcile(now: RuntimeState): void {
-    const own = now.containers.filter(({ podUid }) => podUid === pod.metadata.uid)
-    if (state.sandbox === 'ready' && !now.sandboxes.some(({ id, ready }) => id === state.sandboxId && ready))
-      return dispatch({ type: 'sandbox-lost' })
-    for (const container of own) observe(container)
-  }
-  function observe(container: Container): void {
-    const record = state.containers.find(({ id }) => id === container.id)
-    if (!record || record.exit || record.last?.containerId === container.id) return
-    record.user = container.user
-    if (container.state.type !== 'exited' || container.state.reason === 'StartError') return
-    const { type: _, ...exit } = inKubeletTime(container.state, parts.runtime, clock)
-    context.metrics
-      .counter('kubelet_terminated_containers_total', 'Cumulative number of container terminations.')
-      .add(1, { container_type: containerTypes[record.role], exit_code: String(exit.code), reason: exit.reason })
-    dispatch({ type: 'container-exited', id: container.id, exit: { ...exit, containerId: container.id } })
-  }
-
-  if (state.sandbox === 'ready' && state.ip && !state.terminal)
-    completeSandbox(parts, state, state.ip).catch((error: unknown) =>
-      context.log.warn('hosts file not written', { error: messageOf(error) }),
-    )
-  return {
-    uid: pod.metadata.uid ?? '',
-    state,
-    dispatch,
-    reconcile,
-    observe,
-    async refreshVolumes() {
-      if (state.volumes !== 'ready' || state.terminal || stopped) return
-      // Simulated volumes hold no files. Only the renewal of pod certificates is visible, in the API.
-      const changing = (state.pod.spec?.volumes ?? []).filter(({ name, projected }) =>
-        parts.config.runtime === 'sim' ? projected?.sources?.some((source) => source.podCertificate) : ground.places.get(name)?.generated,
-      )
-      await setUpVolumes(parts, state, ground, changing).catch((error: unknown) =>
-        context.log.debug('volumes not refreshed', { pod: pod.metadata.name, error: messageOf(error) }),
-      )
-    },
-    stop,
+    this.#inBackground(() => removePodRemains(this.#parts, this.state).then(done), done)
   }
 }
 
-/** The error to throw at a client that asks for something this pod does not have. */
+/** Returns the pod's state, including the sandbox and containers that a previous kubelet left running. */
+function initialState({ parts, pod, found, info }: PodWorkerOptions): PodState {
+  const state = newPodState(pod, parts.context.clock.now())
+  state.maxRestartDelayMs = parts.config.maxRestartDelayMs
+  state.recursiveReadOnly = hasFeature(info, 'recursiveReadOnlyMounts')
+  if (parts.config.runtime === 'cri') state.runtimeScheme = info.name
+  adopt(state, found, parts.addresses)
+  // The sandbox died while no kubelet was running, as in a reboot.
+  const hasDeadSandbox = state.sandbox === 'none' && found.sandboxes.some(({ config }) => config.uid === pod.metadata.uid)
+  if (hasDeadSandbox && !state.terminal && !pod.metadata.deletionTimestamp) repeatInitContainers(state)
+  return state
+}
+
+/** Returns the error for a request for something that the pod does not have. */
 export function badRequest(message: string): CodedError {
   return new CodedError('BadRequest', message, { details: { message } })
 }

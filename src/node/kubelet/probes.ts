@@ -1,6 +1,6 @@
 /**
- * Probes: when they run, what their answers add up to, and the Prober port that asks over the network. Exec probes go
- * through the runtime. Texts are those of upstream's pkg/probe and pkg/kubelet/prober.
+ * Probe scheduling and thresholds, and the Prober port for network probes. Exec probes go through the runtime. Messages follow upstream's
+ * pkg/probe and pkg/kubelet/prober.
  */
 
 import type { Container, LifecycleHandler, Probe } from '../../api/types/core-v1.js'
@@ -9,9 +9,9 @@ import { messageOf } from '../../base/errors.js'
 import type { Runtime } from '../runtime/runtime.js'
 import { expand } from './environment.js'
 
-export interface Answer {
+export interface ProbeResult {
   readonly ok: boolean
-  /** What was wrong, or what was answered. */
+  /** The error, or the probe's output. */
   readonly message: string
 }
 
@@ -24,15 +24,15 @@ export interface HttpRequest {
   readonly timeoutMs: number
 }
 
-/** The port. Never rejects. */
+/** Performs network probes. Its methods never reject. */
 export interface Prober {
   /** Simulated probes never fail, so they need not be repeated. */
   readonly alwaysSucceeds?: boolean
-  /** ok: a status of 200 to 399. Certificates are not verified; redirects to other hosts are not followed. */
-  http(request: HttpRequest): Promise<Answer>
-  tcp(target: { readonly host: string; readonly port: number; readonly timeoutMs: number }): Promise<Answer>
+  /** Succeeds for status 200 to 399. Certificates are not verified, and redirects to other hosts are not followed. */
+  http(request: HttpRequest): Promise<ProbeResult>
+  tcp(target: { readonly host: string; readonly port: number; readonly timeoutMs: number }): Promise<ProbeResult>
   /** grpc.health.v1.Health/Check. */
-  grpc(target: { readonly host: string; readonly port: number; readonly service: string; readonly timeoutMs: number }): Promise<Answer>
+  grpc(target: { readonly host: string; readonly port: number; readonly service: string; readonly timeoutMs: number }): Promise<ProbeResult>
 }
 
 export interface ProbeTarget {
@@ -46,8 +46,8 @@ export interface ProbePorts {
   readonly runtime: Runtime
 }
 
-/** Asks once. */
-export async function runProbe(probe: Probe, target: ProbeTarget, ports: ProbePorts): Promise<Answer> {
+/** Runs a probe once. */
+export async function runProbe(probe: Probe, target: ProbeTarget, ports: ProbePorts): Promise<ProbeResult> {
   const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000
   if (probe.exec) {
     const literals = new Map(target.container.env?.map(({ name, value = '' }) => [name, value]))
@@ -69,8 +69,13 @@ export async function runProbe(probe: Probe, target: ProbeTarget, ports: ProbePo
   return { ok: true, message: '' }
 }
 
-/** Runs a postStart or preStop handler (`sleep` is the worker's: it needs the clock). */
-export async function runHandler(handler: LifecycleHandler, target: ProbeTarget, ports: ProbePorts, timeoutMs: number): Promise<Answer> {
+/** Runs a postStart or preStop handler. The caller implements `sleep` handlers, which need the clock. */
+export async function runHandler(
+  handler: LifecycleHandler,
+  target: ProbeTarget,
+  ports: ProbePorts,
+  timeoutMs: number,
+): Promise<ProbeResult> {
   if (handler.exec) return runExec(handler.exec.command ?? [], timeoutMs, target, ports)
   if (handler.httpGet) return ports.prober.http(httpRequest(handler.httpGet, target, timeoutMs || 30_000))
   if (handler.tcpSocket)
@@ -82,7 +87,7 @@ export async function runHandler(handler: LifecycleHandler, target: ProbeTarget,
   return { ok: true, message: '' }
 }
 
-async function runExec(command: readonly string[], timeoutMs: number, target: ProbeTarget, { runtime }: ProbePorts): Promise<Answer> {
+async function runExec(command: readonly string[], timeoutMs: number, target: ProbeTarget, { runtime }: ProbePorts): Promise<ProbeResult> {
   try {
     const { code, stdout, stderr, timedOut } = await runtime.execSync(target.containerId, command, timeoutMs)
     const text = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr)
@@ -106,8 +111,8 @@ function httpRequest(get: NonNullable<Probe['httpGet']>, { container, podIp }: P
   }
 }
 
-/** A port by number or by the name of one of the container's; 0 when there is no such name. */
-export function resolvePort(port: number | string, container: Container): number {
+/** Resolves a port number or container port name. Returns 0 for an unknown name. */
+function resolvePort(port: number | string, container: Container): number {
   if (typeof port === 'number') return port
   return container.ports?.find(({ name }) => name === port)?.containerPort ?? (/^\d+$/.test(port) ? Number(port) : 0)
 }
@@ -118,7 +123,7 @@ export interface ProbeLoop {
   cancel(): void
 }
 
-/** Runs a probe by its schedule and says how its answers add up; `failed` is told of each bad answer. */
+/** Runs a probe periodically and applies its success and failure thresholds. `failed` is called for each failed attempt. */
 export function startProbeLoop(options: {
   readonly clock: Clock
   readonly probe: Probe
@@ -126,9 +131,9 @@ export function startProbeLoop(options: {
   readonly ageMs: number
   /** Without an initial delay, probe at once instead of after one period. That attempt counts only if it succeeds. */
   readonly eager: boolean
-  readonly ask: () => Promise<Answer>
-  /** Called each time a threshold is reached; twice the same in a row is possible. */
-  readonly verdict: (healthy: boolean) => void
+  readonly run: () => Promise<ProbeResult>
+  /** Called whenever a threshold is met, so the same result can be reported repeatedly. */
+  readonly onResult: (healthy: boolean) => void
   readonly failed: (message: string) => void
 }): ProbeLoop {
   const { clock, probe } = options
@@ -138,18 +143,18 @@ export function startProbeLoop(options: {
   let successes = 0
   let failures = 0
   const tick = async (isEarly = false): Promise<void> => {
-    const { ok, message } = await options.ask()
+    const { ok, message } = await options.run()
     if (cancelled) return
     timer = clock.after(isEarly && !ok ? earlyRetryMs : periodMs, () => void tick())
     if (isEarly && !ok) return
     if (ok) {
       failures = 0
-      if (++successes >= (probe.successThreshold ?? 1)) options.verdict(true)
+      if (++successes >= (probe.successThreshold ?? 1)) options.onResult(true)
       return
     }
     successes = 0
     options.failed(message)
-    if (++failures >= (probe.failureThreshold ?? 3)) options.verdict(false)
+    if (++failures >= (probe.failureThreshold ?? 3)) options.onResult(false)
   }
   const delayMs = (probe.initialDelaySeconds ?? 0) * 1000 || (options.eager ? 0 : periodMs)
   timer = clock.after(Math.max(0, delayMs - options.ageMs), () => void tick(delayMs === 0))

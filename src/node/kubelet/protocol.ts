@@ -1,12 +1,14 @@
-/** A kubelet's messages: those of its API, and fault injection. */
+/** The messages that a kubelet handles: the kubelet API and fault injection. */
 import type { KubeletApiProtocol } from '../../kubelet-api/protocol.js'
 
-export type { NodeAnswer } from '../../kubelet-api/protocol.js'
+export type { KubeletResponse as NodeAnswer } from '../../kubelet-api/protocol.js'
 
 export interface KubeletProtocol extends KubeletApiProtocol {
   calls: KubeletApiProtocol['calls'] & {
-    /** Fault injection: kills those of the containers that are running. */
+    /** Fault injection: kills the listed containers that are running. */
     killContainers: { params: { readonly ids: readonly string[] }; result: { readonly killed: number } }
+    /** The cluster is stopping: ends the containers within `graceMs` and starts no more. See shutdown.ts. */
+    shutDown: { params: { readonly graceMs: number }; result: Record<never, never> }
     /** Kills all containers without reporting it, as a power cut would. The caller then stops the kubelet. */
     powerOff: { params: Record<never, never>; result: Record<never, never> }
   }

@@ -1,23 +1,22 @@
 /**
- * In-place resize (KEP-1287): the resources of a Pod's spec may change while it runs. They are judged against the node, then
- * allocated, then given to each container that runs, by its control group or, where its resizePolicy says so, by a restart. A part
- * of the state machine of pod-lifecycle.ts; upstream: pkg/kubelet/allocation.
+ * In-place resize (KEP-1287), a part of the state machine in pod-lifecycle.ts. Upstream: pkg/kubelet/allocation.
  *
- * Of a container's record: `allocated` is what it may have, `actual` what its run was given.
+ * When a running pod's resources change, the node first admits them, which makes them `allocated`. They are then applied to each running
+ * container, which makes them `actual`: through its cgroup, or by a restart if its resizePolicy requires one.
  */
 
 import { Quantity } from '../../api/meta/quantity.js'
 import type { Container, Pod, PodCondition, ResourceRequirements } from '../../api/types/core-v1.js'
-import { backoff, graceOf, takeDown } from './container-lifecycle.js'
+import { backoff, graceOf, killContainer } from './container-lifecycle.js'
 import { withPodLimits } from './pod-resources.js'
 import { type ContainerRecord, containerSpec, type PodAction, type PodEvent, type PodState } from './pod-state.js'
 
-export type ResizeEvent = Extract<PodEvent, { type: 'resize-judged' | 'container-resized' | 'sandbox-resized' }>
+export type ResizeEvent = Extract<PodEvent, { type: 'resize-decided' | 'container-resized' | 'sandbox-resized' }>
 
 const resizable = ['cpu', 'memory'] as const
 type Resizable = (typeof resizable)[number]
 
-/** The container with the resources it may have now. */
+/** Returns a container's spec with its allocated resources. */
 export function allocatedSpec(state: PodState, name: string): Container | undefined {
   const spec = containerSpec(state.pod, name)
   const record = state.containers.find((each) => each.name === name)
@@ -26,7 +25,7 @@ export function allocatedSpec(state: PodState, name: string): Container | undefi
   return record.allocated ? { ...rest, resources: record.allocated } : rest
 }
 
-/** The Pod as the node counts it: with the resources that its containers may have. */
+/** Returns the pod with its allocated resources, which is what counts against the node. */
 export function allocatedPod(state: PodState): Pod {
   const { pod } = state
   if (!state.resize || !pod.spec) return pod
@@ -43,28 +42,29 @@ export function allocatedPod(state: PodState): Pod {
   }
 }
 
-/** Notices that a new spec asks for other resources than are allocated. */
-export function noticeResize(state: PodState): void {
-  const asked = state.containers.filter(
+/** Starts or cancels a resize, depending on whether the spec's resources differ from the allocated ones. */
+export function detectResize(state: PodState): void {
+  const changed = state.containers.filter(
     ({ name, role, allocated }) => role !== 'ephemeral' && !sameResources(containerSpec(state.pod, name)?.resources, allocated),
   )
-  // The same amounts may be written otherwise.
-  for (const record of state.containers) if (!asked.includes(record)) record.allocated = containerSpec(state.pod, record.name)?.resources
-  if (!asked.length && sameResources(state.pod.spec?.resources, state.allocated)) delete state.resize
+  // Equal amounts may be written differently, so take the spec's text.
+  for (const record of state.containers) if (!changed.includes(record)) record.allocated = containerSpec(state.pod, record.name)?.resources
+  if (!changed.length && sameResources(state.pod.spec?.resources, state.allocated)) delete state.resize
   else if (state.resize?.generation !== state.pod.metadata.generation)
-    state.resize = { generation: state.pod.metadata.generation ?? 0, retryAt: 0, isJudging: false }
+    state.resize = { generation: state.pod.metadata.generation ?? 0, retryAt: 0, isAdmitting: false }
 }
 
 export function applyResize(state: PodState, event: ResizeEvent, now: number, actions: PodAction[]): void {
-  const say = (level: 'Normal' | 'Warning', reason: string, message: string) => actions.push({ type: 'event', level, reason, message })
+  const recordEvent = (level: 'Normal' | 'Warning', reason: string, message: string) =>
+    actions.push({ type: 'event', level, reason, message })
   if (event.type === 'sandbox-resized') {
-    // A later resize was admitted in the meantime, and will be applied in its turn.
+    // A later resize was admitted in the meantime and will be applied next.
     if (!state.sandboxResize?.isRunning) return
     state.sandboxResize =
       event.message === undefined ? undefined : { isRunning: false, retryAt: now + backoff.syncMs, error: event.message }
-    if (event.message !== undefined) return void say('Warning', 'ResizeError', `Pod resize error: ${event.message}`)
+    if (event.message !== undefined) return void recordEvent('Warning', 'ResizeError', `Pod resize error: ${event.message}`)
     state.actual = state.allocated
-    return void say('Normal', 'ResizeCompleted', `Pod resize completed: ${describe(state)}`)
+    return void recordEvent('Normal', 'ResizeCompleted', `Pod resize completed: ${describe(state)}`)
   }
   if (event.type === 'container-resized') {
     const record = state.containers.find(({ name }) => name === event.name)
@@ -75,41 +75,41 @@ export function applyResize(state: PodState, event: ResizeEvent, now: number, ac
     if (event.message === undefined) {
       record.actual = event.resources
       record.inherited = event.podResources
-    } else say('Warning', 'ResizeError', `Pod resize error: ${event.message}`)
-    if (!isResizing(state)) say('Normal', 'ResizeCompleted', `Pod resize completed: ${describe(state)}`)
+    } else recordEvent('Warning', 'ResizeError', `Pod resize error: ${event.message}`)
+    if (!isResizing(state)) recordEvent('Normal', 'ResizeCompleted', `Pod resize completed: ${describe(state)}`)
     return
   }
   if (state.resize?.generation !== event.generation) return
   if (event.refusal) {
     const { reason, message } = event.refusal
-    if (state.resize.refusal?.reason !== reason) say('Warning', `Resize${reason}`, `Pod resize ${reason}: ${message}`)
+    if (state.resize.refusal?.reason !== reason) recordEvent('Warning', `Resize${reason}`, `Pod resize ${reason}: ${message}`)
     state.resize = {
       generation: event.generation,
       refusal: event.refusal,
       retryAt: reason === 'Deferred' ? now + backoff.syncMs : Number.POSITIVE_INFINITY,
-      isJudging: false,
+      isAdmitting: false,
     }
     return
   }
   for (const record of state.containers) {
     const resources = containerSpec(state.pod, record.name)?.resources
-    // New resources may be the cure for a crash loop, so its back-off starts over.
+    // New resources may fix a crash loop, so reset the back-off.
     if (!sameResources(resources, record.allocated)) record.backoffMs = record.retryAt = 0
     record.allocated = resources
   }
   state.allocated = state.pod.spec?.resources
   if (state.allocated) state.sandboxResize = { isRunning: false, retryAt: 0 }
   delete state.resize
-  say('Normal', 'ResizeStarted', `Pod resize started: ${describe(state)}`)
+  recordEvent('Normal', 'ResizeStarted', `Pod resize started: ${describe(state)}`)
 }
 
-/** Has a resize judged that is due, and gives containers what was allocated to them since they were started. */
-export function carryOnResize(state: PodState, now: number, actions: PodAction[]): void {
+/** Requests admission of a pending resize, and applies newly allocated resources to the running containers and then the sandbox. */
+export function syncResize(state: PodState, now: number, actions: PodAction[]): void {
   const { resize } = state
-  if (resize && !resize.isJudging && now >= resize.retryAt) {
-    resize.isJudging = true
-    actions.push({ type: 'judge-resize', generation: resize.generation })
-  } else if (resize && !resize.isJudging && resize.retryAt < Number.POSITIVE_INFINITY) actions.push({ type: 'wake', at: resize.retryAt })
+  if (resize && !resize.isAdmitting && now >= resize.retryAt) {
+    resize.isAdmitting = true
+    actions.push({ type: 'admit-resize', generation: resize.generation })
+  } else if (resize && !resize.isAdmitting && resize.retryAt < Number.POSITIVE_INFINITY) actions.push({ type: 'wake', at: resize.retryAt })
   for (const record of state.containers) {
     if (record.phase !== 'running' || record.resizing) continue
     if (!isOutdated(state, record)) {
@@ -118,8 +118,8 @@ export function carryOnResize(state: PodState, now: number, actions: PodAction[]
     } else if (record.resizeError !== undefined && now < (record.resizeRetryAt ?? 0))
       actions.push({ type: 'wake', at: record.resizeRetryAt ?? 0 })
     else if (needsRestart(state, record))
-      takeDown(state, record, actions, {
-        why: `Container ${record.name} resize requires restart`,
+      killContainer(state, record, actions, {
+        message: `Container ${record.name} resize requires restart`,
         restart: true,
         graceMs: graceOf(state),
       })
@@ -141,7 +141,7 @@ export function carryOnResize(state: PodState, now: number, actions: PodAction[]
   actions.push(sandboxResize.isRunning ? { type: 'resize-sandbox' } : { type: 'wake', at: sandboxResize.retryAt })
 }
 
-/** The conditions that tell of a resize; none when there is nothing to tell. */
+/** Returns the PodResizePending and PodResizeInProgress conditions that apply. */
 export function resizeConditions(state: PodState): Pick<PodCondition, 'type' | 'reason' | 'message'>[] {
   const refusal = state.resize?.refusal
   const failed = state.containers.find(({ resizeError, phase }) => resizeError !== undefined && phase === 'running')
@@ -152,8 +152,11 @@ export function resizeConditions(state: PodState): Pick<PodCondition, 'type' | '
   ]
 }
 
-/** The generation of the spec that a status speaks of: not yet one that asks for resources nobody has judged, as who waits for them reads it. */
-export function generationSeen({ pod, resize }: PodState, previous: number | bigint | undefined): number | bigint | undefined {
+/**
+ * Returns status.observedGeneration. It stays at the previous generation until a resize has been admitted or rejected, because clients wait
+ * on it for the result.
+ */
+export function observedGenerationOf({ pod, resize }: PodState, previous: number | bigint | undefined): number | bigint | undefined {
   return resize && !resize.refusal && previous !== undefined ? previous : pod.metadata.generation
 }
 

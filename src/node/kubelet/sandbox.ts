@@ -1,12 +1,13 @@
 /** Creates a pod's sandbox: its address, hostname, DNS files, namespaces and pod-level limits. */
 import type { Pod } from '../../api/types/core-v1.js'
 import type { RuntimeClass } from '../../api/types/node-v1.js'
+import { hostEntries } from '../../base/cluster-names.js'
 import { resourceType } from '../../client/resources.js'
 import { hostsFile, podHostname } from '../network/loopback.js'
-import { clusterSearches, formatResolvConf, parseResolvConf, podResolving, wantsClusterDns } from '../network/resolv-conf.js'
+import { clusterSearches, formatResolvConf, parseResolvConf, podResolvConf, wantsClusterDns } from '../network/resolv-conf.js'
 import type { NamespaceModes, RuntimeInfo, SandboxConfig } from '../runtime/runtime.js'
 import { portMappings, sysctlName } from './admission.js'
-import { runsContainers } from './config.js'
+import { pidsLimitOf, runsContainers } from './config.js'
 import { containerLabels } from './container-config.js'
 import type { KubeletParts } from './parts.js'
 import { logDirectory, podDirectory } from './pod-actions.js'
@@ -47,6 +48,7 @@ export async function runSandbox(parts: KubeletParts, state: PodState, attempt: 
       ...(sysctls ? { sysctls: Object.fromEntries(sysctls.map(({ name, value }) => [sysctlName(name), value])) } : {}),
       ...(needsPodGroup(pod) ? { resources: sandboxResources(allocatedPod(state)) } : {}),
       ...(config.runtime === 'cri' ? criFields(parts, state) : {}),
+      pidsLimit: pidsLimitOf(config),
       namespaces: namespaceModes(pod, info),
       portMappings: portMappings(pod),
       labels: containerLabels(pod, 'POD'),
@@ -110,16 +112,25 @@ function kernelHostname(pod: Pod, clusterDomain: string): string {
   )
 }
 
-async function writeHosts({ config, volumes }: KubeletParts, pod: Pod, ip: string, file: string): Promise<string> {
+async function writeHosts({ config, volumes, nodeIp }: KubeletParts, pod: Pod, ip: string, file: string): Promise<string> {
   const { spec } = pod
+  // The host's resolvers know neither the node nor the host by name.
+  const usesHostResolvers = config.runtime === 'oci' && !wantsClusterDns(pod) && spec?.dnsPolicy !== 'None'
+  const machines = usesHostResolvers ? `${nodeIp}\t${config.node}\n${hostEntries}` : ''
   if (spec?.hostNetwork) {
     const aliases = (spec.hostAliases ?? []).map((alias) => `${[alias.ip, ...(alias.hostnames ?? [])].join('\t')}\n`).join('')
     const added = aliases && `\n# Entries added by HostAliases.\n${aliases}`
-    await volumes.writeFile(file, `# Kubernetes-managed hosts file (host network).\n${await volumes.readFile('/etc/hosts')}${added}`)
+    await volumes.writeFile(
+      file,
+      `# Kubernetes-managed hosts file (host network).\n${machines}${await volumes.readFile('/etc/hosts')}${added}`,
+    )
   } else {
     // An overridden hostname is complete: the subdomain is not appended to it.
     const named = spec?.hostnameOverride ? { ...pod, spec: { ...spec, subdomain: undefined } } : pod
-    await volumes.writeFile(file, hostsFile(named, ip, config.clusterDomain ?? defaultDomain, runsContainers(config) ? '127.0.0.1' : ip))
+    await volumes.writeFile(
+      file,
+      hostsFile(named, ip, config.clusterDomain ?? defaultDomain, runsContainers(config) ? '127.0.0.1' : ip) + machines,
+    )
   }
   return file
 }
@@ -131,7 +142,7 @@ async function writeResolvConf(
 ): Promise<Pick<SandboxConfig, 'resolvConfFile' | 'names'>> {
   const { clusterDns, clusterDomain = defaultDomain, nameServer } = config
   const cluster = { clusterDns, clusterDomain, ...(runsContainers(config) && clusterDns ? { hostResolver: clusterDns } : {}) }
-  const resolving = podResolving(pod, parseResolvConf(await volumes.readFile('/etc/resolv.conf')), cluster)
+  const resolving = podResolvConf(pod, parseResolvConf(await volumes.readFile('/etc/resolv.conf')), cluster)
   const hasFile = resolving.nameservers.length > 0
   if (hasFile) await volumes.writeFile(file, formatResolvConf(resolving))
   return {

@@ -7,7 +7,7 @@ import { messageOf } from '../../base/errors.js'
 import type { Logger } from '../../base/log.js'
 import type { Client } from '../../client/client.js'
 import { resourceType, subjectAccessReviews } from '../../client/resources.js'
-import type { Incoming } from '../../http/listener.js'
+import type { HttpRequest } from '../../http/listener.js'
 import { permissionFor } from '../../kubelet-api/permissions.js'
 
 interface AccessParts {
@@ -27,7 +27,7 @@ const tokenLengthMax = 32 * 1024
 const reviewTimeoutMs = 10_000
 
 /** The check rejects with an ApiError: 401, 403, 429 or 500. */
-export function createAccessCheck(parts: AccessParts): (incoming: Incoming) => Promise<void> {
+export function createAccessCheck(parts: AccessParts): (incoming: HttpRequest) => Promise<void> {
   const { client, clock, node } = parts
   const reviewToken = cachedReview(
     parts,
@@ -72,7 +72,7 @@ export function createAccessCheck(parts: AccessParts): (incoming: Incoming) => P
   }
 }
 
-function certificateUser({ certificate }: Incoming, now: number): UserInfo | undefined {
+function certificateUser({ certificate }: HttpRequest, now: number): UserInfo | undefined {
   // A connection can outlive its certificate.
   if (typeof certificate !== 'object' || certificate.commonName === '' || certificate.expiresAt < now) return undefined
   return {
@@ -82,7 +82,7 @@ function certificateUser({ certificate }: Incoming, now: number): UserInfo | und
   }
 }
 
-function bearerToken({ headers }: Incoming): string | undefined {
+function bearerToken({ headers }: HttpRequest): string | undefined {
   const token = /^bearer (\S+)/i.exec(headers['authorization'] ?? '')?.[1]
   return token && token.length <= tokenLengthMax ? token : undefined
 }

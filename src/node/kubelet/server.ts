@@ -4,19 +4,19 @@ import { ApiError } from '../../api/meta/status.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { createClient } from '../../client/client.js'
 import type { Transport } from '../../client/transport.js'
-import type { CreateHeaderCompression, Incoming, Listening, Reply } from '../../http/listener.js'
+import type { CreateHeaderCompression, HttpRequest, HttpResponse, Listening } from '../../http/listener.js'
 import type { Instance } from '../../kernel/behaviour.js'
 import type { Context } from '../../kernel/context.js'
 import { ownStreams } from '../../kernel/own-streams.js'
 import { kubeletError } from '../../kubelet-api/backend.js'
-import type { KubeletApiProtocol, NodeAnswer, StreamTarget } from '../../kubelet-api/protocol.js'
+import type { KubeletApiProtocol, KubeletResponse, StreamTarget } from '../../kubelet-api/protocol.js'
 import type { RelayedRequest, Upgrade, Upgraded } from '../../kubelet-api/relay.js'
 import type { KubeletConfig, KubeletServerConfig } from './config.js'
 import type { KubeletProtocol } from './protocol.js'
 import { createAccessCheck } from './server-auth.js'
 import type { StreamingUrl } from './streams.js'
 
-export interface StreamingPorts {
+interface StreamingPorts {
   readonly compression: CreateHeaderCompression
   /** Sends a handshake to the container runtime's streaming server. */
   upgrade(url: string, request: RelayedRequest): Promise<Upgraded>
@@ -26,12 +26,12 @@ export interface StreamingPorts {
 export type Listen = (
   config: KubeletServerConfig,
   context: Context,
-  serve: (incoming: Incoming, ports: StreamingPorts) => Promise<Reply>,
+  serve: (incoming: HttpRequest, ports: StreamingPorts) => Promise<HttpResponse>,
 ) => Promise<Listening>
 
 export type KubeletInstance = Instance<KubeletProtocol> & {
   readonly streamingUrl: StreamingUrl | undefined
-  readonly calls: { http(params: { path: string }): Promise<NodeAnswer> }
+  readonly calls: { http(params: { path: string }): Promise<KubeletResponse> }
 }
 
 interface ServerParts {
@@ -52,17 +52,17 @@ export async function withServer(
 ): Promise<Instance<KubeletProtocol>> {
   if (!config.server) return start(config)
   if (!listen) throw new CodedError('NoSuchPort', 'Cannot serve the kubelet API without a network')
-  const { serveKubeletApi, textReply } = await import('../../kubelet-api/routes.js')
+  const { serveKubeletApi, textResponse } = await import('../../kubelet-api/routes.js')
   const { clock, log } = context
   const checkAccess = createAccessCheck({ client: createClient({ transport, clock, userAgent: 'kubelet' }), clock, log, node: config.node })
-  const get = (path: string): Promise<NodeAnswer> => instance.calls.http({ path })
+  const get = (path: string): Promise<KubeletResponse> => instance.calls.http({ path })
   const listening = await listen(config.server, context, async (incoming, { compression, upgrade }) => {
     try {
       await checkAccess(incoming)
       const streamingServer = instance.streamingUrl && streamingServerOf(instance.streamingUrl, upgrade)
       return await serveKubeletApi({ kubelet, get, clock, compression, streamingServer }, incoming.url, incoming)
     } catch (error) {
-      return textReply(error instanceof ApiError ? (error.status.code ?? 500) : 500, messageOf(error).replace(internalErrorPrefix, ''))
+      return textResponse(error instanceof ApiError ? (error.status.code ?? 500) : 500, messageOf(error).replace(internalErrorPrefix, ''))
     }
   })
   const instance: KubeletInstance = start({ ...config, server: { ...config.server, port: listening.port } })

@@ -1,6 +1,6 @@
 /**
- * A kubelet's other ports for simulated nodes: volumes that hold nothing, and probes that succeed. With
- * runtime/simulated.ts they are what runs under `--runtime sim` and in the simulator.
+ * Kubelet ports for simulated nodes: volumes without files, and probes that always succeed. They are used with runtime/simulated.ts under
+ * `--runtime sim` and in the simulator.
  */
 import type { Prober } from './probes.js'
 import type { Volumes } from './volumes.js'
@@ -9,6 +9,8 @@ export function createSimulatedVolumes(): Volumes {
   return {
     setUp: async (directory) => directory,
     writeFile: async () => {},
+    locate: ({ path }) => path,
+    link: async () => {},
     readFile: async () => '',
     remove: async () => {},
     list: async () => [],
@@ -16,6 +18,6 @@ export function createSimulatedVolumes(): Volumes {
 }
 
 export function createSimulatedProber(): Prober {
-  const answer = async () => ({ ok: true, message: '' })
-  return { alwaysSucceeds: true, http: answer, tcp: answer, grpc: answer }
+  const succeed = async () => ({ ok: true, message: '' })
+  return { alwaysSucceeds: true, http: succeed, tcp: succeed, grpc: succeed }
 }

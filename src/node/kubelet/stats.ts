@@ -1,11 +1,13 @@
-/** A node's usage in the formats of /metrics/resource, /metrics/cadvisor and /stats/summary. */
+/** A node's usage in the formats of /metrics/resource and /stats/summary. */
+
+import { createMetrics, type Labels, type Metrics } from '../../base/metrics.js'
 import { formatTime } from '../../client/time.js'
-import { createMetrics, type Labels, type Metrics } from '../../telemetry/metrics.js'
-import { qualifiedImage } from '../runtime/images.js'
+import type { ContainerMeasurement, InterfaceCounters } from '../runtime/measurements.js'
 import { storageUsage } from './eviction.js'
+import { claimUsage } from './node-metrics.js'
 import type { KubeletParts } from './parts.js'
-import { containerSpec } from './pod-state.js'
-import type { NodeUsage, PodUsage, Usage } from './usage-meter.js'
+import type { PodWorker } from './pod-worker.js'
+import type { ContainerUsage, NodeUsage, PodUsage, Usage } from './usage-meter.js'
 
 /** What metrics-server reads (pkg/kubelet/metrics/collectors/resource_metrics.go). `node` is undefined if the runtime failed. */
 export function resourceMetrics(node: NodeUsage | undefined): string {
@@ -25,22 +27,11 @@ export function resourceMetrics(node: NodeUsage | undefined): string {
   return withTimestamps(metrics, node.at)
 }
 
-/** The same values with cAdvisor's labels. */
-export function cadvisorMetrics({ pods, at }: NodeUsage): string {
-  const metrics = createMetrics()
-  for (const pod of pods)
-    for (const container of pod.containers) {
-      const image = qualifiedImage(containerSpec(pod.state.pod, container.name)?.image ?? '')
-      addUsage(metrics, 'container', { container: container.name, id: container.id, image, ...labelsOf(pod) }, container)
-    }
-  return withTimestamps(metrics, at)
-}
-
 /** metrics-server takes 0 for a missing value, so CPU counters start at a microsecond and memory is at least a byte. */
-function addUsage(metrics: Metrics, of: string, labels: Labels, { cpuNanoseconds, memoryBytes }: Usage): void {
+export function addUsage(metrics: Metrics, of: string, labels: Labels, { cpuNanoseconds, memoryBytes }: Usage, ofCpu?: Labels): void {
   metrics
     .counter(`${of}_cpu_usage_seconds_total`, `Cumulative cpu time consumed by the ${of} in core-seconds`)
-    .add((cpuNanoseconds + 1000) / 1e9, labels)
+    .add((cpuNanoseconds + 1000) / 1e9, { ...labels, ...ofCpu })
   metrics.gauge(`${of}_memory_working_set_bytes`, `Current working set of the ${of} in bytes`).set(Math.max(1, memoryBytes), labels)
 }
 
@@ -48,37 +39,75 @@ const withTimestamps = (metrics: Metrics, at: number): string => metrics.text().
 
 const labelsOf = ({ state: { pod } }: PodUsage): Labels => ({ namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name })
 
-/** The Summary of k8s.io/kubelet/pkg/apis/stats/v1alpha1. */
-export async function statsSummary(parts: KubeletParts, node: NodeUsage, withStorage: boolean): Promise<object> {
+/** The Summary of k8s.io/kubelet/pkg/apis/stats/v1alpha1. Without `isFull`, it has only CPU and memory. */
+export async function statsSummary(parts: KubeletParts, node: NodeUsage, workers: readonly PodWorker[], isFull: boolean): Promise<object> {
+  const { runtime, config } = parts
   const time = formatTime(node.at)
-  const info = await parts.runtime.info()
+  const info = await runtime.info()
   const { ephemeralBytes: capacityBytes, availableEphemeralBytes: availableBytes = capacityBytes } = info
+  const [nodeDisk] = (isFull && (await runtime.fileSystems?.([config.directory]))) || []
+  const measurements = new Map(((isFull && (await runtime.measure?.())) || []).map((one) => [one.id, one]))
   const disk = (usedBytes: number) => ({ time, availableBytes, capacityBytes, usedBytes })
-  const cpuAndMemory = ({ cpuNanoseconds, nanoCores, memoryBytes, usageBytes, rssBytes }: Usage, availableMemory?: number) => ({
+  const cpuAndMemory = ({ cpuNanoseconds, nanoCores, memoryBytes, usageBytes, rssBytes }: Usage, memory?: object) => ({
     cpu: { time, usageNanoCores: nanoCores, usageCoreNanoSeconds: cpuNanoseconds },
-    memory: { time, availableBytes: availableMemory, usageBytes, workingSetBytes: memoryBytes, rssBytes },
+    memory: { time, usageBytes, workingSetBytes: memoryBytes, rssBytes, ...memory },
   })
   const podStats = async (pod: PodUsage) => {
     const { metadata, status } = pod.state.pod
-    const storage = withStorage ? await storageUsage(parts, pod.state) : undefined
+    const storage = isFull ? await storageUsage(parts, pod.state) : undefined
+    const worker = isFull ? workers.find(({ state }) => state === pod.state) : undefined
+    const claims = worker ? await claimUsage(parts, worker) : []
+    const measured = pod.containers.flatMap(({ id }) => measurements.get(id) ?? [])
+    const containerStats = (one: ContainerUsage) => {
+      const { pageFaults, majorPageFaults } = measurements.get(one.id) ?? {}
+      const files = runtime.diskUsage && storage?.containers.find(({ name }) => name === one.name)
+      return {
+        name: one.name,
+        startTime: formatTime(one.startedAt),
+        ...cpuAndMemory(one, { pageFaults, majorPageFaults }),
+        ...(files ? { rootfs: disk(files.bytes - files.logBytes), logs: disk(files.logBytes) } : {}),
+      }
+    }
     return {
       podRef: { name: metadata.name, namespace: metadata.namespace, uid: metadata.uid },
       startTime: status?.startTime,
-      containers: pod.containers.map((one) => ({ name: one.name, startTime: formatTime(one.startedAt), ...cpuAndMemory(one) })),
+      containers: pod.containers.map(containerStats),
       ...cpuAndMemory(pod),
-      volume: storage?.volumes.map(({ name, bytes, onDisk }) => ({ name, ...(onDisk ? disk(bytes) : { time, usedBytes: bytes }) })),
+      network: networkStats(time, measured[0]?.interfaces ?? []),
+      volume: storage && [
+        ...storage.volumes.map(({ name, bytes, onDisk }) => ({ name, ...(onDisk ? disk(bytes) : { time, usedBytes: bytes }) })),
+        ...claims.map(({ name, claim, usage: { device: _, ...usage } }) => ({ name, pvcRef: claim, time, ...usage })),
+      ],
       'ephemeral-storage': storage && disk(storage.total),
+      process_stats: processStats(measured),
     }
   }
   const startTime = formatTime(node.startedAt)
+  const { inodes, inodesFree, inodesUsed } = nodeDisk ?? {}
   return {
     node: {
-      nodeName: parts.config.node,
+      nodeName: config.node,
       systemContainers: [{ name: 'pods', startTime, ...cpuAndMemory(node) }],
       startTime,
-      ...cpuAndMemory(node, info.availableMemoryBytes ?? Math.max(0, info.memoryBytes - node.memoryBytes)),
-      fs: withStorage ? disk(capacityBytes - availableBytes) : undefined,
+      ...cpuAndMemory(node, { availableBytes: info.availableMemoryBytes ?? Math.max(0, info.memoryBytes - node.memoryBytes) }),
+      fs: isFull ? { ...disk(capacityBytes - availableBytes), inodes, inodesFree, inodesUsed } : undefined,
     },
     pods: await Promise.all(node.pods.map(podStats)),
   }
+}
+
+function networkStats(time: string, all: readonly InterfaceCounters[]): object | undefined {
+  const interfaces = all.map(({ name, receive, transmit }) => ({
+    name,
+    rxBytes: receive.bytes,
+    rxErrors: receive.errors,
+    txBytes: transmit.bytes,
+    txErrors: transmit.errors,
+  }))
+  return interfaces.length > 0 ? { time, ...(interfaces.find(({ name }) => name === 'eth0') ?? interfaces[0]), interfaces } : undefined
+}
+
+function processStats(containers: readonly ContainerMeasurement[]): object | undefined {
+  const counts = containers.flatMap(({ processes }) => processes ?? [])
+  return counts.length > 0 ? { process_count: counts.reduce((sum, count) => sum + count) } : undefined
 }

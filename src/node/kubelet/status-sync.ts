@@ -1,7 +1,7 @@
 /**
- * Sends a pod's status to the API: only the newest, one request at a time, retried until it arrives. It patches, so that conditions
- * owned by others are left alone, and names the uid, so that a later pod of the same name is never touched. If someone else changes
- * the status, as the node controller does for a silent node, it is sent again (upstream's status manager, needsReconcile).
+ * Writes a pod's status to the API. Only the newest status is sent, one request at a time, with retries. It is sent as a patch, to preserve
+ * conditions that others own, and includes the UID, so that it never affects a later pod of the same name. If another writer changes the
+ * status, as the node controller does for an unresponsive node, it is sent again (upstream's status manager, needsReconcile).
  */
 
 import { exactJson } from '../../api/codec/exact-json.js'
@@ -14,7 +14,9 @@ import type { KubeletParts } from './parts.js'
 
 export interface StatusSync {
   push(status: PodStatus): void
-  /** Deletes the object once its last status has been sent; resolves when it is gone. Rejects when asking failed. */
+  /** Resolves when the last status has been sent. */
+  flushed(): Promise<void>
+  /** Deletes the pod's object after its last status has been sent. Rejects if the request fails. */
   deleteObject(): Promise<void>
 }
 
@@ -22,42 +24,44 @@ export interface StatusSync {
 const creatingDelayMs = 500
 
 export function createStatusSync({ context, client }: Pick<KubeletParts, 'context' | 'client'>, pod: () => Pod): StatusSync {
-  let wanted: PodStatus | undefined
+  let pending: PodStatus | undefined
   let sentText = ''
   let sent: PodStatus | undefined = pod().status
   let running: Promise<void> | undefined
-  /** The pod's resourceVersion when the last status had arrived. */
+  /** The pod's resourceVersion after the last successful status write. */
   let sentVersion = ''
   let delay: Timer | undefined
 
-  /** Whether there is nobody to tell: no pod, or another one of the same name. A conflict alone does not say so. */
+  /** Reports whether the pod was deleted or replaced by another of the same name. A conflict alone does not prove that. */
   async function isGone(): Promise<boolean> {
     const { name, namespace = '', uid } = pod().metadata
     try {
       return (await client.get(pods, name, { namespace })).metadata.uid !== uid
     } catch (error) {
-      // A Pod of this name on another node is none of this node's: it may not be read.
+      // Forbidden means that a pod of this name now runs on another node, so this node may not read it.
       return isNotFound(error) || reasonOf(error) === 'Forbidden'
     }
   }
 
-  /** Whether the API has been told otherwise since the status arrived there. */
-  function isContradicted(status: PodStatus): boolean {
-    const { metadata, status: shown } = pod()
+  /** Reports whether another writer has changed the phase or a condition since the last status write. */
+  function isOverwritten(status: PodStatus): boolean {
+    const { metadata, status: current } = pod()
     if (sentVersion === '' || compareResourceVersions(metadata.resourceVersion ?? '', sentVersion) <= 0) return false
-    const differs = (status.conditions ?? []).some((own) => shown?.conditions?.find(({ type }) => type === own.type)?.status !== own.status)
-    return differs || shown?.phase !== status.phase
+    const differs = (status.conditions ?? []).some(
+      (own) => current?.conditions?.find(({ type }) => type === own.type)?.status !== own.status,
+    )
+    return differs || current?.phase !== status.phase
   }
 
   async function send(): Promise<void> {
-    while (wanted && !context.signal.aborted) {
-      const status = wanted
-      wanted = undefined
+    while (pending && !context.signal.aborted) {
+      const status = pending
+      pending = undefined
       const { name, namespace = '', uid, resourceVersion = '' } = pod().metadata
       try {
-        // The newer of what the API answered last and what the informer has heard.
-        const isHeard = sentVersion === '' || compareResourceVersions(resourceVersion, sentVersion) >= 0
-        const before = isHeard ? { ...sent, ...pod().status } : (sent ?? {})
+        // Diff against the newer of the last response and the informer's copy.
+        const isInformerCurrent = sentVersion === '' || compareResourceVersions(resourceVersion, sentVersion) >= 0
+        const before = isInformerCurrent ? { ...sent, ...pod().status } : (sent ?? {})
         const updated = await client.patch(
           pods,
           name,
@@ -68,7 +72,7 @@ export function createStatusSync({ context, client }: Pick<KubeletParts, 'contex
         sent = updated.status
         sentVersion = updated.metadata.resourceVersion ?? ''
         // The watch can deliver a later write before this response arrives.
-        if (isContradicted(status)) wanted ??= status
+        if (isOverwritten(status)) pending ??= status
       } catch (error) {
         if (
           isNotFound(error) ||
@@ -78,7 +82,7 @@ export function createStatusSync({ context, client }: Pick<KubeletParts, 'contex
           context.log.debug('pod status dropped', { pod: name, error: messageOf(error) })
           continue
         }
-        wanted ??= status
+        pending ??= status
         await sleep(context.clock, 200, context.signal).catch(() => {})
       }
     }
@@ -87,17 +91,21 @@ export function createStatusSync({ context, client }: Pick<KubeletParts, 'contex
   function flush(): void {
     delay?.cancel()
     delay = undefined
-    if (wanted) running ??= send()
+    if (pending) running ??= send()
   }
   return {
     push(status) {
       const text = exactJson(status)
-      if (text === sentText && (running || !isContradicted(status))) return
+      if (text === sentText && (running || !isOverwritten(status))) return
       sentText = text
-      wanted = status
+      pending = status
       const isCreating = !sent?.startTime && status.containerStatuses?.every(({ state }) => state?.waiting?.reason === 'ContainerCreating')
       if (isCreating && !running && status.phase === 'Pending') delay ??= context.clock.after(creatingDelayMs, flush)
       else flush()
+    },
+    async flushed() {
+      flush()
+      await running
     },
     async deleteObject() {
       await running
@@ -114,20 +122,20 @@ export function createStatusSync({ context, client }: Pick<KubeletParts, 'contex
 const optionalFields = ['reason', 'message', 'podIP'] as const
 const mergedByIp = ['podIPs', 'hostIPs'] as const
 
-/** The patch that also takes away what was there and is not any more. */
+/** Returns a patch that sets the status and deletes what `before` had and the status lacks. */
 function withRemovals(status: PodStatus, before: PodStatus): Record<string, unknown> {
   const patch: Record<string, unknown> = { ...status }
   for (const field of optionalFields) if (before[field] !== undefined && status[field] === undefined) patch[field] = null
-  // Conditions are merged by type, field by field: what one says no more has to be taken back.
+  // Conditions are merged by type and field by field, so a dropped reason or message needs an explicit null.
   const conditions = status.conditions?.map((condition) => {
     const known = before.conditions?.find(({ type }) => type === condition.type)
     const gone = (['reason', 'message'] as const).filter((field) => known?.[field] !== undefined && condition[field] === undefined)
     return { ...condition, ...Object.fromEntries(gone.map((field) => [field, null])) }
   })
-  const over = (before.conditions ?? []).filter(
+  const finishedResizes = (before.conditions ?? []).filter(
     ({ type }) => type.startsWith('PodResize') && !status.conditions?.some((each) => each.type === type),
   )
-  patch['conditions'] = [...(conditions ?? []), ...over.map(({ type }) => ({ type, $patch: 'delete' }))]
+  patch['conditions'] = [...(conditions ?? []), ...finishedResizes.map(({ type }) => ({ type, $patch: 'delete' }))]
   for (const field of mergedByIp) {
     const gone = (before[field] ?? []).filter(({ ip }) => !(status[field] ?? []).some((each) => each.ip === ip))
     if (gone.length) patch[field] = [...(status[field] ?? []), ...gone.map(({ ip }) => ({ ip, $patch: 'delete' }))]

@@ -1,7 +1,7 @@
 /**
- * PodStatus from what the kubelet knows: phases, conditions and container states as upstream's
- * pkg/kubelet/kubelet_pods.go (generateAPIPodStatus, getPhase, convertToAPIContainerStatuses) and pkg/kubelet/status/generate.go
- * word them. A function of its arguments, so equal states give equal statuses and nothing is sent twice.
+ * Builds a PodStatus from the pod's state. Phases, conditions and container states follow upstream's pkg/kubelet/kubelet_pods.go
+ * (generateAPIPodStatus, getPhase, convertToAPIContainerStatuses) and pkg/kubelet/status/generate.go. The functions are pure, so equal
+ * states give equal statuses and nothing is sent twice.
  */
 
 import { formatTime } from '../../api/meta/time.js'
@@ -9,11 +9,11 @@ import type { ContainerState, ContainerStatus, Pod, PodCondition, PodStatus } fr
 import { qualifiedImage } from '../runtime/images.js'
 import { podTotals } from './pod-resources.js'
 import { type ContainerRecord, containerSpec, type PodState, type Termination } from './pod-state.js'
-import { allocatedPod, generationSeen, resizeConditions } from './resize.js'
+import { allocatedPod, observedGenerationOf, resizeConditions } from './resize.js'
 
 const containerIdOf = ({ runtimeScheme = 'troupe' }: PodState, id: string): string => `${runtimeScheme}://${id}`
 
-/** The status of a pod at `now`; transition times are taken from `previous` where a condition has not changed. */
+/** Returns the pod's status at `now`. Unchanged conditions keep their transition time from `previous`. */
 export function podStatus(known: PodState, hostIp: string, now: number, previous: PodStatus): PodStatus {
   const state = { ...known, containers: known.containers.map((record) => record.shown ?? record) }
   const { pod } = state
@@ -22,7 +22,7 @@ export function podStatus(known: PodState, hostIp: string, now: number, previous
   const message = state.terminal?.message || (state.ending?.type === 'failed' ? state.ending.message : '')
   const ip = state.ip
   const status: PodStatus = {
-    observedGeneration: generationSeen(state, previous.observedGeneration),
+    observedGeneration: observedGenerationOf(state, previous.observedGeneration),
     phase,
     conditions: conditionsOf(state, phase, now, previous),
     startTime: previous.startTime ?? formatTime(state.startedAt),
@@ -110,7 +110,7 @@ function stateOf(state: PodState, record: ContainerRecord): ContainerState {
     }
   if (record.waiting)
     return { waiting: { reason: record.waiting.reason, ...(record.waiting.message ? { message: record.waiting.message } : {}) } }
-  // Between two runs the last one is what there is to show.
+  // While the next run is starting, show the previous run's termination.
   if (record.last && record.phase === 'starting') return { terminated: terminatedState(state, record.last) }
   const hasInit = state.containers.some(({ role }) => role === 'init' || role === 'sidecar')
   return { waiting: { reason: hasInit ? 'PodInitializing' : 'ContainerCreating' } }
@@ -130,7 +130,7 @@ function terminatedState(state: PodState, { code, signal, reason, message, start
 /** The conditions the kubelet owns; the rest, such as readiness gates, are left alone. */
 function conditionsOf(state: PodState, phase: string, now: number, previous: PodStatus): PodCondition[] {
   const { pod } = state
-  const observedGeneration = generationSeen(state, previous.observedGeneration)
+  const observedGeneration = observedGenerationOf(state, previous.observedGeneration)
   const make = (type: string, status: boolean, reason = '', message = ''): PodCondition => {
     const known = previous.conditions?.find((condition) => condition.type === type)
     const same = known?.status === (status ? 'True' : 'False')
@@ -143,8 +143,8 @@ function conditionsOf(state: PodState, phase: string, now: number, previous: Pod
       ...(message ? { message } : {}),
     }
   }
-  const over = phase === 'Succeeded' ? 'PodCompleted' : phase === 'Failed' ? 'PodFailed' : ''
-  const containersReady = readiness(state, phase, over)
+  const terminalReason = phase === 'Succeeded' ? 'PodCompleted' : phase === 'Failed' ? 'PodFailed' : ''
+  const containersReady = readiness(state, phase, terminalReason)
   const ready = containersReady.status ? gates(pod) : containersReady
   const incomplete = state.containers
     .filter((record) => (record.role === 'init' && record.exit?.code !== 0) || (record.role === 'sidecar' && !record.started))
@@ -164,9 +164,9 @@ function conditionsOf(state: PodState, phase: string, now: number, previous: Pod
     ...(state.restartingAll
       ? [make('AllContainersRestarting', true, 'RestartAllContainersStarted', 'container exited with restart policy rule')]
       : []),
-    ...(!state.restartingAll && canRestartAll(pod) ? [make('AllContainersRestarting', false, over)] : []),
+    ...(!state.restartingAll && canRestartAll(pod) ? [make('AllContainersRestarting', false, terminalReason)] : []),
     ...(state.disrupted ? [make('DisruptionTarget', true, 'TerminationByKubelet', state.ending?.message)] : []),
-    ...(over ? [] : resizeConditions(state).map(({ type, reason, message }) => make(type, true, reason, message))),
+    ...(terminalReason ? [] : resizeConditions(state).map(({ type, reason, message }) => make(type, true, reason, message))),
   ]
 }
 
@@ -175,14 +175,14 @@ function canRestartAll({ spec }: Pod): boolean {
   return containers.some(({ restartPolicyRules }) => restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers'))
 }
 
-interface Verdict {
+interface ConditionValue {
   readonly status: boolean
   readonly reason?: string
   readonly message?: string
 }
 
-function readiness(state: PodState, phase: string, over: string): Verdict {
-  if (over) return { status: false, reason: over }
+function readiness(state: PodState, phase: string, terminalReason: string): ConditionValue {
+  if (terminalReason) return { status: false, reason: terminalReason }
   const unready = state.containers
     .filter(
       (record) =>
@@ -195,7 +195,7 @@ function readiness(state: PodState, phase: string, over: string): Verdict {
   return { status: phase === 'Running' }
 }
 
-function gates(pod: Pod): Verdict {
+function gates(pod: Pod): ConditionValue {
   const messages = (pod.spec?.readinessGates ?? []).flatMap(({ conditionType }) => {
     const condition = pod.status?.conditions?.find(({ type }) => type === conditionType)
     if (!condition) return [`corresponding condition of pod readiness gate "${conditionType}" does not exist.`]

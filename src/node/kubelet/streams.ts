@@ -1,4 +1,4 @@
-/** The streams a kubelet serves: logs, exec, attach and dial, as protocol.ts declares them. */
+/** The kubelet's streaming endpoints, as declared in protocol.ts: logs, exec, attach and dial. */
 
 import { parseTime } from '../../api/meta/time.js'
 import { CodedError } from '../../base/errors.js'
@@ -17,7 +17,6 @@ export interface StreamParts extends KubeletParts {
   find(namespace: string, name: string, uid?: string): PodWorker | undefined
 }
 
-/** The handlers of the kubelet's streams. */
 export function kubeletStreams(parts: StreamParts): NonNullable<Instance<KubeletProtocol>['streams']> {
   return {
     logs: (params, stream) => serveLogs(parts, params, stream),
@@ -29,7 +28,7 @@ export function kubeletStreams(parts: StreamParts): NonNullable<Instance<Kubelet
     attach: async (params, stream) => {
       const { record } = running(parts, params)
       const { stdin, tty } = params
-      // The end of the container is not this session's failure: clients read the exit code from the pod.
+      // An attach session ends with code 0 when the container exits. Clients read the real exit code from the pod.
       await serveSession(await parts.runtime.attach(record.id ?? '', { stdin, tty }), params, stream, 0)
     },
     dial: async ({ port, tls = false, localhost = false, ...name }, stream) => {
@@ -169,7 +168,7 @@ function retainedLog({ retainedLogs }: StreamParts, { namespace, pod, uid = '', 
   return { path: `${entry.directory}/${container}/${run}.log`, finished: () => true }
 }
 
-/** Which run's log is meant (kubelet_pods.go validateContainerLogStatus). */
+/** Returns the number of the run whose log is requested (kubelet_pods.go validateContainerLogStatus). */
 function logAttempt(record: ContainerRecord, { pod, container, previous }: LogsParams, initialized: boolean): number {
   const hasRun = record.phase === 'running' || record.phase === 'stopping' || record.phase === 'exited'
   if (previous) {

@@ -1,6 +1,6 @@
 /**
- * Service account tokens for pods, by TokenRequest, bound to the pod and renewed when 80 % of their life or 24 hours have
- * passed (pkg/kubelet/token/token_manager.go).
+ * Issues and caches pod-bound service account tokens through TokenRequest. A token is renewed after 80% of its lifetime or 24 hours,
+ * whichever comes first (pkg/kubelet/token/token_manager.go).
  */
 
 import { parseTime } from '../../api/meta/time.js'
@@ -15,7 +15,7 @@ interface IssuedToken {
 
 export interface TokenSource {
   issue(pod: Pod, request: { readonly audience: string | undefined; readonly expirationSeconds: number }): Promise<IssuedToken>
-  /** Forgets the tokens of a pod. */
+  /** Drops a pod's cached tokens. */
   forget(uid: string): void
 }
 
@@ -37,7 +37,7 @@ export function createTokenSource(client: Client, clock: Clock): TokenSource {
         spec: { audiences: audience ? [audience] : [], expirationSeconds, boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name, uid } },
       }
       const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/serviceaccounts/${encodeURIComponent(account)}/token`
-      const answer = (await client.raw({
+      const response = (await client.raw({
         method: 'POST',
         path,
         headers: { 'content-type': 'application/json' },
@@ -45,9 +45,9 @@ export function createTokenSource(client: Client, clock: Clock): TokenSource {
       })) as {
         status?: { token?: string; expirationTimestamp?: string }
       }
-      const issued = { token: answer.status?.token ?? '', expirationTimestamp: answer.status?.expirationTimestamp }
+      const issued = { token: response.status?.token ?? '', expirationTimestamp: response.status?.expirationTimestamp }
       const now = clock.now()
-      const expires = parseTime(answer.status?.expirationTimestamp ?? '') ?? now + expirationSeconds * 1000
+      const expires = parseTime(response.status?.expirationTimestamp ?? '') ?? now + expirationSeconds * 1000
       tokens.set(key, { issued, renewAt: Math.min(now + (expires - now) * 0.8, now + maxAgeMs) })
       return issued
     },

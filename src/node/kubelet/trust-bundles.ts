@@ -1,21 +1,27 @@
-/** The certificates that a projected volume has of ClusterTrustBundles: each once, of one bundle or of all of a signer (pkg/kubelet/clustertrustbundle). */
+/**
+ * The clusterTrustBundle volume projection, which selects one bundle by name or a signer's bundles by label
+ * (pkg/kubelet/clustertrustbundle).
+ */
 import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
 import type { ClusterTrustBundle } from '../../api/types/certificates-v1beta1.js'
 import type { ClusterTrustBundleProjection } from '../../api/types/core-v1.js'
-import { pemOfDer } from '../../base/der.js'
-import { pemBlocks } from '../../base/pem.js'
+import { pemOfDer } from '../../pki/der.js'
+import { pemBlocks } from '../../pki/pem.js'
 import { ConfigError } from './environment.js'
 
-/** PEM. `bundles`: all that there are, undefined where none are served. Throws ConfigError when none is meant, unless none need be. */
+/**
+ * Returns the selected certificates as sorted, deduplicated PEM. `bundles` is undefined if the API is not served. Throws ConfigError if
+ * nothing matches, unless the projection is optional.
+ */
 export function trustAnchors(
   { name, signerName, labelSelector, optional = false }: ClusterTrustBundleProjection,
   bundles: readonly ClusterTrustBundle[] | undefined,
 ): string {
   if (!bundles) throw new ConfigError('ClusterTrustBundle projection is not supported in static kubelet mode')
   const query = labelSelectorQuery(labelSelector)
-  const isMeant = ({ metadata, spec }: ClusterTrustBundle): boolean =>
+  const isSelected = ({ metadata, spec }: ClusterTrustBundle): boolean =>
     name === undefined ? spec.signerName === signerName && matchesLabels(query, metadata.labels) : metadata.name === name
-  const found = bundles.filter(isMeant)
+  const found = bundles.filter(isSelected)
   if (found.length === 0 && !optional)
     throw new ConfigError(
       name === undefined

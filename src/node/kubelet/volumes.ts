@@ -1,24 +1,17 @@
 /**
- * What a pod's volumes hold (pure) and the Volumes port that makes them exist. Contents are computed from API objects; the
- * port writes them so that a reader sees the old files or the new ones, never a mixture (upstream's atomic writer).
+ * Computes the contents of a pod's volumes from API objects, and declares the Volumes port that creates them. The port writes files so that
+ * a reader sees either all old or all new ones (upstream's atomic writer).
  */
 
 import { Quantity } from '../../api/meta/quantity.js'
 import type { ClusterTrustBundle } from '../../api/types/certificates-v1beta1.js'
-import type {
-  ConfigMap,
-  KeyToPath,
-  PersistentVolume,
-  PersistentVolumeClaim,
-  Pod,
-  PodCertificateProjection,
-  Secret,
-  Volume,
-} from '../../api/types/core-v1.js'
+import type { ConfigMap, KeyToPath, PersistentVolume, Pod, PodCertificateProjection, Secret, Volume } from '../../api/types/core-v1.js'
 import { type CsiVolumeId, cloudDiskDriver } from '../../api/volumes/attachment.js'
-import type { MemoryOptions } from '../runtime/runtime.js'
-import { ConfigError, decodeBase64, fieldValue, resourceValue } from './environment.js'
+import { bytesOfBase64 } from '../../base/bytes.js'
+import type { MemoryOptions, NodePath } from '../runtime/runtime.js'
+import { ConfigError, fieldValue, resourceValue } from './environment.js'
 import type { PodCredentials } from './pod-certificates.js'
+import { podLimits } from './pod-resources.js'
 import { containerSpec } from './pod-state.js'
 import { trustAnchors } from './trust-bundles.js'
 
@@ -28,7 +21,7 @@ export interface VolumeFile {
   readonly bytes: Uint8Array
   /** Permission bits. */
   readonly mode: number
-  /** A credential: where the kubelet may change owners, only this user and the fsGroup can read it, and `mode` does not apply. */
+  /** Set for credentials. If the kubelet may change owners, only this user and the fsGroup can read the file, and `mode` does not apply. */
   readonly owner?: number
 }
 
@@ -38,7 +31,7 @@ export type VolumeContent =
       readonly type: 'files'
       readonly files: readonly VolumeFile[]
       readonly fsGroup?: number
-      /** Of the root directory. Default 01777, as the tmpfs has that upstream keeps these files on. */
+      /** The mode of the root directory. The default is 01777, like the tmpfs on which upstream keeps these files. */
       readonly mode?: number
       /** Directories to create for mounts nested in this volume, which is read-only by the time the runtime needs them. */
       readonly mountPoints?: readonly string[]
@@ -47,45 +40,60 @@ export type VolumeContent =
       readonly type: 'host'
       readonly path: string
       readonly hostType: string
-      /** A provisioned or local PersistentVolume: fsGroup applies, and a new directory is writable by any user. */
+      /** A provisioned PersistentVolume: fsGroup applies, and a new directory is writable by any user. */
       readonly managed?: boolean
       readonly readOnly?: boolean
     }
+  /** A local PersistentVolume, or a hostPath one in Block mode. */
+  | { readonly type: 'local'; readonly path: string; readonly persistent: PersistentVolume }
   /** A volume type without a driver. Only simulated nodes can set it up. */
   | { readonly type: 'unsupported'; readonly message: string }
   /** Without `persistent`, an inline volume. */
   | { readonly type: 'csi'; readonly persistent?: PersistentVolume }
   | { readonly type: 'image'; readonly image: string; readonly pullPolicy: string | undefined }
 
-/** Where a container's runtime finds a volume. */
-export interface VolumePlace {
-  /** Empty for an image's files. */
+/** A volume that has been set up, ready for the runtime to mount. */
+export interface MountedVolume {
+  /** Empty for an image volume. */
   readonly hostPath: string
+  /** See Mount.onNode. */
+  readonly onNode?: NodePath
   /** Generated from API objects: refreshed while the pod runs, and always mounted read-only. */
   readonly generated?: boolean
+  readonly isEmptyDir?: boolean
   readonly readOnly?: boolean
   /** The pod's fsGroup applies to it. */
   readonly managed?: boolean
+  /** Another pod was there first, and has applied the same fsGroup or is about to. */
+  readonly shared?: boolean
+  /** A supplemental group for all of the pod's containers. */
+  readonly group?: number | undefined
+  /** Completes a resize, if one is due. */
+  readonly expand?: () => Promise<void>
   /** A mount, which can be lost together with the runtime. */
   readonly mounted?: boolean
   readonly image?: { readonly name: string; readonly pullPolicy: string | undefined }
 }
 
-/** The port: makes a pod's directories and files, given absolute paths. Rejects with an Error whose message users see. */
+/** Creates a pod's directories and files. Paths are absolute. Error messages are shown to users. */
 export interface Volumes {
-  /** Makes or refreshes one volume in `directory`; returns the host path to mount. */
-  setUp(directory: string, content: Exclude<VolumeContent, { type: 'image' }>): Promise<string>
-  /** Writes a single file whose inode stays the same: containers have it mounted. */
+  /** Creates or refreshes one volume in `directory`, and returns the host path to mount. */
+  setUp(directory: string, content: Exclude<VolumeContent, { type: 'image' | 'local' }>): Promise<string>
+  /** Writes a file in place. Its inode must stay the same, because containers have it bind-mounted. */
   writeFile(path: string, text: string): Promise<void>
-  /** A file of the host; empty when there is none. */
+  /** Where one of the node's own files is on this machine. Any other path is returned unchanged. */
+  locate(path: NodePath): string
+  /** Creates a symbolic link and its directory. */
+  link(path: string, target: string): Promise<void>
+  /** Reads a host file. Returns '' if it does not exist. */
   readFile(path: string): Promise<string>
-  /** Removes a pod's directory and everything in it, but nothing that hostPath leads to. */
+  /** Removes a pod's directory recursively, but never the target of a hostPath volume. */
   remove(directory: string): Promise<void>
-  /** Names in a directory; empty when there is none. */
+  /** Lists a directory. Returns an empty list if it does not exist. */
   list(directory: string): Promise<readonly string[]>
 }
 
-/** Where contents come from. Absent objects are undefined. */
+/** The inputs for volume contents. Lookups return undefined for missing objects. */
 export interface VolumeSources {
   readonly pod: Pod
   readonly podIp: string
@@ -93,26 +101,22 @@ export interface VolumeSources {
   readonly allocatable: Readonly<Record<string, string>>
   configMap(name: string): Promise<ConfigMap | undefined>
   secret(name: string): Promise<Secret | undefined>
-  /** Where this node has the file that a hostPath volume names. */
-  hostPath(path: string): string
-  claim(name: string): Promise<PersistentVolumeClaim | undefined>
-  persistentVolume(name: string): Promise<PersistentVolume | undefined>
   /** Waits until the volume is attached to this node, and returns the attacher's metadata. */
   attached(volume: CsiVolumeId): Promise<Readonly<Record<string, string>>>
-  /** All of them; undefined where the API has no such thing. */
+  /** Returns all ClusterTrustBundles, or undefined if that API is not served. */
   trustBundles(): Promise<readonly ClusterTrustBundle[] | undefined>
-  /** By its place among the pod's volumes. */
+  /** The first argument identifies the projection within the pod. */
   podCertificate(place: string, projection: PodCertificateProjection): Promise<PodCredentials>
   token(request: { readonly audience: string | undefined; readonly expirationSeconds: number }): Promise<string>
 }
 
 const encoder = new TextEncoder()
 
-/** What this volume is to hold now. Throws ConfigError when that cannot be known (yet). */
+/** Returns the current content of a volume other than a claim. Throws ConfigError if a source is missing or not ready. */
 export async function volumeContent(volume: Volume, sources: VolumeSources): Promise<VolumeContent> {
   const group = sources.pod.spec?.securityContext?.fsGroup
   const fsGroup = group === undefined ? {} : { fsGroup: group }
-  if (volume.hostPath) return { type: 'host', path: sources.hostPath(volume.hostPath.path), hostType: volume.hostPath.type ?? '' }
+  if (volume.hostPath) return { type: 'host', path: volume.hostPath.path, hostType: volume.hostPath.type ?? '' }
   if (volume.configMap)
     return {
       type: 'files',
@@ -135,8 +139,6 @@ export async function volumeContent(volume: Volume, sources: VolumeSources): Pro
   if (volume.projected) return { type: 'files', ...fsGroup, files: await projectedFiles(volume, sources) }
   if (volume.csi) return { type: 'csi' }
   if (volume.image) return { type: 'image', image: volume.image.reference ?? '', pullPolicy: volume.image.pullPolicy }
-  if (volume.persistentVolumeClaim) return claimContent(volume.persistentVolumeClaim.claimName, sources)
-  if (volume.ephemeral) return claimContent(`${sources.pod.metadata.name}-${volume.name}`, sources)
   if (volume.emptyDir?.medium && volume.emptyDir.medium !== 'Memory')
     return { type: 'unsupported', message: `emptyDir.medium "${volume.emptyDir.medium}" is not supported` }
   if (volume.emptyDir || Object.keys(volume).every((key) => key === 'name'))
@@ -145,35 +147,31 @@ export async function volumeContent(volume: Volume, sources: VolumeSources): Pro
   return { type: 'unsupported', message: `this node has no driver for volumes of type ${kind}` }
 }
 
-/** It may grow to its own limit, its pod's or what the node has, whichever is least (pkg/volume/emptydir calculateEmptyDirMemorySize). */
+/**
+ * The size of a memory-backed emptyDir is the least of its sizeLimit, the pod's memory limit and the node's allocatable memory
+ * (pkg/volume/emptydir calculateEmptyDirMemorySize).
+ */
 function memoryOf({ sizeLimit }: NonNullable<Volume['emptyDir']>, { pod, allocatable }: VolumeSources): MemoryOptions {
-  const limits = (pod.spec?.containers ?? []).map(({ resources }) => Quantity.tryParse(resources?.limits?.['memory']))
-  const ofPod = limits.every((limit) => limit !== undefined) ? limits.reduce((sum, limit) => sum.add(limit), Quantity.zero) : undefined
+  const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]
+  const isLimited = pod.spec?.resources?.limits?.['memory'] || containers.every(({ resources }) => resources?.limits?.['memory'])
+  const ofPod = isLimited ? podLimits(pod)['memory'] : undefined
   const sizes = [sizeLimit, allocatable['memory']].map((text) => Quantity.tryParse(text))
   const bytes = [...sizes, ofPod].flatMap((size) => (size && !size.isZero() ? [Number(size.value())] : []))
   const group = pod.spec?.securityContext?.fsGroup
   return { ...(bytes.length ? { sizeBytes: Math.min(...bytes) } : {}), ...(group === undefined ? {} : { group }) }
 }
 
-async function claimContent(name: string, sources: VolumeSources): Promise<VolumeContent> {
-  const claim = await sources.claim(name)
-  if (!claim)
-    throw new ConfigError(`error processing PVC ${sources.pod.metadata.namespace}/${name}: persistentvolumeclaim "${name}" not found`)
-  const volumeName = claim.spec?.volumeName
-  if (!volumeName || claim.status?.phase !== 'Bound')
-    throw new ConfigError(`error processing PVC ${sources.pod.metadata.namespace}/${name}: PVC is not bound`)
-  const volume = await sources.persistentVolume(volumeName)
-  if (!volume) throw new ConfigError(`persistentvolume "${volumeName}" not found`)
+export async function persistentContent(volume: PersistentVolume, sources: VolumeSources): Promise<VolumeContent> {
   if (volume.spec?.csi?.driver === cloudDiskDriver) {
     const { devicePath = '' } = await sources.attached(volume.spec.csi)
     return { type: 'host', path: devicePath, hostType: 'Directory', managed: true, readOnly: volume.spec.csi.readOnly === true }
   }
   if (volume.spec?.csi) return { type: 'csi', persistent: volume }
   const path = volume.spec?.hostPath?.path ?? volume.spec?.local?.path
-  if (path === undefined) return { type: 'unsupported', message: `this node has no driver for persistent volume "${volumeName}"` }
-  if (volume.spec?.volumeMode === 'Block') return { type: 'host', path, hostType: 'BlockDevice' }
-  const managed = volume.spec?.local !== undefined || volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined
-  return { type: 'host', path, hostType: volume.spec?.hostPath?.type || 'DirectoryOrCreate', managed }
+  if (path === undefined) return { type: 'unsupported', message: `this node has no driver for persistent volume "${volume.metadata.name}"` }
+  if (volume.spec?.local || volume.spec?.volumeMode === 'Block') return { type: 'local', path, persistent: volume }
+  const managed = volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined
+  return { type: 'host', path, hostType: volume.spec?.hostPath?.type || (managed ? 'DirectoryOrCreate' : ''), managed }
 }
 
 interface KeyedSource {
@@ -187,14 +185,14 @@ async function configMapFiles(source: KeyedSource, mode: number, sources: Volume
   if (!found && !source.optional) throw new ConfigError(`configmap "${source.name}" not found`)
   const data = new Map<string, Uint8Array>()
   for (const [key, value] of Object.entries(found?.data ?? {})) data.set(key, encoder.encode(value))
-  for (const [key, value] of Object.entries(found?.binaryData ?? {})) data.set(key, decodeBase64(value))
+  for (const [key, value] of Object.entries(found?.binaryData ?? {})) data.set(key, bytesOfBase64(value))
   return keyedFiles(data, source, mode, 'configmap')
 }
 
 async function secretFiles(source: KeyedSource, mode: number, sources: VolumeSources): Promise<VolumeFile[]> {
   const found = await sources.secret(source.name ?? '')
   if (!found && !source.optional) throw new ConfigError(`secret "${source.name}" not found`)
-  return keyedFiles(new Map(Object.entries(found?.data ?? {}).map(([key, value]) => [key, decodeBase64(value)])), source, mode, 'secret')
+  return keyedFiles(new Map(Object.entries(found?.data ?? {}).map(([key, value]) => [key, bytesOfBase64(value)])), source, mode, 'secret')
 }
 
 function keyedFiles(data: ReadonlyMap<string, Uint8Array>, { items, optional }: KeyedSource, mode: number, what: string): VolumeFile[] {

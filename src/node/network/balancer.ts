@@ -1,26 +1,26 @@
-/** Which endpoint a new connection goes to: by chance, or where its client went before. Pure but for the Random it is given. */
+/** Picks the endpoint for a new connection: at random, or the client's previous endpoint under session affinity. It does no I/O. */
 import type { Random } from '../../base/random.js'
 import { type Forward, forwardKey, type NodeRange, type Target } from './forward.js'
-import { contains, parseCidr } from './ipam.js'
+import { contains, ipv4Range } from './ipam.js'
 
 export interface Balancer {
-  /** The endpoint for this client at `now` (milliseconds); `avoid` holds endpoints that have just failed. */
+  /** Returns the endpoint for this client at `now` (milliseconds). `avoid` holds endpoints that have just failed. */
   pick(forward: Forward, clientIp: string, now: number, avoid?: ReadonlySet<Target>): Target | undefined
-  /** Where clients are, for Services that stay on their client's node. */
+  /** Sets the nodes' pod ranges, which identify a client's node for internalTrafficPolicy Local. */
   setNodes(ranges: readonly NodeRange[], own: string): void
 }
 
-/** Clients remembered for session affinity; the longest silent go first. */
+/** The maximum number of clients tracked for session affinity. The least recently seen are evicted first. */
 const affinityClientsMax = 100_000
 
 export function createBalancer(random: Random): Balancer {
-  let ranges: readonly { readonly node: string; readonly cidr: ReturnType<typeof parseCidr> }[] = []
+  let ranges: readonly { readonly node: string; readonly cidr: ReturnType<typeof ipv4Range> }[] = []
   let own = ''
   const sticky = new Map<string, { target: string; until: number }>()
   const nodeOf = (ip: string) => ranges.find(({ cidr }) => contains(cidr, ip))?.node ?? own
   return {
     setNodes(nodes, self) {
-      ranges = nodes.map(({ node, podCidr }) => ({ node, cidr: parseCidr(podCidr) }))
+      ranges = nodes.map(({ node, podCidr }) => ({ node, cidr: ipv4Range(podCidr) }))
       own = self
     },
     pick(forward, clientIp, now, avoid) {

@@ -1,4 +1,4 @@
-/** What forwards: an address of this machine that leads to others. The table of a proxy is made of these, and so are a kubelet's hostPorts. */
+/** A forwarding rule from an address of this machine to endpoints. The proxy's table and the kubelet's hostPorts consist of these. */
 
 export type ForwardProtocol = 'TCP' | 'UDP'
 
@@ -8,27 +8,29 @@ export interface Target {
   readonly node: string
 }
 
-/** One address that leads somewhere. */
 export interface Forward {
   readonly protocol: ForwardProtocol
   readonly ip: string
   readonly port: number
   /** `namespace/name:port name`, for messages. */
   readonly service: string
-  /** In order of address; never empty. */
+  /** Sorted by address, and never empty. */
   readonly targets: readonly Target[]
-  /** 'client': only endpoints on the node the client is on; 'all': any. Endpoints on one fixed node are already chosen. */
+  /**
+   * 'client' uses only the targets on the client's node, and 'all' uses any. A restriction to one fixed node is already applied to
+   * `targets`.
+   */
   readonly reach: 'all' | 'client'
-  /** Clients stick to their endpoint for so long after their last connection; 0: they do not. */
+  /** How long a client sticks to its endpoint after its last connection. 0 disables session affinity. */
   readonly affinitySeconds: number
 }
 
-/** What makes two forwards claim the same address. */
+/** Identifies the listening address. Two forwards with the same key conflict. */
 export function forwardKey({ protocol, ip, port }: Pick<Forward, 'protocol' | 'ip' | 'port'>): string {
   return `${protocol}/${ip}:${port}`
 }
 
-/** Node name by pod range and address: where a client is. */
+/** A node's pod range, for finding the node that a client is on. */
 export interface NodeRange {
   readonly node: string
   readonly podCidr: string

@@ -1,4 +1,4 @@
-/** The Forwarder port: makes the machine forward by a table. */
+/** The Forwarder port, which applies a forwarding table to the machine. */
 import type { Balancer } from './balancer.js'
 import type { Forward } from './forward.js'
 import type { NetworkClient } from './protocol.js'
@@ -6,7 +6,7 @@ import type { NetworkClient } from './protocol.js'
 /** An address that could not be served. */
 export interface ForwardProblem {
   readonly forward: Forward
-  /** 'EACCES' (a port below 1024 without the right to it), 'EADDRINUSE', ... */
+  /** The system's error code, such as 'EADDRINUSE', or 'EACCES' for a privileged port. */
   readonly code: string
   readonly message: string
 }
@@ -15,16 +15,16 @@ export interface Forwarder {
   /** Set where pods have network namespaces. It maps hostPorts, and no table is applied. */
   readonly podNetwork?: NetworkClient
   /**
-   * From now on exactly these are forwarded; connections that exist go on. Resolves when all that can listen does.
-   * What could not be is returned and tried again with the next table.
+   * Replaces the table. Existing connections continue. Resolves when all listeners are open, and returns the forwards that could not be
+   * opened. The next call tries those again.
    */
   apply(table: readonly Forward[], balancer: Balancer): Promise<readonly ForwardProblem[]>
-  /** Addresses listened on and connections open, for inspection. */
+  /** The numbers of listeners and open connections. */
   inspect(): { readonly listening: number; readonly connections: number }
   close(): Promise<void>
 }
 
-/** A Forwarder that forwards nothing: for simulated nodes. */
+/** Creates a Forwarder that forwards nothing, for simulated nodes. */
 export function createSimulatedForwarder(): Forwarder {
   let listening = 0
   return {

@@ -1,32 +1,34 @@
-/** IPv4 ranges and the handing out of addresses from one: a node's pod addresses, a cluster's Service addresses. Pure. */
-import { assert } from '../../base/assert.js'
+/** IPv4 range arithmetic and address allocation, for a node's pod addresses and a cluster's Service addresses. */
+import { type IpAddress, parseCidr, parseIp } from '../../api/validation/ip.js'
+import { defined } from '../../base/assert.js'
 
-export interface Cidr {
+export interface Ipv4Range {
   /** The first address as a number. */
   readonly base: number
   readonly bits: number
-  /** How many addresses it spans, network and broadcast included. */
+  /** The number of addresses, including the network and broadcast addresses. */
   readonly size: number
 }
 
-/** The range that `10.0.0.0/24` names. Throws InvariantError for text that is none: ranges come from configuration. */
-export function parseCidr(text: string): Cidr {
-  const [address = '', prefix = ''] = text.split('/')
-  const bits = Number(prefix)
-  const value = parseAddress(address)
-  assert(value !== undefined && /^\d+$/.test(prefix) && bits <= 32, `"${text}" is an IPv4 range`)
-  const size = 2 ** (32 - bits)
-  return { base: value - (value % size), bits, size }
+/** Converts a CIDR such as `10.0.0.0/24`. Ranges come from validated configuration, so anything else throws InvariantError. */
+export function ipv4Range(text: string): Ipv4Range {
+  return defined(rangeOf(text), `"${text}" is an IPv4 range`)
 }
 
-/** An IPv4 address as a number; undefined for text that is none. */
-export function parseAddress(text: string): number | undefined {
-  const parts = text.split('.')
-  if (parts.length !== 4 || !parts.every((part) => /^\d{1,3}$/.test(part) && Number(part) < 256)) return undefined
-  return parts.reduce((sum, part) => sum * 256 + Number(part), 0)
+function rangeOf(text: string): Ipv4Range | undefined {
+  const cidr = text.includes(':') ? undefined : parseCidr(text)
+  return cidr && { base: toNumber(cidr.base), bits: cidr.prefixBits, size: 2 ** (32 - cidr.prefixBits) }
 }
 
-export function formatAddress(value: number): string {
+/** Returns an IPv4 address as a number, or undefined for any other text. */
+function parseAddress(text: string): number | undefined {
+  const address = text.includes(':') ? undefined : parseIp(text)
+  return address && toNumber(address)
+}
+
+const toNumber = ({ bytes }: IpAddress): number => bytes.reduce((sum, byte) => sum * 256 + byte, 0)
+
+function formatAddress(value: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(value / 2 ** shift) % 256).join('.')
 }
 
@@ -38,37 +40,35 @@ export function canonicalIPv4(text: string): string | undefined {
 
 /** The range with its host bits cleared; undefined unless the text is an IPv4 range. */
 export function canonicalCidr(text: string): string | undefined {
-  const [, address = '', prefix] = /^(.*)\/(\d+)$/.exec(text) ?? []
-  if (parseAddress(address) === undefined || Number(prefix) > 32) return undefined
-  const { base, bits } = parseCidr(text)
-  return `${formatAddress(base)}/${bits}`
+  const range = rangeOf(text)
+  return range && `${formatAddress(range.base)}/${range.bits}`
 }
 
-export function isWithin(range: string, outer: string): boolean {
-  const [part, whole] = [parseCidr(range), parseCidr(outer)]
+export function isSubnetOf(range: string, outer: string): boolean {
+  const [part, whole] = [ipv4Range(range), ipv4Range(outer)]
   return part.base >= whole.base && part.base + part.size <= whole.base + whole.size
 }
 
-/** The address at this place of the range; 0 is the network's own. */
-export function addressAt(cidr: Cidr, index: number): string {
+/** Returns the address at this index in the range. Index 0 is the network address. */
+export function addressAt(cidr: Ipv4Range, index: number): string {
   return formatAddress(cidr.base + index)
 }
 
-export function contains(cidr: Cidr, address: string): boolean {
+export function contains(cidr: Ipv4Range, address: string): boolean {
   const value = parseAddress(address)
   return value !== undefined && value >= cidr.base && value < cidr.base + cidr.size
 }
 
 export interface AddressPool {
-  /** A free address, the one after the last handed out first, so that one that was just freed rests. */
+  /** Returns a free address. Allocation is round-robin, so a released address is not reused at once. */
   allocate(): string | undefined
-  /** Marks an address as taken; it may lie outside the range. */
+  /** Marks an address as taken. It may lie outside the range. */
   take(address: string): void
   release(address: string): void
 }
 
-/** Addresses of a range except its first `reserved` and its last. */
-export function createAddressPool(cidr: Cidr, reserved: number): AddressPool {
+/** Creates a pool of a range's addresses, without the first `reserved` ones and the last one. */
+export function createAddressPool(cidr: Ipv4Range, reserved: number): AddressPool {
   const taken = new Set<string>()
   let next = reserved
   const usable = cidr.size - 1

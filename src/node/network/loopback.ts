@@ -1,7 +1,7 @@
 /**
- * The loopback network: every pod has an address of its own in 127.0.0.0/8, so that it works without root, namespaces or a
- * daemon. All addresses are the machine's, so programs must bind their own: they are told it, and Node and Python programs
- * are made to (runtime/drivers/process/programs.ts). Here: the files and variables that tell a pod its place. Pure.
+ * The loopback network gives every pod its own address in 127.0.0.0/8, which needs no root, namespaces or daemon. All these addresses
+ * belong to the host, so a program must bind its pod's address. It gets that address in the environment, and Node and Python programs are
+ * made to use it (runtime/drivers/process/programs.ts). This file builds a pod's host name, environment variables and hosts file.
  */
 import type { Pod } from '../../api/types/core-v1.js'
 
@@ -12,7 +12,7 @@ export function podHostname(pod: Pod): string {
   return name.slice(0, 63).replace(/[-.]+$/, '')
 }
 
-/** Variables every container of a pod gets, whatever its spec says; usable as $(POD_IP) in its arguments. */
+/** Variables that every container gets in addition to its spec. Arguments can use them as $(POD_IP). */
 export function networkEnvironment(ip: string): { name: string; value: string }[] {
   return [
     { name: 'POD_IP', value: ip },

@@ -7,7 +7,7 @@ export interface NftChain {
 }
 
 /** A set, or a map if its type contains a colon. */
-export interface NftSet {
+interface NftSet {
   /** With any flags: `ipv4_addr; flags dynamic,timeout`. Fixed for a given set name. */
   readonly type: string
   /** Key to value. The values of a set are empty. */

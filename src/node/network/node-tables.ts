@@ -14,6 +14,9 @@ const hexDigits = [...'0123456789abcdef']
 /** The node's end of a pod's veth pair. It depends only on the uid, so policies can be in place before the pod has an address. */
 export const podInterface = (uid: string): string => `pod${shortHash(uid)}`
 
+/** The addresses of the cloud add-on's load balancers. They are on the host's loopback, and pods send them to their node. */
+export const loadBalancerRange = '127.254.0.0/16'
+
 export const isAnyAddress = (hostIP: string | undefined): boolean => !hostIP || hostIP === '0.0.0.0'
 
 export interface PodPorts {
@@ -27,9 +30,17 @@ export function nodeTable(nodeIp: string, pods: readonly PodPorts[]): NftTable {
     sets: {},
     chains: {
       // route_localnet is on for ports on 127.0.0.1, and must not expose the node's loopback to pods (CVE-2020-8558).
-      'guard-loopback': { hook: 'filter hook prerouting priority -300', rules: ['iifname != "lo" ip daddr 127.0.0.0/8 drop'] },
+      'guard-loopback': {
+        hook: 'filter hook prerouting priority -300',
+        rules: [`iifname != "lo" ip daddr 127.0.0.0/8 ip daddr != ${loadBalancerRange} drop`],
+      },
+      // What still has a load balancer's address after NAT belongs to no Service.
+      'guard-load-balancers': {
+        hook: 'filter hook input priority -5',
+        rules: [`iifname != "lo" ip daddr ${loadBalancerRange} ct state new reject`],
+      },
       'host-ports': { rules: pods.flatMap(({ ip, mappings }) => mappings.flatMap((mapping) => hostPortRules(ip, mapping))) },
-      'nat-prerouting': { hook: 'nat hook prerouting priority -90', rules: toHostPorts },
+      'nat-prerouting': { hook: 'nat hook prerouting priority -90', rules: [`ip daddr ${loadBalancerRange} return`, ...toHostPorts] },
       'nat-output': { hook: 'nat hook output priority -90', rules: toHostPorts },
       'nat-postrouting': {
         hook: 'nat hook postrouting priority 100',

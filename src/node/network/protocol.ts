@@ -28,6 +28,14 @@ export interface PodNetworkConfig {
   readonly dns?: { readonly ip: string; readonly server: Address }
   /** Whether nodes have proxies. If so, a pod starts only after its node's rules are in place. */
   readonly hasProxies: boolean
+  /** The only ports of the host's loopback that pods reach. */
+  readonly hostLoopbackPorts?: readonly number[]
+}
+
+/** Pods connect to `port`, and the ingress add-on listens on `hostPort` of 127.0.0.1. */
+export interface IngressPort {
+  readonly port: number
+  readonly hostPort: number
 }
 
 /** An address in the pod network, dialled from the namespace of `node`, or else from the router. */
@@ -97,11 +105,22 @@ export interface NetworkRequests {
   readonly nodeDown: { readonly node: string }
   /** The mappings last as long as the pod's sandbox. */
   readonly hostPorts: { readonly uid: string; readonly mappings: readonly PortMapping[] }
+  /** Replaces the ports of the ingress add-on. */
+  readonly ingressPorts: { readonly ports: readonly IngressPort[] }
+}
+
+/** Requests that respond with text. */
+export interface NetworkQueries {
+  /** The address of the pod behind the connection that reaches the ingress add-on from this port, or ''. */
+  readonly ingressClient: { readonly sourcePort: number }
+  /** Sends a UDP datagram from a node, and returns the first reply. Both are in base64. */
+  readonly exchange: Address & { readonly datagram: string; readonly timeoutMs: number }
 }
 
 /** The port through which actors program the pod network. */
 export interface NetworkClient {
   request<Name extends keyof NetworkRequests>(name: Name, params: NetworkRequests[Name]): Promise<readonly BindFailure[]>
+  query<Name extends keyof NetworkQueries>(name: Name, params: NetworkQueries[Name]): Promise<string>
   /** Calls `listener` each time the network comes up, which it does without any rules. */
   watch(listener: () => void): { cancel(): void }
 }

@@ -1,22 +1,22 @@
-/** Where a Pod looks names up: /etc/resolv.conf by dnsPolicy and dnsConfig, as upstream (pkg/kubelet/network/dns/dns.go). Pure. */
+/** Builds a pod's /etc/resolv.conf from dnsPolicy and dnsConfig, as upstream does (pkg/kubelet/network/dns/dns.go). */
 import type { Pod } from '../../api/types/core-v1.js'
 
-/** What such a file says. */
-export interface Resolving {
+/** A parsed resolv.conf. */
+export interface ResolvConf {
   readonly nameservers: readonly string[]
   readonly searches: readonly string[]
-  /** Name to value; '' for those that have none. */
+  /** Values by name. An option without a value has ''. */
   readonly options: ReadonlyMap<string, string>
 }
 
-/** What the C library reads of it (MAXNS, and upstream's MaxDNSSearchPaths). */
+/** The C library's MAXNS and upstream's MaxDNSSearchPaths. */
 const nameserversMax = 3
 const searchesMax = 32
 
-const nothing: Resolving = { nameservers: [], searches: [], options: new Map() }
+const empty: ResolvConf = { nameservers: [], searches: [], options: new Map() }
 
-/** Reads a file of resolv.conf(5); of `search` and `domain` the last line counts. */
-export function parseResolvConf(text: string): Resolving {
+/** Parses resolv.conf(5). The last `search` or `domain` line wins. */
+export function parseResolvConf(text: string): ResolvConf {
   const nameservers: string[] = []
   const options = new Map<string, string>()
   let searches: readonly string[] = []
@@ -37,7 +37,7 @@ export function parseResolvConf(text: string): Resolving {
 }
 
 export interface ClusterNames {
-  /** Address of the cluster's DNS; undefined: Pods that ask for it get what the host has. */
+  /** The address of the cluster DNS. If undefined, pods get the host's resolvers. */
   readonly clusterDns: string | undefined
   /** Usually cluster.local. */
   readonly clusterDomain: string
@@ -45,14 +45,14 @@ export interface ClusterNames {
   readonly hostResolver?: string | undefined
 }
 
-/** Whether a Pod wants the cluster's names. */
+/** Reports whether a pod's dnsPolicy selects the cluster DNS. */
 export function wantsClusterDns({ spec }: Pod): boolean {
   const policy = spec?.dnsPolicy ?? 'ClusterFirst'
   return policy === 'ClusterFirstWithHostNet' || (policy === 'ClusterFirst' && !spec?.hostNetwork)
 }
 
-/** What a Pod is to be given; `host` is the host's own. */
-export function podResolving(pod: Pod, host: Resolving, { clusterDns, clusterDomain, hostResolver }: ClusterNames): Resolving {
+/** Returns a pod's resolver configuration. `host` is the host's. */
+export function podResolvConf(pod: Pod, host: ResolvConf, { clusterDns, clusterDomain, hostResolver }: ClusterNames): ResolvConf {
   const isCluster = clusterDns !== undefined && wantsClusterDns(pod)
   const { nameservers, searches, options } = isCluster
     ? {
@@ -61,7 +61,7 @@ export function podResolving(pod: Pod, host: Resolving, { clusterDns, clusterDom
         options: new Map([['ndots', '5']]),
       }
     : pod.spec?.dnsPolicy === 'None'
-      ? nothing
+      ? empty
       : { ...host, nameservers: host.nameservers.map((ip) => (hostResolver && /^127\.|^169\.254\.|:/.test(ip) ? hostResolver : ip)) }
   const { dnsConfig = {} } = pod.spec ?? {}
   const own = (dnsConfig.options ?? []).flatMap(({ name, value }): [string, string][] => (name ? [[name, value ?? '']] : []))
@@ -72,12 +72,12 @@ export function podResolving(pod: Pod, host: Resolving, { clusterDns, clusterDom
   }
 }
 
-/** The domains in which a Pod's short names are looked up first. */
+/** Returns the cluster's search domains for a pod. */
 export function clusterSearches({ metadata }: Pod, clusterDomain: string): string[] {
   return [`${metadata.namespace}.svc.${clusterDomain}`, `svc.${clusterDomain}`, clusterDomain]
 }
 
-export function formatResolvConf({ nameservers, searches, options }: Resolving): string {
+export function formatResolvConf({ nameservers, searches, options }: ResolvConf): string {
   const lines = [
     ...(searches.length > 0 ? [`search ${searches.join(' ')}`] : []),
     ...nameservers.map((one) => `nameserver ${one}`),

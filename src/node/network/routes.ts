@@ -7,7 +7,7 @@ import type { Client } from '../../client/client.js'
 import { createInformer } from '../../client/informer.js'
 import { nodes } from '../../client/resources.js'
 import type { Context } from '../../kernel/context.js'
-import { canonicalCidr, canonicalIPv4, isWithin } from './ipam.js'
+import { canonicalCidr, canonicalIPv4, isSubnetOf } from './ipam.js'
 import type { NodeAddresses } from './protocol.js'
 
 /** Makes these the only routes that Troupe has within `podSubnet`. Resolves with a message for each route that failed. */
@@ -25,7 +25,7 @@ export function routesOf(podSubnet: string, all: readonly Node[]): NodeAddresses
   for (const { metadata, spec, status } of all.toSorted((a, b) => (age(a) < age(b) ? -1 : 1))) {
     const podCidr = canonicalCidr(spec?.podCIDR ?? '')
     const [ip] = (status?.addresses ?? []).flatMap(({ type, address }) => (type === 'InternalIP' && canonicalIPv4(address)) || [])
-    if (!podCidr || !ip || !isWithin(podCidr, podSubnet)) continue
+    if (!podCidr || !ip || !isSubnetOf(podCidr, podSubnet)) continue
     const [base, bits] = podCidr.split('/')
     const enclosing = Array.from({ length: Number(bits) + 1 }, (_, length) => canonicalCidr(`${base}/${length}`))
     if (partlyTaken.has(podCidr) || enclosing.some((range) => taken.has(range))) continue

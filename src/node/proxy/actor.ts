@@ -1,11 +1,10 @@
 /**
- * One node's proxy. On the oci and cri runtimes it is nftables-proxy.ts. Otherwise it watches Services, EndpointSlices and Nodes, and
- * has the forwarder apply the resulting table.
+ * The kube-proxy actor of one node. On the oci and cri runtimes it runs nftables-proxy.ts. Otherwise it watches Services, EndpointSlices
+ * and Nodes, and applies the resulting table to a Forwarder.
  *
- * All nodes of a cluster share one machine and its loopback addresses, so an address can be served by one proxy only. What
- * belongs to a node (NodePorts on its own address) its own proxy serves; what belongs to the cluster (Service addresses,
- * 127.0.0.1) is served by the first proxy in order of name that runs. When it dies the next one takes over, and hands back
- * when it returns; connections that exist stay where they are.
+ * In that mode all nodes share one machine's loopback addresses, and only one proxy can listen on each. Every proxy serves the NodePorts on
+ * its own node's address. The shared addresses (Service IPs and 127.0.0.1) are served by the leader, which is the first running proxy by
+ * name. If it dies the next one takes over, and gives the addresses back when it returns. Existing connections are not moved.
  */
 
 import type { Node, Service } from '../../api/types/core-v1.js'
@@ -26,38 +25,24 @@ import { forwardKey } from '../network/forward.js'
 import type { Forwarder, ForwardProblem } from '../network/forwarder.js'
 import type { HostNetworkConfig, NetworkClient, RuleSink } from '../network/protocol.js'
 import { keepRoutes, type WriteRoutes } from '../network/routes.js'
+import type { ProxyConfig } from './config.js'
 import { startNftablesProxy } from './nftables-proxy.js'
 import { forwardingTable, nodeRanges } from './rules.js'
-
-export interface ProxyConfig {
-  readonly node: string
-  /** The node's own address, where its NodePorts are. */
-  readonly nodeIp: string
-  readonly runtime: 'cri' | 'oci' | 'process' | 'sim'
-  /** Directory of the port map, on hosts whose loopback has only 127.0.0.1. */
-  readonly portMap?: string
-  /** Set on the oci runtime, where the proxy programs nftables instead of forwarding connections itself. */
-  readonly podNetwork?: { readonly socket: string; readonly podCidr: string; readonly dnsIp?: string }
-  /** Set on the cri runtime, where it programs the host's nftables and routes. */
-  readonly host?: HostNetworkConfig
-  /** Path of a joined node's kubeconfig. Without it the API is reached by messages. */
-  readonly kubeconfig?: string
-}
 
 export interface ProxyPorts {
   forwarder(config: ProxyConfig, context: Context): Forwarder
   network?(socket: string): NetworkClient
   hostNetwork?(config: HostNetworkConfig, nodeIp: string): Promise<{ network: RuleSink; writeRoutes: WriteRoutes }>
-  /** How it reaches the API; default: messages to the actor 'apiserver'. */
+  /** The transport to the API server. The default sends messages to the actor 'apiserver'. */
   transport?(config: ProxyConfig, context: Context): Transport
 }
 
-/** Changes are gathered for so long before a table is applied. */
-const gatherMs = 10
-/** An address that is still taken, by the proxy that is to let it go or by a stranger, is tried again after so long. */
+/** Changes are batched for this long before a table is applied. */
+const batchMs = 10
+/** The back-off for binding an address that the previous leader or another program still holds. */
 const retryMsMin = 50
 const retryMsMax = 5_000
-/** How often it is looked up who serves the shared addresses; deaths are noticed at once besides. */
+/** How often leadership is rechecked. The death of a proxy is also noticed immediately. */
 const leadershipMs = 250
 
 export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
@@ -102,7 +87,7 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
       })
     }
     async function apply(): Promise<void> {
-      if (!informers.every((informer) => informer.hasSynced())) return schedule(gatherMs)
+      if (!informers.every((informer) => informer.hasSynced())) return schedule(batchMs)
       balancer.setNodes(nodeRanges(nodeInformer.cache.list()), config.node)
       const table = forwardingTable({
         services: serviceInformer.cache.list(),
@@ -118,7 +103,7 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
     }
     function report({ forward, code, message }: ForwardProblem): void {
       const key = `${forwardKey(forward)} ${code}`
-      // Taken for a moment is how a hand-over looks; only what lasts is told.
+      // An address is briefly in use during a leader change, so report only a lasting failure.
       if (reported.has(key) || (code === 'EADDRINUSE' && retryMs < 1_000)) return
       reported.add(key)
       context.log.warn('Cannot listen on a Service address', { address: forwardKey(forward), service: forward.service, error: message })
@@ -127,13 +112,13 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
         recorder.event(service, 'Warning', 'FailedToBindAddress', `Cannot serve ${forwardKey(forward)} on this machine: ${message}`)
     }
 
-    const changed = () => schedule(gatherMs)
+    const changed = () => schedule(batchMs)
     for (const informer of [serviceInformer, sliceInformer]) informer.addHandler({ add: changed, update: changed, delete: changed })
     nodeInformer.addHandler({ add: changed, delete: changed })
     context.spawn('services', () => serviceInformer.run())
     context.spawn('endpointslices', () => sliceInformer.run())
     context.spawn('nodes', () => nodeInformer.run())
-    schedule(gatherMs)
+    schedule(batchMs)
     return {
       inspect: () => ({ shared: leadership.leads(), ...forwarder.inspect() }),
       async terminate() {
@@ -145,7 +130,7 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
   },
 }
 
-/** Whether this proxy is the first of those that run, asked anew as they come and go. */
+/** Tracks whether this proxy is the first running one by name. */
 function followLeadership(context: Context, changed: () => void): { leads(): boolean; stop(): void } {
   const { self, clock } = context
   const lead = () => {
@@ -157,18 +142,18 @@ function followLeadership(context: Context, changed: () => void): { leads(): boo
   }
   const watched = new Set<string>()
   let leading = lead()
-  const look = () => {
+  const check = () => {
     for (const { role, name } of context.running())
       if (role === self.role && name !== self.name && !watched.has(name) && compareNames(name, self.name) < 0) {
         watched.add(name)
-        context.monitor(name, look)
+        context.monitor(name, check)
       }
     if (lead() === leading) return
     leading = !leading
     changed()
   }
-  const timer = clock.every(leadershipMs, look)
-  look()
+  const timer = clock.every(leadershipMs, check)
+  check()
   return { leads: () => leading, stop: () => timer.cancel() }
 }
 

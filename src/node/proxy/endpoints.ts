@@ -3,7 +3,7 @@ import { hostPortsOf } from '../../api/meta/host-ports.js'
 import type { Service } from '../../api/types/core-v1.js'
 import type { EndpointHints, EndpointSlice } from '../../api/types/discovery-v1.js'
 import type { Target } from '../network/forward.js'
-import { canonicalCidr, canonicalIPv4, contains, parseCidr } from '../network/ipam.js'
+import { canonicalCidr, canonicalIPv4, contains, ipv4Range } from '../network/ipam.js'
 
 const serviceNameLabel = 'kubernetes.io/service-name'
 const proxyNameLabel = 'service.kubernetes.io/service-proxy-name'
@@ -47,7 +47,7 @@ export function loadBalancerHostPort(service: Service, port: number): number | u
   // Cloud providers also read the annotation that came before the field.
   const annotation = service.metadata.annotations?.['service.beta.kubernetes.io/load-balancer-source-ranges']?.trim()
   const ranges = field.length === 0 && annotation ? annotation.split(',') : field
-  const allowsHost = ranges.flatMap((range) => canonicalCidr(range.trim()) ?? []).some((range) => contains(parseCidr(range), '127.0.0.1'))
+  const allowsHost = ranges.flatMap((range) => canonicalCidr(range.trim()) ?? []).some((range) => contains(ipv4Range(range), '127.0.0.1'))
   return ranges.length === 0 || allowsHost ? (hostPortsOf(service).get(port) ?? port) : undefined
 }
 

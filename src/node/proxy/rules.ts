@@ -1,8 +1,8 @@
 /**
- * From Services and EndpointSlices to one forwarding table: which addresses of this machine lead to which endpoints. Pure,
- * so that what the proxy does can be read off and tested without a socket (upstream: pkg/proxy/topology.go, servicechangetracker).
+ * Computes the userspace proxy's forwarding table from Services and EndpointSlices (upstream: pkg/proxy/topology.go, servicechangetracker).
+ * The functions are pure, so they can be tested without sockets.
  *
- * A Service without usable endpoints has no entry: nobody listens, and a connection is refused at once.
+ * A Service without usable endpoints has no entry. Nothing listens on its address, so connections are refused at once.
  */
 import type { Node, Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
@@ -15,14 +15,14 @@ export interface TableInput {
   /** The node this proxy serves. */
   readonly node: string
   readonly nodeIp: string
-  /** Whether this proxy serves what all nodes of the machine share: cluster addresses and 127.0.0.1. */
+  /** Whether this proxy serves the addresses that all nodes on the machine share: cluster IPs and 127.0.0.1. */
   readonly shared: boolean
 }
 
-/** Where NodePorts are also reached, as users of a local cluster expect. */
+/** NodePorts are also served here, as users of a local cluster expect. */
 const loopback = '127.0.0.1'
 
-/** The table, in order of service and port. An address that two Services claim goes to the first by name. */
+/** Returns the table, sorted by Service and port. If two Services claim an address, the first by name gets it. */
 export function forwardingTable(input: TableInput): Forward[] {
   const table = new Map<string, Forward>()
   for (const { service, slices } of proxiedServices(input.services, input.slices))
@@ -48,12 +48,12 @@ function forwardsOf(service: Service, slices: readonly EndpointSlice[], { node, 
     const localOnly = spec.externalTrafficPolicy === 'Local'
     if (shared) {
       const internalLocal = spec.internalTrafficPolicy === 'Local'
-      // Which endpoints are a client's own is known when it comes; on() must see terminating ones of its node as well.
+      // The client's node is known only at connection time, so on() includes each node's terminating endpoints where they are the fallback.
       add(spec.clusterIP, port, internalLocal ? on(undefined) : all, internalLocal ? 'client' : 'all')
       for (const ip of spec.externalIPs ?? []) add(ip, port, all, 'all')
       const hostPort = loadBalancerHostPort(service, port)
       if (hostPort) for (const ip of loadBalancerIPs(service)) add(ip, hostPort, all, 'all')
-      // 127.0.0.1 is every node's: with policy Local any node that has endpoints answers.
+      // 127.0.0.1 belongs to every node, so even with policy Local it forwards to all endpoints.
       if (nodePort) add(loopback, nodePort, all, 'all')
     }
     if (nodePort && nodeIp !== loopback) add(nodeIp, nodePort, localOnly ? on(node) : all, 'all')
@@ -61,7 +61,7 @@ function forwardsOf(service: Service, slices: readonly EndpointSlice[], { node, 
   return result
 }
 
-/** The ranges of these nodes. */
+/** Returns the pod ranges of the nodes. */
 export function nodeRanges(nodes: readonly Node[]): NodeRange[] {
   return nodes.flatMap(({ metadata, spec }) => (spec?.podCIDR ? [{ node: metadata.name, podCidr: spec.podCIDR }] : []))
 }

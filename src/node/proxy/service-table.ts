@@ -73,6 +73,7 @@ export function serviceRules({ node, zone, services, slices, onHost }: ServiceIn
     const { namespace = '', name } = service.metadata
     if (healthCheckNodePort) healthChecks.push({ port: healthCheckNodePort, namespace, name, localEndpoints: readyHere.size })
   }
+  builder.finish()
   return { table: builder.table, udp: builder.udp, published: builder.published, healthChecks }
 }
 
@@ -86,6 +87,7 @@ class TableBuilder {
   readonly #noEndpoints: Record<string, string> = {}
   readonly #clusterIPs: Record<string, string> = {}
   readonly #hairpins: Record<string, string> = {}
+  readonly #fallbacks: (() => void)[] = []
 
   constructor(node: NodeAddresses, nodePortIPs: readonly string[]) {
     this.#nodePortIPs = nodePortIPs
@@ -108,6 +110,11 @@ class TableBuilder {
     const policy = service.spec?.internalTrafficPolicy === 'Local' ? 'local' : 'cluster'
     this.#route(frontend, clusterIP, port.port, this.#balancer(frontend, policy), frontend[policy])
     this.#addExternal(frontend)
+  }
+
+  /** Pods also reach a load balancer on the Service's own port when the host's port differs, unless another Service has that port. */
+  finish(): void {
+    for (const add of this.#fallbacks) add()
   }
 
   #addExternal(frontend: Frontend): void {
@@ -135,6 +142,7 @@ class TableBuilder {
       // Services that share a loopback address differ in their host ports.
       const at = ip.startsWith('127.') ? (hostPort ?? port.port) : port.port
       this.#route(frontend, ip, at, this.#firewall(frontend, chain), targets)
+      if (at !== port.port) this.#fallbacks.push(() => this.#route(frontend, ip, port.port, this.#firewall(frontend, chain), targets))
       if (ip.startsWith('127.') && hostPort && targets.length > 0)
         this.#publish(frontend, ip, at, { node: this.#node.name, host: ip, port: at })
     }

@@ -1,35 +1,37 @@
 /**
- * What an image name means where there is no image: the process runtime runs programs of the host, so each well-known
- * image stands for a program found there or for a small one that Troupe brings along. Registry and tag do not matter:
- * `docker.io/library/nginx:1.27` and `nginx` are one entry. docs/reference/images.md shows this table to users.
+ * Maps image names to stand-ins. The process runtime has no images, so it runs a host program or a small built-in one in place of each
+ * well-known image. Registry and tag are ignored: `docker.io/library/nginx:1.27` and `nginx` are the same entry. docs/reference/process-and-sim.md
+ * shows this table to users.
  */
 
-/** Programs that Troupe brings along; drivers/process/programs.ts holds their text. */
+import { shellImage } from '../../images/advice.js'
+
+/** The built-in programs, whose source is in drivers/process/programs.ts. */
 export type BuiltInProgram = 'pause' | 'agnhost' | 'web' | 'hello'
 
 export interface ImageEntry {
-  /** Last parts of the repository path that mean this entry. */
+  /** The repository names that select this entry: their last components, or whole. */
   readonly names: readonly string[]
-  /** Programs of the host to try in order; the first one found is the image's program. */
+  /** Host programs to try in order. The first one found is used. */
   readonly programs?: readonly string[]
   /** Used when no host program is named or found. */
   readonly builtIn?: BuiltInProgram
-  /** Arguments before the container's own: an entrypoint that `args` does not replace. */
+  /** Arguments that precede the container's `args`, like an image's entrypoint. */
   readonly entrypoint?: readonly string[]
-  /** Arguments when the container gives neither command nor args. */
+  /** The arguments to use if the container has neither command nor args. */
   readonly defaults?: readonly string[]
-  /** The image's program is only the default command: `args` alone replaces all of it, as for images without an entrypoint. */
+  /** The program is only the default command, so `args` replaces it entirely, as for an image without an entrypoint. */
   readonly commandOnly?: boolean
-  /** Files that containers of this image find at these paths, by their names among those that Troupe brings along. */
+  /** Built-in files that the container gets, as file names by container path. */
   readonly files?: Readonly<Record<string, string>>
-  /** Its shell is busybox, as the host's is where the host has none; and so are programs that the host lacks. */
+  /** Use the host's busybox, if it has one, as the shell and for programs that the host lacks. */
   readonly busybox?: boolean
   readonly env?: Readonly<Record<string, string>>
   /** What runs in place of the image, for the pod's events. */
   readonly about: string
 }
 
-/** The image agnhost has its program twice, so that who gives the other name as a command sees that it ran. */
+/** The agnhost image has its program under two names, so that tests can see that overriding the command works. */
 const agnhostFiles = {
   '/agnhost': 'agnhost',
   '/agnhost-2': 'agnhost',
@@ -52,6 +54,7 @@ export const imageTable: readonly ImageEntry[] = [
     commandOnly: true,
     about: "the host's shell and programs",
   },
+  { names: [shellImage], programs: ['sh'], commandOnly: true, busybox: true, about: "the host's shell and programs" },
   { names: ['node'], programs: ['node'], commandOnly: true, about: 'the Node.js that runs Troupe' },
   { names: ['python'], programs: ['python3', 'python'], commandOnly: true, about: "the host's Python" },
   { names: ['perl'], programs: ['perl'], commandOnly: true, about: "the host's Perl" },
@@ -111,7 +114,7 @@ export const imageTable: readonly ImageEntry[] = [
   { names: ['kubectl'], programs: ['kubectl'], about: "the host's kubectl" },
 ]
 
-/** `registry:5000/library/nginx:1.27@sha256:…` in its parts; undefined when it is no image reference. */
+/** Parses a reference such as `registry:5000/library/nginx:1.27@sha256:…`. Returns undefined if it is invalid. */
 export function parseImage(image: string): { readonly repository: string; readonly tag: string } | undefined {
   const match =
     /^((?:[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?(?::[0-9]+)?\/)?[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*(?:\/[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*)*)(?::([\w][\w.-]{0,127}))?(?:@([A-Za-z][A-Za-z0-9]*:[0-9a-fA-F]{32,}))?$/.exec(
@@ -122,7 +125,7 @@ export function parseImage(image: string): { readonly repository: string; readon
   return { repository, tag: match[2] ?? (match[3] ? '' : 'latest') }
 }
 
-/** `docker.io/library/nginx:latest` for `nginx`: as container statuses show it. */
+/** Returns the fully qualified name that container statuses show, such as `docker.io/library/nginx:latest` for `nginx`. */
 export function qualifiedImage(image: string): string {
   const parsed = parseImage(image)
   if (!parsed) return image
@@ -137,10 +140,11 @@ export function qualifiedImage(image: string): string {
   return `${repository}${parsed.tag ? `:${parsed.tag}` : ''}${digest}`
 }
 
-/** The entry that stands for this image. */
+/** Returns the stand-in entry for an image. */
 export function findImage(image: string): ImageEntry | undefined {
-  const last = parseImage(image)?.repository.split('/').at(-1)
-  return last === undefined ? undefined : imageTable.find(({ names }) => names.includes(last))
+  const repository = parseImage(image)?.repository ?? ''
+  const last = repository.slice(repository.lastIndexOf('/') + 1)
+  return imageTable.find(({ names }) => names.includes(last) || names.includes(repository))
 }
 
 const useOci = 'Use --runtime oci to run the real image.'
@@ -151,10 +155,10 @@ export function describeStandIn(image: string, program: string | undefined): str
   return `In place of image "${image}", the process runtime runs ${about}${program ? ` (${program})` : ''}. ${useOci}`
 }
 
-/** What to run: a program by name or path with its arguments, or one that Troupe brings along. */
+/** What a container runs: a host program with its arguments, or a built-in program. 'none' means that there is no stand-in. */
 export type ImageProgram =
   | { readonly type: 'program'; readonly argv: readonly string[] }
-  /** `path` is where the image has it, if it is called by that. */
+  /** `path` is the program's path in the image, if it is invoked by that path. */
   | { readonly type: 'built-in'; readonly program: BuiltInProgram; readonly path?: string; readonly args: readonly string[] }
   | { readonly type: 'none'; readonly message: string }
 
@@ -166,7 +170,7 @@ export interface ImageHost {
 }
 
 /**
- * The program of a container: Kubernetes' rules for command and args over the image's entrypoint and command
+ * Resolves a container's program, applying Kubernetes' rules for how command and args override the image's entrypoint and command
  * (https://kubernetes.io/docs/tasks/inject-data-application/define-command-argument-container/).
  */
 export function resolveImage(
@@ -197,7 +201,7 @@ function resolveCommand(image: string, entry: ImageEntry | undefined, argv: read
   const builtIn = builtInPaths[program]
   if (builtIn) return { type: 'built-in', program: builtIn, args: argv.slice(1) }
   if (entry?.builtIn === 'web' && (program === 'nginx' || program === 'httpd')) return { type: 'built-in', program: 'web', args: [program] }
-  // An image has its program where the machine may have none: /usr/local/bin/etcd.
+  // The command may name the program by its path in the image, such as /usr/local/bin/etcd, which the host does not have.
   const own = entry?.programs?.find((name) => program.endsWith(`/${name}`) && host.find(name))
   if (own) return { type: 'program', argv: [own, ...argv.slice(1)] }
   const applet = /^(?:(?:\/usr)?\/s?bin\/)?([^/]+)$/.exec(program)?.[1]

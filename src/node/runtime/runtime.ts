@@ -1,17 +1,21 @@
 /**
- * The Runtime port: what a kubelet asks of whatever runs containers. Its shape is that of the Container Runtime Interface
- * (k8s.io/cri-api runtime/v1), so that a real runtime can stand behind it: sandboxes, containers in them, one list to
- * find everything again after a kubelet's crash, and events so that nobody has to poll.
+ * The Runtime port, the kubelet's interface to a container runtime. It is modelled on the Container Runtime Interface (k8s.io/cri-api
+ * runtime/v1), so that a real CRI runtime can implement it. It has sandboxes with containers, one list call for recovery after a kubelet
+ * crash, and events in place of polling.
  *
- * What CRI leaves to the kubelet because both see one file system is asked here as well (logs, termination messages),
- * because a behaviour touches no file.
+ * Under CRI the kubelet reads logs and termination messages from a shared file system. Here they go through the port too, because actor
+ * code does not access files.
  *
- * Errors are CodedErrors: 'NotFound' (no such sandbox or container), 'ImagePull' (nothing can run this image),
- * 'InvalidImageName' and 'ErrImageNeverPull' (the waiting reasons of those names), 'CreateContainerConfig',
- * 'CreateContainer' and 'StartContainer' (message is the text for the container's status), 'RuntimeDown' (nobody answers).
+ * Errors are CodedErrors with these codes:
+ * - 'NotFound': no such sandbox or container
+ * - 'ImagePull': the image cannot be pulled or has no stand-in
+ * - 'InvalidImageName', 'ErrImageNeverPull': the waiting reasons of the same names
+ * - 'CreateContainerConfig', 'CreateContainer', 'StartContainer': the message goes into the container's status
+ * - 'RuntimeDown': the runtime is unreachable
  *
- * Read next: drivers/process/client.ts (real processes), simulated.ts (stage tables).
+ * drivers/catalog.ts selects the implementation.
  */
+import type { ContainerMeasurement, FileSystemUsage } from './measurements.js'
 
 /** Abilities that pod fields depend on. kubelet/pod-fields.ts maps each field to one of them. */
 export type RuntimeFeature =
@@ -41,6 +45,8 @@ export type RuntimeFeature =
   | 'recursiveReadOnlyMounts'
   | 'mountPropagation'
   | 'blockDevices'
+  /** DRA drivers can run on the node and add devices to containers. */
+  | 'deviceDrivers'
   /** CPU and memory limits, of containers and of whole pods. */
   | 'resourceLimits'
   | 'hugePages'
@@ -48,12 +54,12 @@ export type RuntimeFeature =
 /** For each feature: true, or why it is unavailable and how to get it. The text appears in pod events. */
 export type RuntimeFeatures = Readonly<Record<RuntimeFeature, true | string>>
 
-/** What a runtime tells of itself. */
+/** A runtime's description of itself and its machine. */
 export interface RuntimeInfo {
-  /** Container runtime name and version, as Node.status.nodeInfo.containerRuntimeVersion shows them: 'troupe-process'. */
+  /** With `version`, this forms Node.status.nodeInfo.containerRuntimeVersion. An example is 'troupe-process'. */
   readonly name: string
   readonly version: string
-  /** How well containers are isolated: 'ns', 'plain', 'simulated'. Shown as a node annotation. */
+  /** The isolation level, such as 'ns', 'plain' or 'simulated'. It is shown as a node annotation. */
   readonly level: string
   /** What the level means on this machine, or why it is not a better one. */
   readonly reason: string
@@ -66,7 +72,7 @@ export interface RuntimeInfo {
   readonly cpus: number
   readonly memoryBytes: number
   readonly ephemeralBytes: number
-  /** Free at the moment, for node-pressure eviction. Absent: all of it. */
+  /** Currently free, for node-pressure eviction. If absent, the full capacity counts as free. */
   readonly availableMemoryBytes?: number
   readonly availableEphemeralBytes?: number
   readonly machineId: string
@@ -81,7 +87,7 @@ export interface RuntimeInfo {
   readonly networkProblem?: string | undefined
 }
 
-/** Whose namespaces a pod's containers use (CRI NamespaceOption). For the network see SandboxConfig.hostNetwork. */
+/** Which namespaces a pod's containers use (CRI NamespaceOption). For the network, see SandboxConfig.hostNetwork. */
 export interface NamespaceModes {
   readonly pid: 'container' | 'pod' | 'node'
   readonly ipc: 'pod' | 'node'
@@ -104,15 +110,15 @@ export interface SandboxConfig {
   readonly uid: string
   readonly attempt: number
   readonly hostname: string
-  /** The pod's address; the node's own for pods on the host's network. */
+  /** The pod's IP address, or the node's for a hostNetwork pod. */
   readonly ip: string
   readonly hostNetwork: boolean
-  /** Host files bound over /etc/hosts and /etc/resolv.conf where the runtime can; absent: the host's own. */
+  /** Host files to bind over /etc/hosts and /etc/resolv.conf, if the runtime can. If absent, the host's own are used. */
   readonly hostsFile?: string
   readonly resolvConfFile?: string
-  /** Who knows the cluster's names, as `ip:port`, in which domains short ones are, and whether resolvConfFile leads there as well. */
+  /** The cluster DNS: its `ip:port`, the search domains, and whether resolvConfFile also points to it. */
   readonly names?: { readonly server: string; readonly searches: readonly string[]; readonly inFile: boolean }
-  /** Kernel parameters of the sandbox's own namespaces, by name with dots. */
+  /** Sysctls for the sandbox's namespaces, by dotted name. */
   readonly sysctls?: Readonly<Record<string, string>>
   /** Default: pid 'container', ipc 'pod', user 'node'. */
   readonly namespaces?: NamespaceModes
@@ -120,6 +126,8 @@ export interface SandboxConfig {
   readonly portMappings?: readonly PortMapping[]
   /** Limits on all containers together, overhead included. Present only for pods with spec.resources. */
   readonly resources?: ContainerResources
+  /** The most processes and threads of all containers together. Absent: unlimited. */
+  readonly pidsLimit?: number | undefined
   /** One of RuntimeInfo.handlers. Absent: the default. */
   readonly runtimeHandler?: string
   /** These three are set only for the cri runtime. The directory holds every ContainerConfig.logPath. */
@@ -131,10 +139,26 @@ export interface SandboxConfig {
   readonly labels: Readonly<Record<string, string>>
 }
 
+/** A path in a node's file system. */
+export interface NodePath {
+  /** The kubelet's directory. */
+  readonly directory: string
+  readonly path: string
+}
+
+export interface HostPathOptions {
+  /** A core/v1 HostPathType. */
+  readonly type: string
+  /** A new directory is writable by any user of a pod, and its new parents keep other users of the machine out. */
+  readonly shared?: boolean | undefined
+}
+
 export interface Mount {
-  /** Empty with `image`. */
+  /** Empty if `image` is set. */
   readonly hostPath: string
-  /** The files of this image, which was pulled before; to be read only. */
+  /** What hostPath stands for, if it came from prepareHostPath(). The node's own files below that path are then mounted too. */
+  readonly onNode?: NodePath
+  /** Mounts the files of this image read-only. It must have been pulled already. */
   readonly image?: string
   readonly containerPath: string
   readonly readOnly: boolean
@@ -144,6 +168,8 @@ export interface Mount {
   readonly recursiveReadOnly?: boolean
   /** Absent: private. */
   readonly propagation?: 'HostToContainer' | 'Bidirectional'
+  /** Set for a volume that only this pod uses. The kubelet writes a 'generated' one, behind a `..data` link. */
+  readonly podVolume?: 'generated' | 'emptyDir'
   /** Applied to the whole volume before it is mounted. */
   readonly ownership?: VolumeOwnership
 }
@@ -162,15 +188,37 @@ export type SecurityProfile =
   | { readonly type: 'RuntimeDefault' | 'Unconfined' }
   | { readonly type: 'Localhost'; readonly localhostRef: string }
 
-/** A file system in memory, as emptyDir volumes of the medium Memory are. */
+/** The options of a tmpfs, for an emptyDir volume with medium Memory. */
 export interface MemoryOptions {
-  /** What it holds at most; absent: half of the machine's memory. */
+  /** The size limit. The default is half of the machine's memory. */
   readonly sizeBytes?: number
-  /** Who owns it, and everything made in it. */
+  /** The group that owns the tmpfs and everything created in it. */
   readonly group?: number
 }
 
-/** What of a securityContext the runtime is asked to do; pod and container level are merged already. */
+/** A local PersistentVolume, as one pod uses it. */
+export interface LocalVolume {
+  /** The PersistentVolume's name. */
+  readonly name: string
+  /** A directory or a block device on the node. */
+  readonly path: string
+  /** volumeMode Block: the container gets the device itself. */
+  readonly block: boolean
+  readonly readOnly: boolean
+  readonly fsType: string
+  readonly mountOptions: readonly string[]
+  readonly nodeDirectory: string
+  readonly podUid: string
+}
+
+export interface LocalVolumeMount {
+  /** The hostPath of the container's mount or device. */
+  readonly path: string
+  /** Whether it is a mount in the pod's directory, with the volume's mountOptions. */
+  readonly mounted: boolean
+}
+
+/** The merged pod and container securityContext that the runtime must apply. */
 export interface ContainerSecurity {
   readonly runAsUser?: number
   readonly runAsGroup?: number
@@ -190,12 +238,12 @@ export interface ContainerSecurity {
   readonly procMount?: 'Default' | 'Unmasked'
 }
 
-/** What a container may use; absent: as much as there is. */
+/** A container's resource settings. An absent limit means unlimited. */
 export interface ContainerResources {
   readonly memoryLimitBytes?: number
   /** Thousandths of a CPU. */
   readonly cpuLimitMillis?: number
-  /** Its share where CPUs are short, in thousandths of one. */
+  /** The CPU request in thousandths, which sets its share under contention. */
   readonly cpuRequestMillis?: number
   /** Bytes by page size, as the resource name spells it: '2Mi', '1Gi'. */
   readonly hugePageLimits?: Readonly<Record<string, number>>
@@ -203,14 +251,14 @@ export interface ContainerResources {
 
 export interface ContainerConfig extends ContainerResources {
   readonly name: string
-  /** How many containers of this name the pod had before: the restart count. */
+  /** The restart count: the number of earlier containers of this name in the pod. */
   readonly attempt: number
   readonly image: string
   /** PulledImage.id of `image`. The tag may have moved since the pull. */
   readonly imageId?: string
-  /** Overrides the image's entrypoint; empty: the image's. */
+  /** Overrides the image's entrypoint, unless empty. */
   readonly command: readonly string[]
-  /** Overrides the image's arguments; empty: the image's, unless `command` is given. */
+  /** Overrides the image's arguments. If empty, the image's apply, unless `command` is set. */
   readonly args: readonly string[]
   readonly workingDir?: string
   readonly env: readonly { readonly name: string; readonly value: string }[]
@@ -227,9 +275,9 @@ export interface ContainerConfig extends ContainerResources {
   readonly security: ContainerSecurity
   /** The container whose PID namespace this one joins (an ephemeral container's target). */
   readonly targetContainerId?: string
-  /** Raw block volumes. */
+  /** Raw block volumes, and the devices of ResourceClaims. */
   readonly devices?: readonly { readonly hostPath: string; readonly containerPath: string; readonly readOnly: boolean }[]
-  /** By QoS class, -997 to 1000. A runtime that may not go so low uses its own score. */
+  /** From -997 to 1000, by QoS class. A runtime that is not allowed to lower the score uses its own. */
   readonly oomScoreAdj?: number
   /** The pod expects this container to exit: it is an init container or belongs to a Job. Only the simulated runtime needs to know. */
   readonly runsToCompletion?: boolean
@@ -287,16 +335,16 @@ export interface RuntimeState {
 export type RuntimeEvent =
   /** A container changed state: started or exited. */
   | { readonly type: 'container'; readonly container: Container }
-  /** The runtime is reachable (again), or its network's readiness has changed; list() before relying on anything. */
+  /** The runtime has become reachable, or its network readiness has changed. The kubelet must list() again. */
   | { readonly type: 'up' }
-  /** The runtime is not reachable; what ran may be gone. */
+  /** The runtime is unreachable, and its containers may be gone. */
   | { readonly type: 'down'; readonly reason: string }
 
 export interface ExecResult {
   readonly code: number
   readonly stdout: Uint8Array
   readonly stderr: Uint8Array
-  /** The command did not end in time and was killed. */
+  /** The command was killed at its timeout. */
   readonly timedOut: boolean
 }
 
@@ -313,7 +361,7 @@ export type SessionOutput =
 /** One exec or attach. `output` ends with its 'exit' item. */
 export interface Session {
   readonly output: AsyncIterable<SessionOutput>
-  /** Resolves when the bytes are on their way. */
+  /** Resolves when the bytes have been handed to the connection. */
   write(bytes: Uint8Array): Promise<void>
   end(): void
   resize(width: number, height: number): void
@@ -333,7 +381,7 @@ export interface PulledImage {
   /** As containerStatuses[].imageID shows it. */
   readonly id: string
   readonly sizeBytes: number
-  /** The image's USER without its group: a uid (0 when unset) or a name. Absent when the runtime has no real image to ask. */
+  /** The image's USER without its group: a uid (0 when unset) or a name. Absent if the runtime has no real image. */
   readonly user?: number | string
   /** What runs in place of the image, for the pod's events. Absent for real images. */
   readonly standIn?: string
@@ -342,7 +390,7 @@ export interface PulledImage {
 }
 
 export interface PullOptions {
-  /** Never is also how the kubelet asks whether an image is present: it rejects with ErrImageNeverPull if not. */
+  /** The kubelet also uses Never to check whether an image is present. The pull then rejects with ErrImageNeverPull if it is not. */
   readonly policy: 'Always' | 'IfNotPresent' | 'Never'
   /** From the pod's imagePullSecrets, to be tried in order (CRI AuthConfig). */
   readonly credentials?: readonly {
@@ -354,7 +402,7 @@ export interface PullOptions {
 }
 
 /** Bytes in use, in the order of the request. What does not exist uses 0. */
-export interface DiskUsage {
+interface DiskUsage {
   /** Of each container's writable layer. */
   readonly containers: readonly number[]
   readonly directories: readonly number[]
@@ -367,7 +415,7 @@ export interface ContainerStats {
   readonly cpuNanoseconds: number
   /** The working set. */
   readonly memoryBytes: number
-  /** With all file cache, and with none. Known only for a container that has a cgroup. */
+  /** Memory use including all file cache, and excluding it. Known only for a container that has a cgroup. */
   readonly usageBytes?: number | undefined
   readonly rssBytes?: number | undefined
 }
@@ -379,11 +427,11 @@ export interface Runtime {
    */
   now?(): number
   info(): Promise<RuntimeInfo>
-  /** Sandboxes and containers of this kubelet's node, dead ones included until they are removed. */
+  /** Lists this node's sandboxes and containers, including stopped ones that have not been removed. */
   list(): Promise<RuntimeState>
   /** Calls `listener` for every event of this node's containers until cancelled. */
   watch(listener: (event: RuntimeEvent) => void): { cancel(): void }
-  /** Makes sure the image can run; `command` is what the container gives, for images that have no program of their own. */
+  /** Ensures that the image can run. `command` is the container's, which a runtime without real images can run in the image's place. */
   pullImage(image: string, command: readonly string[], options?: PullOptions): Promise<PulledImage>
   /** The images that are present, for Node.status.images. */
   listImages?(): Promise<readonly { readonly names: readonly string[]; readonly sizeBytes: number }[]>
@@ -391,23 +439,29 @@ export interface Runtime {
   /** Present where the runtime assigns pod addresses. SandboxConfig.ip is then given only for the host's network. */
   sandboxAddress?(id: string): Promise<string>
   /**
-   * Makes this directory a file system in memory that containers find when it is mounted, and nobody else; it goes with the
-   * directory, or with the runtime. Once made it stays as it is. Resolves to whether this runtime can do it.
+   * Mounts a tmpfs on this directory, visible only to containers that mount it. It disappears with the directory or the runtime, and an
+   * existing one is not changed. Resolves to false if the runtime does not support this.
    */
   mountMemory(directory: string, options: MemoryOptions): Promise<boolean>
+  /** Checks a local volume's path, and mounts it if needed. Rejects with 'VolumePath' or 'MountDevice' if that step fails. */
+  mountLocal?(volume: LocalVolume): Promise<LocalVolumeMount>
+  /** Unmounts the node's devices whose last pod's directory has been removed. */
+  releaseLocal?(nodeDirectory: string): Promise<void>
+  /** Grows the file system of a mounted device. Other local volumes need no step. */
+  expandLocal?(volume: LocalVolume): Promise<void>
   /** Changes SandboxConfig.resources. Rejects with an Error whose message users see. */
   updateSandbox?(id: string, resources: ContainerResources): Promise<void>
-  /** Kills what still runs in it. */
+  /** Also kills the sandbox's running containers. */
   stopSandbox(id: string): Promise<void>
-  /** Also removes its containers. Unknown ids are no error. */
+  /** Also removes the sandbox's containers. An unknown id is ignored. */
   removeSandbox(id: string): Promise<void>
   createContainer(sandboxId: string, config: ContainerConfig): Promise<string>
   startContainer(id: string): Promise<void>
-  /** Gives a running container other resources. Rejects with an Error whose message users see. */
+  /** Changes a running container's resources. Rejects with an Error whose message users see. */
   updateContainer(id: string, resources: ContainerResources): Promise<void>
-  /** Resolves when the container has exited: stop signal, then SIGKILL after `graceMs`. Stopped already: at once. */
+  /** Sends the stop signal, then SIGKILL after `graceMs`. Resolves when the container has exited, or at once if it already has. */
   stopContainer(id: string, graceMs: number): Promise<void>
-  /** Also forgets its log path, but leaves the log. Unknown ids are no error. */
+  /** Leaves the container's log file in place. An unknown id is ignored. */
   removeContainer(id: string): Promise<void>
   execSync(id: string, command: readonly string[], timeoutMs: number): Promise<ExecResult>
   exec(id: string, options: ExecOptions): Promise<Session>
@@ -417,8 +471,8 @@ export interface Runtime {
   /** With `tls`, the certificate is not verified. With `localhost`, the connection is made inside the pod, as for port-forward. */
   dial(sandboxId: string, port: number, options?: { readonly tls?: boolean; readonly localhost?: boolean }): Promise<Connection>
   /**
-   * The log file as it is, CRI lines in chunks that need not end at line ends. `tailLines` starts at the last so many
-   * lines. With `follow` it goes on until `finished` says so and the file is read; rotated files are followed.
+   * Reads a log file in CRI format. Chunks need not end at line boundaries. `tailLines` starts that many lines from the end. With `follow`,
+   * reading continues across rotations until `finished` returns true and the end of the file is reached.
    */
   readLog(
     path: string,
@@ -434,11 +488,17 @@ export interface Runtime {
   /** Removes a directory of logs, or one log. */
   removeLogs(directory: string): Promise<void>
   stats(): Promise<readonly ContainerStats[]>
+  /** Details of the running containers. It costs more than stats(). */
+  measure?(): Promise<readonly ContainerMeasurement[]>
+  /** The file system that holds each directory; null if it is no directory or does not respond. */
+  fileSystems?(directories: readonly string[]): Promise<readonly (FileSystemUsage | null)[]>
+  /** Checks or creates a hostPath volume, and returns where it is on this machine. Only oci and cri nodes use it. */
+  prepareHostPath?(path: NodePath, options: HostPathOptions): Promise<string>
   /** Measured by the runtime, because the kubelet may lack access to files that containers wrote. */
   diskUsage?(containers: readonly string[], directories: readonly string[]): Promise<DiskUsage>
   /** The text of a regular file in a volume, at most 1 MiB; null if there is none. Refuses links that leave the volume. */
   readVolumeFile?(volume: string, path: string): Promise<string | null>
-  /** Lets go of the runtime, not of what runs in it. */
+  /** Disconnects from the runtime. Containers keep running. */
   close(): void
 }
 

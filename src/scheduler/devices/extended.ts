@@ -1,6 +1,6 @@
 /**
- * The claim that the scheduler makes for a pod whose resources are devices of a class. Until it is written it is in memory
- * only, and another one on every node: a node may have the resource without any claim.
+ * The ResourceClaim that the scheduler creates for a pod whose extended resources are backed by a DeviceClass. Until PreBind writes it, the
+ * claim exists only in memory. It differs by node, because a node may offer the resource in its allocatable instead.
  */
 import { classOfResource, extendedRequests } from '../../api/devices/extended-resources.js'
 import type { ContainerExtendedResourceRequest } from '../../api/types/core-v1.js'
@@ -15,27 +15,27 @@ import type { PodInfo } from '../framework/pod-info.js'
 import { deallocate } from './writes.js'
 
 const annotation = 'resource.kubernetes.io/extended-resource-claim'
-/** Milliseconds to wait for the watch to show a claim that was made, and between looks. */
-const shownMs = 120_000
+/** How long to wait for a created claim to appear in the cache, and how often to check. */
+const cacheTimeoutMs = 120_000
 const pollMs = 20
 const retryMs = 500
 
 export interface ExtendedNeed {
-  /** The name of the class, by that of the resource. */
+  /** The DeviceClass name for each extended resource. */
   readonly classes: ReadonlyMap<string, string>
-  /** Made for the pod when it was tried before, with devices that may not do any more: it has to go first. */
+  /** An allocated claim from an earlier attempt. Its devices may no longer be suitable, so it must be deleted first. */
   readonly stale: ResourceClaim | undefined
-  /** Stands for the claim while it has none. */
+  /** A temporary UID for the claim until it is created. */
   readonly uid: string
 }
 
-/** A node's own version of the claim. */
+/** The in-memory claim for one node. */
 export interface ExtendedClaim {
   readonly claim: ResourceClaim
   readonly mappings: readonly ContainerExtendedResourceRequest[]
 }
 
-/** What the pod asks for that classes of devices are for; undefined: nothing. */
+/** Returns the pod's extended resources that a DeviceClass backs, or undefined if there are none. */
 export function extendedNeed(handle: Handle, { requests, uid: podUid }: PodInfo, uid: () => string): ExtendedNeed | undefined {
   const ledger = handle.devices()
   const known = ledger.deviceClasses()
@@ -53,7 +53,7 @@ export function extendedNeed(handle: Handle, { requests, uid: podUid }: PodInfo,
   return { classes, stale: ledger.claims().find(isStale), uid: uid() }
 }
 
-/** The claim that the pod needs on this node; undefined where the node has all of it without. */
+/** Returns the claim that the pod needs on this node, or undefined if the node's allocatable has all the resources. */
 export function extendedClaimOn({ classes, uid }: ExtendedNeed, { pod }: PodInfo, { allocatable }: NodeView): ExtendedClaim | undefined {
   const missing = new Map([...classes].filter(([resource]) => !allocatable.get(resource)))
   if (missing.size === 0) return undefined
@@ -71,17 +71,17 @@ export function extendedClaimOn({ classes, uid }: ExtendedNeed, { pod }: PodInfo
   return { claim, mappings }
 }
 
-/** Makes the claim, and waits until the watch shows it: from then on its devices are known to be in use. */
+/** Creates the claim and waits for it to appear in the cache, after which its devices count as in use. */
 export async function createExtendedClaim({ client, clock, signal, devices }: Handle, { claim }: ExtendedClaim): Promise<ResourceClaim> {
   const { uid: _uid, ...metadata } = claim.metadata
-  const made = await client.create(resourceClaims, { ...claim, metadata }, { signal })
-  const deadline = clock.monotonic() + shownMs
-  while (!devices().claim(keyOf(made)) && clock.monotonic() < deadline) await sleep(clock, pollMs, signal)
-  return made
+  const created = await client.create(resourceClaims, { ...claim, metadata }, { signal })
+  const deadline = clock.monotonic() + cacheTimeoutMs
+  while (!devices().claim(keyOf(created)) && clock.monotonic() < deadline) await sleep(clock, pollMs, signal)
+  return created
 }
 
-/** Tells the pod, and so its kubelet, of the claim. Resolves with why that failed. */
-export async function tellPod(
+/** Records the claim in the pod's status, for the kubelet. Returns an error message on failure. */
+export async function patchPodClaimStatus(
   { client, signal }: Handle,
   { name, namespace, uid, key }: PodInfo,
   claim: ResourceClaim,
@@ -99,8 +99,8 @@ export async function tellPod(
 }
 
 /**
- * Deletes a claim that was made in vain, however often that takes: until then it holds devices. They are given back first,
- * which wakes who waits for them.
+ * Deletes an unused claim, retrying until it succeeds because the claim holds devices. It deallocates first, which requeues the pods that
+ * wait for them.
  */
 export async function discardClaim(handle: Handle, { metadata }: ResourceClaim): Promise<void> {
   const { client, clock, signal } = handle

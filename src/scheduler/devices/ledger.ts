@@ -1,7 +1,7 @@
 /**
- * What the scheduler knows of devices and claims for them: what its watches show, the claims it has written and that they
- * do not show yet, and the allocations that it is about to write. Devices of all of these are in use. Read by
- * plugins/dynamic-resources.ts. kube-scheduler plugins/dynamicresources/dra_manager.go.
+ * The scheduler's view of devices and ResourceClaims, for plugins/dynamic-resources.ts (kube-scheduler
+ * plugins/dynamicresources/dra_manager.go). It combines the informer caches, the claims that the scheduler wrote and the caches do not have
+ * yet, and in-flight allocations. Devices in any of these count as in use.
  */
 import { type DevicesInUse, devicesInUse } from '../../api/devices/in-use.js'
 import type { DeviceSelectors } from '../../api/devices/selectors.js'
@@ -15,28 +15,28 @@ import { compareResourceVersions, keyOf } from '../../client/resources.js'
 import { loadDeviceSelectors, loadedDeviceSelectors } from './selectors.js'
 
 export interface DeviceLedger {
-  /** What has to be awaited before a cycle may look for devices; undefined: nothing. */
+  /** Returns a promise to await before a cycle can allocate devices, or undefined if the CEL evaluator is loaded or not needed. */
   preparation(): Promise<void> | undefined
   selectors(): DeviceSelectors
-  /** By `namespace/name`; the newest version known. */
+  /** Returns the newest known version of a claim, by `namespace/name`. */
   claim(key: string): ResourceClaim | undefined
   claims(): readonly ResourceClaim[]
-  /** Their devices have the taints of rules, too. */
+  /** Returns the slices, with the taints of DeviceTaintRules applied. */
   slices(): readonly ResourceSlice[]
   deviceClass(name: string): DeviceClass | undefined
   deviceClasses(): readonly DeviceClass[]
-  /** Undefined where pods share no claims with their groups: the feature gate is off. */
+  /** Undefined unless the DRAWorkloadResourceClaims feature gate is on. */
   readonly podGroups: Lister<PodGroup> | undefined
   inUse(): DevicesInUse
-  /** The claim with an allocation that is on its way to the API server; undefined: there is none. */
-  promised(uid: string): ResourceClaim | undefined
-  /** Resolves when there is none, or none any more. */
-  settled(uid: string): Promise<void>
-  /** An allocation was decided: until it is written or given up nobody else gets its devices, and only a group's pods share the claim. */
-  promise(claim: ResourceClaim, allocation: AllocationResult): void
-  /** It was written, or will not be; does nothing when nothing was promised. */
-  settle(uid: string): void
-  /** The API server's answer to a write. */
+  /** Returns the claim with its in-flight allocation, if it has one. */
+  inFlight(uid: string): ResourceClaim | undefined
+  /** Resolves once the claim has no in-flight allocation. */
+  waitForInFlight(uid: string): Promise<void>
+  /** Records an in-flight allocation. Until it is removed, its devices are in use and only pods of the same group can share the claim. */
+  addInFlight(claim: ResourceClaim, allocation: AllocationResult): void
+  /** Ends an in-flight allocation, whether it was written or abandoned. Does nothing if there is none. */
+  removeInFlight(uid: string): void
+  /** Records the API server's response to a write of the claim. */
   wrote(claim: ResourceClaim): void
 }
 
@@ -44,40 +44,40 @@ export interface DeviceSources {
   readonly deviceClaims: Informer<ResourceClaim>
   readonly resourceSlices: Informer<ResourceSlice>
   readonly deviceClasses: Informer<DeviceClass>
-  /** Absent where they are off. */
+  /** Undefined if their feature gates are off. */
   readonly taintRules: Informer<DeviceTaintRule> | undefined
   readonly podGroups: Informer<PodGroup> | undefined
 }
 
 export function createDeviceLedger(sources: DeviceSources): DeviceLedger {
   const { deviceClaims, resourceSlices, deviceClasses, taintRules, podGroups } = sources
-  /** Ahead of the watch, by key. */
+  /** Written claims that are newer than the cache, by key. */
   const written = new Map<string, ResourceClaim>()
-  const promised = new Map<string, ResourceClaim>()
+  const inFlight = new Map<string, ResourceClaim>()
   const waiting = new Map<string, (() => void)[]>()
   let known: DevicesInUse | undefined
   const changed = (): void => {
     known = undefined
   }
-  const shown = (claim: ResourceClaim): void => {
+  const observed = (claim: ResourceClaim): void => {
     changed()
     const own = written.get(keyOf(claim))
     if (own && (own.metadata.uid !== claim.metadata.uid || !isNewer(own, claim))) written.delete(keyOf(claim))
   }
   deviceClaims.addHandler({
-    add: shown,
-    update: (_old, claim) => shown(claim),
+    add: observed,
+    update: (_old, claim) => observed(claim),
     delete(claim) {
       changed()
       written.delete(keyOf(claim))
     },
   })
   let tainted: readonly ResourceSlice[] | undefined
-  const untaint = (): void => {
+  const invalidateSlices = (): void => {
     tainted = undefined
   }
   for (const informer of [resourceSlices, ...(taintRules ? [taintRules] : [])])
-    informer.addHandler({ add: untaint, update: untaint, delete: untaint })
+    informer.addHandler({ add: invalidateSlices, update: invalidateSlices, delete: invalidateSlices })
   const claims = () => deviceClaims.cache.list().map((claim) => written.get(keyOf(claim)) ?? claim)
   return {
     preparation: () => (resourceSlices.cache.list().length === 0 || loadedDeviceSelectors() ? undefined : loadDeviceSelectors()),
@@ -88,26 +88,26 @@ export function createDeviceLedger(sources: DeviceSources): DeviceLedger {
     deviceClass: (name) => deviceClasses.cache.get(name),
     deviceClasses: () => deviceClasses.cache.list(),
     podGroups: podGroups?.cache,
-    inUse: () => (known ??= devicesInUse([...claims(), ...promised.values()])),
-    promised: (uid) => promised.get(uid),
-    settled: (uid) =>
+    inUse: () => (known ??= devicesInUse([...claims(), ...inFlight.values()])),
+    inFlight: (uid) => inFlight.get(uid),
+    waitForInFlight: (uid) =>
       new Promise((resolve) => {
-        if (promised.has(uid)) waiting.set(uid, [...(waiting.get(uid) ?? []), resolve])
+        if (inFlight.has(uid)) waiting.set(uid, [...(waiting.get(uid) ?? []), resolve])
         else resolve()
       }),
-    promise(claim, allocation) {
+    addInFlight(claim, allocation) {
       changed()
-      promised.set(claim.metadata.uid ?? '', { ...claim, status: { ...claim.status, allocation } })
+      inFlight.set(claim.metadata.uid ?? '', { ...claim, status: { ...claim.status, allocation } })
     },
-    settle(uid) {
-      if (!promised.delete(uid)) return
+    removeInFlight(uid) {
+      if (!inFlight.delete(uid)) return
       changed()
-      for (const go of waiting.get(uid) ?? []) go()
+      for (const resolveWaiter of waiting.get(uid) ?? []) resolveWaiter()
       waiting.delete(uid)
     },
     wrote(claim) {
       const seen = deviceClaims.cache.get(keyOf(claim))
-      // Gone meanwhile, or shown already.
+      // The claim was deleted, or the cache already has this version.
       if (!seen || seen.metadata.uid !== claim.metadata.uid || !isNewer(claim, seen)) return
       changed()
       written.set(keyOf(claim), claim)
@@ -115,7 +115,7 @@ export function createDeviceLedger(sources: DeviceSources): DeviceLedger {
   }
 }
 
-/** Nobody is asked about devices where there are none. */
+/** Stands in for the CEL evaluator while there are no devices to select. */
 const withoutDevices: DeviceSelectors = { choose: () => false }
 
 const isNewer = (a: ResourceClaim, b: ResourceClaim): boolean =>

@@ -1,22 +1,23 @@
-/** Devices that must be made ready before their pod may come: their drivers tell by conditions (KEP-5007). */
+/** Device binding conditions (KEP-5007), with which a driver reports that a device is ready before its pod is bound. */
 import type { DeviceRequestAllocationResult, ResourceClaim } from '../../api/types/resource-v1.js'
 import { parseTime } from '../../client/time.js'
 
-/** Milliseconds after which a device that is not ready is given up (bindingTimeout). */
+/** How long to wait for a device's binding conditions (bindingTimeout). */
 export const bindingTimeoutMs = 600_000
 
 const resultsOf = ({ status }: ResourceClaim): readonly DeviceRequestAllocationResult[] => status?.allocation?.devices?.results ?? []
 
-/** Whether any of the claim's devices is one to wait for. */
-export const mustBeReady = (claim: ResourceClaim): boolean => resultsOf(claim).some(({ bindingConditions }) => bindingConditions?.length)
+/** Reports whether any of the claim's devices has binding conditions. */
+export const hasBindingConditions = (claim: ResourceClaim): boolean =>
+  resultsOf(claim).some(({ bindingConditions }) => bindingConditions?.length)
 
-/** Whether all the claim's devices are ready, or why one never will be. */
+/** Returns whether all binding conditions are true, or the failure if a binding failure condition is true. */
 export function readinessOf(claim: ResourceClaim): boolean | { readonly failure: string } {
   if (!claim.status?.allocation) return false
   for (const { driver, pool, device, bindingConditions = [], bindingFailureConditions = [] } of resultsOf(claim)) {
     if (bindingConditions.length === 0) continue
-    const told = claim.status?.devices?.find((one) => one.driver === driver && one.pool === pool && one.device === device)
-    const isTrue = (type: string) => told?.conditions?.find((condition) => condition.type === type && condition.status === 'True')
+    const deviceStatus = claim.status?.devices?.find((one) => one.driver === driver && one.pool === pool && one.device === device)
+    const isTrue = (type: string) => deviceStatus?.conditions?.find((condition) => condition.type === type && condition.status === 'True')
     for (const type of bindingFailureConditions) {
       const { reason, message } = isTrue(type) ?? {}
       if (reason === undefined) continue
@@ -27,8 +28,10 @@ export function readinessOf(claim: ResourceClaim): boolean | { readonly failure:
   return true
 }
 
-/** Whether the claim has had its devices for so long that they should be ready. `now`: milliseconds since the epoch. */
+/**
+ * Reports whether the claim has binding conditions and was allocated more than `timeoutMs` ago. `now` is in milliseconds since the epoch.
+ */
 export function isOverdue(claim: ResourceClaim, now: number, timeoutMs = bindingTimeoutMs): boolean {
   const since = parseTime(claim.status?.allocation?.allocationTimestamp)
-  return since !== undefined && mustBeReady(claim) && since + timeoutMs < now
+  return since !== undefined && hasBindingConditions(claim) && since + timeoutMs < now
 }

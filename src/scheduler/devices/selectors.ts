@@ -1,6 +1,6 @@
 /**
- * Who judges the expressions that choose devices. CEL is as large as the rest of the scheduler and most clusters have no
- * devices, so it is loaded when there are some. The simulator loads it before its clock starts.
+ * Lazily loads the evaluator for CEL device selectors. CEL is as large as the rest of the scheduler, and most clusters have no devices. The
+ * simulator loads it before its clock starts.
  */
 import type { DeviceSelectors } from '../../api/devices/selectors.js'
 

@@ -1,4 +1,4 @@
-/** What the scheduler writes into claims for devices: allocations, for whom they are reserved, and that neither is wanted any more. */
+/** The scheduler's writes to ResourceClaims: allocating, reserving, deallocating and unreserving. */
 import { isReservedFor } from '../../api/devices/pod-claims.js'
 import type { AllocationResult, ResourceClaim, ResourceClaimConsumerReference } from '../../api/types/resource-v1.js'
 import { sleep } from '../../base/clock.js'
@@ -9,41 +9,41 @@ import { formatTime } from '../../client/time.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import type { Handle } from '../framework/plugin.js'
 
-/** Keeps a claim whose devices are allocated. */
+/** Protects a claim while it has allocated devices. */
 const finalizer = 'resource.kubernetes.io/delete-protection'
 const attemptsMax = 5
 const pauseMs = 50
 
 /**
- * Reserves a claim for its user and, with `allocation`, gives it its devices. Others may write the claim at the same time: then
- * it is read and written again. Resolves with the claim as it is afterwards, or with why it cannot be had.
+ * Reserves a claim for a consumer, and writes `allocation` if it is given. After a conflict or an unknown outcome it rereads the claim and
+ * retries. Returns the updated claim or an error message.
  */
 export async function bindClaim(
   handle: Handle,
-  user: ResourceClaimConsumerReference,
+  consumer: ResourceClaimConsumerReference,
   claim: ResourceClaim,
   allocation?: AllocationResult,
 ): Promise<ResourceClaim | string> {
   let current = claim
   for (let attempt = 1; ; attempt++)
     try {
-      return await reserve(handle, user, current, allocation)
+      return await reserve(handle, consumer, current, allocation)
     } catch (error) {
       if (handle.signal.aborted) throw error
       const step = allocation ? 'add allocation and reservation to claim' : 'add reservation to claim'
-      const refusal = `${step} ${keyOf(claim)}: ${messageOf(error)}`
-      if (!isConflict(error) && !isOutcomeUnknown(codeOf(error))) return refusal
-      // Before anybody else gets the devices it must be known whether they were written.
+      const failure = `${step} ${keyOf(claim)}: ${messageOf(error)}`
+      if (!isConflict(error) && !isOutcomeUnknown(codeOf(error))) return failure
+      // The write may have succeeded, which must be known before the devices can go to another claim.
       const newest = await read(handle, claim)
-      if (!newest) return refusal
+      if (!newest) return failure
       handle.devices().wrote(newest)
-      if (isReservedFor(newest, user.uid)) return newest
-      if (attempt === attemptsMax) return refusal
+      if (isReservedFor(newest, consumer.uid)) return newest
+      if (attempt === attemptsMax) return failure
       current = newest
     }
 }
 
-/** The claim as it is by now; undefined when it is gone. Asks until there is an answer. */
+/** Gets the latest version of the claim, retrying until the server responds. Returns undefined if it was deleted. */
 async function read({ client, clock, signal }: Handle, { metadata }: ResourceClaim): Promise<ResourceClaim | undefined> {
   const { name, namespace = '', uid } = metadata
   for (;;) {
@@ -60,7 +60,7 @@ async function read({ client, clock, signal }: Handle, { metadata }: ResourceCla
 
 async function reserve(
   { client, clock, signal, devices }: Handle,
-  user: ResourceClaimConsumerReference,
+  consumer: ResourceClaimConsumerReference,
   claim: ResourceClaim,
   allocation?: AllocationResult,
 ): Promise<ResourceClaim | string> {
@@ -69,25 +69,25 @@ async function reserve(
   if (!allocation && !claim.status?.allocation) return `claim ${keyOf(claim)} got deallocated elsewhere in the meantime`
   const { finalizers = [] } = claim.metadata
   const metadata = { ...claim.metadata, finalizers: [...finalizers, finalizer] }
-  const isKept = !allocation || finalizers.includes(finalizer)
-  const current = isKept ? claim : await client.update(resourceClaims, { ...claim, metadata }, { signal })
+  const skipsFinalizer = !allocation || finalizers.includes(finalizer)
+  const current = skipsFinalizer ? claim : await client.update(resourceClaims, { ...claim, metadata }, { signal })
   const status = {
     ...current.status,
     ...(allocation ? { allocation: { ...allocation, allocationTimestamp: formatTime(clock.now()) } } : {}),
-    reservedFor: [...(current.status?.reservedFor ?? []), user],
+    reservedFor: [...(current.status?.reservedFor ?? []), consumer],
   }
   const written = await client.updateStatus(resourceClaims, { ...current, status }, { signal })
   devices().wrote(written)
   return written
 }
 
-/** Takes the devices away from a claim that nobody uses. */
+/** Removes the allocation of an unused claim. */
 export async function deallocate({ client, signal }: Handle, claim: ResourceClaim): Promise<ResourceClaim> {
   const { allocation: _allocation, reservedFor: _reservedFor, devices: _devices, ...status } = claim.status ?? {}
   return client.updateStatus(resourceClaims, { ...claim, status }, { signal })
 }
 
-/** The pod, or group, of this uid does not need the claim after all; others may. Resolves when it is known what became of that. */
+/** Removes the pod or group with this UID from the claim's reservedFor. Resolves once the outcome is known. */
 export async function unreserve(handle: Handle, claim: ResourceClaim, uid: string): Promise<void> {
   const { client, signal, devices } = handle
   const { name, namespace = '', uid: claimUid } = claim.metadata

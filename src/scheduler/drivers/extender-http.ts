@@ -1,7 +1,9 @@
 /** Calls scheduler extenders with Node's HTTP client. */
+
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { exactJson } from '../../api/codec/exact-json.js'
+import { readAtMost } from '../../base/bytes.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { ExtenderTransport } from '../extenders/extender.js'
 
@@ -19,22 +21,12 @@ export const postToExtender: ExtenderTransport = async ({ urlPrefix, httpTimeout
         .on('error', reject)
         .end(exactJson(body))
     })
-    const text = await readBody(response)
+    const bytes = await readAtMost(response, responseMiBMax * 2 ** 20)
+    if (!bytes) throw new Error(`the response exceeds ${responseMiBMax} MiB`)
     if (response.statusCode !== 200) throw new Error(`code ${response.statusCode}`)
-    return JSON.parse(text)
+    return JSON.parse(new TextDecoder().decode(bytes))
   } catch (cause) {
     const reason = signal.aborted ? `no response within ${timeoutMs} ms` : messageOf(cause)
     throw new CodedError('ExtenderFailed', `failed ${verb} with extender at URL ${url.origin}${url.pathname}, ${reason}`, { cause })
   }
-}
-
-async function readBody(response: AsyncIterable<Buffer>): Promise<string> {
-  const chunks: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of response) {
-    bytes += chunk.length
-    if (bytes > responseMiBMax * 2 ** 20) throw new Error(`the response exceeds ${responseMiBMax} MiB`)
-    chunks.push(chunk)
-  }
-  return Buffer.concat(chunks).toString()
 }

@@ -1,19 +1,19 @@
 /**
- * What plugins remember between the extension points of one cycle, by typed key. Preemption tries nodes on clones: a
- * key whose value changes after PreFilter says how to clone it.
+ * Holds the data that plugins keep between the extension points of one cycle, under typed keys. Preemption works on clones, so a key whose
+ * value changes after PreFilter must provide `clone`.
  */
 
 export interface StateKey<T> {
   readonly name: string
-  /** Absent: the value is never changed and clones share it. */
+  /** Omit it for an immutable value, which clones share. */
   readonly clone?: (value: T) => T
 }
 
 export class CycleState {
   readonly #values = new Map<object, { readonly value: unknown; clone(): unknown }>()
-  /** Plugins whose PreFilter said Skip: no Filter, AddPod or RemovePod for this pod. */
+  /** Plugins whose PreFilter returned Skip. Their Filter, AddPod and RemovePod are not called for this pod. */
   readonly skippedFilters: Set<string>
-  /** Plugins whose PreScore said Skip. */
+  /** Plugins whose PreScore returned Skip. */
   readonly skippedScores: Set<string>
 
   constructor(skippedFilters = new Set<string>(), skippedScores = new Set<string>()) {

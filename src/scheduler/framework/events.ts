@@ -1,22 +1,22 @@
 /**
- * What happens in the cluster that may make a waiting pod schedulable. Plugins register for the events that could undo
- * their rejections, with a hint that looks at the very change. kube-scheduler framework/events.go, KEP-4247.
+ * Cluster events that can make a waiting pod schedulable (kube-scheduler framework/events.go, KEP-4247). A plugin registers for the events
+ * that could undo its rejections, optionally with a queueing hint that inspects the change.
  */
 import { exactJson } from '../../api/codec/exact-json.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
 import type { ResourceClaim } from '../../api/types/resource-v1.js'
 import { podRequests } from './resources.js'
 
-/** 'Wildcard' is everything: after a long wait, or a change nobody can judge. */
+/** 'Wildcard' matches every plugin. It stands for a timeout or an unclassified change. */
 export type ClusterEvent =
   | { readonly type: 'Wildcard' }
   | { readonly type: 'Node'; readonly action: NodeAction; readonly old?: Node; readonly node?: Node }
-  /** A pod that has a node: it came, changed or went. */
+  /** A pod that is bound to a node. */
   | { readonly type: 'AssignedPod'; readonly action: PodAction; readonly old?: Pod; readonly pod?: Pod }
-  /** A pod that waits for a node, mostly the very pod that is judged. */
+  /** A pod without a node, which is usually the waiting pod itself. */
   | { readonly type: 'UnscheduledPod'; readonly action: PodAction; readonly old?: Pod; readonly pod?: Pod }
   | { readonly type: 'Namespace'; readonly action: 'Add' | 'UpdateLabel' }
-  /** `key`: the object's namespace, if it has one, and name. */
+  /** `key` is the object's `namespace/name`, or its name if it is cluster-scoped. */
   | {
       readonly type: StorageKind
       readonly action: 'Add' | 'Update' | 'Delete'
@@ -53,7 +53,7 @@ export type PodAction =
   | 'UpdateGeneratedResourceClaim'
   | 'Update'
 
-/** What changed between two versions of a node that anyone may wait for. */
+/** Classifies a node update into the actions that plugins can register for. */
 export function nodeChanges(old: Node, node: Node): NodeAction[] {
   const changes: NodeAction[] = []
   if (differ(old.status?.allocatable, node.status?.allocatable)) changes.push('UpdateAllocatable')
@@ -66,7 +66,7 @@ export function nodeChanges(old: Node, node: Node): NodeAction[] {
   return changes
 }
 
-/** What changed between two versions of a pod that anyone may wait for. */
+/** Classifies a pod update into the actions that plugins can register for. */
 export function podChanges(old: Pod, pod: Pod): PodAction[] {
   const changes: PodAction[] = []
   if (differ(old.metadata.labels, pod.metadata.labels)) changes.push('UpdateLabel')
@@ -79,7 +79,7 @@ export function podChanges(old: Pod, pod: Pod): PodAction[] {
   return changes
 }
 
-/** Heartbeats are not conditions. */
+/** Keeps only type and status, so that a heartbeat does not count as a change. */
 function conditionsOf(node: Node): unknown {
   return (node.status?.conditions ?? []).map(({ type, status }) => [type, status])
 }

@@ -1,4 +1,4 @@
-/** Why a pod fits nowhere, node by node, and the one line in which users read it (framework/types.go FitError). */
+/** Collects the reason why each node rejected a pod, and formats the summary that users see (framework/types.go FitError). */
 
 import type { NodeView } from './node-info.js'
 import type { NodeStatuses, Snapshot } from './plugin.js'
@@ -7,11 +7,11 @@ import { type Status, unresolvable } from './status.js'
 export class Diagnosis implements NodeStatuses {
   readonly #snapshot: Pick<Snapshot, 'nodes'>
   readonly #statuses = new Map<string, Status>()
-  /** Plugins that refused a node: their events may wake the pod. */
+  /** The plugins that rejected a node. Their events can requeue the pod. */
   readonly rejectors = new Set<string>()
-  /** Those of `rejectors` that said Pending. */
+  /** The plugins in `rejectors` that returned Pending. */
   readonly pending = new Set<string>()
-  /** The status of nodes nobody looked at. */
+  /** The status of nodes that were not filtered. */
   absent: Status = unresolvable()
   /** The nodes that PreFilter ruled out. */
   excluded: { readonly plugin: string; readonly count: number } | undefined
@@ -24,10 +24,10 @@ export class Diagnosis implements NodeStatuses {
 
   set(node: string, status: Status): void {
     this.#statuses.set(node, status)
-    this.blame(status)
+    this.addRejector(status)
   }
 
-  blame({ plugin, code }: Status): void {
+  addRejector({ plugin, code }: Status): void {
     if (plugin === undefined) return
     this.rejectors.add(plugin)
     if (code === 'Pending') this.pending.add(plugin)

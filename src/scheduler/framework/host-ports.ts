@@ -1,4 +1,4 @@
-/** Ports of the node that pods occupy: which collide with which (framework/types.go HostPortInfo). */
+/** The host ports that pods use, and conflicts between them (framework/types.go HostPortInfo). */
 import type { PodSpec } from '../../api/types/core-v1.js'
 
 export interface HostPort {
@@ -9,7 +9,7 @@ export interface HostPort {
 
 const anyAddress = '0.0.0.0'
 
-/** The ports a pod occupies on its node; sidecars have ports as well. */
+/** Returns the host ports of a pod's containers and sidecars. */
 export function hostPortsOf(spec: PodSpec | undefined): HostPort[] {
   const sidecars = (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
   const ports: HostPort[] = []
@@ -19,7 +19,7 @@ export function hostPortsOf(spec: PodSpec | undefined): HostPort[] {
   return ports
 }
 
-/** Whether both cannot be had on one node: all addresses together collide with each of them. */
+/** Reports whether two host ports conflict on one node. 0.0.0.0 conflicts with every address. */
 export function portsCollide(a: HostPort, b: HostPort): boolean {
   return a.port === b.port && a.protocol === b.protocol && (a.ip === b.ip || a.ip === anyAddress || b.ip === anyAddress)
 }

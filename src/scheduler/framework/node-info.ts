@@ -1,8 +1,6 @@
 /**
- * A node as the scheduler works with it: the object, the pods on it (bound or assumed) and their sums, kept up to date
- * pod by pod. Preemption works on clones. kube-scheduler framework/types.go NodeInfo. Read next: plugin.ts.
- *
- * Invariant (checkNodeInfo): the sums are those of the pods.
+ * NodeInfo holds a Node, its bound and assumed pods, and totals that are updated as pods are added and removed (kube-scheduler
+ * framework/types.go). Preemption works on clones. checkNodeInfo() asserts that the totals match the pods.
  */
 
 import type { Node } from '../../api/types/core-v1.js'
@@ -11,27 +9,27 @@ import type { HostPort } from './host-ports.js'
 import type { PodInfo } from './pod-info.js'
 import { addResources, type Resources, resourcesOf } from './resources.js'
 
-/** What plugins see of a node. */
+/** The read-only view of a node that plugins get. */
 export interface NodeView {
   readonly name: string
   readonly node: Node
   readonly labels: Record<string, string>
   readonly allocatable: Resources
-  /** Sum of what the pods ask for. */
+  /** The sum of the pods' requests. */
   readonly requested: Resources
-  /** The same with silent containers counted; for scores. */
+  /** The sum with defaults for containers that request no CPU or memory. Used for scoring. */
   readonly nonZeroRequested: Resources
-  /** By uid. */
+  /** By UID. */
   readonly pods: ReadonlyMap<string, PodInfo>
   /** One pod of each signature, and how many have it. Plugins that count matching pods test each signature once. */
   readonly equivalentPods: ReadonlyMap<string, { readonly pod: PodInfo; readonly count: number }>
   /** The number of pods that use each claim. */
   readonly claimUsers: ReadonlyMap<string, number>
-  /** Those of `pods` that have affinity or anti-affinity of any kind. */
+  /** The pods that have any pod affinity or anti-affinity. */
   readonly podsWithAffinity: ReadonlyMap<string, PodInfo>
   readonly podsWithRequiredAntiAffinity: ReadonlyMap<string, PodInfo>
   readonly hostPorts: readonly HostPort[]
-  /** Name of an image → bytes. */
+  /** Image sizes in bytes, by image name. */
   readonly images: ReadonlyMap<string, number>
 }
 
@@ -73,7 +71,7 @@ export class NodeInfo implements NodeView {
     if (pod.hostPorts.length > 0) this.hostPorts = [...this.hostPorts, ...pod.hostPorts]
   }
 
-  /** Removes the pod of this uid; does nothing when it is not here. */
+  /** Removes the pod with this UID, if it is on this node. */
   remove(uid: string): void {
     const pod = this.pods.get(uid)
     if (!pod) return
@@ -103,7 +101,7 @@ export class NodeInfo implements NodeView {
   }
 }
 
-/** A node that is not there: pods are bound to it, and nothing can be scheduled. */
+/** Returns a stand-in for a Node that has pods but does not exist. Nothing is scheduled to it. */
 export function placeholderNode(name: string): Node {
   return { apiVersion: 'v1', kind: 'Node', metadata: { name } }
 }
@@ -112,7 +110,7 @@ function hasAffinity(pod: PodInfo): boolean {
   return pod.requiredAffinity.length + pod.requiredAntiAffinity.length + pod.preferredAffinity.length + pod.preferredAntiAffinity.length > 0
 }
 
-/** Asserts the invariant. */
+/** Asserts that the node's requested resources are the sum of its pods' requests. */
 export function checkNodeInfo(node: NodeView): void {
   const requested = new Map<string, number>()
   for (const pod of node.pods.values()) addResources(requested, pod.requests)

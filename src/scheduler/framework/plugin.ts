@@ -1,12 +1,12 @@
 /**
- * The scheduling framework's extension points, and what a plugin may ask of the scheduler. A plugin implements the
- * points it has something to say at. kube-scheduler framework/interface.go. Read next: runtime.ts.
+ * The extension points of the scheduling framework, and the Handle through which plugins use the scheduler (kube-scheduler
+ * framework/interface.go). A plugin implements only the points that it needs. runtime.ts calls them.
  *
- *   queue        PreEnqueue, QueueSort
- *   cycle        PreFilter, Filter, (PostFilter), PreScore, Score, NormalizeScore, Reserve, Permit    one turn, nothing awaited
- *   of a group   PlacementGenerate, PlacementScore                                                  around its pods' cycles, in the same turn
- *                (PodGroupPostFilter)                                                               awaited, and no other pod has a cycle meanwhile
- *   binding      PreBind, Bind, PostBind                                                            awaited, beside other pods' cycles
+ * - Queue: PreEnqueue and QueueSort.
+ * - Scheduling cycle: PreFilter, Filter, PostFilter, PreScore, Score, NormalizeScore, Reserve and Permit. All are synchronous.
+ * - PodGroup cycle: PlacementGenerate and PlacementScore run synchronously around the cycles of the group's pods. PodGroupPostFilter is
+ *   asynchronous, and no other cycle runs meanwhile.
+ * - Binding cycle: PreBind, Bind and PostBind run concurrently with other pods' cycles.
  */
 
 import type { Labels } from '../../api/meta/labels.js'
@@ -16,10 +16,10 @@ import type { PodDisruptionBudget } from '../../api/types/policy-v1.js'
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
 import type { CSIDriver, CSINode, CSIStorageCapacity, StorageClass, VolumeAttachment } from '../../api/types/storage-v1.js'
 import type { Clock } from '../../base/clock.js'
+import type { Metrics } from '../../base/metrics.js'
 import type { Random } from '../../base/random.js'
 import type { Client } from '../../client/client.js'
 import type { EventRecorder } from '../../client/events.js'
-import type { Metrics } from '../../telemetry/metrics.js'
 import type { DeviceLedger } from '../devices/ledger.js'
 import type { CycleState } from './cycle-state.js'
 import type { ClusterEvent } from './events.js'
@@ -28,46 +28,49 @@ import type { PluginArgs } from './plugin-args.js'
 import type { PodInfo } from './pod-info.js'
 import type { Status } from './status.js'
 
-/** Scores run from 0 to this. */
+/** The highest score. The lowest is 0. */
 export const scoreMax = 100
 
 export interface Plugin {
   readonly name: string
-  /** What may undo this plugin's rejections; without a registration only time does. */
+  /** The events that can undo this plugin's rejections. Without any, a rejected pod is retried only after a timeout. */
   readonly events?: readonly EventRegistration[]
-  /** May the pod be tried at all? A pod that may not waits outside of the queue. */
+  /** Decides whether the pod may enter the active queue. A pod that may not is gated. */
   preEnqueue?(pod: PodInfo): Status
-  /** Whether `a` is tried before `b`. Exactly one plugin of a profile has it. */
+  /** QueueSort: reports whether `a` is scheduled before `b`. Exactly one plugin in a profile implements it. */
   before?(a: Queued, b: Queued): boolean
-  /** Looks at the pod and the cluster once per cycle. Skip: Filter is not asked about this pod. */
+  /** Runs once per cycle. Returning Skip disables this plugin's Filter for the pod. */
   preFilter?(state: CycleState, pod: PodInfo, snapshot: Snapshot): PreFilterResult
-  /** `other` comes to `node` in thought: the state of PreFilter is brought up to date. */
+  /** Updates the PreFilter state as if `other` were added to `node`. */
   addPod?(state: CycleState, pod: PodInfo, other: PodInfo, node: NodeView): void
   removePod?(state: CycleState, pod: PodInfo, other: PodInfo, node: NodeView): void
   filter?(state: CycleState, pod: PodInfo, node: NodeView): Status
-  /** No node fits: make room. Success: a node was nominated. */
+  /** Runs when no node fits, for example to preempt. Success means that a node was nominated. */
   postFilter?(state: CycleState, pod: PodInfo, statuses: NodeStatuses): PostFilterResult
-  /** Looks at the nodes that fit. Skip: Score is not asked. */
+  /** Runs once with the feasible nodes. Returning Skip disables this plugin's Score for the pod. */
   preScore?(state: CycleState, pod: PodInfo, nodes: readonly NodeView[]): Status
-  /** Any integer when the plugin normalizes, else 0 to scoreMax. */
+  /** Returns 0 to scoreMax, or any integer if the plugin normalizes its scores. */
   score?(state: CycleState, pod: PodInfo, node: NodeView): number
-  /** Brings scores to 0 to scoreMax, in place. */
+  /** Scales the scores to the range 0 to scoreMax, in place. */
   normalizeScores?(state: CycleState, pod: PodInfo, scores: NodeScore[]): void
-  /** In which sets of nodes a group of pods may lie; it is tried in each as a whole. One plugin of a profile has it at most. */
+  /** Returns the sets of nodes in which to try the whole group. At most one plugin in a profile implements it. */
   generatePlacements?(group: GroupView, nodes: readonly NodeInfo[]): GeneratedPlacements
-  /** How good it is for the group to lie there: any integer when the plugin normalizes, else 0 to scoreMax. */
+  /** Scores a placement of the group: 0 to scoreMax, or any integer if the plugin normalizes its scores. */
   scorePlacement?(group: GroupView, assignments: GroupAssignments): number
-  /** Brings scores of placements to 0 to scoreMax. */
+  /** Scales placement scores to the range 0 to scoreMax. */
   normalizePlacementScores?(scores: readonly number[]): number[]
-  /** A group does not fit: make room for all of it. `fits` tries it on the nodes of the snapshot as they are then. Success: it has to wait. */
+  /**
+   * Runs when a group does not fit, to preempt for all its pods. `fits` tries the group on the snapshot's current state. Success means that
+   * the group should wait for the preemption.
+   */
   podGroupPostFilter?(group: GroupView, pods: readonly PodInfo[], fits: () => Status): Promise<Status>
   reserve?(state: CycleState, pod: PodInfo, node: string): Status
-  /** Undoes reserve; called for every plugin, also when its reserve was not reached. */
+  /** Undoes reserve. It is called on every plugin, even one whose reserve did not run. */
   unreserve?(state: CycleState, pod: PodInfo, node: string): void
-  /** Wait: others decide within `timeoutMs`, through Handle.waitingPods. */
+  /** Returning Wait holds the pod until it is allowed or rejected through Handle.waitingPod, or until `timeoutMs` passes. */
   permit?(state: CycleState, pod: PodInfo, node: string): { readonly status: Status; readonly timeoutMs?: number }
   preBind?(state: CycleState, pod: PodInfo, node: string): Promise<Status>
-  /** The first that does not Skip binds. */
+  /** The first plugin that does not return Skip binds the pod. */
   bind?(state: CycleState, pod: PodInfo, node: string): Promise<Status>
   postBind?(state: CycleState, pod: PodInfo, node: string): void
 }
@@ -75,28 +78,28 @@ export interface Plugin {
 export interface EventRegistration {
   readonly type: Exclude<ClusterEvent['type'], 'Wildcard'>
   readonly actions: readonly string[]
-  /** Whether this event may make `pod` schedulable, as far as this plugin goes; absent: it may. */
+  /** The queueing hint: reports whether the event can make `pod` pass this plugin. Defaults to true. */
   readonly hint?: (pod: PodInfo, event: ClusterEvent) => boolean
 }
 
-/** What QueueSort sees. */
+/** A queued pod, as QueueSort sees it. */
 export interface Queued {
   readonly pod: PodInfo
-  /** Milliseconds, monotonic, when it was put into the queue. */
+  /** The monotonic time, in milliseconds, at which it was queued. */
   readonly queuedAt: number
-  /** Grows with each pod that is queued: breaks ties. */
+  /** Increases with each queued pod, to break ties. */
   readonly ordinal: number
 }
 
 export interface PreFilterResult {
   readonly status: Status
-  /** Only these nodes can fit; absent: all. */
+  /** The only nodes that can fit. Defaults to all. */
   readonly nodes?: ReadonlySet<string>
 }
 
 export interface PostFilterResult {
   readonly status: Status
-  /** '' withdraws a nomination; absent: it stays as it is. */
+  /** '' clears the nomination, and undefined keeps it. */
   readonly nominatedNode?: string
 }
 
@@ -105,38 +108,38 @@ export interface NodeScore {
   score: number
 }
 
-/** Each placement is the nodes among which a group of pods may lie. */
+/** Each placement is a set of nodes on which the group's pods can be scheduled. */
 export interface GeneratedPlacements {
   readonly status: Status
   readonly placements: readonly (readonly NodeInfo[])[]
 }
 
-/** A placement, and the pods of the group that would have a node in it. */
+/** A placement, and the group's pods that fit in it. */
 export interface GroupAssignments {
   readonly nodes: readonly NodeInfo[]
   readonly pods: readonly PodInfo[]
 }
 
-/** Why each node was refused. */
+/** The reason why each node rejected the pod. */
 export interface NodeStatuses {
   get(node: string): Status
-  /** Nodes whose status is exactly this code. */
+  /** Returns the nodes whose status has exactly this code. */
   withCode(code: Status['code']): NodeView[]
 }
 
-/** The cluster during one cycle. A cycle is one turn, so nothing moves under it. */
+/** The cluster state during one cycle. A cycle is synchronous, so the state does not change. */
 export interface Snapshot {
-  /** Nodes that exist, zone by zone in turn, so that neighbours in the list are far from each other. */
+  /** The existing nodes, interleaved by zone so that any run of them spreads across zones. */
   readonly nodes: readonly NodeInfo[]
   get(name: string): NodeInfo | undefined
-  /** Number of nodes that have the image of this name. */
+  /** Returns the number of nodes that have the image. */
   imageNodes(name: string): number
-  /** Nodes that hold pods with affinity of any kind. */
+  /** Returns the nodes that have pods with any pod affinity or anti-affinity. */
   nodesWithAffinity(): readonly NodeInfo[]
   nodesWithRequiredAntiAffinity(): readonly NodeInfo[]
 }
 
-/** A pod that Permit holds back. */
+/** A pod that is waiting at Permit. */
 export interface WaitingPod {
   readonly pod: PodInfo
   readonly node: string
@@ -145,15 +148,15 @@ export interface WaitingPod {
   reject(plugin: string, message: string): void
 }
 
-/** A PodGroup and its pods that have not ended. */
+/** A PodGroup and its non-terminal pods. */
 export interface GroupView {
   readonly group: PodGroup
   readonly members: readonly PodInfo[]
-  /** Members that have a node, or are on their way to one. */
+  /** The members that are bound or assumed. */
   readonly placed: readonly PodInfo[]
 }
 
-/** What plugins may ask of the scheduler that runs them. */
+/** The scheduler's services and listers that plugins can use. */
 export interface Handle {
   readonly schedulerName: string
   readonly args?: PluginArgs
@@ -163,11 +166,11 @@ export interface Handle {
   readonly events: EventRecorder
   readonly metrics: Metrics
   readonly signal: AbortSignal
-  /** Feature gates that are on though they are off by default. */
+  /** Enabled feature gates that are disabled by default. */
   readonly gatesOn: readonly string[]
   readonly log: { warn(message: string, fields?: Record<string, unknown>): void }
   snapshot(): Snapshot
-  /** The newest version of a pod, or undefined when it is gone. */
+  /** Returns the latest version of a pod, or undefined if it was deleted. */
   pod(key: string): PodInfo | undefined
   namespaceLabels(namespace: string): Labels | undefined
   services(namespace: string): readonly Service[]
@@ -184,23 +187,23 @@ export interface Handle {
   csiDriver(name: string): CSIDriver | undefined
   storageCapacities(storageClass: string): readonly CSIStorageCapacity[]
   volumeAttachments(node: string): readonly VolumeAttachment[]
-  /** By `namespace/name`; undefined while there is no such group. */
+  /** By `namespace/name`. Returns undefined if the group does not exist. */
   podGroup(key: string): GroupView | undefined
-  /** Claims for devices, and what there is for them; all profiles have the same. */
+  /** Returns the state of devices and ResourceClaims, which all profiles share. */
   devices(): DeviceLedger
-  /** Runs the profile's filters on `node`, the pods nominated to it counted; `state` and `node` are left as they were. */
+  /** Runs the profile's Filter plugins on `node`, counting the pods nominated to it. Does not change `state` or `node`. */
   filterWithNominated(state: CycleState, pod: PodInfo, node: NodeInfo): Status
   addPod(state: CycleState, pod: PodInfo, other: PodInfo, node: NodeInfo): void
   removePod(state: CycleState, pod: PodInfo, other: PodInfo, node: NodeInfo): void
   nominated(node: string): readonly PodInfo[]
-  /** Withdraws the nomination of a pod, here and in the API. */
+  /** Clears a pod's nomination, in memory and in its status. */
   clearNomination(pod: PodInfo): void
   waitingPod(uid: string): WaitingPod | undefined
-  /** Puts a pod that waits back into the queue at once. */
+  /** Moves a waiting pod to the active queue immediately. */
   activate(key: string): void
-  /** Runs something beside the cycles; a rejection is logged. */
+  /** Runs a task concurrently with the cycles. An error is logged. */
   background(label: string, run: () => Promise<void>): void
 }
 
-/** Makes a plugin for one profile. */
+/** Creates a plugin for one profile. */
 export type PluginFactory = (handle: Handle) => Plugin

@@ -1,7 +1,4 @@
-/**
- * A pod as the scheduler works with it: what plugins ask of every pod, worked out once per version of the object.
- * Read next: node-info.ts.
- */
+/** PodInfo holds a Pod and the derived values that plugins need, computed once for each version of the Pod. */
 import { type LabelQuery, type Labels, labelSelectorQuery, matchesLabels, requirement } from '../../api/meta/labels.js'
 import type { Pod, PodAffinityTerm, WeightedPodAffinityTerm } from '../../api/types/core-v1.js'
 import type { LabelSelector } from '../../api/types/meta-v1.js'
@@ -10,11 +7,11 @@ import { parseTime } from '../../client/time.js'
 import { type HostPort, hostPortsOf } from './host-ports.js'
 import { podRequests, type Resources } from './resources.js'
 
-/** A PodAffinityTerm, ready to be judged. */
+/** A parsed PodAffinityTerm. */
 export interface AffinityTerm {
   readonly topologyKey: string
   readonly weight: number
-  /** Whether the term speaks of this pod; `namespaceLabels` are those of the pod's namespace. */
+  /** Reports whether the term selects `pod`. `namespaceLabels` are the labels of that pod's namespace. */
   matches(pod: PodInfo, namespaceLabels: Labels | undefined): boolean
 }
 
@@ -32,7 +29,7 @@ export interface PodInfo {
   readonly claims: readonly string[]
   readonly priority: number
   readonly requests: Resources
-  /** As requests, containers that say nothing counting as something; for scores only. */
+  /** The requests with defaults for containers that request no CPU or memory. Used only for scoring. */
   readonly nonZeroRequests: Resources
   readonly hostPorts: readonly HostPort[]
   readonly requiredAffinity: readonly AffinityTerm[]
@@ -41,7 +38,7 @@ export interface PodInfo {
   readonly preferredAntiAffinity: readonly AffinityTerm[]
 }
 
-/** namespace/name of the PodGroup that a pod belongs to; undefined: to none. */
+/** Returns the `namespace/name` of the pod's PodGroup, if it has one. */
 export function groupKeyOf({ metadata, spec }: Pod): string | undefined {
   const name = spec?.schedulingGroup?.podGroupName
   return name === undefined ? undefined : `${metadata.namespace}/${name}`
@@ -74,7 +71,7 @@ export function podInfoOf(pod: Pod): PodInfo {
   }
 }
 
-/** Milliseconds since the epoch when the pod was started; undefined: its kubelet has not said so. */
+/** Returns status.startTime in milliseconds since the epoch, or undefined if the kubelet has not set it. */
 export function podStartTime({ pod }: PodInfo): number | undefined {
   return parseTime(pod.status?.startTime)
 }
@@ -83,7 +80,7 @@ export function isTerminating({ pod }: PodInfo): boolean {
   return pod.metadata.deletionTimestamp !== undefined
 }
 
-/** Whether the pod is for this namespace and selector: the test of spreading and of budgets. */
+/** Reports whether the pod is in the namespace and matches the selector. Topology spreading and disruption budgets use it. */
 export function podMatches(pod: PodInfo, namespace: string, query: LabelQuery): boolean {
   return pod.namespace === namespace && matchesLabels(query, pod.labels)
 }
@@ -91,7 +88,7 @@ export function podMatches(pod: PodInfo, namespace: string, query: LabelQuery): 
 function affinityTerm(owner: Pod, term: PodAffinityTerm, weight: number): AffinityTerm {
   const query = termQuery(owner, term)
   const named = term.namespaces ?? []
-  // Neither names nor a selector: the pod's own namespace. An empty selector: all namespaces.
+  // Without namespaces or a namespace selector, the term applies to the pod's own namespace. An empty selector matches all namespaces.
   const namespaces = new Set(named.length === 0 && !term.namespaceSelector ? [owner.metadata.namespace ?? ''] : named)
   const namespaceQuery = queryOf(term.namespaceSelector)
   return {
@@ -102,7 +99,10 @@ function affinityTerm(owner: Pod, term: PodAffinityTerm, weight: number): Affini
   }
 }
 
-/** The term's selector with matchLabelKeys and mismatchLabelKeys put in, as the API server does (KEP-3633); doing it twice changes nothing. */
+/**
+ * Merges matchLabelKeys and mismatchLabelKeys into the term's selector. The API server does the same (KEP-3633), and the merge is
+ * idempotent.
+ */
 function termQuery(owner: Pod, { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] }: PodAffinityTerm): LabelQuery {
   const query = queryOf(labelSelector)
   if (query === 'nothing') return query
@@ -115,7 +115,7 @@ function termQuery(owner: Pod, { labelSelector, matchLabelKeys = [], mismatchLab
   ]
 }
 
-/** The query of a LabelSelector; one that is malformed, which the API server lets nobody store, selects nothing. */
+/** Parses a LabelSelector. A malformed one, which the API server would have rejected, selects nothing. */
 export function queryOf(selector: LabelSelector | undefined): LabelQuery {
   try {
     return labelSelectorQuery(selector)
@@ -126,7 +126,7 @@ export function queryOf(selector: LabelSelector | undefined): LabelQuery {
 
 interface ClaimName {
   readonly name: string
-  /** Made for an ephemeral volume of the pod. */
+  /** Whether the claim belongs to one of the pod's ephemeral volumes. */
   readonly isOwn: boolean
 }
 

@@ -1,35 +1,35 @@
 /**
- * Resources as numbers, and how much a pod asks for: cpu in thousandths, all else in whole units (bytes, devices).
- * k8s.io/component-helpers/resource/helpers.go, framework/types.go. Read next: pod-info.ts.
+ * Resource amounts as numbers, and the computation of a pod's requests (k8s.io/component-helpers/resource/helpers.go, framework/types.go).
+ * CPU is in millicores, and everything else is in whole units such as bytes or devices.
  */
 import { Quantity } from '../../api/meta/quantity.js'
 import type { Container, ContainerStatus, Pod, PodSpec } from '../../api/types/core-v1.js'
 
-/** Resource name → amount. Entries that are absent are zero. */
+/** Amounts by resource name. A missing entry is zero. */
 export type Resources = ReadonlyMap<string, number>
 
-/** What a container without requests counts as when nodes are scored, so that nodes full of such pods look less empty. */
-const unsaid: Resources = new Map([
+/** The default requests for scoring, so that a node full of pods without requests does not look empty. */
+const nonZeroDefaults: Resources = new Map([
   ['cpu', 100],
   ['memory', 200 * 1024 * 1024],
 ])
-/** Texts whose value is remembered; a cluster's quantities are few. */
-const textsMax = 4096
-const known = new Map<string, Quantity | undefined>()
+/** The size of the cache of parsed quantities. A cluster uses few distinct ones. */
+const cacheSizeMax = 4096
+const parsed = new Map<string, Quantity | undefined>()
 
-/** Amount of a quantity's text in the unit of `name`, rounded up; 0 for what is no quantity. */
+/** Parses a quantity into the unit of the resource `name`, rounding up. Returns 0 if it is invalid. */
 export function amountOf(name: string, text: string): number {
-  let quantity = known.get(text)
-  if (quantity === undefined && !known.has(text)) {
+  let quantity = parsed.get(text)
+  if (quantity === undefined && !parsed.has(text)) {
     quantity = Quantity.tryParse(text)
-    if (known.size >= textsMax) known.clear()
-    known.set(text, quantity)
+    if (parsed.size >= cacheSizeMax) parsed.clear()
+    parsed.set(text, quantity)
   }
   if (!quantity) return 0
   return Number(name === 'cpu' ? quantity.milliValue() : quantity.value())
 }
 
-/** A ResourceList in numbers. */
+/** Converts a ResourceList to numbers. */
 export function resourcesOf(list: Readonly<Record<string, string>> | undefined): Map<string, number> {
   const result = new Map<string, number>()
   for (const [name, text] of Object.entries(list ?? {})) result.set(name, amountOf(name, text))
@@ -45,9 +45,9 @@ function raiseTo(to: Map<string, number>, other: Resources): void {
 }
 
 /**
- * What a pod asks of its node: its containers together, or its largest step of initialization if that is more; sidecars
- * count from where they start. Pod-level requests replace the sum, overhead comes on top. `nonZero`: containers that
- * say nothing of cpu or memory count as 100m and 200Mi.
+ * Returns a pod's effective requests: the sum of its containers and sidecars, or the peak during initialization if that is higher. A
+ * sidecar counts from its position in the init sequence. Pod-level requests replace the result, and overhead is added. With `nonZero`,
+ * missing CPU and memory requests count as 100m and 200Mi.
  */
 export function podRequests(pod: Pod, { nonZero = false } = {}): Map<string, number> {
   const spec: PodSpec = pod.spec ?? { containers: [] }
@@ -56,7 +56,7 @@ export function podRequests(pod: Pod, { nonZero = false } = {}): Map<string, num
   const infeasible = (status.conditions ?? []).some(({ type, reason }) => type === 'PodResizePending' && reason === 'Infeasible')
   const requestsOf = (container: Container) => {
     const requests = containerRequests(container, statuses.get(container.name), infeasible)
-    if (nonZero) for (const [name, amount] of unsaid) if (!requests.has(name)) requests.set(name, amount)
+    if (nonZero) for (const [name, amount] of nonZeroDefaults) if (!requests.has(name)) requests.set(name, amount)
     return requests
   }
   const total = new Map<string, number>()
@@ -83,7 +83,9 @@ export function podRequests(pod: Pod, { nonZero = false } = {}): Map<string, num
   return total
 }
 
-/** While a resize is under way a container counts as the most of what it wants, was given and has. */
+/**
+ * During a resize, a container counts as the maximum of its desired, allocated and actual requests. An infeasible desired value is ignored.
+ */
 function containerRequests(
   container: Pick<Container, 'resources'>,
   status: Pick<ContainerStatus, 'resources' | 'allocatedResources'> | undefined,

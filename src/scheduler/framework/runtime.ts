@@ -1,6 +1,6 @@
 /**
- * A profile's plugins, run point by point (framework/runtime/framework.go). It owns the rules that hold whatever the
- * plugins are: who is skipped, whose answer ends a point, how scores are weighed, that pods nominated to a node count.
+ * Runs a profile's plugins at each extension point (framework/runtime/framework.go). It implements the rules that apply to all plugins:
+ * skipping, which status ends an extension point, score weights, and counting nominated pods.
  */
 import { assert, InvariantError } from '../../base/assert.js'
 import type { CycleState } from './cycle-state.js'
@@ -25,20 +25,20 @@ import type { PodInfo } from './pod-info.js'
 import { failed, isRejected, messageOfStatus, type Status, success, unresolvable, unschedulable } from './status.js'
 import { createWaitingPods } from './waiting-pods.js'
 
-/** What the scheduler lends to every profile. */
+/** The part of the Handle that all profiles share. */
 export type Services = Omit<Handle, 'schedulerName' | 'filterWithNominated' | 'addPod' | 'removePod' | 'waitingPod'>
 
 export interface PluginChoice {
   readonly factory: PluginFactory
-  /** Multiplies the plugin's scores; default 1. */
+  /** Multiplies the plugin's scores. Defaults to 1. */
   readonly weight?: number
 }
 
 export interface PreFilterOutcome {
   readonly status: Status
-  /** Only these nodes can fit; absent: all. */
+  /** The only nodes that can fit. Defaults to all. */
   readonly nodes?: ReadonlySet<string>
-  /** Who narrowed the nodes down. */
+  /** The plugins that restricted the nodes. */
   readonly narrowedBy: readonly string[]
 }
 
@@ -101,12 +101,12 @@ export class Framework {
     return this.#sort.before(a, b)
   }
 
-  /** Plugins that can refuse a node. */
+  /** Returns the names of the Filter plugins. */
   filterNames(): readonly string[] {
     return this.#filters.map(({ name }) => name)
   }
 
-  /** The registrations of `plugin` for this event. */
+  /** Returns the registrations of `plugin` that match the event. */
   registrations(plugin: string, event: ClusterEvent): readonly EventRegistration[] {
     if (event.type === 'Wildcard') return []
     if (this.#lastEvent?.event !== event) {
@@ -126,7 +126,7 @@ export class Framework {
 
   preFilter(state: CycleState, pod: PodInfo, snapshot: Snapshot): PreFilterOutcome {
     let nodes: ReadonlySet<string> | undefined
-    let refusal: Status | undefined
+    let rejection: Status | undefined
     const narrowedBy: string[] = []
     for (const plugin of this.#preFilters) {
       const { status, nodes: only } = plugin.preFilter(state, pod, snapshot)
@@ -136,7 +136,7 @@ export class Framework {
       }
       if (status.code === 'UnschedulableAndUnresolvable' || status.code === 'Error')
         return { status: { ...status, plugin: plugin.name }, narrowedBy }
-      if (isRejected(status)) refusal ??= { ...status, plugin: plugin.name }
+      if (isRejected(status)) rejection ??= { ...status, plugin: plugin.name }
       if (!only) continue
       narrowedBy.push(plugin.name)
       const before: ReadonlySet<string> | undefined = nodes
@@ -146,10 +146,10 @@ export class Framework {
       const text = narrowedBy.length === 1 ? `plugin ${narrowedBy[0]}` : `plugin(s) [${narrowedBy.join(' ')}] simultaneously`
       return { status: unresolvable(`node(s) didn't satisfy ${text}`), narrowedBy }
     }
-    return { status: refusal ?? success, narrowedBy: narrowedBy.sort(), ...(nodes ? { nodes } : {}) }
+    return { status: rejection ?? success, narrowedBy: narrowedBy.sort(), ...(nodes ? { nodes } : {}) }
   }
 
-  /** The first refusal, or success. */
+  /** Returns the first rejection or error, or success. */
   filter(state: CycleState, pod: PodInfo, node: NodeView): Status {
     if (this.#lastCycle?.state !== state)
       this.#lastCycle = { state, filters: this.#filters.filter(({ name }) => !state.skippedFilters.has(name)) }
@@ -164,20 +164,20 @@ export class Framework {
   }
 
   /**
-   * Pods of at least this priority that are nominated to the node count as if they were there; but a pod that fits only
-   * because of them must fit without them too, since they may never come.
+   * Runs the filters as if the nominated pods of equal or higher priority were on the node. The pod must also fit without them, because
+   * they may never be bound there.
    */
   filterWithNominated(state: CycleState, pod: PodInfo, node: NodeInfo): Status {
     const nominated = this.#services.nominated(node.name)
     if (nominated.length === 0) return this.filter(state, pod, node)
     const coming = nominated.filter((one) => one.uid !== pod.uid && one.priority >= pod.priority && !node.pods.has(one.uid))
     if (coming.length === 0) return this.filter(state, pod, node)
-    const [crowded, thought] = [node.clone(), state.clone()]
+    const [nodeWithNominated, stateWithNominated] = [node.clone(), state.clone()]
     for (const one of coming) {
-      crowded.add(one)
-      this.#addPod(thought, pod, one, crowded)
+      nodeWithNominated.add(one)
+      this.#addPod(stateWithNominated, pod, one, nodeWithNominated)
     }
-    const status = this.filter(thought, pod, crowded)
+    const status = this.filter(stateWithNominated, pod, nodeWithNominated)
     return status.code === 'Success' ? this.filter(state, pod, node) : status
   }
 
@@ -189,7 +189,7 @@ export class Framework {
     for (const plugin of this.#preFilters) if (!state.skippedFilters.has(plugin.name)) plugin.removePod?.(state, pod, other, node)
   }
 
-  /** The first plugin that makes room, breaks, or knows that no other will help; else all their reasons together. */
+  /** Returns the result of the first plugin that succeeds, fails or reports the pod as unresolvable. Otherwise it merges their reasons. */
   postFilter(state: CycleState, pod: PodInfo, statuses: NodeStatuses): PostFilterResult {
     const reasons: string[] = []
     let result: PostFilterResult | undefined
@@ -206,7 +206,7 @@ export class Framework {
     }
   }
 
-  /** Node → sum of weighed scores. A status that is not success is a plugin's failure. */
+  /** Runs PreScore and Score, and sums the weighted scores of each node. Any status but success is a plugin error. */
   score(state: CycleState, pod: PodInfo, nodes: readonly NodeView[]): Scoring & { readonly status: Status } {
     for (const plugin of this.#preScores) {
       const status = plugin.preScore(state, pod, nodes)
@@ -238,7 +238,7 @@ export class Framework {
     return { status: { ...status, plugin: plugin.name }, placements }
   }
 
-  /** Sums of weighed scores, in the order of the placements. */
+  /** Returns the sums of the weighted scores, in the order of the placements. */
   scorePlacements(group: GroupView, candidates: readonly GroupAssignments[]): readonly number[] {
     const totals = candidates.map(() => 0)
     for (const plugin of this.#having('scorePlacement')) {
@@ -267,14 +267,14 @@ export class Framework {
     for (const plugin of [...this.#plugins].reverse()) plugin.unreserve?.(state, pod, node)
   }
 
-  /** 'Wait' when a plugin holds the pod back; permitted() tells how that went. */
+  /** Returns 'Wait' if a plugin holds the pod. permitted() then resolves with the outcome. */
   permit(state: CycleState, pod: PodInfo, node: string): Status {
     const timeouts = new Map<string, number>()
     for (const plugin of this.#plugins) {
-      const answer = plugin.permit?.(state, pod, node)
-      if (!answer || answer.status.code === 'Success') continue
-      if (answer.status.code !== 'Wait') return { ...answer.status, plugin: plugin.name }
-      timeouts.set(plugin.name, answer.timeoutMs ?? 0)
+      const permit = plugin.permit?.(state, pod, node)
+      if (!permit || permit.status.code === 'Success') continue
+      if (permit.status.code !== 'Wait') return { ...permit.status, plugin: plugin.name }
+      timeouts.set(plugin.name, permit.timeoutMs ?? 0)
     }
     if (timeouts.size === 0) return success
     this.#waiting.add(pod, node, timeouts)

@@ -1,55 +1,52 @@
 /**
- * What a plugin answers: a Status. Rejections are answers, not errors, and carry the reasons users read in events.
- * kube-scheduler framework/interface.go. Read next: plugin.ts.
+ * The Status that plugins return (kube-scheduler framework/interface.go). A rejection is a normal result, not an error, and its reasons
+ * appear in the pod's events.
  */
 
-export type StatusCode =
+type StatusCode =
   | 'Success'
-  /** The plugin broke: the pod is tried again later and nobody is told that it does not fit. */
+  /** The plugin failed. The pod is retried later and is not reported as unschedulable. */
   | 'Error'
-  /** The pod does not fit here now; removing other pods may change that. */
+  /** The pod does not fit now, but preemption may help. */
   | 'Unschedulable'
-  /** The pod does not fit here and removing pods would not help. */
+  /** The pod does not fit, and preemption would not help. */
   | 'UnschedulableAndUnresolvable'
-  /** Permit only: decide later. */
+  /** Permit only: hold the pod and decide later. */
   | 'Wait'
-  /** PreFilter and PreScore only: do not ask this plugin about this pod. Bind only: not mine. */
+  /** In PreFilter and PreScore: skip this plugin's Filter or Score for the pod. In Bind: leave the pod to the next plugin. */
   | 'Skip'
-  /** The pod waits for something outside of it: when that comes, it is tried without backoff. */
+  /** The pod is waiting for an external event, after which it is retried without backoff. */
   | 'Pending'
 
 export interface Status {
   readonly code: StatusCode
-  /** As they are printed. */
+  /** The reasons that users see. */
   readonly reasons: readonly string[]
-  /** Who said so; the runtime fills it in. */
+  /** The plugin that returned it. The framework sets this. */
   readonly plugin?: string
 }
 
 export const success: Status = { code: 'Success', reasons: [] }
 export const skip: Status = { code: 'Skip', reasons: [] }
 
-/** 'Unschedulable' for these reasons. */
 export function unschedulable(...reasons: string[]): Status {
   return { code: 'Unschedulable', reasons }
 }
 
-/** 'UnschedulableAndUnresolvable' for these reasons. */
 export function unresolvable(...reasons: string[]): Status {
   return { code: 'UnschedulableAndUnresolvable', reasons }
 }
 
-/** 'Error' with a message. */
 export function failed(message: string): Status {
   return { code: 'Error', reasons: [message] }
 }
 
-/** Whether the status says that the pod does not fit, as opposed to that something broke. */
+/** Reports whether the status means that the pod does not fit, as opposed to an error. */
 export function isRejected({ code }: Status): boolean {
   return code === 'Unschedulable' || code === 'UnschedulableAndUnresolvable' || code === 'Pending'
 }
 
-/** The reasons in one line. */
+/** Joins the reasons into one line. */
 export function messageOfStatus({ reasons }: Status): string {
   return reasons.join(', ')
 }

@@ -1,10 +1,10 @@
 /**
- * Taints and tolerations (k8s.io/component-helpers/scheduling/corev1/helpers.go). Used by the plugins that ask whom a
- * node keeps away: NodeUnschedulable, TaintToleration and PodTopologySpread.
+ * Taint and toleration helpers for the NodeUnschedulable, TaintToleration and PodTopologySpread plugins
+ * (k8s.io/component-helpers/scheduling/corev1/helpers.go).
  */
 import type { Taint, Toleration } from '../../api/types/core-v1.js'
 
-/** The taint a cordoned node carries. */
+/** The taint of a cordoned node. */
 export const unschedulableTaint: Taint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }
 
 export function tolerates({ key = '', operator = '', value = '', effect = '' }: Toleration, taint: Taint): boolean {
@@ -21,7 +21,7 @@ export function tolerates({ key = '', operator = '', value = '', effect = '' }: 
   }
 }
 
-/** The first taint that keeps new pods away and that no toleration admits. */
+/** Returns the first NoSchedule or NoExecute taint that is not tolerated. */
 export function untoleratedTaint(taints: readonly Taint[] | undefined, tolerations: readonly Toleration[] | undefined): Taint | undefined {
   return (taints ?? []).find(
     (taint) => (taint.effect === 'NoSchedule' || taint.effect === 'NoExecute') && !(tolerations ?? []).some((one) => tolerates(one, taint)),

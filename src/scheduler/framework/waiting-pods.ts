@@ -1,17 +1,17 @@
-/** Pods that Permit holds back between their cycle and their binding (framework/runtime/waiting_pods_map.go). */
+/** The pods that are waiting at Permit, between their scheduling cycle and their binding (framework/runtime/waiting_pods_map.go). */
 import type { Clock, Timer } from '../../base/clock.js'
 import type { WaitingPod } from './plugin.js'
 import type { PodInfo } from './pod-info.js'
 import { isRejected, type Status, success, unschedulable } from './status.js'
 
-/** Longest a plugin may hold a pod back (maxTimeout in framework/runtime/framework.go). */
+/** The longest that a plugin can make a pod wait (maxTimeout in framework/runtime/framework.go). */
 const permitTimeoutMsMax = 15 * 60_000
 
 export interface WaitingPods {
-  /** `timeouts`: plugin → milliseconds. */
+  /** `timeouts` has the timeout of each waiting plugin, in milliseconds. */
   add(pod: PodInfo, node: string, timeouts: ReadonlyMap<string, number>): void
   get(uid: string): WaitingPod | undefined
-  /** How it went; success at once for a pod that nobody holds back. */
+  /** Resolves when the pod is allowed or rejected, and immediately with success if it is not waiting. */
   settled(uid: string): Promise<Status>
 }
 

@@ -1,7 +1,4 @@
-/**
- * The in-tree plugins in the order of kube-scheduler's default profile, with the weights of their scores
- * (apis/config/v1/default_plugins.go).
- */
+/** The in-tree plugins and their score weights, in the order of kube-scheduler's default profile (apis/config/v1/default_plugins.go). */
 
 import type { PluginFactory } from '../framework/plugin.js'
 import { defaultBinder } from './default-binder.js'
@@ -28,7 +25,7 @@ import { volumeBinding } from './volume-binding.js'
 import { volumeRestrictions } from './volume-restrictions.js'
 import { volumeZone } from './volume-zone.js'
 
-export interface CataloguedPlugin {
+export interface CatalogEntry {
   readonly factory: PluginFactory
   readonly weight: number
 }
@@ -48,22 +45,22 @@ const plugins = {
   VolumeZone: { factory: volumeZone, weight: 1 },
   PodTopologySpread: { factory: topologySpread, weight: 2 },
   InterPodAffinity: { factory: interPodAffinity, weight: 2 },
-  // Before preemption: it is better to take devices from a claim that nobody uses than to stop a pod.
+  // Runs before preemption, because deallocating an unused claim is better than evicting a pod.
   DynamicResources: { factory: dynamicResources, weight: 2 },
   DefaultPreemption: { factory: defaultPreemption, weight: 1 },
   NodeResourcesBalancedAllocation: { factory: nodeResourcesBalancedAllocation, weight: 1 },
   ImageLocality: { factory: imageLocality, weight: 1 },
   DefaultBinder: { factory: defaultBinder, weight: 1 },
   NodeDeclaredFeatures: { factory: nodeDeclaredFeatures, weight: 1 },
-} as const satisfies Record<string, CataloguedPlugin>
+} as const satisfies Record<string, CatalogEntry>
 
 export type PluginName = keyof typeof plugins
 
-/** By name, in the order in which they are asked. */
-export const pluginCatalog: Readonly<Record<PluginName, CataloguedPlugin>> = plugins
+/** The plugins by name, in the order in which they run. */
+export const pluginCatalog: Readonly<Record<PluginName, CatalogEntry>> = plugins
 
-/** Those that feature gates bring along, about groups of pods. */
-export const groupPlugins = (gatesOn: readonly string[]): readonly CataloguedPlugin[] => [
+/** Returns the PodGroup plugins that the feature gates enable. */
+export const groupPlugins = (gatesOn: readonly string[]): readonly CatalogEntry[] => [
   ...(gatesOn.includes('GangScheduling') ? [{ factory: gangScheduling, weight: 1 }] : []),
   ...(gatesOn.includes('TopologyAwareWorkloadScheduling')
     ? [

@@ -1,6 +1,6 @@
 /**
- * DefaultBinder: asks the API server to bind, which refuses a pod that is bound, gated or on its way out. When the answer
- * is lost the pod itself tells what happened. plugins/defaultbinder.
+ * DefaultBinder creates the pod's Binding (plugins/defaultbinder). The API server rejects it if the pod is already bound, gated or
+ * terminating. If the response is lost, the plugin reads the pod to learn the outcome.
  */
 import type { Binding } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
@@ -13,9 +13,9 @@ import type { PodInfo } from '../framework/pod-info.js'
 import { failed, type Status, success } from '../framework/status.js'
 
 const bindings = resourceType<Binding>('v1', 'pods', 'Binding')
-/** Between questions for a pod whose binding's outcome is unknown. */
-const askAgainMs = 500
-const askTimesMax = 20
+/** The delay between attempts to read a pod whose binding has an unknown outcome. */
+const retryMs = 500
+const attemptsMax = 20
 
 export const defaultBinder: PluginFactory = (handle) => ({
   name: 'DefaultBinder',
@@ -36,30 +36,31 @@ export const defaultBinder: PluginFactory = (handle) => ({
       return success
     } catch (error) {
       if (handle.signal.aborted) throw error
-      // A conflict may be with our own binding, sent once more by a connection that lost the first answer.
-      if (isOutcomeUnknown(codeOf(error)) || reasonOf(error) === 'Conflict') return await outcome(handle, pod, node, messageOf(error))
+      // The conflict may be with this same binding, if the transport resent it after losing the first response.
+      if (isOutcomeUnknown(codeOf(error)) || reasonOf(error) === 'Conflict')
+        return await confirmBinding(handle, pod, node, messageOf(error))
       return failed(messageOf(error))
     }
   },
 })
 
-/** What became of the binding, read from the pod. */
-async function outcome(
+/** Reads the pod to find out whether the binding succeeded. */
+async function confirmBinding(
   { client, clock, signal }: Handle,
   { uid, name, namespace, key }: PodInfo,
   node: string,
-  refusal: string,
+  message: string,
 ): Promise<Status> {
-  for (let times = 1; ; times++)
+  for (let attempt = 1; ; attempt++)
     try {
       const now = await client.get(pods, name, { namespace, signal })
       if (now.metadata.uid === uid && now.spec?.nodeName === node) return success
-      return failed(refusal)
+      return failed(message)
     } catch (error) {
       if (signal.aborted) throw error
-      if (isNotFound(error)) return failed(refusal)
-      // Tried again like any failure: if it was bound after all, the API server refuses and the watch tells.
-      if (times === askTimesMax) return failed(`Cannot learn whether pod ${key} was bound to ${node}: ${messageOf(error)}`)
-      await sleep(clock, askAgainMs, signal)
+      if (isNotFound(error)) return failed(message)
+      // The pod is retried like after any error. If it was bound, the API server rejects the next binding and the watch shows its node.
+      if (attempt === attemptsMax) return failed(`Cannot learn whether pod ${key} was bound to ${node}: ${messageOf(error)}`)
+      await sleep(clock, retryMs, signal)
     }
 }

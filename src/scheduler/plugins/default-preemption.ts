@@ -1,7 +1,7 @@
 /**
- * DefaultPreemption: when a pod fits nowhere, pods of lower priority are taken off one node so that it will. Which node
- * is decided in the cycle on copies; the victims are taken off beside it, and until that is done the pod is held back
- * (../preemption/executor.ts). For a group of pods the victims can be anywhere. plugins/defaultpreemption, framework/preemption.
+ * DefaultPreemption evicts pods of lower priority from one node so that an unschedulable pod fits (plugins/defaultpreemption,
+ * framework/preemption). The cycle chooses the node and victims on cloned state. The eviction runs in the background, and the pod is gated
+ * until it is done (../preemption/executor.ts). The victims of a PodGroup can be on any node.
  */
 
 import type { Pod } from '../../api/types/core-v1.js'
@@ -20,15 +20,15 @@ import { selectGroupVictims } from '../preemption/group-victims.js'
 export const defaultPreemption: PluginFactory = (handle) => {
   const attempts = handle.metrics.counter('scheduler_preemption_attempts_total', 'Total preemption attempts in the cluster till now')
   const executor = createPreemptionExecutor(handle)
-  /** By the uid of the group that they make room for. */
-  const leaving = new Map<string, readonly PodInfo[]>()
-  const isOnItsWay = ({ key, uid }: PodInfo): boolean => {
+  /** The victims of each preempting group, by the group's UID. */
+  const pendingVictims = new Map<string, readonly PodInfo[]>()
+  const isStillTerminating = ({ key, uid }: PodInfo): boolean => {
     const now = handle.pod(key)
     return now?.uid === uid && isTerminating(now)
   }
   const plugin: Plugin = {
     name: 'DefaultPreemption',
-    // When to try again is for the plugins to say whose refusals the preemption undoes.
+    // The plugins that rejected the pod decide when to retry it.
     events: [{ type: 'AssignedPod', actions: ['Delete'], hint: () => false }],
     preEnqueue({ pod, uid }) {
       const group = handle.gatesOn.includes('WorkloadAwarePreemption') ? groupKeyOf(pod) : undefined
@@ -41,8 +41,8 @@ export const defaultPreemption: PluginFactory = (handle) => {
       attempts.add()
       const newest = handle.pod(pod.key)
       if (!newest || newest.uid !== pod.uid) return { status: prefixed(unschedulable(`pod "${pod.name}" not found`)) }
-      const objection = leftToGroup(handle, newest) ?? notEligible(handle, newest, statuses)
-      if (objection !== undefined) return { status: prefixed(unschedulable(objection)) }
+      const ineligible = notEligibleInGroup(handle, newest) ?? notEligible(handle, newest, statuses)
+      if (ineligible !== undefined) return { status: prefixed(unschedulable(ineligible)) }
       const { candidates, diagnosis } = findCandidates(handle, state, newest, statuses)
       const best = pickCandidate(state.read(candidateReview)?.(candidates) ?? candidates, handle.clock.now())
       if (!best) return { status: prefixed(unschedulable(diagnosis.message())), nominatedNode: '' }
@@ -55,14 +55,14 @@ export const defaultPreemption: PluginFactory = (handle) => {
         return unschedulable('not eligible due to preemptionPolicy=Never.')
       const { uid = '' } = group.metadata
       const { priority = 0 } = group.spec
-      // Each that leaves wakes the group; who has to go was decided when the first was told to.
-      for (const [preemptor, victims] of leaving) if (!victims.some(isOnItsWay)) leaving.delete(preemptor)
-      if (leaving.has(uid)) return success
+      // Each victim's deletion requeues the group. Do not select new victims while earlier ones are still terminating.
+      for (const [preemptor, victims] of pendingVictims) if (!victims.some(isStillTerminating)) pendingVictims.delete(preemptor)
+      if (pendingVictims.has(uid)) return success
       const victims = await selectGroupVictims(handle, priority, fits)
       if (victims.status.code !== 'Success') return victims.status
-      leaving.set(uid, victims.pods)
+      pendingVictims.set(uid, victims.pods)
       executor.start({ type: 'podgroup', uid, key: keyOf(group), priority, pods }, victims.pods, 'cluster')
-      // It fits as it is after all: nobody will go, which it could wait for.
+      // The group fits without victims, so no deletion will requeue it.
       if (victims.pods.length === 0) for (const { key } of pods) handle.activate(key)
       return success
     },
@@ -70,14 +70,14 @@ export const defaultPreemption: PluginFactory = (handle) => {
   return plugin
 }
 
-/** Why a pod makes no room by itself since it is one of a group; undefined: it may. */
-function leftToGroup({ gatesOn, podGroup }: Handle, { pod }: PodInfo): string | undefined {
+/** Returns why a member of a PodGroup cannot preempt on its own, or undefined if it can. */
+function notEligibleInGroup({ gatesOn, podGroup }: Handle, { pod }: PodInfo): string | undefined {
   const key = groupKeyOf(pod)
   if (key === undefined) return undefined
   if (gatesOn.includes('TopologyAwareWorkloadScheduling')) {
     const view = podGroup(key)
     if (!view) return 'pod group for pod not found'
-    // It would make room in each of the places where its group is tried.
+    // The pod would preempt in every placement that its group is tried in.
     if (view.group.spec.schedulingConstraints) return 'not eligible due to placement-based pod group scheduling limitation'
   }
   return gatesOn.includes('WorkloadAwarePreemption') ? 'not eligible due to workload aware preemption enabled' : undefined
@@ -87,7 +87,7 @@ function prefixed({ code, reasons }: Status): Status {
   return { code, reasons: reasons.map((reason) => `preemption: ${reason}`) }
 }
 
-/** Why the pod may not preempt now; undefined: it may. */
+/** Returns why the pod cannot preempt now, or undefined if it can. */
 function notEligible(handle: Handle, pod: PodInfo, statuses: NodeStatuses): string | undefined {
   if (pod.pod.spec?.preemptionPolicy === 'Never') return 'not eligible due to preemptionPolicy=Never.'
   const nominated = pod.pod.status?.nominatedNodeName
@@ -104,7 +104,7 @@ function isDisrupted(pod: Pod): boolean {
   )
 }
 
-/** Tries nodes from a random one on until enough would do. */
+/** Tries nodes from a random offset until there are enough candidates. */
 function findCandidates(
   handle: Handle,
   state: CycleState,
@@ -131,16 +131,16 @@ function findCandidates(
   return { candidates: [...sparing, ...violating], diagnosis }
 }
 
-/** Takes all lesser pods off and puts back as many as fit beside the pod, the most important first. */
+/** Removes all pods of lower priority, then adds back as many as fit with the pod, most important first. */
 function selectVictims(handle: Handle, cycleState: CycleState, pod: PodInfo, original: NodeInfo): Candidate | Status {
-  const lesser = [...original.pods.values()].filter(({ priority }) => priority < pod.priority)
-  if (lesser.length === 0) return unresolvable('No preemption victims found for incoming pod')
+  const lowerPriority = [...original.pods.values()].filter(({ priority }) => priority < pod.priority)
+  if (lowerPriority.length === 0) return unresolvable('No preemption victims found for incoming pod')
   const [state, node, budgets] = [cycleState.clone(), original.clone(), budgetsOf(handle)]
-  const off = (other: PodInfo) => {
+  const removePod = (other: PodInfo) => {
     node.remove(other.uid)
     handle.removePod(state, pod, other, node)
   }
-  for (const other of lesser) off(other)
+  for (const other of lowerPriority) removePod(other)
   const status = handle.filterWithNominated(state, pod, node)
   if (status.code !== 'Success') return status
   const now = handle.clock.now()
@@ -150,38 +150,41 @@ function selectVictims(handle: Handle, cycleState: CycleState, pod: PodInfo, ori
     node.add(other)
     handle.addPod(state, pod, other, node)
     if (handle.filterWithNominated(state, pod, node).code === 'Success') return true
-    off(other)
+    removePod(other)
     victims.push(other)
     return false
   }
-  const { violating, sparing } = splitByBudgets(lesser.sort(important), (other) => [other], budgets)
+  const { violating, sparing } = splitByBudgets(lowerPriority.sort(important), (other) => [other], budgets)
   const violations = violating.filter((other) => !reprieve(other)).length
   for (const other of sparing) reprieve(other)
   if (victims.length === 0) return unresolvable('Preemption is not helpful for scheduling')
   return { node: node.name, victims: victims.sort(important), violations }
 }
 
-/** Higher priority first, then who runs longer. */
+/** Sorts by higher priority, then by earlier start time. */
 function byImportance(now: number): (a: PodInfo, b: PodInfo) => number {
   return (a, b) => b.priority - a.priority || (podStartTime(a) ?? now) - (podStartTime(b) ?? now)
 }
 
-/** Least harm first: broken budgets, highest priority, sum of priorities, number of pods, then the latest started. */
+/**
+ * Picks the candidate with the fewest budget violations, then the lowest top victim priority, the lowest sum of priorities, the fewest
+ * victims, and the latest start time.
+ */
 function pickCandidate(candidates: readonly Candidate[], now: number): Candidate | undefined {
-  const harms: ((candidate: Candidate) => number)[] = [
+  const costs: ((candidate: Candidate) => number)[] = [
     ({ violations }) => violations,
     ({ victims }) => victims[0]?.priority ?? Number.NEGATIVE_INFINITY,
-    // Shifted so that fewer pods of negative priority are less harm than more of them.
+    // The offset makes each term non-negative, so that more victims with negative priorities do not cost less.
     ({ victims }) => victims.reduce((sum, { priority }) => sum + priority + 2 ** 31, 0),
     ({ victims }) => victims.length,
     ({ victims }) =>
       -Math.min(...victims.filter(({ priority }) => priority === victims[0]?.priority).map((victim) => podStartTime(victim) ?? now)),
   ]
   let left = candidates
-  for (const harm of harms) {
+  for (const cost of costs) {
     if (left.length <= 1) break
-    const least = Math.min(...left.map(harm))
-    left = left.filter((candidate) => harm(candidate) === least)
+    const least = Math.min(...left.map(cost))
+    left = left.filter((candidate) => cost(candidate) === least)
   }
   return left[0]
 }

@@ -1,6 +1,6 @@
 /**
- * GangScheduling: pods of a PodGroup with policy `gang` get nodes together or not at all (KEP-4671; plugins/gangscheduling). They enter the queue
- * when there are `minCount` of them, and none is bound before that many have a node. Who tries them together: ../gangs.ts.
+ * GangScheduling schedules the pods of a PodGroup with the policy `gang` all or nothing (KEP-4671; plugins/gangscheduling). They are gated
+ * until `minCount` of them exist, and none is bound until that many have a node. ../gangs.ts schedules them together.
  */
 import type { PluginFactory } from '../framework/plugin.js'
 import { groupKeyOf } from '../framework/pod-info.js'
@@ -8,7 +8,7 @@ import { failed, success, unresolvable } from '../framework/status.js'
 
 export const gangSchedulingName = 'GangScheduling'
 
-/** Longer than any turn in which a gang is tried. */
+/** Far longer than it takes to schedule a gang. */
 const permitTimeoutMs = 5 * 60_000
 
 export const gangScheduling: PluginFactory = (handle) => ({

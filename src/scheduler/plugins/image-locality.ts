@@ -1,6 +1,6 @@
 /**
- * ImageLocality: better are nodes that have the pod's images, the more bytes the better; an image counts less while few
- * nodes have it, so that pods do not pile up where it came first. plugins/imagelocality.
+ * ImageLocality favours nodes that already have the pod's images, by their size (plugins/imagelocality). An image counts less while few
+ * nodes have it, so that pods do not pile up on the first node that pulled it.
  */
 
 import type { StateKey } from '../framework/cycle-state.js'
@@ -36,7 +36,7 @@ export const imageLocality: PluginFactory = (handle) => ({
   },
 })
 
-/** With a tag, as nodes report images. */
+/** Adds the default tag, because nodes report images with tags. */
 function normalizedImage(image: string): string {
   return image.lastIndexOf(':') <= image.lastIndexOf('/') ? `${image}:latest` : image
 }

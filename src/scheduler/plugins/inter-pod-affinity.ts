@@ -1,9 +1,8 @@
 /**
- * InterPodAffinity: pods that want to be near others or away from them, in domains of a topology key. Anti-affinity is
- * symmetric: who is there already may refuse the newcomer. plugins/interpodaffinity.
+ * InterPodAffinity implements pod affinity and anti-affinity (plugins/interpodaffinity). Anti-affinity is symmetric, so an existing pod's
+ * terms can reject the incoming pod.
  *
- * Counts are of pods per domain (topology key and value), made once per pod in PreFilter, so that a node is judged by
- * looking up its own domains.
+ * PreFilter counts the matching pods in each domain, which is a topology key and value. Filter then only looks up the node's own domains.
  */
 import type { Labels } from '../../api/meta/labels.js'
 import type { Node } from '../../api/types/core-v1.js'
@@ -14,18 +13,18 @@ import { type Handle, type Plugin, type PluginFactory, type Snapshot, scoreMax }
 import { type AffinityTerm, type PodInfo, podInfoOf } from '../framework/pod-info.js'
 import { type Status, skip, success, unresolvable, unschedulable } from '../framework/status.js'
 
-const affinityRefusal = unresolvable("node(s) didn't match pod affinity rules")
-const antiAffinityRefusal = unschedulable("node(s) didn't match pod anti-affinity rules")
-const existingRefusal = unschedulable("node(s) didn't satisfy existing pods anti-affinity rules")
-/** Topology key → value → amount. */
+const affinityMismatch = unresolvable("node(s) didn't match pod affinity rules")
+const antiAffinityMismatch = unschedulable("node(s) didn't match pod anti-affinity rules")
+const existingAntiAffinityMismatch = unschedulable("node(s) didn't satisfy existing pods anti-affinity rules")
+/** Amounts by topology key and value. */
 type Domains = Map<string, Map<string, number>>
 
 interface Counts {
-  /** Pods that meet all required affinity terms of the pod. */
+  /** Existing pods that match all of the incoming pod's required affinity terms. */
   readonly affinity: Domains
-  /** Pods that meet an anti-affinity term of the pod. */
+  /** Existing pods that match one of the incoming pod's anti-affinity terms. */
   readonly antiAffinity: Domains
-  /** Pods with an anti-affinity term that the pod meets. */
+  /** Existing pods with an anti-affinity term that matches the incoming pod. */
   readonly existing: Domains
 }
 
@@ -57,12 +56,12 @@ export const interPodAffinity: PluginFactory = (handle) => {
       { type: 'Namespace', actions: ['Add', 'UpdateLabel'] },
     ],
     preFilter(state, pod, snapshot) {
-      const made: Counts = { affinity: new Map(), antiAffinity: new Map(), existing: new Map() }
-      const asks = pod.requiredAffinity.length + pod.requiredAntiAffinity.length > 0
-      for (const node of asks ? snapshot.nodes : snapshot.nodesWithRequiredAntiAffinity())
-        for (const others of node.equivalentPods.values()) count(made, pod, others.pod, node, others.count)
-      if (!asks && made.existing.size === 0) return { status: skip }
-      state.write(counts, made)
+      const computed: Counts = { affinity: new Map(), antiAffinity: new Map(), existing: new Map() }
+      const hasTerms = pod.requiredAffinity.length + pod.requiredAntiAffinity.length > 0
+      for (const node of hasTerms ? snapshot.nodes : snapshot.nodesWithRequiredAntiAffinity())
+        for (const others of node.equivalentPods.values()) count(computed, pod, others.pod, node, others.count)
+      if (!hasTerms && computed.existing.size === 0) return { status: skip }
+      state.write(counts, computed)
       return { status: success }
     },
     addPod(state, pod, other, node) {
@@ -74,13 +73,13 @@ export const interPodAffinity: PluginFactory = (handle) => {
       if (into) count(into, pod, other, node, -1)
     },
     filter(state, pod, { labels }) {
-      const made = state.read(counts)
-      return made ? judge(made, pod, labels, handle) : success
+      const computed = state.read(counts)
+      return computed ? checkNode(computed, pod, labels, handle) : success
     },
     preScore(state, pod) {
-      const made = preferences(handle, pod)
-      if (made.size === 0) return skip
-      state.write(scores, made)
+      const computed = preferences(handle, pod)
+      if (computed.size === 0) return skip
+      state.write(scores, computed)
       return success
     },
     score(state, _pod, { labels }) {
@@ -98,16 +97,17 @@ export const interPodAffinity: PluginFactory = (handle) => {
   return plugin
 }
 
-function judge(
+function checkNode(
   { affinity, antiAffinity, existing }: Counts,
   pod: PodInfo,
   labels: Readonly<Record<string, string>>,
   handle: Handle,
 ): Status {
-  if (!meetsAffinity(affinity, pod, labels, handle)) return affinityRefusal
+  if (!meetsAffinity(affinity, pod, labels, handle)) return affinityMismatch
   if (pod.requiredAntiAffinity.some(({ topologyKey: key }) => labels[key] !== undefined && at(antiAffinity, key, labels[key]) > 0))
-    return antiAffinityRefusal
-  for (const [key, values] of existing) if (labels[key] !== undefined && (values.get(labels[key]) ?? 0) > 0) return existingRefusal
+    return antiAffinityMismatch
+  for (const [key, values] of existing)
+    if (labels[key] !== undefined && (values.get(labels[key]) ?? 0) > 0) return existingAntiAffinityMismatch
   return success
 }
 
@@ -115,7 +115,7 @@ function meetsAffinity(affinity: Domains, pod: PodInfo, labels: Readonly<Record<
   const { requiredAffinity: terms } = pod
   if (terms.some(({ topologyKey: key }) => labels[key] === undefined)) return false
   if (terms.every(({ topologyKey: key }) => at(affinity, key, labels[key]) > 0)) return true
-  // The first of a group that wants to be together has nobody to be with yet.
+  // Allow the first pod of a set that has affinity to itself, or none of them could ever be scheduled.
   return affinity.size === 0 && meetsAll(terms, pod, handle.namespaceLabels(pod.namespace))
 }
 
@@ -123,24 +123,24 @@ function meetsAll(terms: readonly AffinityTerm[], pod: PodInfo, namespaceLabels:
   return terms.length > 0 && terms.every((term) => term.matches(pod, namespaceLabels))
 }
 
-/** Points per domain: what the pod prefers of others, and others of the pod. */
+/** Computes each domain's score from the incoming pod's preferred terms and from existing pods' terms that match it. */
 function preferences(handle: Handle, pod: PodInfo): Domains {
-  const made: Domains = new Map()
+  const computed: Domains = new Map()
   const snapshot: Snapshot = handle.snapshot()
-  const asks = pod.preferredAffinity.length + pod.preferredAntiAffinity.length > 0
+  const hasTerms = pod.preferredAffinity.length + pod.preferredAntiAffinity.length > 0
   const { hardPodAffinityWeight = 1, ignorePreferredTermsOfExistingPods } = handle.args?.InterPodAffinity ?? {}
-  if (ignorePreferredTermsOfExistingPods && !asks) return made
+  if (ignorePreferredTermsOfExistingPods && !hasTerms) return computed
   const own = handle.namespaceLabels(pod.namespace)
-  for (const node of asks ? snapshot.nodes : snapshot.nodesWithAffinity())
+  for (const node of hasTerms ? snapshot.nodes : snapshot.nodesWithAffinity())
     for (const { pod: other, count } of node.equivalentPods.values()) {
-      const labels = asks ? handle.namespaceLabels(other.namespace) : undefined
-      for (const term of pod.preferredAffinity) if (term.matches(other, labels)) add(made, node, term, term.weight * count)
-      for (const term of pod.preferredAntiAffinity) if (term.matches(other, labels)) add(made, node, term, -term.weight * count)
-      for (const term of other.requiredAffinity) if (term.matches(pod, own)) add(made, node, term, hardPodAffinityWeight * count)
-      for (const term of other.preferredAffinity) if (term.matches(pod, own)) add(made, node, term, term.weight * count)
-      for (const term of other.preferredAntiAffinity) if (term.matches(pod, own)) add(made, node, term, -term.weight * count)
+      const labels = hasTerms ? handle.namespaceLabels(other.namespace) : undefined
+      for (const term of pod.preferredAffinity) if (term.matches(other, labels)) add(computed, node, term, term.weight * count)
+      for (const term of pod.preferredAntiAffinity) if (term.matches(other, labels)) add(computed, node, term, -term.weight * count)
+      for (const term of other.requiredAffinity) if (term.matches(pod, own)) add(computed, node, term, hardPodAffinityWeight * count)
+      for (const term of other.preferredAffinity) if (term.matches(pod, own)) add(computed, node, term, term.weight * count)
+      for (const term of other.preferredAntiAffinity) if (term.matches(pod, own)) add(computed, node, term, -term.weight * count)
     }
-  return made
+  return computed
 }
 
 function add(domains: Domains, { labels }: NodeView, { topologyKey }: AffinityTerm, amount: number): void {
@@ -162,7 +162,7 @@ function copyOf(domains: Domains): Domains {
   return new Map([...domains].map(([key, values]) => [key, new Map(values)]))
 }
 
-/** Who came may be who the pod wants to be near; who went, or is another now, who it wants to be away from or who refused it. */
+/** The queueing hint for pod events: a pod started to match the affinity terms, or stopped conflicting through anti-affinity. */
 function podMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean {
   if (event.type !== 'AssignedPod') return false
   const own = handle.namespaceLabels(pod.namespace)
@@ -173,17 +173,17 @@ function podMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean 
     (pod.requiredAntiAffinity.some((term) => term.matches(other, handle.namespaceLabels(other.namespace))) ||
       other.requiredAntiAffinity.some((term) => term.matches(pod, own)))
   const [old, now] = [event.old && podInfoOf(event.old), event.pod && podInfoOf(event.pod)]
-  // When the last of its peers goes, a pod with affinity to its own kind may start anywhere.
+  // A pod with affinity to itself can be scheduled anywhere once the last matching pod is gone.
   return (near(now) !== near(old) && (near(now) || near(pod))) || (apart(old) && !apart(now))
 }
 
-/** A node that has come into, or left, a domain the pod speaks of. */
+/** The queueing hint for node events: the node joined or left a domain that the pod's terms use. */
 function nodeMayHelp(pod: PodInfo, event: ClusterEvent): boolean {
   if (event.type !== 'Node' || !event.node) return false
   const labels = (node: Node | undefined) => node?.metadata.labels ?? {}
   const [before, now] = [labels(event.old), labels(event.node)]
   if (pod.requiredAffinity.some(({ topologyKey: key }) => Object.hasOwn(now, key) && (!event.old || now[key] !== before[key]))) return true
   if (pod.requiredAntiAffinity.some(({ topologyKey: key }) => !event.old || now[key] !== before[key])) return true
-  // Refused by the anti-affinity of others: any new node, or new domain, may be free of them.
+  // Existing pods' anti-affinity may have rejected the pod, and any new node or domain may be free of those pods.
   return pod.requiredAffinity.length === 0
 }

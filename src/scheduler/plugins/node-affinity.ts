@@ -1,4 +1,4 @@
-/** NodeAffinity: spec.nodeSelector and node affinity, required and preferred (plugins/nodeaffinity). */
+/** NodeAffinity implements spec.nodeSelector and required and preferred node affinity (plugins/nodeaffinity). */
 
 import { matchesNodeSelector, matchesNodeSelectorTerm, matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
 import type { Node, NodeAffinity, Pod, PreferredSchedulingTerm } from '../../api/types/core-v1.js'
@@ -7,8 +7,8 @@ import type { PluginFactory } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
 import { type Status, skip, success, unresolvable } from '../framework/status.js'
 
-const refusal = unresolvable("node(s) didn't match Pod's node affinity/selector")
-const enforcedRefusal = unresolvable("node(s) didn't match scheduler-enforced node affinity")
+const mismatch = unresolvable("node(s) didn't match Pod's node affinity/selector")
+const enforcedMismatch = unresolvable("node(s) didn't match scheduler-enforced node affinity")
 const conflict = unresolvable('pod affinity terms conflict')
 
 export const nodeAffinity: PluginFactory = ({ args }) => {
@@ -16,8 +16,8 @@ export const nodeAffinity: PluginFactory = ({ args }) => {
   const enforced = added?.requiredDuringSchedulingIgnoredDuringExecution
   const preferred = (pod: PodInfo) => [...preferences(pod), ...(added?.preferredDuringSchedulingIgnoredDuringExecution ?? [])]
   const check = (pod: Pod, node: Node): Status => {
-    if (enforced && !matchesNodeSelector(enforced, node)) return enforcedRefusal
-    return matchesRequiredNodeAffinity(pod, node) ? success : refusal
+    if (enforced && !matchesNodeSelector(enforced, node)) return enforcedMismatch
+    return matchesRequiredNodeAffinity(pod, node) ? success : mismatch
   }
   return {
     name: 'NodeAffinity',
@@ -59,7 +59,7 @@ function isEmpty({ matchExpressions = [], matchFields = [] }: PreferredSchedulin
   return matchExpressions.length + matchFields.length === 0
 }
 
-/** The nodes that required terms name by metadata.name, when each of them does; DaemonSet pods are made so. */
+/** Returns the nodes that the required terms select by metadata.name, if every term does so, as in DaemonSet pods. */
 function namedNodes(affinity: NodeAffinity | undefined): ReadonlySet<string> | undefined {
   const terms = affinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
   if (terms.length === 0) return undefined

@@ -1,9 +1,9 @@
-/** NodePorts: a host port is had once per node (plugins/nodeports). */
+/** NodePorts rejects a node on which one of the pod's host ports is in use (plugins/nodeports). */
 import { hostPortsOf, portsCollide } from '../framework/host-ports.js'
 import type { PluginFactory } from '../framework/plugin.js'
 import { skip, success, unschedulable } from '../framework/status.js'
 
-const refusal = unschedulable("node(s) didn't have free ports for the requested pod ports")
+const portsInUse = unschedulable("node(s) didn't have free ports for the requested pod ports")
 
 export const nodePorts: PluginFactory = () => ({
   name: 'NodePorts',
@@ -19,5 +19,5 @@ export const nodePorts: PluginFactory = () => ({
   ],
   preFilter: (_state, { hostPorts }) => ({ status: hostPorts.length === 0 ? skip : success }),
   filter: (_state, { hostPorts }, node) =>
-    hostPorts.some((wanted) => node.hostPorts.some((used) => portsCollide(wanted, used))) ? refusal : success,
+    hostPorts.some((wanted) => node.hostPorts.some((used) => portsCollide(wanted, used))) ? portsInUse : success,
 })

@@ -1,6 +1,6 @@
 /**
- * NodeResourcesBalancedAllocation: better are nodes on which the pod makes cpu and memory more evenly used, so that no
- * node runs out of one with much left of the other. plugins/noderesources/balanced_allocation.go.
+ * NodeResourcesBalancedAllocation favours nodes on which the pod evens out CPU and memory usage, so that a node does not run out of one
+ * while much of the other is free (plugins/noderesources/balanced_allocation.go).
  */
 
 import { type PluginFactory, scoreMax } from '../framework/plugin.js'
@@ -11,7 +11,7 @@ export const nodeResourcesBalancedAllocation: PluginFactory = ({ args }) => {
   const balanced = resourcesOrDefault(args?.NodeResourcesBalancedAllocation?.resources).map(({ name }) => name)
   return {
     name: 'NodeResourcesBalancedAllocation',
-    // A pod that requests nothing changes no balance; scoring it would gather such pods on one node.
+    // A pod without requests does not affect the balance, and scoring it would send all such pods to one node.
     preScore: (_state, { requests }) => (balanced.every((name) => (requests.get(name) ?? 0) === 0) ? skip : success),
     score(_state, { requests }, { allocatable, requested }) {
       const before: number[] = []

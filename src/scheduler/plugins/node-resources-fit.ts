@@ -1,7 +1,7 @@
 /**
- * NodeResourcesFit: what a pod requests must be left on the node; among the nodes that fit, emptier ones are better
- * (LeastAllocated over cpu and memory, by default). Of the places for a group of pods the fullest is the best (MostAllocated), so that large ones stay
- * free for large groups. plugins/noderesources/fit.go, least_allocated.go, most_allocated.go.
+ * NodeResourcesFit rejects nodes that lack the resources that the pod requests, and by default favours those with the most free CPU and
+ * memory (LeastAllocated). For a PodGroup it favours the fullest placement (MostAllocated), which keeps large ones free for large groups.
+ * See plugins/noderesources/fit.go, least_allocated.go and most_allocated.go.
  */
 
 import { classOfResource } from '../../api/devices/extended-resources.js'
@@ -36,7 +36,7 @@ export const nodeResourcesFit: PluginFactory = (handle) => {
           event.type === 'Node' &&
           event.node !== undefined &&
           couldHold(event.node, pod, isDelegated) &&
-          !(event.old && allocatableShrank(event.old, event.node, pod)),
+          !(event.old && hasNoMoreCapacity(event.old, event.node, pod)),
       },
     ],
     filter: (_state, pod, node) => fits(pod, node, isDelegated),
@@ -58,19 +58,19 @@ export const nodeResourcesFit: PluginFactory = (handle) => {
   }
 }
 
-/** All that is short is told, and whether an empty node would do. */
+/** Reports every insufficient resource. The status is unresolvable if the pod would not fit even on the empty node. */
 function fits({ requests }: PodInfo, { allocatable, requested, pods }: NodeView, isDelegated: IsDelegated): Status {
   const reasons: string[] = []
-  let hopeless = false
+  let exceedsCapacity = false
   if (pods.size + 1 > (allocatable.get('pods') ?? 0)) reasons.push('Too many pods')
   for (const [name, wanted] of requests) {
     if (wanted === 0) continue
     const capacity = allocatable.get(name) ?? 0
     if (wanted <= capacity - (requested.get(name) ?? 0) || isDelegated(name, capacity)) continue
     reasons.push(`Insufficient ${name}`)
-    if (wanted > capacity) hopeless = true
+    if (wanted > capacity) exceedsCapacity = true
   }
-  return reasons.length === 0 ? success : { code: hopeless ? 'UnschedulableAndUnresolvable' : 'Unschedulable', reasons }
+  return reasons.length === 0 ? success : { code: exceedsCapacity ? 'UnschedulableAndUnresolvable' : 'Unschedulable', reasons }
 }
 
 /** Whether the node could hold the pod if it were empty. */
@@ -85,8 +85,8 @@ function couldHold(node: Node, { requests }: PodInfo, isDelegated: IsDelegated):
   )
 }
 
-/** Nothing that the pod asks for has grown. */
-function allocatableShrank(old: Node, node: Node, { requests }: PodInfo): boolean {
+/** Reports whether no resource that the pod needs has increased. */
+function hasNoMoreCapacity(old: Node, node: Node, { requests }: PodInfo): boolean {
   const [before, now] = [resourcesOf(old.status?.allocatable), resourcesOf(node.status?.allocatable)]
   return ['pods', ...requests.keys()].every((name) => (now.get(name) ?? 0) <= (before.get(name) ?? 0))
 }

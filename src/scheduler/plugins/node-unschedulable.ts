@@ -1,11 +1,11 @@
-/** NodeUnschedulable: cordoned nodes take only pods that tolerate the cordon's taint (plugins/nodeunschedulable). */
+/** NodeUnschedulable rejects cordoned nodes, unless the pod tolerates the unschedulable taint (plugins/nodeunschedulable). */
 import type { Node } from '../../api/types/core-v1.js'
 import type { PluginFactory } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
 import { success, unresolvable } from '../framework/status.js'
 import { tolerates, unschedulableTaint } from '../framework/taints.js'
 
-const refusal = unresolvable('node(s) were unschedulable')
+const cordoned = unresolvable('node(s) were unschedulable')
 
 export const nodeUnschedulable: PluginFactory = () => ({
   name: 'NodeUnschedulable',
@@ -17,7 +17,7 @@ export const nodeUnschedulable: PluginFactory = () => ({
     },
     { type: 'UnscheduledPod', actions: ['UpdateToleration'] },
   ],
-  filter: (_state, pod, { node }) => (admits(node, pod) ? success : refusal),
+  filter: (_state, pod, { node }) => (admits(node, pod) ? success : cordoned),
 })
 
 function admits(node: Node, { pod }: PodInfo): boolean {

@@ -1,4 +1,4 @@
-/** PodGroupPodsCount: better are placements in which more pods of the group have a node (plugins/podgrouppodscount). */
+/** PodGroupPodsCount favours placements in which more of the group's pods fit (plugins/podgrouppodscount). */
 import { type PluginFactory, scoreMax } from '../framework/plugin.js'
 
 export const podGroupPodsCount: PluginFactory = () => ({

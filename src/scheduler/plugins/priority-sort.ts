@@ -1,4 +1,4 @@
-/** PrioritySort: higher priority first, then who has waited longer (plugins/queuesort/priority_sort.go). */
+/** PrioritySort orders the queue by higher priority, then by longer wait (plugins/queuesort/priority_sort.go). */
 import type { PluginFactory } from '../framework/plugin.js'
 
 export const prioritySort: PluginFactory = () => ({

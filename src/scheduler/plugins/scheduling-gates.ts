@@ -1,4 +1,4 @@
-/** SchedulingGates: a pod with gates waits until all are gone (KEP-3521; plugins/schedulinggates). */
+/** SchedulingGates keeps a pod out of the active queue until all its scheduling gates are removed (KEP-3521; plugins/schedulinggates). */
 import type { PluginFactory } from '../framework/plugin.js'
 import { success, unresolvable } from '../framework/status.js'
 

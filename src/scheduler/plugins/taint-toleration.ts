@@ -1,4 +1,7 @@
-/** TaintToleration: hard taints keep pods away, soft ones cost points (plugins/tainttoleration). */
+/**
+ * TaintToleration rejects nodes with untolerated NoSchedule or NoExecute taints, and lowers the score for each untolerated PreferNoSchedule
+ * taint (plugins/tainttoleration).
+ */
 import type { Node, Taint, Toleration } from '../../api/types/core-v1.js'
 import type { StateKey } from '../framework/cycle-state.js'
 import { normalizeScores } from '../framework/normalize.js'
@@ -7,8 +10,8 @@ import type { PodInfo } from '../framework/pod-info.js'
 import { success, unresolvable } from '../framework/status.js'
 import { tolerates, untoleratedTaint } from '../framework/taints.js'
 
-const refusal = unresolvable('node(s) had untolerated taint(s)')
-/** Tolerations that could excuse a PreferNoSchedule taint. */
+const untolerated = unresolvable('node(s) had untolerated taint(s)')
+/** The pod's tolerations that can match a PreferNoSchedule taint. */
 const softTolerations: StateKey<readonly Toleration[]> = { name: 'TaintToleration' }
 
 export const taintToleration: PluginFactory = () => ({
@@ -22,7 +25,7 @@ export const taintToleration: PluginFactory = () => ({
     },
     { type: 'UnscheduledPod', actions: ['UpdateToleration'] },
   ],
-  filter: (_state, pod, { node }) => (admits(node, pod) ? success : refusal),
+  filter: (_state, pod, { node }) => (admits(node, pod) ? success : untolerated),
   preScore(state, { pod }) {
     state.write(
       softTolerations,

@@ -1,6 +1,6 @@
 /**
- * TopologyPlacementGenerator: a PodGroup with a topology constraint lies in one domain of that label: on nodes that have the same value
- * of it, and in the domain of those of its pods that have a node already (plugins/topologyaware). Who tries the domains: ../group-cycle.ts.
+ * TopologyPlacementGenerator generates one placement for each value of a PodGroup's topology label (plugins/topologyaware). If some of the
+ * group's pods already have a node, only their domain qualifies. ../group-cycle.ts tries the placements.
  */
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
 import type { NodeInfo } from '../framework/node-info.js'
@@ -10,15 +10,15 @@ import { failed, success, unschedulable } from '../framework/status.js'
 
 export const topologyPlacementGeneratorName = 'TopologyPlacementGenerator'
 
-/** The label whose domains a group may not span; undefined: it may lie anywhere. The API allows one. */
+/** Returns the label that all the group's nodes must have the same value of, if any. The API allows at most one. */
 export const topologyKeyOf = ({ spec }: PodGroup): string | undefined => spec.schedulingConstraints?.topology?.[0]?.key
 
 export const topologyPlacementGenerator: PluginFactory = () => ({
   name: topologyPlacementGeneratorName,
   events: [
-    // Domains gain and lose nodes by their labels.
+    // A new node or a label change can add a node to a domain.
     { type: 'Node', actions: ['Add', 'UpdateLabel'] },
-    // The last of the group may have gone, which kept the others to its domain.
+    // Deleting the group's last scheduled pod frees the others from its domain.
     {
       type: 'AssignedPod',
       actions: ['Delete'],

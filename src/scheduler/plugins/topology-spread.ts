@@ -1,8 +1,8 @@
 /**
- * PodTopologySpread: like pods spread evenly over domains. A hard constraint refuses nodes whose domain would be more
- * than maxSkew ahead of the emptiest, a soft one costs points; pods that say nothing get soft constraints from the Service
- * or controller they belong to. plugins/podtopologyspread; KEP-895, 3022 (minDomains), 3094 (inclusion policies), 3243
- * (matchLabelKeys).
+ * PodTopologySpread spreads matching pods evenly across topology domains (plugins/podtopologyspread; KEP-895, KEP-3022 for minDomains,
+ * KEP-3094 for inclusion policies, KEP-3243 for matchLabelKeys). A DoNotSchedule constraint rejects a node if its domain would exceed the
+ * emptiest by more than maxSkew. A ScheduleAnyway constraint lowers its score. A pod without constraints gets defaults, with the selector
+ * of its Services and controller.
  */
 import { type LabelQuery, labelsQuery, matchesLabels, requirement } from '../../api/meta/labels.js'
 import { matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
@@ -16,9 +16,9 @@ import { skip, success, unresolvable, unschedulable } from '../framework/status.
 import { untoleratedTaint } from '../framework/taints.js'
 
 const hostname = 'kubernetes.io/hostname'
-const labelRefusal = unresolvable("node(s) didn't match pod topology spread constraints (missing required label)")
-const skewRefusal = unschedulable("node(s) didn't match pod topology spread constraints")
-/** defaultingType System. */
+const missingLabel = unresolvable("node(s) didn't match pod topology spread constraints (missing required label)")
+const skewExceeded = unschedulable("node(s) didn't match pod topology spread constraints")
+/** The default constraints for defaultingType System. */
 const systemDefaults: readonly TopologySpreadConstraint[] = [
   { maxSkew: 3, topologyKey: hostname, whenUnsatisfiable: 'ScheduleAnyway' },
   { maxSkew: 5, topologyKey: 'topology.kubernetes.io/zone', whenUnsatisfiable: 'ScheduleAnyway' },
@@ -33,21 +33,21 @@ interface Constraint {
   readonly honorTaints: boolean
 }
 
-/** Pods that match a constraint, by domain. */
+/** The number of pods that match a constraint, by domain. */
 interface Spread {
   readonly constraint: Constraint
   readonly pods: Map<string, number>
-  /** Fewest in any domain; undefined: to be found. */
+  /** The cached minimum over all domains, or undefined if it must be recomputed. */
   least: number | undefined
 }
 
 interface SoftSpread {
   readonly constraints: readonly Constraint[]
-  /** Nodes without all keys; they score 0. */
+  /** Nodes that lack a topology key. They score 0. */
   readonly ignored: ReadonlySet<string>
-  /** By constraint: domain → matching pods. Hosts are counted when they are scored. */
+  /** For each constraint, the number of matching pods by domain. The hostname key is counted in Score instead. */
   readonly pods: readonly Map<string, number>[]
-  /** By constraint: many domains have few pods each, which must not make their differences count less. */
+  /** For each constraint, a weight that grows with the number of domains, because many domains have fewer pods each. */
   readonly weights: readonly number[]
 }
 
@@ -83,9 +83,9 @@ export const topologySpread: PluginFactory = (handle) => {
       for (const spread of state.read(hard) ?? []) {
         const { key, maxSkew, query } = spread.constraint
         const domain = labels[key]
-        if (domain === undefined) return labelRefusal
+        if (domain === undefined) return missingLabel
         const self = matchesLabels(query, pod.labels) ? 1 : 0
-        if ((spread.pods.get(domain) ?? 0) + self - least(spread) > maxSkew) return skewRefusal
+        if ((spread.pods.get(domain) ?? 0) + self - least(spread) > maxSkew) return skewExceeded
       }
       return success
     },
@@ -120,7 +120,7 @@ function softSpread(
   constraints: readonly Constraint[],
   requiresAllKeys: boolean,
 ): SoftSpread {
-  // By default constraints a node without a zone can still be spread over by host.
+  // With the system defaults, a node without a zone label still takes part in spreading by hostname.
   const complete = ({ labels }: NodeView) => !requiresAllKeys || hasKeys(labels, constraints)
   const ignored = new Set(nodes.filter((node) => !complete(node)).map(({ name }) => name))
   const scored = ignored.size === 0 ? nodes : nodes.filter(complete)
@@ -139,7 +139,7 @@ function softSpread(
   return { constraints, ignored, pods, weights }
 }
 
-/** Fewer is better: the most crowded gets least. */
+/** Normalizes the scores so that the node with the fewest matching pods scores highest. */
 function invert(scores: NodeScore[], ignored: ReadonlySet<string>): void {
   const counted = scores.filter(({ name }) => !ignored.has(name))
   const least = counted.reduce((min, { score }) => Math.min(min, score), Number.MAX_SAFE_INTEGER)
@@ -149,7 +149,7 @@ function invert(scores: NodeScore[], ignored: ReadonlySet<string>): void {
     else one.score = most === 0 ? scoreMax : Math.floor((scoreMax * (most + least - one.score)) / most)
 }
 
-/** The pod's own constraints with this action or, if it has none at all, the profile's defaults. */
+/** Returns the pod's constraints with this action, or the profile's defaults if the pod has no constraints at all. */
 function constraintsOf(handle: Handle, pod: PodInfo, action: 'DoNotSchedule' | 'ScheduleAnyway'): Constraint[] {
   const hasAction = ({ whenUnsatisfiable }: TopologySpreadConstraint) => whenUnsatisfiable === action
   const own = pod.pod.spec?.topologySpreadConstraints ?? []
@@ -176,7 +176,10 @@ function constraint(
   }
 }
 
-/** What the Services of a pod and its controller select, together (plugins/helper/spread.go DefaultSelector); undefined: nothing does. */
+/**
+ * Merges the selectors of the pod's Services and controller (plugins/helper/spread.go DefaultSelector). Returns undefined if there are
+ * none.
+ */
 function ownersQuery(handle: Handle, pod: PodInfo): LabelQuery | undefined {
   const { namespace, labels = {} } = pod
   const pairs: Record<string, string> = {}
@@ -198,13 +201,13 @@ function selectorOf(set: { readonly spec?: { readonly selector?: Parameters<type
   return set ? queryOf(set.spec?.selector) : []
 }
 
-/** Fewest pods in any domain; 0 while there are fewer domains than there must be. */
+/** Returns the fewest matching pods in any domain, or 0 if there are fewer domains than minDomains. */
 function least(spread: Spread): number {
   if (spread.pods.size < spread.constraint.minDomains) return 0
   return (spread.least ??= Math.min(...spread.pods.values()))
 }
 
-/** Whether a node's domain counts for this pod at all. */
+/** Applies the constraint's node inclusion policies. */
 function includes({ honorAffinity, honorTaints }: Constraint, { pod }: PodInfo, node: Node): boolean {
   if (honorAffinity && !matchesRequiredNodeAffinity(pod, node)) return false
   return !honorTaints || untoleratedTaint(node.spec?.taints, pod.spec?.tolerations) === undefined
@@ -243,7 +246,7 @@ function shift(spreads: readonly Spread[] | undefined, pod: PodInfo, other: PodI
   }
 }
 
-/** A pod that the pod is spread among came, went, or became one or none of them. */
+/** The queueing hint for pod events: a pod started or stopped matching a constraint. */
 function podMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean {
   if (event.type !== 'AssignedPod') return false
   const other = event.pod ?? event.old
@@ -257,13 +260,16 @@ function podMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean 
   })
 }
 
-/** A node that takes part came or went, or takes part in another way. */
+/** The queueing hint for node events: a node with the topology keys was added or deleted, or changed its domain or taints. */
 function nodeMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean {
   if (event.type !== 'Node') return false
   const constraints = constraintsOf(handle, pod, 'DoNotSchedule')
   const [old, now] = [event.old?.metadata.labels ?? {}, event.node?.metadata.labels ?? {}]
-  const [took, takes] = [event.old !== undefined && hasKeys(old, constraints), event.node !== undefined && hasKeys(now, constraints)]
+  const [hadKeys, hasAllKeys] = [
+    event.old !== undefined && hasKeys(old, constraints),
+    event.node !== undefined && hasKeys(now, constraints),
+  ]
   if (event.old && event.node)
-    return event.action === 'UpdateTaint' || took !== takes || (takes && constraints.some(({ key }) => old[key] !== now[key]))
-  return took || takes
+    return event.action === 'UpdateTaint' || hadKeys !== hasAllKeys || (hasAllKeys && constraints.some(({ key }) => old[key] !== now[key]))
+  return hadKeys || hasAllKeys
 }

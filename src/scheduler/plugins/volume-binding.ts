@@ -1,7 +1,7 @@
 /**
- * VolumeBinding: a pod goes where it can reach its volumes, and claims that waited for it get theirs then
- * (plugins/volumebinding). What is chosen here is carried out by the controller that binds volumes: this plugin tells it the
- * volume, or the node for which one is to be made, and holds the pod's binding back until all of its claims are bound.
+ * VolumeBinding schedules a pod to a node that can reach its volumes, and binds its WaitForFirstConsumer claims (plugins/volumebinding).
+ * The plugin only records its choice: an existing volume, or the node to provision for. The persistent volume binder completes the binding,
+ * and PreBind waits until all claims are bound.
  */
 
 import { matchesLabels } from '../../api/meta/labels.js'
@@ -24,13 +24,13 @@ import { claimNames, type PodInfo, queryOf } from '../framework/pod-info.js'
 import { amountOf } from '../framework/resources.js'
 import { failed, type Status, skip, success, unresolvable } from '../framework/status.js'
 
-/** The pod's claims: with a volume, and without one until now. */
+/** The pod's bound claims, and those that are waiting for their first consumer. */
 interface Claims {
   readonly bound: readonly PersistentVolumeClaim[]
   readonly waiting: readonly PersistentVolumeClaim[]
 }
 
-/** What a waiting claim gets on a node; no volume: one is made. */
+/** The volume chosen for a waiting claim on a node. Without `volume`, one will be provisioned. */
 interface Choice {
   readonly claim: PersistentVolumeClaim
   readonly volume?: PersistentVolume
@@ -48,7 +48,7 @@ const noCapacity = unresolvable('node(s) did not have enough free storage')
 const nothingFits = unresolvable("node(s) didn't find available persistent volumes to bind")
 
 export const volumeBinding: PluginFactory = (handle) => {
-  /** The choices of pods whose binding is under way. */
+  /** The volumes chosen for pods whose binding is in progress. */
   const taken = new Set<Choice>()
   const changes = ['Add', 'Update'] as const
   return {
@@ -96,7 +96,7 @@ export const volumeBinding: PluginFactory = (handle) => {
       const { name, namespace, uid } = pod
       const choices = state.read(choicesKey) ?? []
       if (choices.length === 0) return success
-      // Provisioning can take minutes. The nomination shows autoscalers, and a restarted scheduler, where the pod is going.
+      // Provisioning can take minutes. The nomination shows autoscalers, and a restarted scheduler, which node the pod will use.
       await handle.client.patch(
         pods,
         name,
@@ -104,7 +104,7 @@ export const volumeBinding: PluginFactory = (handle) => {
         { metadata: { uid }, status: { nominatedNodeName: node } },
         { namespace, subresource: 'status' },
       )
-      for (const choice of choices) await tell(handle, choice, node)
+      for (const choice of choices) await startBinding(handle, choice, node)
       return untilBound(handle, pod, choices, node)
     },
     postBind: (state) => release(taken, state.read(choicesKey)),
@@ -115,7 +115,7 @@ function release(taken: Set<Choice>, choices: readonly Choice[] = []): void {
   for (const choice of choices) taken.delete(choice)
 }
 
-/** The claims, or why the pod cannot be tried. */
+/** Returns the pod's claims, or the status that explains why it cannot be scheduled. */
 function claimsOf(handle: Handle, pod: Pod): Claims | Status {
   const bound: PersistentVolumeClaim[] = []
   const waiting: PersistentVolumeClaim[] = []
@@ -144,7 +144,7 @@ function reaches({ node }: NodeView, { spec }: PersistentVolume): boolean {
   return !required || matchesNodeSelector(required, node)
 }
 
-/** Something for each claim, or undefined when one gets nothing on this node. */
+/** Chooses a volume or provisioning for each claim. Returns undefined if neither is possible for some claim on this node. */
 function choose(
   handle: Handle,
   claims: readonly PersistentVolumeClaim[],
@@ -169,7 +169,7 @@ function choose(
     const isProvisioning = claim.metadata.annotations?.[selectedNodeAnnotation] !== undefined
     const volume = isProvisioning ? undefined : findVolume({ claim, volumes: [...free.values()], isReachable: (one) => reaches(node, one) })
     if (volume) free.delete(volume.metadata.name)
-    else if (!canBeMade(handle, claim, node)) return undefined
+    else if (!canProvision(handle, claim, node)) return undefined
     choices.push({ claim, ...(volume ? { volume } : {}) })
   }
   return choices
@@ -191,7 +191,7 @@ function hasCapacity(handle: Handle, claim: PersistentVolumeClaim, { labels }: N
     )
 }
 
-function canBeMade(handle: Handle, claim: PersistentVolumeClaim, { name, node }: NodeView): boolean {
+function canProvision(handle: Handle, claim: PersistentVolumeClaim, { name, node }: NodeView): boolean {
   const { provisioner, allowedTopologies = [] } = handle.storageClass(classOfClaim(claim)) ?? {}
   const chosen = claim.metadata.annotations?.[selectedNodeAnnotation]
   if (!provisioner || provisioner === 'kubernetes.io/no-provisioner' || (chosen && chosen !== name)) return false
@@ -203,8 +203,8 @@ function canBeMade(handle: Handle, claim: PersistentVolumeClaim, { name, node }:
   return fits.length === 0 || fits.includes(true)
 }
 
-/** Who binds volumes finishes what is begun here: the volume is the claim's, or the claim has a node. */
-async function tell({ client }: Handle, { claim, volume }: Choice, node: string): Promise<void> {
+/** Sets the volume's claimRef, or the claim's selected-node annotation. The persistent volume binder does the rest. */
+async function startBinding({ client }: Handle, { claim, volume }: Choice, node: string): Promise<void> {
   const { name, namespace, uid, resourceVersion } = claim.metadata
   if (!volume) {
     const annotations = { ...claim.metadata.annotations, [selectedNodeAnnotation]: node }
@@ -232,7 +232,7 @@ async function untilBound(handle: Handle, pod: PodInfo, choices: readonly Choice
   }
 }
 
-/** Whether the claim is bound to a volume that the node can reach, or the reason that it never will be. */
+/** Returns whether the claim is bound to a volume that the node can reach, or an error message if it never will be. */
 function checkBinding(handle: Handle, choice: Choice, node: NodeView): boolean | string {
   const claim = handle.persistentVolumeClaim(keyOf(choice.claim))
   if (!claim) return 'a PersistentVolumeClaim was deleted'

@@ -1,4 +1,4 @@
-/** Whom PodDisruptionBudgets would spare, when pods are chosen that have to make room (framework/preemption FilterPodsWithPDBViolation). */
+/** Determines which preemption victims would violate a PodDisruptionBudget (framework/preemption FilterPodsWithPDBViolation). */
 import type { LabelQuery } from '../../api/meta/labels.js'
 import type { Handle } from '../framework/plugin.js'
 import { type PodInfo, podMatches, queryOf } from '../framework/pod-info.js'
@@ -19,7 +19,7 @@ export function budgetsOf(handle: Handle): Budget[] {
   }))
 }
 
-/** Charges the budgets with the victims in their order. A victim of several pods is spared when one of them is. */
+/** Charges the victims to the budgets in order. A victim that consists of several pods violates a budget if any of them does. */
 export function splitByBudgets<T>(
   victims: readonly T[],
   podsOf: (victim: T) => readonly PodInfo[],

@@ -1,6 +1,6 @@
 /**
- * Takes victims off beside the cycles (KEP-4832). Until that is done whoever they make room for is held back, and is woken when it
- * ends with nothing left to wait for. framework/preemption/executor.go.
+ * Evicts preemption victims in the background (KEP-4832; framework/preemption/executor.go). The preemptor is gated until the eviction ends,
+ * and is activated if no further event would requeue it.
  */
 import { messageOf } from '../../base/errors.js'
 import { pods } from '../../client/resources.js'
@@ -9,11 +9,11 @@ import { formatTime } from '../../client/time.js'
 import type { Handle } from '../framework/plugin.js'
 import { isTerminating, type PodInfo } from '../framework/pod-info.js'
 
-/** The reason of a victim's condition DisruptionTarget. */
+/** The reason in a victim's DisruptionTarget condition. */
 export const disruptionReason = 'PreemptionByScheduler'
 
-/** For whom room is made. */
-export interface Preemptor {
+/** The pod or PodGroup that preempts. */
+interface Preemptor {
   readonly type: 'pod' | 'podgroup'
   readonly uid: string
   /** namespace/name. */
@@ -23,14 +23,14 @@ export interface Preemptor {
 }
 
 export interface PreemptionExecutor {
-  /** Whether victims of the preemptor of this uid have still to be taken off. */
+  /** Reports whether the preemptor with this UID still has victims to evict. */
   isPreempting(uid: string): boolean
-  /** `place`: the node, as events name it. */
-  start(preemptor: Preemptor, victims: readonly PodInfo[], place: string): void
+  /** `nodeName` is the node that events mention, which is 'cluster' for a PodGroup. */
+  start(preemptor: Preemptor, victims: readonly PodInfo[], nodeName: string): void
 }
 
 export function createPreemptionExecutor(handle: Handle): PreemptionExecutor {
-  /** By the preemptor's uid its last victim, once it is its turn. */
+  /** The running preemptions by preemptor UID. The value is the last victim, once its eviction has started. */
   const preempting = new Map<string, PodInfo | undefined>()
   const victimCount = handle.metrics.histogram(
     'scheduler_preemption_victims',
@@ -45,36 +45,37 @@ export function createPreemptionExecutor(handle: Handle): PreemptionExecutor {
       const now = handle.pod(last.key)
       return now !== undefined && now.uid === last.uid && !isTerminating(now)
     },
-    start(preemptor, victims, place) {
+    start(preemptor, victims, nodeName) {
       const { uid, key, priority } = preemptor
       victimCount.observe(victims.length)
-      const living = victims.filter((victim) => !isTerminating(victim))
-      const last = living.at(-1)
+      const remaining = victims.filter((victim) => !isTerminating(victim))
+      const last = remaining.at(-1)
       if (!last) return
       preempting.set(uid, undefined)
       handle.background(`preempt for ${key}`, async () => {
         let wake = false
         try {
-          for (const other of handle.nominated(place)) if (other.priority < priority) handle.clearNomination(other)
-          await Promise.all(living.slice(0, -1).map((victim) => evict(handle, preemptor, victim, place)))
+          for (const other of handle.nominated(nodeName)) if (other.priority < priority) handle.clearNomination(other)
+          await Promise.all(remaining.slice(0, -1).map((victim) => evict(handle, preemptor, victim, nodeName)))
           preempting.set(uid, last)
-          await evict(handle, preemptor, last, place)
+          await evict(handle, preemptor, last, nodeName)
           wake = handle.pod(last.key)?.uid !== last.uid
         } catch (error) {
           wake = true
-          if (!handle.signal.aborted) handle.log.warn('preemption failed', { [preemptor.type]: key, node: place, error: messageOf(error) })
+          if (!handle.signal.aborted)
+            handle.log.warn('preemption failed', { [preemptor.type]: key, node: nodeName, error: messageOf(error) })
         } finally {
           preempting.delete(uid)
         }
-        // Its victims' departures may have come while it was held back, and come only once.
+        // The victims' delete events may have arrived while the preemptor was gated, and they are not repeated.
         if (wake) for (const pod of preemptor.pods) handle.activate(pod.key)
       })
     },
   }
 }
 
-/** Marks and deletes one victim; one that is gone already is fine. A victim that is not bound yet is rejected instead. */
-async function evict(handle: Handle, preemptor: Preemptor, victim: PodInfo, place: string): Promise<void> {
+/** Marks a victim as disrupted and deletes it, ignoring NotFound. A victim that is waiting at Permit is rejected instead. */
+async function evict(handle: Handle, preemptor: Preemptor, victim: PodInfo, nodeName: string): Promise<void> {
   const waiting = handle.waitingPod(victim.uid)
   if (waiting) waiting.reject('DefaultPreemption', 'preempted')
   else
@@ -93,7 +94,7 @@ async function evict(handle: Handle, preemptor: Preemptor, victim: PodInfo, plac
       if (isNotFound(error)) return
       throw error
     }
-  handle.events.event(victim.pod, 'Normal', 'Preempted', `Preempted by ${preemptor.type} ${preemptor.uid} on node ${place}`)
+  handle.events.event(victim.pod, 'Normal', 'Preempted', `Preempted by ${preemptor.type} ${preemptor.uid} on node ${nodeName}`)
 }
 
 function disruption({ clock, schedulerName }: Handle, { type }: Preemptor, { pod }: PodInfo) {

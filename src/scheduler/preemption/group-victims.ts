@@ -1,6 +1,6 @@
 /**
- * Who has to go so that a whole group of pods fits. The domain is the whole cluster, and pods of a group that is disrupted as one
- * (disruptionMode: PodGroup) go or stay together. framework/preemption/podgrouppreemption.go.
+ * Selects the victims to evict so that a whole PodGroup fits (framework/preemption/podgrouppreemption.go). Victims can be on any node. The
+ * pods of a group with disruptionMode PodGroup are evicted together or not at all.
  */
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
 import { sleep } from '../../base/clock.js'
@@ -10,12 +10,12 @@ import { groupKeyOf, type PodInfo, podStartTime } from '../framework/pod-info.js
 import { failed, type Status, unresolvable } from '../framework/status.js'
 import { budgetsOf, splitByBudgets } from './budgets.js'
 
-/** What goes as one. */
+/** The pods that are evicted as a unit. */
 interface Victim {
   readonly priority: number
   readonly isOfGroup: boolean
   readonly pods: PodInfo[]
-  /** Names of the pods' nodes, in the same order. */
+  /** The node of each pod, in the same order. */
   readonly nodes: string[]
 }
 
@@ -25,24 +25,24 @@ export interface GroupVictims {
   readonly pods: readonly PodInfo[]
 }
 
-/** After so many milliseconds the actor reads its messages: there may be thousands of pods to decide on. */
+/** How long to run before yielding to the actor's other messages. There can be thousands of pods to check. */
 const turnMsMax = 10
 
 /**
- * Takes all lesser pods off and puts back as many as `fits` lets stay, the most important first. That is done to the nodes of the
- * snapshot themselves, where `fits` looks; whenever somebody else has a turn, they are as they were.
+ * Removes all pods of lower priority, then restores as many as `fits` allows, most important first. It changes the snapshot's nodes in
+ * place, because `fits` reads them, and restores them before every await and on return.
  */
 export async function selectGroupVictims(handle: Handle, priority: number, fits: () => Status): Promise<GroupVictims> {
   const { clock, signal } = handle
-  const lesser = victimsOn(handle).filter((victim) => victim.priority < priority)
-  if (lesser.length === 0) return { status: unresolvable('No preemption victims found for incoming preemptor'), pods: [] }
-  const gone = new Set<Victim>()
-  /** By uid, where those who are gone come back to. */
+  const lowerPriority = victimsOn(handle).filter((victim) => victim.priority < priority)
+  if (lowerPriority.length === 0) return { status: unresolvable('No preemption victims found for incoming preemptor'), pods: [] }
+  const removed = new Set<Victim>()
+  /** The node of each removed pod, by pod UID. */
   const origins = new Map<string, { readonly node: NodeInfo; readonly pod: PodInfo }>()
-  function takeOff(victims: readonly Victim[]): void {
+  function removeVictims(victims: readonly Victim[]): void {
     const snapshot = handle.snapshot()
     for (const victim of victims) {
-      gone.add(victim)
+      removed.add(victim)
       for (const [i, { uid }] of victim.pods.entries()) {
         const node = snapshot.get(victim.nodes[i] ?? '')
         const pod = node?.pods.get(uid)
@@ -52,9 +52,9 @@ export async function selectGroupVictims(handle: Handle, priority: number, fits:
       }
     }
   }
-  function putBack(victims: readonly Victim[]): void {
+  function restoreVictims(victims: readonly Victim[]): void {
     for (const victim of victims) {
-      gone.delete(victim)
+      removed.delete(victim)
       for (const { uid } of victim.pods) {
         const origin = origins.get(uid)
         origin?.node.add(origin.pod)
@@ -63,61 +63,61 @@ export async function selectGroupVictims(handle: Handle, priority: number, fits:
     }
   }
   try {
-    takeOff(lesser)
+    removeVictims(lowerPriority)
     let status = fits()
     let startedAt = clock.monotonic()
     const important = byImportance(clock.now())
-    const { violating, sparing } = splitByBudgets(lesser.sort(important), ({ pods }) => pods, budgetsOf(handle))
-    // As if one after another came back, and stayed if the group still fits: where it fits with many it does with each of them. So it is
-    // tried a few times for each that has to go, not once for each pod of the cluster.
+    const { violating, sparing } = splitByBudgets(lowerPriority.sort(important), ({ pods }) => pods, budgetsOf(handle))
+    // Equivalent to restoring the victims one by one, but by bisection: if the group fits with a batch restored, it fits with each of them.
+    // This needs a few trials for each victim, instead of one for each pod in the cluster.
     const left = [[...violating, ...sparing]]
     for (let some = left.pop(); some && status.code === 'Success'; some = left.pop()) {
-      putBack(some)
+      restoreVictims(some)
       if (fits().code === 'Success') continue
-      takeOff(some)
+      removeVictims(some)
       const half = Math.ceil(some.length / 2)
       if (some.length > 1) left.push(some.slice(half), some.slice(0, half))
       if (clock.monotonic() - startedAt < turnMsMax) continue
-      const away = [...gone]
-      putBack(away)
+      const removedSoFar = [...removed]
+      restoreVictims(removedSoFar)
       await sleep(clock, 0, signal)
-      takeOff(away)
+      removeVictims(removedSoFar)
       startedAt = clock.monotonic()
-      if (fits().code !== 'Success') status = failed('the cluster has changed while room was looked for')
+      if (fits().code !== 'Success') status = failed('the cluster changed during victim selection')
     }
     if (status.code !== 'Success') return { status, pods: [] }
-    return { status, pods: [...gone].sort(important).flatMap(({ pods }) => pods.flatMap(({ uid }) => origins.get(uid)?.pod ?? [])) }
+    return { status, pods: [...removed].sort(important).flatMap(({ pods }) => pods.flatMap(({ uid }) => origins.get(uid)?.pod ?? [])) }
   } finally {
-    putBack([...gone])
+    restoreVictims([...removed])
   }
 }
 
 function victimsOn(handle: Handle): Victim[] {
   const victims: Victim[] = []
-  /** Groups that go as one; undefined: their pods go one by one. */
-  const wholes = new Map<string, Victim | undefined>()
+  /** The victim of each group that is evicted as a unit, or undefined if the group's pods are evicted separately. */
+  const groupVictims = new Map<string, Victim | undefined>()
   for (const { name, pods } of handle.snapshot().nodes)
     for (const pod of pods.values()) {
       const key = groupKeyOf(pod.pod)
-      if (key !== undefined && !wholes.has(key)) wholes.set(key, wholeOf(handle.podGroup(key)?.group))
-      const whole = wholes.get(key ?? '')
-      if (!whole) {
+      if (key !== undefined && !groupVictims.has(key)) groupVictims.set(key, victimOfGroup(handle.podGroup(key)?.group))
+      const groupVictim = groupVictims.get(key ?? '')
+      if (!groupVictim) {
         victims.push({ priority: pod.priority, isOfGroup: key !== undefined, pods: [pod], nodes: [name] })
         continue
       }
-      if (whole.pods.length === 0) victims.push(whole)
-      whole.pods.push(pod)
-      whole.nodes.push(name)
+      if (groupVictim.pods.length === 0) victims.push(groupVictim)
+      groupVictim.pods.push(pod)
+      groupVictim.nodes.push(name)
     }
   return victims
 }
 
-function wholeOf(group: PodGroup | undefined): Victim | undefined {
+function victimOfGroup(group: PodGroup | undefined): Victim | undefined {
   const { disruptionMode, priority = 0 } = group?.spec ?? {}
   return disruptionMode === 'PodGroup' ? { priority, isOfGroup: true, pods: [], nodes: [] } : undefined
 }
 
-/** Higher priority first, then pods of groups, then larger groups, then who runs longer. */
+/** Sorts by higher priority, then group members first, then larger groups, then earlier start time. */
 function byImportance(now: number): (a: Victim, b: Victim) => number {
   const startOf = ({ pods }: Victim) => Math.min(...pods.map((pod) => podStartTime(pod) ?? now))
   return (a, b) =>

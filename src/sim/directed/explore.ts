@@ -1,11 +1,11 @@
-/** The points of a scenario, enumerated once, and one of them played. */
+/** Directed exploration: lists the injection points of a scenario and runs one of them. */
 import { CodedError } from '../../base/errors.js'
-import type { Plan } from '../../chaos/plan.js'
-import { type Play, type Played, playScenario, type Surroundings } from '../play.js'
+import type { Plan } from '../../chaos/plan/plan.js'
+import { type RunEnvironment, runScenario, type ScenarioOutcome, type ScenarioRun } from '../run-scenario.js'
 import type { Scenario } from '../scenarios/scenario.js'
-import type { SimulationResult } from '../world.js'
+import type { SimulationResult } from '../simulation.js'
 import type { Point } from './points.js'
-import { calmPlan, type Prepared, prepare } from './prepare.js'
+import { type Prepared, prepare, referencePlan } from './prepare.js'
 
 export interface DirectedSpec {
   readonly seed: string
@@ -14,14 +14,14 @@ export interface DirectedSpec {
   readonly mutants?: readonly string[] | undefined
 }
 
-/** What the runs without faults told, for as long as their scenarios are used: a sweep plays one for each thread, not for each point. */
+/** Caches each scenario's injection points, so that a sweep makes one reference run per thread and not one per point. */
 const prepared = new WeakMap<Scenario, Map<string, Promise<Prepared>>>()
 
 /**
- * The points. Throws 'InvalidOption' for a scenario that cannot be explored and for targets that mean nobody, 'ReferenceFailed' when the
- * run fails without faults.
+ * Returns the scenario's injection points. Throws 'InvalidOption' if the scenario does not support directed exploration or a target matches
+ * no writer, and 'ReferenceFailed' if the run fails without faults.
  */
-export function pointsIn(spec: DirectedSpec, around: Surroundings): Promise<Prepared> {
+export function injectionPoints(spec: DirectedSpec, environment: RunEnvironment): Promise<Prepared> {
   const { seed, scenario, targets, mutants = [] } = spec
   if (!scenario.directed)
     throw new CodedError(
@@ -34,39 +34,42 @@ export function pointsIn(spec: DirectedSpec, around: Surroundings): Promise<Prep
   const known = prepared.get(scenario) ?? new Map<string, Promise<Prepared>>()
   prepared.set(scenario, known)
   const key = JSON.stringify([seed, targets, mutants])
-  const found = known.get(key) ?? prepare({ seed, targets, own: (scenario.own?.() ?? []).map(({ name }) => name), play: playCalm })
+  const found = known.get(key) ?? prepare({ seed, targets, own: (scenario.own?.() ?? []).map(({ name }) => name), run: runReference })
   known.set(key, found)
   return found
 
-  async function playCalm(...[observer, options]: Parameters<Parameters<typeof prepare>[0]['play']>): Promise<SimulationResult> {
-    return (await playScenario({ scenario, seed, mutants, observer, options }, around)).result
+  async function runReference(...[observer, options]: Parameters<Parameters<typeof prepare>[0]['run']>): Promise<SimulationResult> {
+    return (await runScenario({ scenario, seed, mutants, observer, options }, environment)).result
   }
 }
 
-export interface PlayedPoint extends Played {
-  /** undefined of point 0: the run without faults. */
+export interface PointOutcome extends ScenarioOutcome {
+  /** Undefined for point 0, the reference run. */
   readonly point: Point | undefined
 }
 
-export interface PointSpec extends DirectedSpec, Pick<Play, 'schedule' | 'observer' | 'recast'> {
-  /** 0 is the run without faults. */
+export interface PointSpec extends DirectedSpec, Pick<ScenarioRun, 'schedule' | 'observer' | 'wrapBinding'> {
+  /** 0 selects the reference run, which has no faults. */
   readonly number: number
-  /** In place of the point's own, and judged in the same way. */
+  /** Replaces the point's plan. The run is checked in the same way. */
   readonly plan?: Plan | undefined
 }
 
-/** Plays the point of this number. Throws as pointsIn() does, and 'InvalidOption' for a number that no point has. */
-export async function playPoint(spec: PointSpec, around: Surroundings): Promise<PlayedPoint> {
-  const { seed, scenario, mutants, number, schedule, observer, recast } = spec
-  const play = { scenario, seed, mutants, schedule, observer, recast }
+/** Runs one injection point. Throws as `injectionPoints` does, and 'InvalidOption' if the number is out of range. */
+export async function runPoint(spec: PointSpec, environment: RunEnvironment): Promise<PointOutcome> {
+  const { seed, scenario, mutants, number, schedule, observer, wrapBinding } = spec
+  const request = { scenario, seed, mutants, schedule, observer, wrapBinding }
   if (number === 0 && spec.plan === undefined)
-    return { ...(await playScenario({ ...play, options: { plan: calmPlan(seed), onEnd: () => {} } }, around)), point: undefined }
-  const { points, objects } = await pointsIn(spec, { turn: around.turn })
+    return {
+      ...(await runScenario({ ...request, options: { plan: referencePlan(seed), onEnd: () => {} } }, environment)),
+      point: undefined,
+    }
+  const { points, objects } = await injectionPoints(spec, { turn: environment.turn })
   const point = points[number - 1]
   if (!point && number !== 0)
     throw new CodedError('InvalidOption', `Cannot run injection point ${number}: points are numbered 1 to ${points.length}`, {
       details: { option: 'strategy' },
     })
-  const plan = spec.plan ?? point?.plan ?? calmPlan(seed)
-  return { ...(await playScenario({ ...play, options: { plan, reference: objects } }, around)), point }
+  const plan = spec.plan ?? point?.plan ?? referencePlan(seed)
+  return { ...(await runScenario({ ...request, options: { plan, reference: objects } }, environment)), point }
 }

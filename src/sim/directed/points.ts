@@ -1,60 +1,61 @@
 /**
- * Where a run is disturbed: the points of directed exploration, from what the run without faults told. Sieve's three patterns (OSDI
- * 2022): an actor crashes in the middle of its work (intermediate states); it starts again and is shown the past (stale states); it never
- * sees a state that there was for a while (unobserved states). Beside them what only happens between a write and its answer: the
- * answer is lost, the API server or the store's leader crashes. Every point is a plan (chaos/plan.ts) of faults that the system promises to bear.
+ * Derives injection points from the reference run. Each point is a chaos plan with faults that the system must tolerate.
+ *
+ * Three patterns come from Sieve (OSDI 2022): an actor crashes partway through its work (intermediate states), restarts with a stale view
+ * (stale states), or misses an event (unobserved states). Three more act between a write and its response: the response is lost, the API
+ * server crashes, or the store leader crashes.
  */
-import type { Fault } from '../../chaos/catalogue.js'
+import type { Fault } from '../../chaos/catalog.js'
 import type { RequestSelector } from '../../chaos/faults/api.js'
-import type { Plan, Step, Trigger } from '../../chaos/plan.js'
+import type { Plan, Step, Trigger } from '../../chaos/plan/plan.js'
 import { matchesActor } from '../../kernel/faults.js'
-import { type Notice, type Reference, selects, type WriteRequest } from './reference.js'
+import { type Reference, selects, type WatchNotice, type WriteRequest } from './reference.js'
 
-export type Pattern = 'crash-before' | 'crash-after' | 'answer-lost' | 'apiserver-crash' | 'leader-crash' | 'stale' | 'unobserved'
+type Pattern = 'crash-before' | 'crash-after' | 'lost-response' | 'apiserver-crash' | 'leader-crash' | 'stale-view' | 'missed-event'
 
 export interface Point {
-  /** From 1 on; the same for the same seed, scenario and targets. */
+  /** Starts at 1. It is stable for a given seed, scenario and targets. */
   readonly number: number
   readonly pattern: Pattern
-  /** Who is disturbed. */
+  /** The target actor. */
   readonly actor: string
-  /** The same for those that are alike: the pattern, whose it is by role, and what is done to which resource. */
+  /** Groups similar points: the pattern, the actor's role, the verb and the resource. */
   readonly kind: string
-  /** In words: `web-controller crashes after it creates configmaps default/a`. */
+  /** A description, such as `web-controller crashes after it creates configmaps default/a`. */
   readonly about: string
   readonly plan: Plan
 }
 
 export interface PointOptions {
   readonly seed: string
-  /** Names or roles, globs. */
+  /** Globs that match actor names or roles. */
   readonly targets: readonly string[]
-  /** How long plans go on: as long as that of the run without faults. */
+  /** The duration of each plan, which is also that of the reference run's plan. */
   readonly durationMs: number
 }
 
-/** How long a request is held, so that what is done about it comes first. */
+/** How long a trigger holds a request, so that the fault takes effect before the request continues. */
 const holdMs = 50
-/** A restarted actor sees the past for so long. */
+/** How long a restarted actor's view stays stale. */
 const staleMs = 2_000
-/** When it is restarted after the change that it is not to see: at once, and when it is done with it. */
+/** Delays between the hidden change and the restart: immediately, and after the actor has handled the change. */
 const staleDelaysMs = [20, 1_000] as const
-/** A state that lasted longer is observed. */
-const unobservedMsMax = 20_000
+/** A missed-event point is generated only for a state that lasted at most this long. */
+const missedEventMsMax = 20_000
 
-/** Beside the work: signs of life, reports, questions. */
+/** Heartbeats and reports, which are not part of a controller's work. */
 const uninteresting: ReadonlySet<string> = new Set(['leases.coordination.k8s.io', 'events', 'events.events.k8s.io', 'nodes'])
 
 type Draft = Omit<Point, 'number' | 'plan'> & { readonly steps: readonly Omit<Step, 'name'>[] }
 
-/** All points, in order of what they are about. */
+/** Returns all points: first those about writes, then those about watch events, each in order of occurrence. */
 export function pointsOf({ writes, notices }: Reference, { seed, targets, durationMs }: PointOptions): Point[] {
   const effective = writes.filter(isEffective(writes))
   const drafts = [
     ...effective
       .filter((write) => matchesActor(targets, { name: write.actor, role: write.role }))
-      .flatMap((write) => aboutWrite(write, writes)),
-    ...changesOf(notices, writes, targets).flatMap((change) => aboutChange(change, writes)),
+      .flatMap((write) => writePoints(write, writes)),
+    ...changesOf(notices, writes, targets).flatMap((change) => eventPoints(change, writes)),
   ]
   const reachable = drafts.filter(({ steps }) => steps.every(({ atMs }) => atMs < durationMs))
   return reachable.map(({ steps, ...draft }, at) => ({
@@ -72,12 +73,14 @@ export function pointsOf({ writes, notices }: Reference, { seed, targets, durati
   }))
 }
 
-/** Who wrote something in the run, by name. */
+/** Returns the names of the actors that made an effective write. */
 export function writersOf({ writes }: Reference): string[] {
   return [...new Set(writes.filter(isEffective(writes)).map(({ actor }) => actor))].sort()
 }
 
-/** Whether a write was done, counts, and was the first to be answered with its object's revision: one that changes nothing is not. */
+/**
+ * A write is effective if it succeeded, concerns a relevant resource, and was the first to return its revision. This excludes no-op writes.
+ */
 function isEffective(writes: readonly WriteRequest[]): (write: WriteRequest) => boolean {
   const first = new Map<number, WriteRequest>()
   for (const write of writes) if (write.revision !== undefined && !first.has(write.revision)) first.set(write.revision, write)
@@ -100,7 +103,7 @@ function selectorOf({ actor, verb, resource, subresource, namespace, name }: Wri
   }
 }
 
-/** When a write of the run comes about again: so many requests like it were made, or were done. */
+/** Returns a trigger that fires when a later run reaches this write. It counts matching requests, either sent or completed. */
 function triggerOf(write: WriteRequest, writes: readonly WriteRequest[], moment: 'before' | 'after', hold = holdMs): Trigger {
   const requests = selectorOf(write)
   return { type: 'requests', requests, count: countOf(write, writes, moment), moment, holdMs: hold }
@@ -110,11 +113,11 @@ function countOf(write: WriteRequest, writes: readonly WriteRequest[], moment: '
   const requests = selectorOf(write)
   const like = writes.filter((one) => selects(requests, one))
   if (moment === 'before') return like.indexOf(write) + 1
-  const done = like.filter(({ done }) => done).sort((a, b) => (a.answeredMs ?? 0) - (b.answeredMs ?? 0))
+  const done = like.filter(({ done }) => done).sort((a, b) => (a.respondedMs ?? 0) - (b.respondedMs ?? 0))
   return done.indexOf(write) + 1
 }
 
-const verbsInWords: Readonly<Record<string, string>> = {
+const verbPhrases: Readonly<Record<string, string>> = {
   create: 'creates',
   update: 'updates',
   patch: 'patches',
@@ -124,15 +127,15 @@ const verbsInWords: Readonly<Record<string, string>> = {
 
 function describeWrite({ verb, resource, subresource, namespace, object }: WriteRequest): string {
   const name = [namespace, object].filter((part) => part !== '').join('/')
-  return `${verbsInWords[verb] ?? verb} ${resource}${subresource ? `/${subresource}` : ''}${name ? ` ${name}` : ''}`
+  return `${verbPhrases[verb] ?? verb} ${resource}${subresource ? `/${subresource}` : ''}${name ? ` ${name}` : ''}`
 }
 
 const kill = (actor: string): Fault => ({ type: 'kill', actors: [actor], pick: 'all' })
 
-/** Controllers are each of their own kind; kubelets are one. */
-const whose = ({ actor, role }: { readonly actor: string; readonly role: string }): string => (role === 'controller' ? actor : role)
+/** Each controller is its own group. Other actors, such as kubelets, are grouped by role. */
+const groupOf = ({ actor, role }: { readonly actor: string; readonly role: string }): string => (role === 'controller' ? actor : role)
 
-function aboutWrite(write: WriteRequest, writes: readonly WriteRequest[]): Draft[] {
+function writePoints(write: WriteRequest, writes: readonly WriteRequest[]): Draft[] {
   const { actor, verb, resource, subresource } = write
   const requests = selectorOf(write)
   const once = { requests, probability: 1, skip: countOf(write, writes, 'before') - 1, times: 1 }
@@ -143,18 +146,18 @@ function aboutWrite(write: WriteRequest, writes: readonly WriteRequest[]): Draft
   const draft = (pattern: Pattern, about: string, steps: Draft['steps']): Draft => ({
     pattern,
     actor,
-    kind: `${pattern} ${whose(write)} ${verb} ${resource}/${subresource}`,
+    kind: `${pattern} ${groupOf(write)} ${verb} ${resource}/${subresource}`,
     about: `${about}${nth}`,
     steps,
   })
   return [
     draft('crash-after', `${actor} crashes after it ${what}`, [{ fault: kill(actor), atMs: 0, when: after }]),
     draft('crash-before', `${actor} crashes before it ${what}`, [
-      // What it has sent is not done.
+      // Reject the request that is already in flight.
       { fault: { type: 'api-error', code: 503, ...once }, atMs: 0 },
       { fault: kill(actor), atMs: 0, when: before },
     ]),
-    draft('answer-lost', `${actor} ${what}, and the response is lost`, [{ fault: { type: 'api-response-lost', ...once }, atMs: 0 }]),
+    draft('lost-response', `${actor} ${what}, and the response is lost`, [{ fault: { type: 'api-response-lost', ...once }, atMs: 0 }]),
     draft('apiserver-crash', `the API server crashes before responding when ${actor} ${what}`, [
       { fault: kill('apiserver'), atMs: 0, when: after },
     ]),
@@ -164,24 +167,24 @@ function aboutWrite(write: WriteRequest, writes: readonly WriteRequest[]): Draft
   ]
 }
 
-/** A change that a target was told of and that something is asked by, the one before it, and the one after. */
+/** A watch event that requires action from a target, with the write that caused it. */
 interface Change {
-  readonly notice: Notice
-  /** The object's next one, where there was one. */
-  readonly next: Notice | undefined
+  readonly notice: WatchNotice
+  /** The next event for the same object, if any. */
+  readonly next: WatchNotice | undefined
   readonly cause: WriteRequest
 }
 
-function changesOf(notices: readonly Notice[], writes: readonly WriteRequest[], targets: readonly string[]): Change[] {
-  const last = new Map<string, Notice>()
-  const open = new Map<string, { notice: Notice; cause: WriteRequest; next: Notice | undefined }>()
+function changesOf(notices: readonly WatchNotice[], writes: readonly WriteRequest[], targets: readonly string[]): Change[] {
+  const last = new Map<string, WatchNotice>()
+  const open = new Map<string, { notice: WatchNotice; cause: WriteRequest; next: WatchNotice | undefined }>()
   const found: Change[] = []
   for (const notice of notices) {
     if (!matchesActor(targets, { name: notice.actor, role: notice.role }) || uninteresting.has(notice.resource)) continue
     const key = `${notice.actor} ${notice.resource} ${notice.namespace}/${notice.name}`
     const before = open.get(key)
     if (before && !before.next) before.next = notice
-    const cause = isAsked(last.get(key), notice) ? causeOf(notice, writes) : undefined
+    const cause = requiresAction(last.get(key), notice) ? causeOf(notice, writes) : undefined
     last.set(key, notice)
     if (!cause) continue
     const change = { notice, cause, next: undefined }
@@ -191,13 +194,16 @@ function changesOf(notices: readonly Notice[], writes: readonly WriteRequest[], 
   return found
 }
 
-/** Whether the change asks something of who sees it: it is no mere report of what there is. */
-function isAsked(before: Notice | undefined, { type, generation, deleting }: Notice): boolean {
+/** Reports whether an event requires action from the watcher. A status-only update does not. */
+function requiresAction(before: WatchNotice | undefined, { type, generation, deleting }: WatchNotice): boolean {
   if (type !== 'MODIFIED') return true
   return generation === undefined || generation !== before?.generation || deleting !== before.deleting
 }
 
-function causeOf({ type, resource, namespace, name, revision, atMs }: Notice, writes: readonly WriteRequest[]): WriteRequest | undefined {
+function causeOf(
+  { type, resource, namespace, name, revision, atMs }: WatchNotice,
+  writes: readonly WriteRequest[],
+): WriteRequest | undefined {
   return (
     writes.find((write) => write.revision === revision && write.resource === resource && write.object === name) ??
     (type === 'DELETED'
@@ -209,43 +215,47 @@ function causeOf({ type, resource, namespace, name, revision, atMs }: Notice, wr
   )
 }
 
-const past: Readonly<Record<Notice['type'], string>> = { ADDED: 'was created', MODIFIED: 'was changed', DELETED: 'was deleted' }
+const eventPhrases: Readonly<Record<WatchNotice['type'], string>> = {
+  ADDED: 'was created',
+  MODIFIED: 'was changed',
+  DELETED: 'was deleted',
+}
 
-function aboutChange({ notice, next, cause }: Change, writes: readonly WriteRequest[]): Draft[] {
+function eventPoints({ notice, next, cause }: Change, writes: readonly WriteRequest[]): Draft[] {
   const { actor, resource, namespace, name, type, revision } = notice
   const object = `${resource} ${namespace ? `${namespace}/` : ''}${name}`
   const when = triggerOf(cause, writes, 'after', 0)
   const reads = { requests: { actor: [actor], verb: ['read'] }, probability: 1, skip: 0 }
   const stale = staleDelaysMs.map(
     (delay): Draft => ({
-      pattern: 'stale',
+      pattern: 'stale-view',
       actor,
-      kind: `stale ${delay} ${whose(notice)} ${type} ${resource}`,
-      about: `${actor} restarts ${delay} ms after ${object} ${past[type]}, with a cache from before that change`,
+      kind: `stale-view ${delay} ${groupOf(notice)} ${type} ${resource}`,
+      about: `${actor} restarts ${delay} ms after ${object} ${eventPhrases[type]}, with a cache from before that change`,
       steps: [
         { fault: { type: 'view-frozen', revision: revision - 1, scope: 'allowed', ...reads }, atMs: delay, forMs: staleMs, when },
         { fault: kill(actor), atMs: delay + 1, when },
       ],
     }),
   )
-  return next ? [...stale, ...unobserved(notice, next, cause, writes)] : stale
+  return next ? [...stale, ...missedEvent(notice, next, cause, writes)] : stale
 }
 
-/** The watch stands still from before the change until the next one is done, and breaks; the actor lists anew. */
-function unobserved(notice: Notice, next: Notice, cause: WriteRequest, writes: readonly WriteRequest[]): Draft[] {
+/** Freezes the watch from before the change until after the next one, and then breaks it, so that the actor relists. */
+function missedEvent(notice: WatchNotice, next: WatchNotice, cause: WriteRequest, writes: readonly WriteRequest[]): Draft[] {
   const { actor, resource, namespace, name, type } = notice
   const lengthMs = Math.ceil(next.atMs - cause.atMs) + holdMs + 50
-  if (lengthMs > unobservedMsMax) return []
-  // The request is held by one step alone: holds would add up, and the steps come apart.
+  if (lengthMs > missedEventMsMax) return []
+  // Only one step holds the request. Several holds would add up and shift the steps relative to each other.
   const first = triggerOf(cause, writes, 'before', 5)
   const when = triggerOf(cause, writes, 'before', 0)
   const watches = { requests: { actor: [actor], verb: ['watch'], resource: [resource] }, probability: 1, skip: 0 }
   return [
     {
-      pattern: 'unobserved',
+      pattern: 'missed-event',
       actor,
-      kind: `unobserved ${whose(notice)} ${type} ${resource}`,
-      about: `${actor} does not see that ${resource} ${namespace ? `${namespace}/` : ''}${name} ${past[type]}, only a later state`,
+      kind: `missed-event ${groupOf(notice)} ${type} ${resource}`,
+      about: `${actor} does not see that ${resource} ${namespace ? `${namespace}/` : ''}${name} ${eventPhrases[type]}, only a later state`,
       steps: [
         { fault: { type: 'view-frozen', scope: 'allowed', ...watches }, atMs: 0, forMs: lengthMs + 20, when: first },
         { fault: { type: 'api-error', code: 410, ...watches, times: 1 }, atMs: lengthMs - 1, forMs: 5_000, when },

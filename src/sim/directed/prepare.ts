@@ -1,49 +1,51 @@
 /**
- * Before a directed exploration: the run without faults is played and read along in, and its points are enumerated. The same spec gives
- * the same points, so a point's number is enough to play it again.
+ * Prepares a directed exploration: records the reference run, which has no faults, and derives the injection points from it. The same spec
+ * always gives the same points, so a point's number is enough to replay it.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { CodedError } from '../../base/errors.js'
-import type { Plan } from '../../chaos/plan.js'
+import type { Plan } from '../../chaos/plan/plan.js'
+import { canonicalActor } from '../../chaos/vocabulary.js'
 import { matchesActor } from '../../kernel/faults.js'
-import type { StageObserver } from '../../kernel/recording.js'
+import type { HostObserver } from '../../kernel/recording.js'
 import type { ScenarioOptions } from '../scenarios/scenario.js'
-import type { SimulationResult } from '../world.js'
+import type { SimulationResult } from '../simulation.js'
 import { type Point, pointsOf, writersOf } from './points.js'
 import { recordReference } from './reference.js'
 
 export interface Prepared {
   readonly points: readonly Point[]
-  /** What there was at the end of the run without faults. */
+  /** The objects at the end of the reference run. */
   readonly objects: readonly KubeObject[]
-  /** Who may be a target: everybody who wrote something. */
+  /** The possible targets: every actor that wrote something. */
   readonly writers: readonly string[]
-  /** Of the run without faults. */
+  /** The hash of the reference run. */
   readonly hash: string
 }
 
-/** How long the plans of directed runs go on: as long as the faults of drawn plans begin, and for what they take. */
+/** The duration of directed plans. It covers the period in which the faults of random plans start, plus their length. */
 const durationMs = 12_000
 
 export interface PrepareOptions {
   readonly seed: string
-  /** Names or roles; default the scenario's own actors, else everybody who wrote something but the scenario itself. */
+  /** Actor names or roles. Default: the scenario's own actors or, if it has none, every writer except the scenario itself. */
   readonly targets?: readonly string[] | undefined
   readonly own: readonly string[]
-  /** Plays the scenario with these. */
-  readonly play: (observer: StageObserver, options: Partial<ScenarioOptions>) => Promise<SimulationResult>
+  /** Runs the scenario with this observer and these options. */
+  readonly run: (observer: HostObserver, options: Partial<ScenarioOptions>) => Promise<SimulationResult>
 }
 
-/** No faults, for as long as those of points go on. */
-export function calmPlan(seed: string): Plan {
+/** Returns a plan without faults that lasts as long as the plans of injection points. */
+export function referencePlan(seed: string): Plan {
   return { name: 'directed-0', stage: 'any', seed, durationMs, settleMs: 60_000, steps: [], probes: [] }
 }
 
-/** Throws 'ReferenceFailed' when the run fails without faults, and 'InvalidOption' for a target that wrote nothing. */
-export async function prepare({ seed, targets, own, play }: PrepareOptions): Promise<Prepared> {
+/** Throws 'ReferenceFailed' if the run fails without faults, and 'InvalidOption' for a target that wrote nothing. */
+export async function prepare({ seed, targets: names, own, run }: PrepareOptions): Promise<Prepared> {
+  const targets = names?.map(canonicalActor)
   const recorder = recordReference()
   const onEnd = (objects: readonly KubeObject[]): void => recorder.end(objects)
-  const { ok, message, hash } = await play(recorder.observer, { plan: calmPlan(seed), onPlan: () => recorder.begin(), onEnd })
+  const { ok, message, hash } = await run(recorder.observer, { plan: referencePlan(seed), onPlan: () => recorder.begin(), onEnd })
   if (!ok) throw new CodedError('ReferenceFailed', `Cannot explore: the run fails without any fault: ${message}`)
   const reference = recorder.reference()
   const writers = writersOf(reference)

@@ -1,41 +1,41 @@
 /**
- * What the run without faults tells: every write that an actor made through the API, every change that it was told of by a
- * watch, and what there was at the end. Sieve (OSDI 2022) calls it the reference run. Read next: points.ts.
+ * Records the reference run (the term is from Sieve, OSDI 2022): every API write of each actor, every watch event that it received, and the
+ * objects at the end.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { type RequestInfo, requestInfo } from '../../apiserver/pipeline/router.js'
 import type { RequestSelector } from '../../chaos/faults/api.js'
 import { matchesActor, matchesGlob } from '../../kernel/faults.js'
-import type { StageObserver } from '../../kernel/recording.js'
-import { type Heard, listen } from '../listen.js'
+import type { HostObserver } from '../../kernel/recording.js'
+import { createObserver, type ObservedMessage } from '../observer.js'
 
-/** A request of an actor that may change something. */
+/** A mutating API request. */
 export interface WriteRequest {
   readonly actor: string
   readonly role: string
   /** create, update, patch, delete or deletecollection. */
   readonly verb: string
-  /** plural, or plural.group. */
+  /** `plural` or `plural.group`. */
   readonly resource: string
-  /** '' of the object itself. */
+  /** Empty for the main resource. */
   readonly subresource: string
   readonly namespace: string
-  /** '' of a create. */
+  /** Empty for a create. */
   readonly name: string
-  /** Virtual milliseconds since the faults might have begun. */
+  /** Virtual milliseconds since the start of the fault phase. */
   readonly atMs: number
-  /** When its answer came back. */
-  answeredMs: number | undefined
-  /** Whether it was done. */
+  /** When the response arrived. */
+  respondedMs: number | undefined
+  /** Whether the response had a 2xx status. */
   done: boolean
-  /** Of the object afterwards; undefined where the answer is none. */
+  /** The resourceVersion in the response, if it has one. */
   revision: number | undefined
-  /** The object's name as the answer has it. */
+  /** The object's name in the response. */
   object: string
 }
 
-/** A change that an actor was told of. */
-export interface Notice {
+/** A watch event that an actor received. */
+export interface WatchNotice {
   readonly actor: string
   readonly role: string
   readonly resource: string
@@ -45,21 +45,21 @@ export interface Notice {
   readonly uid: string
   readonly revision: number
   readonly atMs: number
-  /** The object's generation, where it has one, and whether it is being deleted: what changes of these is asked of it, not reported by it. */
+  /** The object's generation, if it has one. A change of this or of `deleting` is a change of desired state, not of status. */
   readonly generation: number | undefined
   readonly deleting: boolean
 }
 
 export interface Reference {
   readonly writes: readonly WriteRequest[]
-  readonly notices: readonly Notice[]
-  /** What there was at the end. */
+  readonly notices: readonly WatchNotice[]
+  /** The objects at the end of the run. */
   readonly objects: readonly KubeObject[]
 }
 
 export interface ReferenceRecorder {
-  readonly observer: StageObserver
-  /** Counts begin here: the faults may begin. */
+  readonly observer: HostObserver
+  /** Starts recording. Call it at the start of the fault phase, where triggers begin to count requests. */
   begin(): void
   end(objects: readonly KubeObject[]): void
   reference(): Reference
@@ -70,17 +70,17 @@ const decoder = new TextDecoder()
 
 export function recordReference(): ReferenceRecorder {
   const writes: WriteRequest[] = []
-  const notices: Notice[] = []
+  const notices: WatchNotice[] = []
   let objects: readonly KubeObject[] = []
   let begun = false
   let beganAt: number | undefined
   const pending = new Map<string, WriteRequest>()
 
-  function message(heard: Heard): void {
-    const { at, peer, direction, envelope, asked, actor } = heard
+  function message(observed: ObservedMessage): void {
+    const { at, peer, direction, envelope, origin, actor } = observed
     if (!begun || peer !== 'apiserver') return
     beganAt ??= at
-    const params = fieldsOf(envelope.type === 'call' || envelope.type === 'open' ? envelope.params : asked?.params)
+    const params = fieldsOf(envelope.type === 'call' || envelope.type === 'open' ? envelope.params : origin?.params)
     if (envelope.type === 'call' && direction === 'sent') {
       const write = writeOf(actor, params, at - beganAt)
       if (!write) return
@@ -89,14 +89,14 @@ export function recordReference(): ReferenceRecorder {
     } else if (envelope.type === 'result' && direction === 'received') {
       const write = pending.get(`${actor.name}/${envelope.id}`)
       pending.delete(`${actor.name}/${envelope.id}`)
-      if (write) answer(write, fieldsOf(envelope.result), at - beganAt)
+      if (write) recordResponse(write, fieldsOf(envelope.result), at - beganAt)
     } else if (envelope.type === 'item' && direction === 'received') {
       const info = infoOf(params)
       if (info?.verb === 'watch') for (const notice of noticesOf(actor, info, fieldsOf(envelope.item), at - beganAt)) notices.push(notice)
     }
   }
   return {
-    observer: listen({ message }),
+    observer: createObserver({ message }),
     begin: () => {
       begun = true
     },
@@ -107,7 +107,7 @@ export function recordReference(): ReferenceRecorder {
   }
 }
 
-/** Whether the API server would take the request for one of these: as apiserver/faults/selector.ts has it. */
+/** Reports whether the selector matches the write. It mirrors apiserver/faults/selector.ts. */
 export function selects(selector: RequestSelector, write: WriteRequest): boolean {
   const any = (globs: readonly string[] | undefined, text: string): boolean => !globs || globs.some((glob) => matchesGlob(glob, text))
   return (
@@ -126,15 +126,15 @@ function fieldsOf(value: unknown): Fields {
   return typeof value === 'object' && value !== null ? (value as Fields) : {}
 }
 
-function writeOf({ name: actor, role }: Heard['actor'], params: Fields, atMs: number): WriteRequest | undefined {
+function writeOf({ name: actor, role }: ObservedMessage['actor'], params: Fields, atMs: number): WriteRequest | undefined {
   const info = infoOf(params)
   if (!info || !writingVerbs.has(info.verb)) return undefined
   const { verb, subresource, namespace, name } = info
   const known = { actor, role, verb, resource: qualified(info), subresource, namespace, name }
-  return { ...known, atMs, answeredMs: undefined, done: false, revision: undefined, object: name }
+  return { ...known, atMs, respondedMs: undefined, done: false, revision: undefined, object: name }
 }
 
-/** What the API server makes of it; undefined of what is no request for a resource. */
+/** Parses a request as the API server does. Returns undefined for a non-resource request. */
 function infoOf({ method, path }: Fields): RequestInfo | undefined {
   if (typeof method !== 'string' || typeof path !== 'string') return undefined
   const [plain = '', query = ''] = path.split('?')
@@ -146,8 +146,8 @@ function qualified({ resource, group }: RequestInfo): string {
   return group ? `${resource}.${group}` : resource
 }
 
-function answer(write: WriteRequest, result: Fields, atMs: number): void {
-  write.answeredMs = atMs
+function recordResponse(write: WriteRequest, result: Fields, atMs: number): void {
+  write.respondedMs = atMs
   const { status, body } = result
   write.done = typeof status === 'number' && status >= 200 && status < 300
   if (!write.done || !(body instanceof Uint8Array)) return
@@ -157,12 +157,12 @@ function answer(write: WriteRequest, result: Fields, atMs: number): void {
   if (typeof metadata['name'] === 'string') write.object = metadata['name']
 }
 
-function noticesOf({ name: actor, role }: Heard['actor'], info: RequestInfo, item: Fields, atMs: number): Notice[] {
+function noticesOf({ name: actor, role }: ObservedMessage['actor'], info: RequestInfo, item: Fields, atMs: number): WatchNotice[] {
   if (!(item['bytes'] instanceof Uint8Array)) return []
   return decoder
     .decode(item['bytes'])
     .split('\n')
-    .flatMap((line): Notice[] => {
+    .flatMap((line): WatchNotice[] => {
       const event = fieldsOf(line.startsWith('{') ? parse(line) : undefined)
       const type = event['type']
       if (type !== 'ADDED' && type !== 'MODIFIED' && type !== 'DELETED') return []

@@ -1,7 +1,7 @@
 /**
- * In which order points are played: a whole cluster at work has thousands, and most are like others. First comes one of each kind, then a second
- * one of each, and so on; among those the patterns take turns, and within a pattern the actors. So the first hundred tell the most that a
- * hundred can.
+ * Orders injection points by variety. A whole cluster has thousands of points, and most resemble others. One point of each kind comes
+ * first, then a second of each kind, and so on. Each round alternates between patterns, and within a pattern between actors, so that a
+ * short prefix covers as many different cases as possible.
  */
 
 interface Varied {
@@ -10,7 +10,7 @@ interface Varied {
   readonly actor: string
 }
 
-/** The same points; their numbers stay. */
+/** Returns the points reordered, with their numbers unchanged. */
 export function byVariety<Point extends Varied>(points: readonly Point[]): Point[] {
   const rounds: Point[][] = []
   for (const alike of grouped(points, ({ kind }) => kind))
@@ -19,11 +19,11 @@ export function byVariety<Point extends Varied>(points: readonly Point[]): Point
       rounds[round].push(point)
     }
   return rounds.flatMap((round) =>
-    inTurns(grouped(round, ({ pattern }) => pattern).map((alike) => inTurns(grouped(alike, ({ actor }) => actor)))),
+    interleave(grouped(round, ({ pattern }) => pattern).map((alike) => interleave(grouped(alike, ({ actor }) => actor)))),
   )
 }
 
-/** In order of their first ones. */
+/** Groups points by key. The groups are in order of their first element. */
 function grouped<Point>(points: readonly Point[], keyOf: (point: Point) => string): Point[][] {
   const groups = new Map<string, Point[]>()
   for (const point of points) {
@@ -34,8 +34,8 @@ function grouped<Point>(points: readonly Point[], keyOf: (point: Point) => strin
   return [...groups.values()]
 }
 
-/** The first of each list, then the second of each. */
-function inTurns<Point>(lists: readonly (readonly Point[])[]): Point[] {
+/** Interleaves the lists: the first element of each, then the second of each, and so on. */
+function interleave<Point>(lists: readonly (readonly Point[])[]): Point[] {
   const longest = Math.max(0, ...lists.map(({ length }) => length))
   return Array.from({ length: longest }, (_, at) => lists.flatMap((list) => list[at] ?? [])).flat()
 }

@@ -1,12 +1,12 @@
 /** Gives every controller work while faults are injected, and checks each result and all invariants. */
-import type { ComponentSettings } from '../../cluster/options.js'
-import type { Stagehand } from '../stagehand.js'
+import type { ComponentSettings } from '../../cluster/config/options.js'
+import type { ScenarioContext } from '../scenario-context.js'
+import { runChecked } from './checkers.js'
 import { clusterTasks } from './controllers/cluster.js'
 import { authority, credentialTasks } from './controllers/credentials.js'
 import { storageTasks } from './controllers/storage.js'
 import { User } from './controllers/user.js'
 import { workloadTasks } from './controllers/workloads.js'
-import { playJudged } from './judged.js'
 import type { Scenario, ScenarioOptions } from './scenario.js'
 
 const tasks = [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks]
@@ -30,9 +30,9 @@ function components(): ComponentSettings {
   }
 }
 
-function play(hand: Stagehand, options: ScenarioOptions): Promise<void> {
+function run(sim: ScenarioContext, options: ScenarioOptions): Promise<void> {
   let endClockFaults = (): void => {}
-  const user = new User(hand, new Promise((resolve) => (endClockFaults = resolve)))
+  const user = new User(sim, new Promise((resolve) => (endClockFaults = resolve)))
   const observed: ScenarioOptions = {
     ...options,
     onPlan(plan) {
@@ -44,7 +44,7 @@ function play(hand: Stagehand, options: ScenarioOptions): Promise<void> {
       options.onResult?.(result)
     },
   }
-  return playJudged(hand, observed, {
+  return runChecked(sim, observed, {
     faultsMs: 6000,
     workload: false,
     async work() {
@@ -56,8 +56,8 @@ function play(hand: Stagehand, options: ScenarioOptions): Promise<void> {
 export const controllers: Scenario = {
   name: 'controllers',
   description: 'gives every controller work under random faults; checks each result and the Kubernetes invariants',
-  cast: 'cluster',
+  topology: 'cluster',
   // One store replica keeps a seed cheap. The store and storm scenarios cover replication.
-  world: () => ({ nodes: 2, replicas: 1, components: components() }),
-  play,
+  settings: () => ({ nodes: 2, replicas: 1, components: components() }),
+  run,
 }

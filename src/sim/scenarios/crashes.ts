@@ -1,10 +1,13 @@
-/** What `troupe sim` plays by default: a Deployment is created; the store's leader, the API server and a kubelet crash; all pods must run. */
+/**
+ * The default scenario of `troupe sim`. It creates a Deployment and crashes the store leader, the API server and a kubelet. All pods must
+ * end up running.
+ */
 import type { Deployment } from '../../api/types/apps-v1.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import { deployments, pods } from '../../client/resources.js'
 import type { TreeNode } from '../../kernel/supervision/supervisor.js'
-import type { Stagehand } from '../stagehand.js'
+import type { ScenarioContext } from '../scenario-context.js'
 import type { Scenario } from './scenario.js'
 
 function workers(node: TreeNode): readonly TreeNode[] {
@@ -16,12 +19,12 @@ const replicasWanted = 6
 export const crashes: Scenario = {
   name: 'crashes',
   description: 'creates a Deployment, then crashes the store leader, the API server and a kubelet',
-  cast: 'cluster',
+  topology: 'cluster',
   takesNoPlan: true,
-  play: crashesUnderDeployment,
+  run: crashesUnderDeployment,
 }
 
-async function crashesUnderDeployment({ context, client, supervisor, kill, leader, until }: Stagehand): Promise<void> {
+async function crashesUnderDeployment({ context, client, supervisor, kill, leader, until }: ScenarioContext): Promise<void> {
   const web: Deployment = {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
@@ -37,7 +40,7 @@ async function crashesUnderDeployment({ context, client, supervisor, kill, leade
   }
   const pause = () => sleep(context.clock, context.random.between(0, 400))
   await until('the Deployment exists', async () => {
-    // A create whose answer was lost may have been done.
+    // A create may have succeeded even though its response was lost.
     const found = await client.get(deployments, 'web', { namespace: 'default' }).catch(() => undefined)
     return (found ?? (await client.create(deployments, web))) !== undefined
   })

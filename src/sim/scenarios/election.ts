@@ -1,7 +1,7 @@
 /**
- * A small scenario for trying all orders of it: the leader of three replicas crashes, and from the first one that wants to follow it on,
- * the order of what they tell each other is varied. Raft's promises hold after each round of each, and what is written
- * before and afterwards is known to all in the end.
+ * A scenario small enough for exhaustive exploration. The leader of three replicas crashes, and message order is varied from the moment
+ * that a follower starts to campaign. Raft's invariants must hold after every round, and all replicas must end up with the writes made
+ * before and after the election.
  */
 import { createStoreClient } from '../../store/client.js'
 import { mustHold, type Scenario } from './scenario.js'
@@ -10,20 +10,20 @@ import { watchMembers } from './store/members.js'
 export const election: Scenario = {
   name: 'election',
   description: 'crashes the leader of three replicas and waits for an election; supports --strategy exhaustive',
-  cast: 'store',
+  topology: 'store',
   replicas: 3,
   takesNoPlan: true,
   exhaustible: true,
-  async play(hand, { explore }) {
-    const { context, replicas, until, raft, leader, kill } = hand
-    const members = watchMembers(hand)
+  async run(sim, { explore }) {
+    const { context, replicas, until, raft, leader, kill } = sim
+    const members = watchMembers(sim)
     const store = createStoreClient(context, replicas)
     const write = async (key: string): Promise<number> => {
       const value = new TextEncoder().encode(key)
       const put = { type: 'put', key: `k/${key}`, value } as const
       return (await store.txn({ compare: [], success: [put], failure: [] }, { timeoutMs: 500 })).revision
     }
-    const played = async (): Promise<void> => {
+    const steps = async (): Promise<void> => {
       const old = await leader()
       await write('before')
       const { term = 0 } = members.views.get(old) ?? {}
@@ -40,7 +40,7 @@ export const election: Scenario = {
         async () => new Set([...members.views.values()].map(({ stateHash }) => stateHash)).size === 1,
       )
     }
-    await Promise.race([played(), members.broken])
+    await Promise.race([steps(), members.broken])
     mustHold(members.violations)
   },
 }

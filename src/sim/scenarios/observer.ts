@@ -1,14 +1,14 @@
 /**
- * Sees every change of every object where none can be hidden: in the store itself, as one stream in order of revision, which
- * is what invariants are judged on.
+ * Watches every object change directly in the store, as one stream in revision order. Invariants are checked on this stream, because no API
+ * server fault can hide a change from it.
  */
 import type { ObjectEvent } from '../../chaos/invariants/observed.js'
 import { registryEvents, registryWatch } from '../../chaos/invariants/registry-events.js'
 import { createStoreClient } from '../../store/client.js'
-import type { Stagehand } from '../stagehand.js'
+import type { ScenarioContext } from '../scenario-context.js'
 
-/** Calls `observe` with each change from the first on, until the world ends. */
-export function observeObjects({ context, replicas }: Stagehand, observe: (event: ObjectEvent) => void): void {
+/** Calls `observe` with every change, from the first revision until the simulation ends. */
+export function observeObjects({ context, replicas }: ScenarioContext, observe: (event: ObjectEvent) => void): void {
   const store = createStoreClient(context, replicas)
   context.spawn('observer', async () => {
     for await (const item of store.watch({ ...registryWatch, startRevision: 1 }, { signal: context.signal }))

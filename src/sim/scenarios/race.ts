@@ -1,6 +1,6 @@
 /**
- * A small scenario for trying all orders of it: two controllers that each add one to the same number. Each reads it and writes it back
- * on the condition that nobody wrote meanwhile; who is refused reads again. Whoever comes first, the number is two in the end.
+ * A scenario small enough for exhaustive exploration. Two controllers each increment one counter with a read and a conditional update, and
+ * retry on conflict. The counter must end at 2 in every interleaving.
  */
 import type { ConfigMap } from '../../api/types/core-v1.js'
 import { configMaps } from '../../client/resources.js'
@@ -17,7 +17,7 @@ const adder = (name: string): OwnController => ({
     if (request.name !== 'number') return
     const number = await client.get(configMaps, 'number', { namespace })
     if (number.data?.[name]) return
-    // Its resourceVersion is in it: the update is refused when somebody else was faster.
+    // The object has its resourceVersion, so the update conflicts if the other controller wrote first.
     await client.update(configMaps, {
       ...number,
       data: { ...number.data, value: String(Number(number.data?.['value']) + 1), [name]: 'added' },
@@ -30,7 +30,7 @@ const number = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'number'
 const own: OwnScenario = {
   replicas: 1,
   controllers: Object.fromEntries(adders.map((name) => [name, adder(name)])),
-  async play({ client, until }) {
+  async run({ client, until }) {
     const get = () => client.get(configMaps, 'number', { namespace })
     await until(
       'the counter exists',

@@ -1,88 +1,88 @@
 /**
- * The store alone, in trouble drawn from the seed (store/trouble.ts): clients write, compare and read a few keys, now and in the
- * past, and watch them (store/clients.ts). Everything that was seen must be explained by one order of all operations,
- * watches must keep etcd's guarantees, and the replicas Raft's, each after each of its rounds (store/members.ts).
+ * Runs the store alone under random faults (store/random-faults.ts). Clients write, compare, read and watch a few keys, at current and past
+ * revisions (store/clients.ts). The history must be linearizable, watches must keep etcd's guarantees, and every replica must keep Raft's
+ * invariants after every round (store/members.ts).
  */
 
 import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { createRandom } from '../../base/random.js'
-import type { FaultType } from '../../chaos/catalogue.js'
+import type { FaultType } from '../../chaos/catalog.js'
 import { createHistoryRecorder } from '../../chaos/history.js'
+import { checkStoreHistory } from '../../chaos/invariants/check-store.js'
 import type { RecordedEvent, StoreInput, StoreOutput, StoreWatchRequest } from '../../chaos/invariants/store-history.js'
-import { judgeStore } from '../../chaos/invariants/store-judge.js'
 import type { Violation } from '../../chaos/invariants/violation.js'
 import { runPlan } from '../../chaos/nemesis.js'
-import { randomPlan } from '../../chaos/random-plan.js'
+import { randomPlan } from '../../chaos/plan/random-plan.js'
 import { createStoreClient } from '../../store/client.js'
-import type { Stagehand } from '../stagehand.js'
+import type { ScenarioContext } from '../scenario-context.js'
 import { mustHold, mustPass, type Scenario } from './scenario.js'
 import { compactSometimes, operate, watchEverything } from './store/clients.js'
 import { type Members, watchMembers } from './store/members.js'
-import { makeTrouble } from './store/trouble.js'
+import { injectRandomFaults } from './store/random-faults.js'
 
 const clients = 5
-/** Between two operations of one client; drawn from the seed. */
+/** Mean intervals between a client's operations. The seed selects one. */
 const operationEveryMs = [15, 45, 90]
 const faultsMs = 3_000
-/** How long it may take until all goes well again; an election takes a fifth of a second. */
+/** The time allowed for recovery after the faults. An election takes about 200 ms. */
 const recoveryMs = 8_000
 const stepsMax = 5
-/** What its supervisor bears (30 in 5 s) is shared with the trouble, which takes up to 18. */
+/** The most actor exits that the plan may cause. The supervisor tolerates 30 in 5 s, and random-faults.ts causes up to 18. */
 const endsMax = 12
-/** The search for an order of all operations may take so many steps: one that takes more is not judged. */
+/** The step limit of the linearizability search. A run that exceeds it is inconclusive. */
 const stepsOfSearchMax = 300_000
 
-/** What the plan may have besides the trouble: what trouble.ts does not do. */
+/** The fault types of the random plan, which runs in addition to random-faults.ts. */
 const kinds: readonly FaultType[] = ['hang', 'restart-storm', 'clog', 'partition', 'delay', 'pause']
 
 export const store: Scenario = {
   name: 'store',
   description: 'runs store clients under random faults; checks linearizability, watch guarantees and Raft invariants',
-  cast: 'store',
-  world: storeOf,
-  async play(hand, { seed, plan: given, draw = randomPlan, onPlan, onResult, onJudged, onUnchecked }) {
-    const { context, stage } = hand
+  topology: 'store',
+  settings: storeOf,
+  async run(sim, { seed, plan: given, draw = randomPlan, onPlan, onResult, onChecked, onUnchecked }) {
+    const { context, faultTarget } = sim
     const recorder = createHistoryRecorder<StoreInput, StoreOutput, StoreWatchRequest, RecordedEvent>(() => context.clock.monotonic())
-    const members = watchMembers(hand)
+    const members = watchMembers(sim)
     const over = new AbortController()
     const known = { revision: 1 }
-    const plan = given ?? draw({ seed, stage: 'sim', actors: stage.actors(), durationMs: faultsMs, stepsMax, endsMax, kinds })
+    const plan = given ?? draw({ seed, stage: 'sim', actors: faultTarget.actors(), durationMs: faultsMs, stepsMax, endsMax, kinds })
     onPlan?.(plan)
-    const played = async (): Promise<void> => {
-      await hand.leader()
+    const steps = async (): Promise<void> => {
+      await sim.leader()
       const everyMs = createRandom(`clients/${seed}`).pick(operationEveryMs)
       const untilMs = context.clock.monotonic() + faultsMs
-      watchEverything({ hand, recorder, known }, over.signal)
-      compactSometimes({ hand, known }, over.signal)
+      watchEverything({ sim, recorder, known }, over.signal)
+      compactSometimes({ sim, known }, over.signal)
       const working = Array.from({ length: clients }, (_, i) =>
-        operate({ hand, name: `client-${i + 1}`, recorder, known }, everyMs, untilMs),
+        operate({ sim, name: `client-${i + 1}`, recorder, known }, everyMs, untilMs),
       )
-      const trouble = makeTrouble(hand, members, seed, untilMs)
-      const result = await runPlan(stage, plan, { workload: false })
+      const faults = injectRandomFaults(sim, members, seed, untilMs)
+      const result = await runPlan(faultTarget, plan, { workload: false })
       onResult?.(result)
       mustPass(result)
-      await Promise.all([...working, trouble])
-      await recovered(hand, members)
-      await operate({ hand, name: 'client-after', recorder, known }, 10, context.clock.monotonic() + 100)
-      // What the watches have not seen yet is on its way.
+      await Promise.all([...working, faults])
+      await recovered(sim, members)
+      await operate({ sim, name: 'client-after', recorder, known }, 10, context.clock.monotonic() + 100)
+      // Let the events in flight reach the watches.
       await sleep(context.clock, 400)
     }
-    await Promise.race([played(), members.broken]).finally(() => over.abort())
+    await Promise.race([steps(), members.broken]).finally(() => over.abort())
     const history = recorder.history()
-    const judgement = judgeStore(history, { stepsMax: stepsOfSearchMax })
-    onJudged?.(judgement.linearizability.verdict === 'unknown' ? 0 : history.operations.length)
-    if (judgement.linearizability.verdict === 'unknown') onUnchecked?.(`The linearizability check gave up after ${stepsOfSearchMax} steps`)
-    for (const violation of inTime(judgement.violations)) hand.violated(violation)
-    mustHold([...members.violations, ...judgement.violations])
+    const checked = checkStoreHistory(history, { stepsMax: stepsOfSearchMax })
+    onChecked?.(checked.linearizability.verdict === 'unknown' ? 0 : history.operations.length)
+    if (checked.linearizability.verdict === 'unknown') onUnchecked?.(`The linearizability check gave up after ${stepsOfSearchMax} steps`)
+    for (const violation of sortedByTime(checked.violations)) sim.violated(violation)
+    mustHold([...members.violations, ...checked.violations])
   },
 }
 
 /**
- * When the last fault is over every member answers again, and takes writes, soon. Who is in no configuration need not.
- * Rejects with code 'Violated'.
+ * Checks that every member serves reads and transactions soon after the last fault. Members that were removed from the configuration are
+ * exempt. Rejects with code 'Violated'.
  */
-async function recovered({ context, replicas }: Stagehand, { leader, views }: Members): Promise<void> {
+async function recovered({ context, replicas }: ScenarioContext, { leader, views }: Members): Promise<void> {
   const deadline = context.clock.monotonic() + recoveryMs
   for (const name of replicas)
     for (;;) {
@@ -101,11 +101,11 @@ async function recovered({ context, replicas }: Stagehand, { leader, views }: Me
     }
 }
 
-function inTime(violations: readonly Violation[]): Violation[] {
+function sortedByTime(violations: readonly Violation[]): Violation[] {
   return [...violations].sort((a, b) => (a.timeMs ?? Number.POSITIVE_INFINITY) - (b.timeMs ?? Number.POSITIVE_INFINITY))
 }
 
-/** Three or five replicas that take snapshots often, or never; drawn from the seed. */
+/** Picks the store's size and settings from the seed: three or five replicas, with frequent or no snapshots. */
 function storeOf(seed: string): { replicas: number; store: Readonly<Record<string, unknown>> } {
   const random = createRandom(`store/${seed}`)
   const snapshotEntries = random.pick([7, 25, 100, 10_000])

@@ -1,15 +1,15 @@
 /**
- * A cluster at work under faults drawn from the seed: a Deployment is made, scaled, rolled to another version and scaled
- * again, a Job runs, a Service selects the pods, and ConfigMaps are written all the while. Then the faults end, and everything
- * must come to what was asked for. All invariants of a Kubernetes cluster are watched on every change in the store.
+ * Runs a busy cluster under random faults. A Deployment is created, scaled, rolled out and scaled again, a Job runs, a Service selects the
+ * pods, and a client keeps writing ConfigMaps. After the faults, the cluster must reach the desired state. The Kubernetes invariants are
+ * checked on every change in the store.
  */
 import type { Deployment } from '../../api/types/apps-v1.js'
 import type { Job } from '../../api/types/batch-v1.js'
 import type { Service } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { deployments, jobs, services } from '../../client/resources.js'
-import type { Stagehand } from '../stagehand.js'
-import { playJudged } from './judged.js'
+import type { ScenarioContext } from '../scenario-context.js'
+import { runChecked } from './checkers.js'
 import type { Scenario } from './scenario.js'
 
 const namespace = 'default'
@@ -49,16 +49,16 @@ const batch: Job = {
 export const storm: Scenario = {
   name: 'storm',
   description: 'runs a Deployment, a Job and a Service under random faults; checks the Kubernetes invariants',
-  cast: 'cluster',
+  topology: 'cluster',
   directed: true,
-  play: (hand, options) => playJudged(hand, options, { work, converged, faultsMs, workload: { writers: 1, everyMs: 100 } }),
+  run: (sim, options) => runChecked(sim, options, { work, converged, faultsMs, workload: { writers: 1, everyMs: 100 } }),
 }
 
-/** What users ask of the cluster meanwhile, each again until it is done. */
-async function work({ client, context, until }: Stagehand): Promise<void> {
+/** The workload. Each request is retried until it succeeds. */
+async function work({ client, context, until }: ScenarioContext): Promise<void> {
   const pause = () => sleep(context.clock, context.random.between(200, 2_500))
   const made = (what: string, make: () => Promise<unknown>, get: () => Promise<unknown>) =>
-    // A create whose answer was lost may have been done.
+    // A create may have succeeded even though its response was lost.
     until(what, async () => (await get().catch(() => undefined)) !== undefined || (await make()) !== undefined)
   const patched = (what: string, patch: object) =>
     until(what, async () => (await client.patch(deployments, 'web', 'strategic', patch, { namespace })) !== undefined)
@@ -86,7 +86,7 @@ async function work({ client, context, until }: Stagehand): Promise<void> {
   await patched('the Deployment is scaled again', { spec: { replicas: 2 } })
 }
 
-async function converged({ client, until }: Stagehand): Promise<void> {
+async function converged({ client, until }: ScenarioContext): Promise<void> {
   await until('the Deployment is complete', async () => {
     const { status, metadata } = await client.get(deployments, 'web', { namespace })
     return (

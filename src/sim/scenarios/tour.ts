@@ -1,12 +1,11 @@
 /**
- * A tour of all that is promised of a cluster: a Deployment is rolled and scaled, a Job runs, a Service has endpoints, pods ask for more
- * than there is, are evicted and bound again, owners and a namespace go, finalizers hold, leases pass on. A kubelet and a controller
- * crash on the way. It is there so that every checker has something to see (docs/internals/mutants.md): a bug that one of them would
- * find shows in one run. Plans add faults.
+ * Exercises every Kubernetes invariant in one run, so that each checker can find its planted bug (docs/internals/mutants.md). The tour
+ * covers rollouts, scaling, Jobs, endpoints, overcommitted nodes, eviction, rebinding, cascading and namespace deletion, finalizers and
+ * Leases. A kubelet and a controller crash along the way, and a plan can add more faults.
  */
 import { sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
-import { kubernetesInvariants } from '../../chaos/invariants/kubernetes/catalogue.js'
+import { kubernetesInvariants } from '../../chaos/invariants/kubernetes/catalog.js'
 import { defaultMask, sameEndState } from '../../chaos/invariants/kubernetes/same-end-state.js'
 import { createMonitor } from '../../chaos/invariants/monitor.js'
 import type { Observed } from '../../chaos/invariants/observed.js'
@@ -14,31 +13,31 @@ import { describeViolation } from '../../chaos/invariants/violation.js'
 import { runPlan } from '../../chaos/nemesis.js'
 import { type ApiObject, configMaps, deployments, jobs, namespaces, pods, serviceAccounts, services } from '../../client/resources.js'
 import { isConflict, reasonOf } from '../../client/status-error.js'
-import type { Stagehand } from '../stagehand.js'
-import type { ScenarioMutant } from './mutants.js'
+import { loadComponents } from '../mutants/load.js'
+import type { ScenarioContext } from '../scenario-context.js'
 import { observeObjects } from './observer.js'
 import { mustHold, mustPass, type Scenario } from './scenario.js'
+import { startClients } from './tour/clients.js'
 import { configMap, deployment, job, namespace, neverReady, pod, service, shortLived, subresource } from './tour/objects.js'
-import { playBudget, playDaemonSet, playLease, playStatefulSet } from './tour/played.js'
-import { callWitnesses } from './tour/witnesses.js'
+import { createBudget, runDaemonSet, runStatefulSet } from './tour/workloads.js'
 
-/** Shorter than the checkers' own, so that a run need not last long. */
+/** Shorter than the checkers' defaults, to keep the run short. */
 const bounds = { reactionMs: 8_000, convergenceMs: 30_000 }
 const nodeNames = ['node-1', 'node-2']
-/** What clients write by chance, and what a user plays, is not what faults may change. */
+/** The clients write ConfigMaps at random, so the comparison with the reference run ignores them. */
 const mask = { ...defaultMask, kinds: new Set([...defaultMask.kinds, 'ConfigMap']) }
-/** Longer than anything takes to be overdue. */
+/** Longer than `bounds.reactionMs`, so that any missing reaction is overdue. */
 const overdueMs = 12_000
 const quietMs = 5_000
 
 export const tour: Scenario = {
   name: 'tour',
   description: 'exercises every Kubernetes invariant while a kubelet and a controller crash',
-  cast: 'cluster',
-  // One replica: the store is not what this is about.
-  world: () => ({ nodes: nodeNames.length, replicas: 1 }),
-  async play(hand, { mutants = [], plan, reference, onPlan, onResult, onEnd }) {
-    const { context, stage } = hand
+  topology: 'cluster',
+  // One replica is enough, because the tour does not test the store.
+  settings: () => ({ nodes: nodeNames.length, replicas: 1 }),
+  async run(sim, { mutants = [], plan, reference, onPlan, onResult, onEnd }) {
+    const { context, faultTarget } = sim
     const over = new AbortController()
     const invariants = reference ? [...kubernetesInvariants, sameEndState(reference, mask)] : kubernetesInvariants
     const monitor = createMonitor({ bounds, invariants })
@@ -47,50 +46,51 @@ export const tour: Scenario = {
       fail = reject
     })
     let hasFailed = false
-    // A run that has failed need not go on.
+    // End the run at the first violation.
     const observe = (event: Observed): void => {
       const [first] = monitor.observe(event)
       if (!first || hasFailed) return
       hasFailed = true
       // A broken watch is often the cause of the violation, so it is reported with it.
-      const violations = [first, ...witnesses.judge().slice(0, 2)]
+      const violations = [first, ...clients.violations().slice(0, 2)]
       fail(new CodedError('Violated', violations.map(describeViolation).join('\n'), { details: { violations } }))
     }
-    const witnesses = callWitnesses(hand, over.signal)
-    observeObjects(hand, (event) => {
-      witnesses.changed(event)
+    const clients = startClients(sim, over.signal)
+    observeObjects(sim, (event) => {
+      clients.changed(event)
       observe(event)
     })
-    const played = async (): Promise<void> => {
+    const steps = async (): Promise<void> => {
       if (plan) onPlan?.(plan)
-      const faults = plan && runPlan(stage, plan, { workload: false })
-      // A plan without steps asks for a run without faults.
-      await walk(hand, observe, { mutants: mutants as readonly ScenarioMutant[], crashes: plan?.steps.length !== 0 })
+      const faults = plan && runPlan(faultTarget, plan, { workload: false })
+      // A plan without steps selects a run without any faults.
+      await exercise(sim, observe, { mutants, crashes: plan?.steps.length !== 0 })
       const result = await faults
       if (result) {
         onResult?.(result)
         mustPass(result)
       }
-      await witnesses.written
-      await rest(hand, observe)
+      await clients.written
+      await checkIdempotence(sim, observe)
     }
-    await Promise.race([played(), broken]).finally(() => over.abort())
-    // What is under way when the watches are closed belongs to nobody.
+    await Promise.race([steps(), broken]).finally(() => over.abort())
+    // Let the closed watches finish before the final checks.
     await sleep(context.clock, 100)
-    mustHold([...monitor.violations, ...witnesses.judge(), ...monitor.finish()])
-    onEnd?.(monitor.world.everything())
+    mustHold([...monitor.violations, ...clients.violations(), ...monitor.finish()])
+    onEnd?.(monitor.cluster.everything())
   },
 }
 
-interface Walk {
-  readonly mutants: readonly ScenarioMutant[]
+interface TourOptions {
+  readonly mutants: readonly string[]
   readonly crashes: boolean
 }
 
 type Observe = (event: Observed) => void
 
-async function walk(hand: Stagehand, observe: Observe, { mutants, crashes }: Walk): Promise<void> {
-  const { client, until, kill, context } = hand
+async function exercise(sim: ScenarioContext, observe: Observe, { mutants, crashes }: TourOptions): Promise<void> {
+  const { client, until, kill, context } = sim
+  const { contestLease } = await loadComponents(mutants)
   const crash = (actor: string): void => {
     if (!crashes) return
     const timeMs = context.clock.monotonic()
@@ -98,7 +98,7 @@ async function walk(hand: Stagehand, observe: Observe, { mutants, crashes }: Wal
     kill(actor)
     observe({ type: 'FAULT', id: actor, phase: 'end', timeMs })
   }
-  // Whoever makes a Pod by hand has to wait for the account that it runs as.
+  // Creating a Pod fails until its service account exists.
   await until('the service account exists', async () => (await client.get(serviceAccounts, 'default', { namespace })) !== undefined)
   await client.create(namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: shortLived } })
   await until('the Deployments are created', async () => {
@@ -111,33 +111,33 @@ async function walk(hand: Stagehand, observe: Observe, { mutants, crashes }: Wal
   await client.create(services, service)
   await client.create(jobs, job)
   await client.create(pods, neverReady)
-  const aside = Promise.all([
-    playStatefulSet(hand),
-    playDaemonSet(hand, nodeNames.length),
-    playLease(hand, mutants),
-    holdByFinalizer(hand),
-    cascade(hand),
-    crowd(hand),
+  const sideWorkloads = Promise.all([
+    runStatefulSet(sim),
+    runDaemonSet(sim, nodeNames.length),
+    contestLease(client, context.clock),
+    holdByFinalizer(sim),
+    cascade(sim),
+    crowd(sim),
   ])
-  aside.catch(() => {})
-  await available(hand, 3, 'busybox:1')
-  await playBudget(hand)
-  await rebind(hand)
-  await evict(hand)
-  await available(hand, 3, 'busybox:1')
-  await patch(hand, { template: { spec: { containers: [{ name: 'main', image: 'busybox:2' }] } } })
-  await available(hand, 3, 'busybox:2')
+  sideWorkloads.catch(() => {})
+  await available(sim, 3, 'busybox:1')
+  await createBudget(sim)
+  await rebind(sim)
+  await evict(sim)
+  await available(sim, 3, 'busybox:1')
+  await patch(sim, { template: { spec: { containers: [{ name: 'main', image: 'busybox:2' }] } } })
+  await available(sim, 3, 'busybox:2')
   crash('kubelet-node-1')
   await client.delete(namespaces, shortLived)
-  await patch(hand, { replicas: 12 })
-  await available(hand, 12, 'busybox:2')
-  await patch(hand, { replicas: 2 })
-  await available(hand, 2, 'busybox:2')
-  await aside
+  await patch(sim, { replicas: 12 })
+  await available(sim, 12, 'busybox:2')
+  await patch(sim, { replicas: 2 })
+  await available(sim, 2, 'busybox:2')
+  await sideWorkloads
 }
 
-/** Everything comes to rest; then a controller starts again, looks at everything, and finds nothing to do. */
-async function rest({ client, until, kill, context }: Stagehand, observe: Observe): Promise<void> {
+/** Waits until the cluster is idle, and then restarts a controller, which must find nothing to do. */
+async function checkIdempotence({ client, until, kill, context }: ScenarioContext, observe: Observe): Promise<void> {
   await until('the Job is complete', async () => {
     const { status } = await client.get(jobs, 'batch', { namespace })
     return (status?.conditions ?? []).some(({ type, status: is }) => type === 'Complete' && is === 'True')
@@ -158,7 +158,7 @@ async function rest({ client, until, kill, context }: Stagehand, observe: Observ
   }
 }
 
-async function available({ client, until }: Stagehand, replicas: number, image: string): Promise<void> {
+async function available({ client, until }: ScenarioContext, replicas: number, image: string): Promise<void> {
   await until(`${replicas} pods of ${image} are available`, async () => {
     const { status, metadata, spec } = await client.get(deployments, 'web', { namespace })
     return (
@@ -171,14 +171,14 @@ async function available({ client, until }: Stagehand, replicas: number, image: 
   })
 }
 
-async function patch({ client, until }: Stagehand, spec: object): Promise<void> {
+async function patch({ client, until }: ScenarioContext, spec: object): Promise<void> {
   await until('the Deployment is changed', async () => {
     await client.patch(deployments, 'web', 'strategic', { spec }, { namespace })
     return true
   })
 }
 
-async function readyPod({ client }: Stagehand): Promise<string> {
+async function readyPod({ client }: ScenarioContext): Promise<string> {
   const { items } = await client.list(pods, { namespace, labelSelector: 'app=web' })
   const ready = items.find(
     ({ metadata, status }) =>
@@ -188,10 +188,10 @@ async function readyPod({ client }: Stagehand): Promise<string> {
   return ready.metadata.name
 }
 
-/** A pod that runs is bound once more, to the other node: that must be refused. */
-async function rebind(hand: Stagehand): Promise<void> {
-  const { client } = hand
-  const name = await readyPod(hand)
+/** Binds a running pod to the other node. The API server must reject this. */
+async function rebind(sim: ScenarioContext): Promise<void> {
+  const { client } = sim
+  const name = await readyPod(sim)
   const { spec } = await client.get(pods, name, { namespace })
   const other = nodeNames.find((node) => node !== spec?.nodeName) ?? ''
   const binding = {
@@ -207,14 +207,14 @@ async function rebind(hand: Stagehand): Promise<void> {
   }
 }
 
-async function evict(hand: Stagehand): Promise<void> {
-  const name = await readyPod(hand)
+async function evict(sim: ScenarioContext): Promise<void> {
+  const name = await readyPod(sim)
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } }
-  await hand.client.create(subresource('v1', 'Eviction'), eviction as ApiObject, { name, subresource: 'eviction' })
+  await sim.client.create(subresource('v1', 'Eviction'), eviction as ApiObject, { name, subresource: 'eviction' })
 }
 
-/** A ConfigMap that waits for its finalizer is written to meanwhile, and goes when the finalizer does. */
-async function holdByFinalizer({ client, context }: Stagehand): Promise<void> {
+/** Deletes a ConfigMap that has a finalizer, updates it, and then removes the finalizer. */
+async function holdByFinalizer({ client, context }: ScenarioContext): Promise<void> {
   const name = 'held'
   await client.create(configMaps, configMap(name, { finalizers: ['example.com/hold'] }))
   await client.delete(configMaps, name, { namespace })
@@ -224,8 +224,8 @@ async function holdByFinalizer({ client, context }: Stagehand): Promise<void> {
   await client.patch(configMaps, name, 'merge', { metadata: { finalizers: null } }, { namespace })
 }
 
-/** An owner goes, and what it owned goes after it. */
-async function cascade({ client, context }: Stagehand): Promise<void> {
+/** Deletes an owner, so that the garbage collector deletes its dependent. */
+async function cascade({ client, context }: ScenarioContext): Promise<void> {
   const owner = await client.create(configMaps, configMap('owner'))
   const reference = { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: owner.metadata.uid ?? '' }
   await client.create(configMaps, configMap('owned', { ownerReferences: [reference] }))
@@ -233,8 +233,8 @@ async function cascade({ client, context }: Stagehand): Promise<void> {
   await client.delete(configMaps, 'owner', { namespace, propagationPolicy: 'Background' })
 }
 
-/** More pods than there is room for: each takes most of a node. */
-async function crowd({ client, context }: Stagehand): Promise<void> {
+/** Creates more pods than fit. Each requests most of a node's CPU. */
+async function crowd({ client, context }: ScenarioContext): Promise<void> {
   const names = Array.from({ length: nodeNames.length + 1 }, (_, i) => `big-${i + 1}`)
   for (const name of names) await client.create(pods, pod(name, { cpu: '5' }))
   await sleep(context.clock, 4_000)

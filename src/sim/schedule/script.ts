@@ -1,11 +1,8 @@
-/**
- * Orders given in advance: a recorded run's deviations, to replay or to shrink it, and all orders of a small scenario, one
- * after the other.
- */
+/** Predetermined schedules: a script of recorded deviations, for replay and shrinking, and the depth-first enumeration of all schedules. */
 import { CodedError } from '../../base/errors.js'
 import type { Candidate, Deviation, Schedule, Strategy } from './strategy.js'
 
-/** Makes these deviations and no other. A choice that is not there keeps the order. */
+/** Returns a strategy that makes exactly these deviations. An out-of-range choice falls back to time order. */
 export function createScript(deviations: readonly Deviation[]): Strategy {
   const choices = new Map(deviations)
   return {
@@ -16,7 +13,7 @@ export function createScript(deviations: readonly Deviation[]): Strategy {
   }
 }
 
-/** The same strategy; `deviations` tells afterwards what it decided. */
+/** Wraps a strategy, and records its deviations from time order in `deviations`. */
 export function recorded(strategy: Strategy): Strategy & { readonly deviations: Deviation[] } {
   const deviations: Deviation[] = []
   return {
@@ -29,12 +26,12 @@ export function recorded(strategy: Strategy): Strategy & { readonly deviations: 
   }
 }
 
-/** Deviations as text, short and the same for the same ones: `12.1,40.3`. */
+/** Formats deviations as STEP.CHOICE pairs, such as `12.1,40.3`. */
 export function formatDeviations(deviations: readonly Deviation[]): string {
   return deviations.map(([step, choice]) => `${step}.${choice}`).join(',')
 }
 
-/** Reads it back. Throws CodedError 'InvalidOption' where it is something else. */
+/** The inverse of formatDeviations. Throws 'InvalidOption' for malformed text. */
 export function parseDeviations(text: string): Deviation[] {
   if (text === '') return []
   return text.split(',').map((one) => {
@@ -45,26 +42,26 @@ export function parseDeviations(text: string): Deviation[] {
 }
 
 export interface Exploration {
-  /** The schedule of the next run; undefined when all orders were tried. */
+  /** Returns the schedule of the next run, or undefined when all have been tried. */
   next(): Schedule | undefined
-  /** Runs begun so far. */
+  /** The number of runs started so far. */
   readonly runs: number
-  /** Whether some run had more decisions than it may explore. */
+  /** Whether any run had more than `depth` decisions. */
   readonly cutShort: boolean
 }
 
-/** What may come in place of the first: by default any other. */
+/** Selects the indexes of the candidates to branch on. */
 export type Among = (candidates: readonly Candidate[]) => readonly number[]
 
 /**
- * Only what happens to the same actor: actors share nothing, so what happens to two of them is the same in either order, and
- * an order is the order in which each receives what is on its way to it.
+ * Branches only on the events of the first candidate's actor. Actors share no state, so events of different actors commute, and only the
+ * order in which each actor receives its messages matters.
  */
 export const ofOneActor: Among = (candidates) => candidates.flatMap(({ actor }, at) => (actor === candidates[0]?.actor ? [at] : []))
 
 /**
- * All orders of the first `depth` decisions that `counts` picks out (by default all of them), depth first: the run that
- * keeps the order comes first. Each run must be over before the next is asked for.
+ * Enumerates, depth first, all schedules of the first `depth` decisions that `counts` accepts. The first run is in time order. Each run
+ * must finish before the next call to `next`.
  */
 export function createExploration({
   depth,
@@ -77,7 +74,7 @@ export function createExploration({
   readonly counts?: (candidates: readonly Candidate[]) => boolean
   readonly among?: Among
 }): Exploration {
-  /** The choices of the last run, and how many there were to choose from. */
+  /** The choices of the last run, each with its number of alternatives. */
   let path: { choice: number; of: number }[] | undefined
   let runs = 0
   let cutShort = false
@@ -90,7 +87,7 @@ export function createExploration({
     },
     next() {
       if (path) {
-        // The deepest decision with something untried; what came after it is open again.
+        // Backtrack to the deepest decision that has an untried alternative.
         while (path.length > 0 && (path.at(-1)?.choice ?? 0) + 1 >= (path.at(-1)?.of ?? 0)) path.pop()
         const last = path.at(-1)
         if (!last) return undefined

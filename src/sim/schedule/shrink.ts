@@ -1,16 +1,16 @@
 /**
- * Makes what fails smaller while it still fails: delta debugging (Zeller, Hildebrandt, TSE 2002, ddmin) over any list whose
- * parts can be left out, such as a schedule's deviations or a plan's steps.
+ * Delta debugging (ddmin; Zeller and Hildebrandt, TSE 2002). Minimizes a list that causes a failure, such as a schedule's deviations or a
+ * plan's steps.
  */
 
 export interface ShrinkOptions {
-  /** At most so many trials; the smallest failing list so far is the result then. Default 200. */
+  /** The maximum number of trials, after which the smallest failing list so far is returned. Default: 200. */
   readonly trialsMax?: number
 }
 
 /**
- * The smallest list found that still fails; `items` itself is taken to fail. With enough trials no single item of it can be left
- * out.
+ * Returns the smallest failing sublist found, assuming that `items` fails. With enough trials, no single item can be removed from the
+ * result.
  */
 export async function shrink<T>(
   items: readonly T[],
@@ -20,7 +20,7 @@ export async function shrink<T>(
   let smallest = [...items]
   let trials = 0
   const stillFails = async (some: readonly T[]): Promise<boolean> => trials++ < trialsMax && (await fails(some))
-  // What needs nothing at all fails by itself.
+  // The failure may need none of the items.
   if (smallest.length > 0 && (await stillFails([]))) return []
   for (let parts = 2; smallest.length > 1 && trials < trialsMax; ) {
     const size = Math.ceil(smallest.length / parts)

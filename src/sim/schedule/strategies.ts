@@ -1,34 +1,34 @@
 /**
- * Strategies by name: `random`, `pct:D`, `fair-pct:D`, `delay:K`, and `portfolio`, which takes another of them for each
- * seed. Each is decided by the seed alone.
+ * The named scheduling strategies. Each depends only on the seed.
  *
- *   pct    probabilistic concurrency testing (Burckhardt et al., ASPLOS 2010): actors have random priorities and the highest
- *          goes first; at D - 1 random moments the one that would go falls behind all others. Finds a bug that D events in the
- *          right order make with a known probability.
- *   fair-pct  pct for the first half of the steps, then the order as it is due: what must come about in the end can.
- *   delay  delay-bounded scheduling (Emmi, Qadeer, Rakamaric, POPL 2011): K times whoever is due lets the next go first.
+ * - `random`: time order, with seeded latencies and ties.
+ * - `pct:D`: probabilistic concurrency testing (Burckhardt et al., ASPLOS 2010). Actors get random priorities and the highest runs first.
+ *   At D - 1 random steps, the chosen actor drops to the lowest priority. It finds a bug that needs D events in a specific order with a
+ *   known probability.
+ * - `fair-pct:D`: pct for the first half of the steps and time order after that, so that the run can make progress.
+ * - `delay:K`: delay-bounded scheduling (Emmi, Qadeer and Rakamaric, POPL 2011). At K random steps, the second candidate runs first.
+ * - `portfolio`: one of the above, selected by the seed.
  */
 import { CodedError } from '../../base/errors.js'
 import { createRandom, type Random } from '../../base/random.js'
 import type { Schedule, Strategy } from './strategy.js'
 
-/** Decisions a run of the usual scenarios makes, about. */
+/** The approximate number of decisions in a run of a built-in scenario. */
 const usualSteps = 20_000
 const windowMs = 5
 
 /**
- * Names of strategies as users give them; D and K stand for numbers. The last three are more than an order: `swarm` (swarm.ts) draws
- * what a run is made of, `directed` (directed/) plays a run for each point where it may be disturbed, `exhaustive` (exhaust.ts) one
- * for each order.
+ * The values of `--strategy`, where D and K are numbers. The last three do more than order events: `swarm` also varies the configuration
+ * (swarm.ts), `directed` makes one run per injection point (directed/), and `exhaustive` makes one run per interleaving (exhaustive.ts).
  */
-export const strategyNames = ['random', 'pct:D', 'fair-pct:D', 'delay:K', 'portfolio', 'swarm', 'directed', 'exhaustive'] as const
+const strategyNames = ['random', 'pct:D', 'fair-pct:D', 'delay:K', 'portfolio', 'swarm', 'directed', 'exhaustive'] as const
 
-/** The members of the portfolio, in the order in which seeds take them. */
+/** Consecutive seeds cycle through these strategies. */
 const portfolio = ['random', 'pct:2', 'delay:10', 'fair-pct:3', 'random', 'pct:5', 'delay:100', 'fair-pct:5'] as const
 
 /**
- * The schedule that `name` means under this seed; undefined is the order as it is due. Changes and delays are spread over
- * `steps` decisions, so a short scenario needs few. Throws CodedError 'InvalidOption' for a name there is not.
+ * Returns the schedule for a strategy name and seed, or undefined for time order. Priority changes and delays are spread over `steps`
+ * decisions, so pass a small number for a short scenario. Throws 'InvalidOption' for an unknown name.
  */
 export function scheduleOf(name: string, seed: string, steps: number = usualSteps): Schedule | undefined {
   const [kind, text] = name.split(':')
@@ -47,7 +47,7 @@ export function scheduleOf(name: string, seed: string, steps: number = usualStep
   })
 }
 
-/** The strategy of the portfolio that this seed takes. */
+/** Returns the portfolio's strategy for this seed. */
 export function memberOf(seed: string): string {
   const number = /^\d+$/.test(seed) ? Number(seed) : createRandom(`portfolio/${seed}`).uint32()
   return portfolio[number % portfolio.length] as string
@@ -61,7 +61,7 @@ function createPct(
   const priority = (actor: string): number => {
     const known = priorities.get(actor)
     if (known !== undefined) return known
-    // Above all that have fallen: those are below 1.
+    // Initial priorities are at least 1, above those of all demoted actors.
     const drawn = 1 + random.float()
     priorities.set(actor, drawn)
     return drawn

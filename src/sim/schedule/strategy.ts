@@ -1,38 +1,38 @@
 /**
- * What decides the order of a simulated run beyond time. Without a strategy things happen as they are due, ties broken by the
- * seed. A strategy may let something due within the next few milliseconds come first: never an overtaking that real threads
- * could not show, for what travels on one link, and one actor's timers, stay in order. Read next: strategies.ts, script.ts.
+ * The Strategy interface, which reorders the events of a simulated run. Without a strategy, events run in time order and the seed breaks
+ * ties. A strategy may run first an event that is due within the next few milliseconds. It cannot produce an order that is impossible on
+ * real threads, because the frames of one link and the timers of one actor stay in order.
  */
 
-/** Something that may happen next. */
+/** An event that can run next. */
 export interface Candidate {
-  /** What happens, as in the trace. */
+  /** The event's label in the trace. */
   readonly label: string
-  /** The actor it happens to; '' when to the stage itself. */
+  /** The actor that the event belongs to, or '' for the simulator itself. */
   readonly actor: string
-  /** When it is due, in virtual milliseconds. */
+  /** The due time, in virtual milliseconds. */
   readonly at: number
-  /** The bytes that arrive, of what is a message's arrival: for people, no strategy decides by them. */
+  /** The frame, if the event delivers a message. It is for display only, and strategies ignore it. */
   readonly frame?: Uint8Array | undefined
 }
 
-/** Decides between happenings; a new one for each run. */
+/** Chooses between events. Each run needs a new instance. */
 export interface Strategy {
   /**
-   * The index of what happens next. `candidates` are at least two, in the order in which they are due; `step` counts the
-   * decisions of the run, from 0. 0 keeps the order.
+   * Returns the index of the event to run next, where 0 keeps time order. There are at least two candidates, earliest first. `step` numbers
+   * the run's decisions from 0.
    */
   choose(candidates: readonly Candidate[], step: number): number
 }
 
-/** A decision that did not keep the order: at this decision of the run, this candidate. */
+/** A decision that departed from time order: the decision's number and the chosen candidate. */
 export type Deviation = readonly [step: number, choice: number]
 
 export interface Schedule {
   readonly strategy: Strategy
-  /** How much later than the first a candidate may be due, and so how late anything can become. */
+  /** How much later than the earliest event a candidate may be due. This bounds how late any event can run. */
   readonly windowMs: number
 }
 
-/** Candidates shown to a strategy at once: those due first. */
+/** The maximum number of events considered in one decision. */
 export const candidatesMax = 16

@@ -1,13 +1,13 @@
 /**
- * What one can say to a stepper, a line at a time: read here, carried out here, told in words by text.ts. Whoever has the line (a
- * terminal, a pipe, a test) has no more to do. What cannot be read or done is thrown as a CodedError, and nothing has moved then.
+ * Parses and executes the stepper's commands, one per line. format.ts formats the results. A command that is invalid or fails throws a
+ * CodedError and leaves the position unchanged.
  */
 import { unreachable } from '../../base/assert.js'
 import { CodedError } from '../../base/errors.js'
 import type { TraceFile } from '../../trace/event.js'
-import type { Happening } from './happening.js'
-import type { ActorState } from './look.js'
-import type { Branch, Move, Place, Stepper } from './stepper.js'
+import type { EventSummary } from './event-summary.js'
+import type { ActorState } from './inspect.js'
+import type { Branch, Move, Position, Stepper } from './stepper.js'
 import { parseTarget, type Target } from './target.js'
 
 export type Command =
@@ -19,7 +19,7 @@ export type Command =
   | { readonly type: 'object'; readonly kind: string; readonly name: string; readonly namespace?: string }
   | { readonly type: 'trace'; readonly file: string }
 
-/** How each is written, and what it does: the text of `help`. */
+/** The usage and description of each command, for `help`. */
 export const usages: Readonly<Record<Command['type'], readonly [usage: string, about: string]>> = {
   list: ['list', 'List the events that can run next'],
   step: ['step [N]', 'Run the next event, or N events (an empty line also steps)'],
@@ -38,10 +38,10 @@ export const usages: Readonly<Record<Command['type'], readonly [usage: string, a
   quit: ['quit', 'Exit'],
 }
 
-/** Steps that one command takes at most: a longer way is run-to's. */
+/** The largest count that a command accepts. Use run-to to go further. */
 const countMax = 10_000
 
-/** Reads a line. Throws 'BadCommand'. */
+/** Parses one line. Throws 'BadCommand'. */
 export function parseCommand(line: string): Command {
   const [word = '', ...rest] = line.trim().split(/\s+/)
   const type = (word === '' ? 'step' : word) as Command['type']
@@ -98,11 +98,11 @@ function bad(why: string): CodedError {
   return new CodedError('BadCommand', `Invalid command: ${why}`)
 }
 
-/** What came of a command; plain data. */
-export type Answer =
-  | { readonly type: 'list'; readonly candidates: readonly Happening[]; readonly over?: Place['over'] }
+/** The result of a command, as plain data. */
+export type CommandResult =
+  | { readonly type: 'list'; readonly candidates: readonly EventSummary[]; readonly over?: Position['over'] }
   | ({ readonly type: 'moved' } & Move)
-  | { readonly type: 'where'; readonly place: Place }
+  | { readonly type: 'where'; readonly place: Position }
   | { readonly type: 'forks'; readonly branches: readonly Branch[] }
   | { readonly type: 'state'; readonly actor: ActorState }
   | { readonly type: 'actors'; readonly names: readonly string[] }
@@ -111,12 +111,12 @@ export type Answer =
   | { readonly type: 'help' }
   | { readonly type: 'quit' }
 
-/** Carries a command out; `save` writes a trace to a file. */
+/** Executes a command. `save` writes a trace to a file. */
 export async function perform(
   stepper: Stepper,
   command: Command,
   save: (file: string, trace: TraceFile) => Promise<void>,
-): Promise<Answer> {
+): Promise<CommandResult> {
   switch (command.type) {
     case 'list': {
       const { over } = stepper.where()

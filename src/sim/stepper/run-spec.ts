@@ -1,26 +1,26 @@
-/** A simulated run as something to step: any that `troupe sim` plays. */
-import { playRun, type RunSpec } from '../run.js'
+/** Adapts any run of `troupe sim` to the stepper. */
+import { executeRun, type RunSpec } from '../run.js'
 import type { Scenario } from '../scenarios/scenario.js'
 import type { Turn } from '../timeline.js'
 import type { Steppable } from './session.js'
 
-interface Around {
+interface StepEnvironment {
   readonly turn: Turn
-  /** Where the spec names a user's own: what its module exports. */
+  /** The loaded scenario, if the spec names a scenario file. */
   readonly scenario?: Scenario | undefined
-  /** The command line of a spec. */
+  /** Returns the command line for a spec. */
   readonly replay: (spec: RunSpec) => string
 }
 
-/** Of a strategy only what it draws besides the order is left: in which order things happen is the stepper's to decide. */
-export function steppableRun(spec: RunSpec, { turn, scenario, replay }: Around): Steppable {
+/** The stepper decides the order of events, so a strategy is kept only if it also selects faults or configuration. */
+export function steppableRun(spec: RunSpec, { turn, scenario, replay }: StepEnvironment): Steppable {
   const { strategy = '' } = spec
-  const drawing = strategy === 'swarm' || strategy.startsWith('directed:') ? strategy : undefined
-  const of = (schedule: string): RunSpec => ({ ...spec, strategy: drawing, schedule })
+  const kept = strategy === 'swarm' || strategy.startsWith('directed:') ? strategy : undefined
+  const of = (schedule: string): RunSpec => ({ ...spec, strategy: kept, schedule })
   return {
     seed: spec.seed,
     presentation: scenario?.presentation,
-    play: (schedule, around) => playRun(of(schedule), { turn, scenario, ...around }),
+    run: (schedule, environment) => executeRun(of(schedule), { turn, scenario, ...environment }),
     replay: (schedule) => replay(of(schedule)),
   }
 }

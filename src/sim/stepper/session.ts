@@ -1,28 +1,31 @@
 /**
- * One simulated run that stands still between two happenings: what a stepper holds. It can only go forward; to go back is to
- * play the run again from its start, up to an earlier happening (stepper.ts).
+ * A simulated run that is paused between two events. A session only moves forward. To go back, the stepper replays the run from the start
+ * in a new session.
  */
-import type { StageEvent } from '../../kernel/recording.js'
+import type { HostTraceEvent } from '../../kernel/recording.js'
 import type { TracePresentation, TraceRecord } from '../../trace/event.js'
 import { createTraceRecorder, type TraceRecorder } from '../../trace/recorder.js'
 import { formatDeviations } from '../schedule/script.js'
 import type { Deviation } from '../schedule/strategy.js'
+import type { DrivenSimulation } from '../simulation.js'
 import type { Upcoming } from '../timeline.js'
-import type { DrivenWorld } from '../world.js'
 
-/** A run that can be played from its start under any schedule, always in the same way: a scenario or a lesson under a seed. */
+/** A deterministic run that can be replayed under any schedule: a scenario or a lesson, with a seed. */
 export interface Steppable {
   readonly seed: string
   readonly presentation?: TracePresentation | undefined
-  /** Plays it, as far as `drive` lets it. Rejects with code 'InvalidOption' for what cannot be played. */
-  play(schedule: string, around: { readonly drive: (world: DrivenWorld) => Promise<void>; readonly trace: TraceRecorder }): Promise<unknown>
-  /** The command that plays it to its end under this schedule. */
+  /** Starts the run, which `drive` then advances. Rejects with code 'InvalidOption' if the run is invalid. */
+  run(
+    schedule: string,
+    environment: { readonly drive: (simulation: DrivenSimulation) => Promise<void>; readonly trace: TraceRecorder },
+  ): Promise<unknown>
+  /** Returns the command line that replays the whole run under this schedule. */
   replay(schedule: string): string
 }
 
 export interface Session {
-  readonly world: DrivenWorld
-  /** Happenings so far. */
+  readonly simulation: DrivenSimulation
+  /** The number of events run so far. */
   readonly events: number
   /** Virtual milliseconds. */
   readonly at: number
@@ -31,77 +34,79 @@ export interface Session {
   /** For each record, the number of events that had run when it was made. */
   readonly recordedAt: readonly number[]
   upcoming(): Upcoming
-  /** Lets one thing happen; `choice` is an index of upcoming().candidates, by default the script's. False when the run is over. */
+  /**
+   * Runs one event. `choice` is an index into upcoming().candidates, and defaults to the script's choice. Returns false if the run is over.
+   */
   step(choice?: number): Promise<boolean>
-  /** Lets things happen until `stop` holds, looked at after each, or the run is over: then false. `label` is what happened last. */
+  /** Runs events until `stop` returns true. `stop` is called after each event, with its label. Returns false if the run ends first. */
   run(stop: (label: string) => boolean): Promise<boolean>
-  /** Ends the world. The session is of no use any more. */
+  /** Ends the simulation. The session cannot be used afterwards. */
   close(): Promise<void>
 }
 
-/** Opens the run under this script and plays it up to `events` happenings. */
-export async function openSession(run: Steppable, script: readonly Deviation[], events = 0): Promise<Session> {
-  const session = await begin(run, formatDeviations(script))
+/** Starts the run under this script and advances it by `events` events. */
+export async function openSession(steppable: Steppable, script: readonly Deviation[], events = 0): Promise<Session> {
+  const session = await begin(steppable, formatDeviations(script))
   if (events > 0) await session.run(() => session.events >= events)
   return session
 }
 
-function begin(run: Steppable, schedule: string): Promise<Session> {
+function begin(steppable: Steppable, schedule: string): Promise<Session> {
   const records: TraceRecord[] = []
   const recordedAt: number[] = []
-  let driven: DrivenWorld | undefined
+  let driven: DrivenSimulation | undefined
   const recorder = createTraceRecorder((record) => {
     records.push(record)
     recordedAt.push(driven?.timeline.events ?? 0)
   })
   let closed = false
-  // What an abandoned world does at its end is no part of the run.
+  // The teardown of a closed session is not part of the trace.
   const trace: TraceRecorder = {
-    stage: (event: StageEvent) => (closed ? undefined : recorder.stage(event)),
+    stage: (event: HostTraceEvent) => (closed ? undefined : recorder.stage(event)),
     mark: (...mark) => (closed ? undefined : recorder.mark(...mark)),
   }
   return new Promise((resolve, reject) => {
-    const playing = run.play(schedule, {
+    const running = steppable.run(schedule, {
       trace,
-      drive: (world) =>
+      drive: (simulation) =>
         new Promise<void>((release) => {
-          driven = world
+          driven = simulation
           const close = async () => {
             closed = true
             release()
-            await playing
+            await running
           }
-          settle(world).then(() => resolve(sessionOf(world, { records, recordedAt }, recorder, close)), reject)
+          settle(simulation).then(() => resolve(sessionOf(simulation, { records, recordedAt }, recorder, close)), reject)
         }),
     })
-    playing.catch(reject)
+    running.catch(reject)
   })
 }
 
-/** Promise callbacks that can run do; nothing happens yet. */
-async function settle({ timeline }: DrivenWorld): Promise<void> {
+/** Drains the pending promise callbacks without running an event. */
+async function settle({ timeline }: DrivenSimulation): Promise<void> {
   await timeline.run(() => true, { virtualMs: 0 })
 }
 
 function sessionOf(
-  world: DrivenWorld,
+  simulation: DrivenSimulation,
   trace: Pick<Session, 'records' | 'recordedAt'>,
   recorder: TraceRecorder,
   close: () => Promise<void>,
 ): Session {
-  const { timeline } = world
+  const { timeline } = simulation
   const virtualMs = Number.POSITIVE_INFINITY
-  let judged = false
-  /** The verdict stands in the trace as soon as there is one. */
-  const judge = (): void => {
-    const over = world.over()
-    if (!over || judged) return
-    judged = true
+  let isRecorded = false
+  /** Records a failure in the trace as soon as the run ends. */
+  const recordOutcome = (): void => {
+    const over = simulation.over()
+    if (!over || isRecorded) return
+    isRecorded = true
     if (!over.ok) recorder.mark('violation', timeline.clock.monotonic(), 'cluster', over.message)
   }
-  const isOver = () => world.over() !== undefined
+  const isOver = () => simulation.over() !== undefined
   return {
-    world,
+    simulation,
     ...trace,
     get events() {
       return timeline.events
@@ -113,7 +118,7 @@ function sessionOf(
     async step(choice) {
       const before = timeline.events
       await timeline.run(isOver, { virtualMs, events: 1, choice })
-      judge()
+      recordOutcome()
       return timeline.events > before
     },
     async run(stop) {
@@ -121,7 +126,7 @@ function sessionOf(
       let seen = timeline.events
       let stopped = false
       timeline.onNote = (_, noted, bytes) => {
-        // A frame's arrival is noted twice, once with its bytes.
+        // A delivery is noted twice, the second time with its frame.
         if (!bytes) label = noted
       }
       const enough = () => {
@@ -133,7 +138,7 @@ function sessionOf(
       }
       await timeline.run(enough, { virtualMs })
       delete timeline.onNote
-      judge()
+      recordOutcome()
       return stopped
     },
     close,

@@ -1,44 +1,44 @@
 /**
- * Walks through a simulated run: forward by one happening or to one that is looked for, back, and along branches. A place in a run is
- * a script (the decisions that did not keep the order as it is due) and a number of happenings: whoever has both can be there again, for
- * the seed decides the rest. So going back, and going from branch to branch, is playing from the start; nothing is ever undone.
+ * The debugger for simulated runs. It steps forward, runs to a target, steps back and keeps branches.
  *
- * What is asked never moves anything: an object of the API is read in a copy of the world, which is thrown away.
+ * Given the seed, a position is fully determined by a script (the decisions that departed from time order) and a number of events. Stepping
+ * back and switching branches therefore replay the run from the start, and nothing is ever undone. Queries do not advance the run: an API
+ * object is read in a throwaway replay.
  */
 import { CodedError } from '../../base/errors.js'
 import type { TraceFile, TraceRecord } from '../../trace/event.js'
 import { formatDeviations, parseDeviations } from '../schedule/script.js'
 import type { Deviation } from '../schedule/strategy.js'
-import { simulationHeader } from '../world.js'
-import { type Happening, happeningOf } from './happening.js'
-import { type ActorState, readObject, stateOf } from './look.js'
+import { simulationHeader } from '../simulation.js'
+import { type EventSummary, summarizeEvent } from './event-summary.js'
+import { type ActorState, readObject, stateOf } from './inspect.js'
 import { openSession, type Session, type Steppable } from './session.js'
 import { matcherOf, type Target } from './target.js'
 
-export interface Place {
+export interface Position {
   readonly branch: string
-  /** Happenings so far. */
+  /** The number of events run so far. */
   readonly events: number
   /** Virtual milliseconds. */
   readonly at: number
-  /** Decisions so far that did not keep the order, as `--schedule` takes them. */
+  /** The deviations made so far, in the format of `--schedule`. */
   readonly schedule: string
-  /** Those of the script that are still to come. */
+  /** The script's remaining deviations. */
   readonly ahead: string
-  /** The command that plays the run to its end by these decisions. */
+  /** The command line that replays the whole run with the decisions so far. */
   readonly replay: string
-  /** How the run ended, when it is over. */
+  /** The outcome, if the run has ended. */
   readonly over?: { readonly ok: boolean; readonly message: string }
 }
 
-/** What a move did. */
+/** The result of a command that changes the position. */
 export interface Move {
-  /** What happened last, when the move let things happen one by one. */
-  readonly happened: readonly Happening[]
-  /** What the actors did meanwhile, as the trace has it. */
+  /** The events that ran. Only `step` and `choose` report them. */
+  readonly happened: readonly EventSummary[]
+  /** The latest trace records that the move produced. */
   readonly records: readonly TraceRecord[]
-  readonly place: Place
-  /** Of a run to something: whether it was found. */
+  readonly place: Position
+  /** For `runTo`, whether the target was reached. */
   readonly found?: boolean
 }
 
@@ -49,165 +49,188 @@ export interface Branch {
   readonly current: boolean
 }
 
-export interface Stepper {
-  /** What may happen next, numbered; one of several is a decision. Empty when the run is over. */
-  list(): readonly Happening[]
-  /** Lets `count` things happen as they are due, or as the script has it. */
-  step(count?: number): Promise<Move>
-  /** Lets this one of list() happen next; what the script had for later is dropped. Throws 'NoSuchChoice'. */
-  choose(number: number): Promise<Move>
-  /** Goes back by `count` happenings; the script stays as it is. Throws 'NothingBefore' at the start. */
-  back(count?: number): Promise<Move>
-  /** Goes on until it happens, at least by one; stays when it does not happen any more: `found` is false. Throws 'Behind' for a place that is. */
-  runTo(target: Target): Promise<Move>
-  /** Runs until a new trace record matches, or to the end. */
-  forwardTo(matches: (record: TraceRecord, index: number) => boolean): Promise<void>
-  /** Goes back to the first or last earlier event that made a matching record. Stays if there is none. */
-  backTo(which: 'first' | 'last', matches: (record: TraceRecord) => boolean): Promise<void>
-  /** Keeps this place under the branch's name and goes on under a new one. Throws 'BranchExists'. */
-  fork(name: string): Place
-  /** Goes to where that branch was left. Throws 'NoSuchBranch'. */
-  switchTo(name: string): Promise<Move>
-  branches(): readonly Branch[]
-  where(): Place
-  /** What an actor shows of itself. Throws 'NoSuchActor'. */
-  state(name: string): Promise<ActorState>
-  actors(): readonly string[]
-  /** An object, as the API server would give it if it were asked now. Throws 'NoSuchObject'. */
-  object(kind: string, name: string, namespace?: string): Promise<unknown>
-  /** The trace up to here. */
-  trace(): TraceFile
-  close(): Promise<void>
-}
+/** The most records that a move reports. The trace has all of them. */
+const moveRecordsMax = 60
 
-/** Records that a move tells of; the trace has them all. */
-const recordsToldMax = 60
-
-/** Opens the run before anything has happened. `schedule` is the script to follow, as a failed run was told. */
+/** Opens the run before its first event. `schedule` is the script to follow, such as the one printed for a failed run. */
 export async function createStepper(run: Steppable, { schedule = '' }: { readonly schedule?: string } = {}): Promise<Stepper> {
-  let script: Deviation[] = parseDeviations(schedule)
-  let branch = 'main'
-  let session = await openSession(run, script)
-  const left = new Map<string, { readonly script: Deviation[]; readonly events: number }>()
+  const script = parseDeviations(schedule)
+  return new Stepper(run, script, await openSession(run, script))
+}
 
-  const made = (): Deviation[] => {
-    const { decision } = session.upcoming()
-    return script.filter(([step]) => step < decision)
+export class Stepper {
+  readonly #run: Steppable
+  /** The saved positions of the other branches. */
+  readonly #saved = new Map<string, { readonly script: Deviation[]; readonly events: number }>()
+  #script: Deviation[]
+  #session: Session
+  #branch = 'main'
+
+  constructor(run: Steppable, script: Deviation[], session: Session) {
+    this.#run = run
+    this.#script = script
+    this.#session = session
   }
-  const where = (): Place => {
-    const over = session.world.over()
-    const sofar = made()
-    return {
-      branch,
-      events: session.events,
-      at: session.at,
-      schedule: formatDeviations(sofar),
-      ahead: formatDeviations(script.slice(sofar.length)),
-      replay: run.replay(formatDeviations(sofar)),
-      ...(over ? { over } : {}),
+
+  /** Lists the events that can run next. The list is empty if the run is over. */
+  list(): readonly EventSummary[] {
+    return this.#session.upcoming().candidates.map(summarizeEvent)
+  }
+
+  /** Runs `count` events, following the script or else time order. */
+  async step(count = 1): Promise<Move> {
+    const { length } = this.#session.records
+    const happened: EventSummary[] = []
+    for (let i = 0; i < count; i++) {
+      const one = await this.#advance()
+      if (!one) break
+      happened.push(one)
     }
+    return this.#moveSince(length, happened)
   }
-  const since = (length: number, happened: readonly Happening[], found?: boolean): Move => ({
-    happened,
-    records: session.records.slice(Math.max(length, session.records.length - recordsToldMax)),
-    place: where(),
-    ...(found === undefined ? {} : { found }),
-  })
-  /** Lets one thing happen; undefined when the run is over. */
-  const advance = async (choice?: number): Promise<Happening | undefined> => {
-    const { candidates, decision } = session.upcoming()
-    const number = choice ?? (candidates.length > 1 ? scripted(script, decision, candidates.length) : 0)
+
+  /** Runs this event of list(), and drops the rest of the script. Throws 'NoSuchChoice'. */
+  async choose(number: number): Promise<Move> {
+    const { candidates, decision } = this.#session.upcoming()
+    if (number >= candidates.length) throw noSuchChoice(number, candidates.length)
+    const { length } = this.#session.records
+    this.#script = this.#deviationsSoFar()
+    if (number > 0) this.#script.push([decision, number])
+    const one = await this.#advance(number)
+    return this.#moveSince(length, one ? [one] : [])
+  }
+
+  /** Goes back by `count` events and keeps the script. Throws 'NothingBefore' at the start. */
+  async back(count = 1): Promise<Move> {
+    const { events } = this.#session
+    if (events === 0) throw new CodedError('NothingBefore', 'Cannot go back: already at the start of the run')
+    return this.#replay(this.#script, Math.max(0, events - count))
+  }
+
+  /**
+   * Runs at least one event, until the target is reached. If it is never reached, the position is unchanged and `found` is false. Throws
+   * 'Behind' for a target in the past.
+   */
+  async runTo(target: Target): Promise<Move> {
+    const session = this.#session
+    const { length } = session.records
+    const { events } = session
+    const stopped = await session.run(matcherOf(target, session))
+    const found = stopped || (target.type === 'end' ? session.simulation.over() !== undefined : isFoundAtEnd(target, session, length))
+    return { ...(found ? this.#moveSince(length, []) : await this.#replay(this.#script, events)), found }
+  }
+
+  /** Runs until a new trace record matches, or to the end. */
+  async forwardTo(matches: (record: TraceRecord, index: number) => boolean): Promise<void> {
+    const { records } = this.#session
+    let seen = records.length
+    await this.#session.run(() => records.slice(seen).some((record) => matches(record, seen++)))
+  }
+
+  /** Goes back to the first or last earlier event that made a matching record. Stays if there is none. */
+  async backTo(which: 'first' | 'last', matches: (record: TraceRecord) => boolean): Promise<void> {
+    const session = this.#session
+    const earlier = session.recordedAt.filter((events, i) => events < session.events && matches(session.records[i] as TraceRecord))
+    const events = earlier.at(which === 'first' ? 0 : -1)
+    if (events !== undefined) await this.#replay(this.#script, events)
+  }
+
+  /** Saves the position under the current branch and continues in a new branch. Throws 'BranchExists'. */
+  fork(name: string): Position {
+    if (name === this.#branch || this.#saved.has(name))
+      throw new CodedError('BranchExists', `Cannot fork "${name}": the branch already exists`)
+    this.#saved.set(this.#branch, { script: [...this.#script], events: this.#session.events })
+    this.#branch = name
+    return this.where()
+  }
+
+  /** Goes to a branch's saved position. Throws 'NoSuchBranch'. */
+  async switchTo(name: string): Promise<Move> {
+    if (name === this.#branch) return this.#moveSince(this.#session.records.length, [])
+    const other = this.#saved.get(name)
+    if (!other) {
+      const names = [this.#branch, ...this.#saved.keys()].join(', ')
+      throw new CodedError('NoSuchBranch', `Unknown branch "${name}"; available branches: ${names}`)
+    }
+    const current = { script: [...this.#script], events: this.#session.events }
+    await this.#replay(other.script, other.events)
+    this.#saved.set(this.#branch, current)
+    this.#saved.delete(name)
+    this.#branch = name
+    return this.#moveSince(this.#session.records.length, [])
+  }
+
+  branches(): readonly Branch[] {
+    return [
+      { name: this.#branch, schedule: formatDeviations(this.#deviationsSoFar()), events: this.#session.events, current: true },
+      ...[...this.#saved].map(([name, { script, events }]) => ({ name, schedule: formatDeviations(script), events, current: false })),
+    ].sort((a, b) => (a.name < b.name ? -1 : 1))
+  }
+
+  where(): Position {
+    const { events, at, simulation } = this.#session
+    const over = simulation.over()
+    const made = this.#deviationsSoFar()
+    const schedule = formatDeviations(made)
+    const ahead = formatDeviations(this.#script.slice(made.length))
+    return { branch: this.#branch, events, at, schedule, ahead, replay: this.#run.replay(schedule), ...(over ? { over } : {}) }
+  }
+
+  /** Returns an actor's state. Throws 'NoSuchActor'. */
+  state(name: string): Promise<ActorState> {
+    return stateOf(this.#session, name)
+  }
+
+  actors(): readonly string[] {
+    return this.#session.simulation.host.living().map(({ address }) => address.name)
+  }
+
+  /** Returns an object as the API server would serve it at this position. Throws 'NoSuchObject'. */
+  object(kind: string, name: string, namespace?: string): Promise<unknown> {
+    return readObject(() => openSession(this.#run, this.#script, this.#session.events), { kind, name, namespace })
+  }
+
+  /** Returns the trace up to this position. */
+  trace(): TraceFile {
+    return { header: simulationHeader(this.#run.seed, this.#run.presentation), records: [...this.#session.records] }
+  }
+
+  close(): Promise<void> {
+    return this.#session.close()
+  }
+
+  #deviationsSoFar(): Deviation[] {
+    const { decision } = this.#session.upcoming()
+    return this.#script.filter(([step]) => step < decision)
+  }
+
+  /** Describes a move that started when the trace had `length` records. */
+  #moveSince(length: number, happened: readonly EventSummary[]): Move {
+    const { records } = this.#session
+    return { happened, records: records.slice(Math.max(length, records.length - moveRecordsMax)), place: this.where() }
+  }
+
+  /** Runs one event and returns its description, or undefined if the run is over. */
+  async #advance(choice?: number): Promise<EventSummary | undefined> {
+    const { candidates, decision } = this.#session.upcoming()
+    const number = choice ?? (candidates.length > 1 ? scripted(this.#script, decision, candidates.length) : 0)
     const candidate = candidates[number]
-    // What it says is read before it happens: a frame's bytes are the actor's afterwards.
-    const happening = candidate && happeningOf(candidate, number)
-    return (await session.step(choice)) ? happening : undefined
+    // Describe the event first, because the receiver takes ownership of the frame.
+    const summary = candidate && summarizeEvent(candidate, number)
+    return (await this.#session.step(choice)) ? summary : undefined
   }
-  const goTo = async (to: readonly Deviation[], events: number): Promise<Move> => {
-    const next = await openSession(run, to, events)
-    await session.close()
-    session = next
-    script = [...to]
-    return since(session.records.length, [])
-  }
-  return {
-    list: () => session.upcoming().candidates.map(happeningOf),
-    async step(count = 1) {
-      const { length } = session.records
-      const happened: Happening[] = []
-      for (let i = 0; i < count; i++) {
-        const one = await advance()
-        if (!one) break
-        happened.push(one)
-      }
-      return since(length, happened)
-    },
-    async choose(number) {
-      const { candidates, decision } = session.upcoming()
-      if (number >= candidates.length) throw noSuchChoice(number, candidates.length)
-      const { length } = session.records
-      script = made()
-      if (number > 0) script.push([decision, number])
-      const one = await advance(number)
-      return since(length, one ? [one] : [])
-    },
-    async back(count = 1) {
-      if (session.events === 0) throw new CodedError('NothingBefore', 'Cannot go back: already at the start of the run')
-      return goTo(script, Math.max(0, session.events - count))
-    },
-    async runTo(target) {
-      const { length } = session.records
-      const { events } = session
-      const stopped = await session.run(matcherOf(target, session))
-      const found = stopped || (target.type === 'end' ? session.world.over() !== undefined : isFoundAtEnd(target, session, length))
-      if (found) return since(length, [], true)
-      // It is not to come: one is where one was.
-      return { ...(await goTo(script, events)), found }
-    },
-    async forwardTo(matches) {
-      let seen = session.records.length
-      await session.run(() => session.records.slice(seen).some((record) => matches(record, seen++)))
-    },
-    async backTo(which, matches) {
-      const earlier = session.recordedAt.filter((events, i) => events < session.events && matches(session.records[i] as TraceRecord))
-      const events = earlier.at(which === 'first' ? 0 : -1)
-      if (events !== undefined) await goTo(script, events)
-    },
-    fork(name) {
-      if (name === branch || left.has(name)) throw new CodedError('BranchExists', `Cannot fork "${name}": the branch already exists`)
-      left.set(branch, { script: [...script], events: session.events })
-      branch = name
-      return where()
-    },
-    async switchTo(name) {
-      const other = left.get(name)
-      if (name === branch) return since(session.records.length, [])
-      if (!other)
-        throw new CodedError('NoSuchBranch', `Unknown branch "${name}"; available branches: ${[branch, ...left.keys()].join(', ')}`)
-      const own = { script: [...script], events: session.events }
-      await goTo(other.script, other.events)
-      left.set(branch, own)
-      left.delete(name)
-      branch = name
-      return since(session.records.length, [])
-    },
-    branches: () =>
-      [
-        { name: branch, schedule: formatDeviations(made()), events: session.events, current: true },
-        ...[...left].map(([name, one]) => ({ name, schedule: formatDeviations(one.script), events: one.events, current: false })),
-      ].sort((a, b) => (a.name < b.name ? -1 : 1)),
-    where,
-    state: (name) => stateOf(session, name),
-    actors: () => session.world.host.living().map(({ address }) => address.name),
-    object: (kind, name, namespace) => readObject(() => openSession(run, script, session.events), { kind, name, namespace }),
-    trace: () => ({
-      header: simulationHeader(run.seed, run.presentation),
-      records: [...session.records],
-    }),
-    close: () => session.close(),
+
+  /** Replaces the session with a replay of the first `events` events under `script`. */
+  async #replay(script: readonly Deviation[], events: number): Promise<Move> {
+    const next = await openSession(this.#run, script, events)
+    await this.#session.close()
+    this.#session = next
+    this.#script = [...script]
+    return this.#moveSince(next.records.length, [])
   }
 }
 
-/** What the script decides, as the simulator reads it: a choice that is not there keeps the order. */
+/** Returns the script's choice for a decision. As in createScript, an out-of-range choice falls back to time order. */
 function scripted(script: readonly Deviation[], decision: number, candidates: number): number {
   const choice = script.find(([step]) => step === decision)?.[1] ?? 0
   return choice < candidates ? choice : 0
@@ -219,7 +242,7 @@ function noSuchChoice(number: number, candidates: number): CodedError {
   return new CodedError('NoSuchChoice', `Cannot choose ${number}: ${there}`)
 }
 
-/** The verdict of a run comes with its end: it counts as found. */
+/** A failed run records its violation as it ends, which counts as reaching the target. */
 function isFoundAtEnd(target: Target, { records }: Session, since: number): boolean {
   return target.type === 'violation' && records.slice(since).some(({ kind }) => kind === 'violation')
 }

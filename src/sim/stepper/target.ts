@@ -1,23 +1,23 @@
-/** What a run may be let go to: a happening by number, a time, a violation, its end, or something that happens. */
+/** The target of `run-to`. */
 import { unreachable } from '../../base/assert.js'
 import { CodedError } from '../../base/errors.js'
 import { type TraceRecord, titleOf } from '../../trace/event.js'
 import type { Session } from './session.js'
 
 export type Target =
-  /** So many happenings from the start. */
+  /** An event number, counted from the start of the run. */
   | { readonly type: 'event'; readonly number: number }
   /** Virtual milliseconds. */
   | { readonly type: 'time'; readonly ms: number }
-  /** Somebody saw a promise broken, or the run failed. */
+  /** A violation or the failure of the run. */
   | { readonly type: 'violation' }
   | { readonly type: 'end' }
-  /** Its words are found in what happens or in what an actor did of it, whatever their case. */
+  /** A case-insensitive match in an event's label or in the trace records that it produces. */
   | { readonly type: 'pattern'; readonly pattern: RegExp }
 
 const perUnit: Readonly<Record<string, number>> = { us: 0.001, ms: 1, s: 1_000, m: 60_000 }
 
-/** `1200`, `350ms`, `2s`, `violation`, `end`, `/regular expression/`, or words. Throws 'BadCommand'. */
+/** Parses `1200`, `350ms`, `2s`, `violation`, `end`, `/regular expression/` or literal text. Throws 'BadCommand'. */
 export function parseTarget(text: string): Target {
   if (text === '') throw new CodedError('BadCommand', 'run-to needs a target: an event number, a time, "violation", "end" or text to match')
   if (text === 'violation' || text === 'end') return { type: text }
@@ -32,7 +32,7 @@ export function parseTarget(text: string): Target {
   }
 }
 
-/** Whether it is there, to be asked after each happening. Throws 'Behind' for what is behind already. */
+/** Returns a predicate to call after each event. Throws 'Behind' if the target is in the past. */
 export function matcherOf(target: Target, session: Session): (label: string) => boolean {
   switch (target.type) {
     case 'event':
@@ -64,7 +64,10 @@ export function matcherOf(target: Target, session: Session): (label: string) => 
   }
 }
 
-/** As a move shows it, and as the list does: "s2 received call raft from s1", "call raft type append". */
+/**
+ * The text that a pattern is matched against. It has the forms of both a move and the list: "s2 received call raft from s1" and "call raft
+ * type append".
+ */
 function textOf(record: TraceRecord): string {
   const { actor, type = '', method = '', detail = '' } = record
   return `${actor} ${titleOf(record)} (${detail})\n${type} ${method} ${detail}`

@@ -1,8 +1,8 @@
 /**
- * Users, roles and what they may do: part of what the log makes, the same on all replicas (etcd server/auth/store.go). It holds hashes of
- * passwords and never a password; who asks is found out before (the etcd API), what they may do is asked here.
+ * Users, roles and permissions, modelled on etcd's server/auth/store.go. They are part of the replicated state. Only password hashes are
+ * stored. The etcd API (src/etcd) authenticates callers, and asks this module to authorize them.
  *
- * Refusals are code 'AuthRefused' with etcd's text.
+ * Errors have code 'AuthRefused' and etcd's message.
  */
 import { unreachable } from '../../base/assert.js'
 import { CodedError } from '../../base/errors.js'
@@ -15,7 +15,7 @@ export interface Permission extends Range {
 
 export interface User {
   readonly name: string
-  /** In a form that whoever checks passwords knows; '' for a user without one, who comes with a certificate. */
+  /** Opaque to the store. Empty for a user who has no password and authenticates with a certificate. */
   readonly passwordHash: string
   /** Sorted. */
   readonly roles: readonly string[]
@@ -23,15 +23,15 @@ export interface User {
 
 export interface Role {
   readonly name: string
-  /** In order of key. */
+  /** Sorted by key. */
   readonly permissions: readonly Permission[]
 }
 
-/** A change of all this, as it stands in the log. */
+/** A change to the auth state, as stored in the log. */
 export type AuthChange =
   | { readonly op: 'enable' }
   | { readonly op: 'disable' }
-  /** A user has shown the right password, as of this revision of the users, and gets this token. */
+  /** Issues a token to a user whose password was verified at this auth revision. */
   | { readonly op: 'authenticate'; readonly name: string; readonly token: string; readonly revision: number }
   | { readonly op: 'userAdd'; readonly name: string; readonly passwordHash: string }
   | { readonly op: 'userDelete'; readonly name: string }
@@ -43,7 +43,7 @@ export type AuthChange =
   | { readonly op: 'roleGrant'; readonly role: string; readonly permission: Permission }
   | { readonly op: 'roleRevoke'; readonly role: string; readonly range: Range }
 
-/** All of it as plain data, for snapshots. Tokens are not kept: who had one asks for another. */
+/** The auth state as plain data, for snapshots. Tokens are omitted, so clients must authenticate again. */
 export interface AuthData {
   readonly enabled: boolean
   readonly revision: number
@@ -51,18 +51,18 @@ export interface AuthData {
   readonly roles: readonly Role[]
 }
 
-/** Tokens that are good at a time; the oldest makes room. */
+/** The maximum number of valid tokens. The oldest is evicted first. */
 const tokensMax = 10_000
 
-/** The user, and the role, that may do everything. */
-export const root = 'root'
+/** The name of the superuser, and of the role that may do everything. */
+const root = 'root'
 
 export class Auth {
   #enabled = false
   #revision = 1
   readonly #users = new Map<string, User>()
   readonly #roles = new Map<string, Role>()
-  /** Token to the name of its user. */
+  /** Maps each token to its user's name. */
   readonly tokens = new Map<string, string>()
 
   constructor(data?: AuthData) {
@@ -77,7 +77,7 @@ export class Auth {
     return this.#enabled
   }
 
-  /** Grows with every change: what was found out at an older one counts no more. */
+  /** Increases with every change to users or roles, which invalidates checks made at an earlier revision. */
   get revision(): number {
     return this.#revision
   }
@@ -117,7 +117,7 @@ export class Auth {
     return this.#users.get(name)?.roles.includes(root) ?? false
   }
 
-  /** Whether a user may read, or write, every key of a range: the permissions of all roles together. */
+  /** Whether the user's roles, taken together, allow reading or writing every key of a range. */
   permits(name: string, type: 'read' | 'write', range: Range): boolean {
     const user = this.#users.get(name)
     if (!user) return false
@@ -128,7 +128,7 @@ export class Auth {
     return covers(granted, range)
   }
 
-  /** Makes a change, or throws 'AuthRefused' having made none. */
+  /** Applies a change, or throws 'AuthRefused' and changes nothing. */
   apply(change: AuthChange): void {
     switch (change.op) {
       case 'enable':
@@ -196,7 +196,7 @@ export class Auth {
     this.#forgetTokens(name)
   }
 
-  /** Returns whether the user did not have it. */
+  /** Returns false if the user already had the role. */
   #grantRole({ name, role }: AuthChange & { op: 'userGrantRole' }): boolean {
     const user = this.user(name)
     if (role !== root) this.role(role)
@@ -247,12 +247,11 @@ export class Auth {
   }
 }
 
-/** Code 'AuthRefused'. */
 export function refused(message: string): CodedError {
   return new CodedError('AuthRefused', message)
 }
 
-/** Whether ranges together hold every key of another: going on from where the ones before end, as far as it goes. */
+/** Whether the union of `granted` contains all of `wanted`. Sweeps the granted ranges in key order, looking for a gap. */
 function covers(granted: readonly Range[], wanted: Range): boolean {
   const high = (range: Range): string | undefined =>
     range.end === undefined ? `${orderOf(range.key)}\0` : range.end === '\0' ? undefined : orderOf(range.end)

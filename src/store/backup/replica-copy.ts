@@ -1,6 +1,6 @@
 /**
- * A replica that does not run, read from its disk: its log, and the state that the log makes, now or at an earlier point of it. Nothing is
- * written. Of several replicas the one with the most up-to-date log counts, as in an election: it has all that was acknowledged.
+ * Reads the disk of a stopped replica, without writing to it, and replays its log to the end or to an earlier point. Of several replicas,
+ * use the one with the most up-to-date log, as in an election: it has every acknowledged write.
  */
 import { joinBytes } from '../../base/bytes.js'
 import { CodedError } from '../../base/errors.js'
@@ -14,32 +14,32 @@ import { StoreState } from '../state.js'
 import { readWal, type SnapshotMarker, type WalState } from '../wal.js'
 import { stateAt } from './rewind.js'
 
-/** One replica's log, read whole. */
+/** The complete log of one replica. */
 export interface ReplicaCopy {
   readonly disk: Disk
   readonly log: WalState
-  /** Who voted on the first day, for a log that begins there. */
+  /** The initial voters, for a log that does not start with a snapshot. */
   readonly founders: ConfState
   readonly lastIndex: number
   readonly lastTerm: number
-  /** The wall clock of the replica: entries above `index` were written at `timeMs` or later. In order. */
+  /** Wall clock marks, in order: entries above `index` were written at `timeMs` or later. */
   readonly times: readonly { readonly timeMs: number; readonly index: number }[]
 }
 
-/** Up to where the log is read; what is not said does not bound it. */
+/** Where replay stops. An omitted field sets no limit. */
 export interface Until {
   readonly revision?: number
   /** Milliseconds since the epoch. */
   readonly timeMs?: number
 }
 
-/** A state and where in the log it stands. */
+/** A state and its position in the log. */
 export interface StateCopy {
   readonly state: StoreState
   readonly marker: SnapshotMarker
 }
 
-/** Reads one of `replicas`. Throws codes 'DataCorrupt', 'FormatUnsupported', and 'LogMissing' where there is no log. */
+/** Reads one replica of a store that has `replicas` in total. Throws code 'DataCorrupt', 'FormatUnsupported' or 'LogMissing'. */
 export async function readReplica(disk: Disk, replicas: number): Promise<ReplicaCopy> {
   const times: { timeMs: number; index: number }[] = []
   let index = 0
@@ -53,12 +53,12 @@ export async function readReplica(disk: Disk, replicas: number): Promise<Replica
   return { disk, log, founders, times, lastIndex: last?.index ?? log.snapshot?.index ?? 0, lastTerm: last?.term ?? log.snapshot?.term ?? 0 }
 }
 
-/** The one whose log is the most up to date. */
+/** Returns the copy with the most up-to-date log, by Raft's rule. */
 export function mostUpToDate(copies: readonly ReplicaCopy[]): ReplicaCopy | undefined {
   return [...copies].sort((a, b) => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex)[0]
 }
 
-/** The state that a replica's log makes, up to a point. Throws 'Compacted', 'FutureRevision', and 'TooEarly' for a time before the log begins. */
+/** Replays a log up to a revision or time. Throws 'Compacted', 'FutureRevision', or 'TooEarly' for a time before the log starts. */
 export async function replay({ disk, log, founders, times }: ReplicaCopy, { revision, timeMs }: Until = {}): Promise<StateCopy> {
   const { snapshot } = log
   const end =
@@ -89,7 +89,7 @@ function isoTime(timeMs: number): string {
   return new Date(timeMs).toISOString()
 }
 
-/** The bytes of a snapshot file of a state. */
+/** Encodes a state in the snapshot file format. */
 export async function* snapshotBytes({ state, marker }: StateCopy): AsyncGenerator<Uint8Array, void, void> {
   const { blocks, release } = takeSnapshot(state.keyspace, state.extras())
   try {

@@ -1,16 +1,16 @@
-/** A state as it was at an earlier revision: the history that a state keeps, executed again up to there. */
+/** Reconstructs the state at an earlier revision by replaying the keyspace's history. */
 import { Keyspace } from '../mvcc/keyspace.js'
 import { StoreState } from '../state.js'
 
 /**
- * The state at `revision`. Its keys, versions and history are as they were; leases, users and alarms are those of the newest revision. Throws
- * codes 'Compacted' and 'FutureRevision'.
+ * Returns the state at `revision`. Keys, versions and history are rewound, but leases, users and alarms are not. Throws code 'Compacted' or
+ * 'FutureRevision'.
  */
 export function stateAt(state: StoreState, revision: number): StoreState {
   const { keyspace } = state
   if (revision === keyspace.revision) return state
-  const refusal = keyspace.refusal(revision)
-  if (refusal) throw refusal
+  const error = keyspace.readError(revision)
+  if (error) throw error
   const { compactRevision, history } = keyspace
   const firstWrite = Math.max(compactRevision, 2)
   const earlier = new Keyspace(firstWrite - 1)
@@ -20,8 +20,8 @@ export function stateAt(state: StoreState, revision: number): StoreState {
     after = last
     more = last !== undefined
   }
-  for (let one = firstWrite; one <= revision; one++) {
-    for (const { event } of history.at(one))
+  for (let replayed = firstWrite; replayed <= revision; replayed++) {
+    for (const { event } of history.at(replayed))
       if (event.type === 'put') earlier.put(event.item.key, event.item.value, event.item.lease)
       else earlier.delete({ key: event.item.key })
     earlier.commit()

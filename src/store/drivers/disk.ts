@@ -1,6 +1,6 @@
 /**
- * The Disk port on a real directory, with asynchronous calls only: a thread that waits in a synchronous one looks hung
- * to its supervisor. fdatasync makes bytes durable, an fsync of the directory makes names durable.
+ * Implements the Disk port on a real directory. All calls are asynchronous, because a thread blocked in a synchronous call looks hung to
+ * the watchdog. fdatasync makes data durable, and an fsync of the directory makes names durable.
  */
 import { constants } from 'node:fs'
 import { type FileHandle, mkdir, open, readdir, rename, rm } from 'node:fs/promises'
@@ -9,7 +9,7 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import { syncDirectory } from '../../kernel/drivers/sync-directory.js'
 import type { Disk, DiskFile } from '../disk.js'
 
-/** Opens a directory as a Disk; makes it, readable by its owner only, when it is not there. */
+/** Opens a directory as a Disk, creating it with mode 0700 if needed. */
 export async function openDisk(directory: string): Promise<Disk> {
   await coded(`open the directory "${directory}"`, () => mkdir(directory, { recursive: true, mode: 0o700 }))
   const handles = new Set<FileHandle>()
@@ -57,14 +57,14 @@ export async function openDisk(directory: string): Promise<Disk> {
 
 interface Handles {
   readonly handle: FileHandle
-  /** Opens the file once more, so that what is written is durable when the call returns: half the way of a write and a sync. */
+  /** Opens a second handle with O_DSYNC, on which one call does the work of a write and a sync. */
   durable(): Promise<FileHandle>
   closed(handle: FileHandle): void
 }
 
 function createFile(name: string, { handle, durable, closed }: Handles, initialSize: number): DiskFile {
   let size = initialSize
-  /** Bytes of the file on the disk. */
+  /** The file's length on disk, including preallocated space. */
   let end = initialSize
   let syncing: FileHandle | undefined
 
@@ -79,7 +79,7 @@ function createFile(name: string, { handle, durable, closed }: Handles, initialS
       return size
     },
     append: (chunks) => coded(`append to "${name}"`, () => append(handle, chunks)),
-    // Elsewhere the flag promises less than a sync does.
+    // On other systems, O_DSYNC guarantees less than a sync.
     ...(process.platform === 'linux' && {
       appendDurably: (chunks: readonly Uint8Array[]) =>
         coded(`append to "${name}"`, async () => {
@@ -91,7 +91,7 @@ function createFile(name: string, { handle, durable, closed }: Handles, initialS
       coded(`preallocate space in "${name}"`, async () => {
         if (to <= end) return
         await writeAll(handle, zeros(to - end), end)
-        // Else each write into it would have to make a part of it durable first.
+        // Sync the zeros now, or each later write into them would have to.
         await handle.datasync()
         end = to
       }),
@@ -119,7 +119,7 @@ function zeros(bytes: number): Uint8Array[] {
   return [...Array.from({ length: (bytes - rest) / zeroBytes.length }, () => zeroBytes), zeroBytes.subarray(0, rest)]
 }
 
-/** One writev as a rule; a short write is gone on with. */
+/** Usually a single writev. A short write is continued. */
 async function writeAll(handle: FileHandle, chunks: readonly Uint8Array[], begin: number): Promise<void> {
   let position = begin
   let rest = chunks.filter((chunk) => chunk.length > 0)

@@ -1,7 +1,6 @@
 /**
- * The Disk port with the faults of layer 'disk' that are in force on the replica. It stands between the replica and its
- * disk on both stages: on files it does to real bytes what the simulator's disk does to its own. A lost sync is kept
- * true to life by holding the bytes in memory: they are read back as long as the replica lives, and gone when it dies.
+ * Wraps a Disk with the replica's injected 'disk' faults, on threads and in the simulator. On threads, it damages real files. A lost fsync
+ * is emulated by holding the bytes in memory: they can be read back while the replica lives, and are lost when it dies.
  */
 import { joinBytes } from '../../base/bytes.js'
 import type { Clock } from '../../base/clock.js'
@@ -20,7 +19,7 @@ export interface FaultyDiskOptions {
   readonly random: Random
 }
 
-/** `disk` itself when there is nobody who could put faults in force. */
+/** Returns `disk` unchanged if faults cannot be injected. */
 export function createFaultyDisk(disk: Disk, { faults, clock, random }: FaultyDiskOptions): Disk {
   return faults ? new FaultyDisk(disk, faults, clock, random.fork('disk faults')) : disk
 }
@@ -30,7 +29,7 @@ class FaultyDisk implements Disk {
   readonly #faults: Faults
   readonly #clock: Clock
   readonly #random: Random
-  /** Files that are open, by the name they bear now. */
+  /** Open files, by their current name. */
   readonly files = new Map<string, FaultyFile>()
 
   constructor(disk: Disk, faults: Faults, clock: Clock, random: Random) {
@@ -56,7 +55,7 @@ class FaultyDisk implements Disk {
     return this.#specs.find((spec) => spec.type === type) as Extract<DiskSpec, { type: T }> | undefined
   }
 
-  /** A fault that happens to this call, by its probability. */
+  /** Decides randomly whether a fault of this type hits the current call. */
   draw(type: 'torn-write' | 'bit-flip' | 'misdirected-write'): boolean {
     const spec = this.find(type)
     if (!spec || !this.#random.chance(spec.probability)) return false
@@ -133,15 +132,15 @@ class FaultyFile implements DiskFile {
   readonly appendDurably?: (chunks: readonly Uint8Array[]) => Promise<void>
   readonly #file: DiskFile
   readonly #disk: FaultyDisk
-  /** What was appended and never reached the file. */
+  /** Appended bytes that a 'lost-fsync' fault keeps from the file. */
   held: Uint8Array[] = []
-  /** What was held is on its way to the file: what comes next waits for it. */
+  /** Set while held bytes are being written to the file. Later writes wait for it. */
   #writingOut: Promise<void> | undefined
 
   constructor(file: DiskFile, disk: FaultyDisk) {
     this.#file = file
     this.#disk = disk
-    // What is held back would stand behind the room.
+    // Preallocation is skipped while the disk is 'full'.
     if (file.reserve) this.reserve = async (size) => (disk.find('full') ? undefined : file.reserve?.(size))
     if (file.appendDurably)
       this.appendDurably = async (chunks) => {
@@ -194,7 +193,7 @@ class FaultyFile implements DiskFile {
     this.held.push(joinBytes(chunks))
   }
 
-  /** Brings what was held to the file. */
+  /** Writes the held bytes to the file and syncs it. */
   writeOut(): Promise<void> {
     if (this.held.length === 0) return this.#writingOut ?? Promise.resolve()
     const held = this.held.splice(0)
@@ -218,7 +217,7 @@ class FaultyFile implements DiskFile {
   }
 
   async close(): Promise<void> {
-    // A file that is closed is written out: nobody would do it later.
+    // Write held bytes now, because nothing will after the file is closed.
     if (this.held.length > 0 || this.#writingOut) await this.writeOut()
     for (const [name, file] of this.#disk.files) if (file === this) this.#disk.files.delete(name)
     return this.#file.close()

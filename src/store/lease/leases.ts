@@ -1,20 +1,19 @@
 /**
- * The leases there are: part of what the log makes, the same on all replicas. How much time is left of one is not: the leader alone
- * counts it (lessor.ts), and writes into the log what must outlast it: an end, and now and then how much was left (a checkpoint).
- * Which keys a lease has is known by the key space. After etcd's server/lease.
+ * The set of leases, which is part of the replicated state. Modelled on etcd's server/lease. Expiry times are not replicated: the leader
+ * tracks them (lessor.ts), and writes only expiries and periodic checkpoints to the log. The keyspace tracks which keys a lease has.
  */
 import { CodedError } from '../../base/errors.js'
 
 export interface Lease {
   /** 1 to 2^53 - 1. */
   readonly id: number
-  /** Seconds that were granted. */
+  /** The granted time to live, in seconds. */
   readonly ttl: number
-  /** Seconds that were left at the last checkpoint; 0: the whole ttl counts. */
+  /** The seconds left at the last checkpoint, or 0 for the full ttl. */
   readonly remaining: number
 }
 
-/** Who is told of changes as they are applied: the lessor. */
+/** Receives lease changes as they are applied. The lessor implements it. */
 export interface LeaseObserver {
   granted(lease: Lease): void
   ended(id: number): void
@@ -41,7 +40,7 @@ export class Leases {
     return this.#leases.get(id)
   }
 
-  /** In the order in which they were granted. */
+  /** Returns the leases in grant order. */
   all(): Lease[] {
     return [...this.#leases.values()]
   }
@@ -61,7 +60,7 @@ export class Leases {
     this.observer?.ended(id)
   }
 
-  /** Notes how much is left; does nothing for one that is gone. */
+  /** Records a lease's remaining time. Ignores an unknown lease. */
   checkpoint(id: number, remaining: number): void {
     const lease = this.#leases.get(id)
     if (!lease || remaining > lease.ttl) return
@@ -71,7 +70,6 @@ export class Leases {
   }
 }
 
-/** Code 'LeaseNotFound'. */
 export function leaseNotFound(): CodedError {
   return new CodedError('LeaseNotFound', 'etcdserver: requested lease not found')
 }

@@ -1,10 +1,9 @@
 /**
- * Counts the time of leases, at the leader only. A lease whose time is over is ended through the log, so that it ends everywhere at the
- * same place in history and never by anybody's own clock. A new leader begins every lease anew, with an election's time on top: a
- * change of leaders never ends a lease early. What was left at the last checkpoint bounds how much a long lease gains by that.
+ * Tracks lease expiry on the leader, modelled on etcd's server/lease/lessor.go. An expired lease is revoked through the log, so that it
+ * ends at the same revision on every replica, whatever their clocks say. A new leader restarts every lease and adds an election timeout, so
+ * a failover never expires a lease early. Checkpoints limit how much time a long lease gains that way.
  *
- * States of a lease here: counted (in `ends`) -> ending (its end is in the log, or on the way there) -> gone.
- * After etcd's server/lease/lessor.go.
+ * A lease is first active (in `expiries`), then ending (its revocation is proposed), then gone.
  */
 import { Heap } from '../../base/heap.js'
 import { type Lease, type LeaseObserver, type Leases, leaseNotFound } from './leases.js'
@@ -12,26 +11,26 @@ import { type Lease, type LeaseObserver, type Leases, leaseNotFound } from './le
 export interface LessorOptions {
   readonly monotonic: () => number
   readonly leases: () => Leases
-  /** Writes the end of a lease into the log; rejects when it was not, or nobody knows. */
+  /** Proposes a lease's revocation. Rejects if that fails or its outcome is unknown. */
   readonly end: (id: number) => Promise<unknown>
-  /** Writes what is left of leases into the log. */
+  /** Proposes a checkpoint of the leases' remaining seconds. */
   readonly checkpoint: (remaining: readonly { readonly id: number; readonly remaining: number }[]) => Promise<unknown>
-  /** What every lease gains when a leader takes over. */
+  /** The time added to every lease when this replica becomes leader. */
   readonly extensionMs: number
   readonly checkpointMs: number
 }
 
 export interface Lessor extends LeaseObserver {
-  /** This replica leads now: begin to count. */
+  /** Starts tracking expiry, when this replica becomes leader. */
   promote(): void
-  /** It does not any more. */
+  /** Stops tracking expiry. */
   demote(): void
   readonly isPrimary: boolean
-  /** Ends what is over. To be called every so often. */
+  /** Revokes expired leases and writes due checkpoints. Call it periodically. */
   tick(): void
-  /** Gives a lease its whole time again. Resolves with its seconds; rejects with 'LeaseNotFound' when it is over or not there. Only while primary. */
+  /** Resets a lease to its full ttl and returns that, in seconds. Throws 'LeaseNotFound' if it is expired or unknown. Leader only. */
   renew(id: number): number
-  /** Milliseconds left; undefined when it is not there. Only while primary. */
+  /** Returns the milliseconds left, or undefined for an unknown lease. Leader only. */
   left(id: number): number | undefined
 }
 
@@ -40,23 +39,23 @@ interface Due {
   readonly at: number
 }
 
-/** Ends written at a time (etcd's leaseRevokeRate is 1000 a second, looked at every 500 ms). */
-const endsPerTickMax = 50
+/** The maximum number of revocations in flight. (etcd's leaseRevokeRate is 1000 per second, checked every 500 ms.) */
+const revocationsMax = 50
 const checkpointsMax = 1000
 
 export function createLessor(options: LessorOptions): Lessor {
   const { monotonic, leases, end, checkpoint, extensionMs, checkpointMs } = options
   const dueFirst = (a: Due, b: Due): boolean => a.at < b.at || (a.at === b.at && a.id < b.id)
   let primary = false
-  /** When each counted lease is over. */
-  let ends = new Map<number, number>()
+  /** The expiry time of each lease. */
+  let expiries = new Map<number, number>()
   let queue = new Heap<Due>(dueFirst)
   let checkpoints = new Heap<Due>(dueFirst)
   const ending = new Set<number>()
 
-  function count(lease: Lease, extra: number): void {
+  function track(lease: Lease, extra: number): void {
     const at = monotonic() + (lease.remaining || lease.ttl) * 1000 + extra
-    ends.set(lease.id, at)
+    expiries.set(lease.id, at)
     queue.push({ id: lease.id, at })
     planCheckpoint(lease.id, at)
   }
@@ -66,20 +65,20 @@ export function createLessor(options: LessorOptions): Lessor {
     if (end > at) checkpoints.push({ id, at })
   }
 
-  function endDue(): void {
+  function revokeExpired(): void {
     const now = monotonic()
-    for (let next = queue.peek(); next && next.at <= now && ending.size < endsPerTickMax; next = queue.peek()) {
+    for (let next = queue.peek(); next && next.at <= now && ending.size < revocationsMax; next = queue.peek()) {
       queue.pop()
       const { id, at } = next
-      // One that was renewed is in the queue again, further on.
-      if (ends.get(id) !== at || ending.has(id)) continue
+      // Skip stale queue entries: renewing a lease adds a later one.
+      if (expiries.get(id) !== at || ending.has(id)) continue
       ending.add(id)
       end(id).then(
         () => ending.delete(id),
         () => {
-          // Not written, or unknown: it is still due if it is still there.
+          // The revocation failed or its outcome is unknown. Retry if the lease still exists.
           ending.delete(id)
-          if (ends.get(id) === at) queue.push(next)
+          if (expiries.get(id) === at) queue.push(next)
         },
       )
     }
@@ -90,7 +89,7 @@ export function createLessor(options: LessorOptions): Lessor {
     const remaining: { id: number; remaining: number }[] = []
     for (let next = checkpoints.peek(); next && next.at <= now && remaining.length < checkpointsMax; next = checkpoints.peek()) {
       checkpoints.pop()
-      const left = (ends.get(next.id) ?? 0) - now
+      const left = (expiries.get(next.id) ?? 0) - now
       if (left > 0) remaining.push({ id: next.id, remaining: Math.ceil(left / 1000) })
     }
     if (remaining.length > 0) checkpoint(remaining).catch(() => {})
@@ -102,42 +101,42 @@ export function createLessor(options: LessorOptions): Lessor {
     },
     promote() {
       primary = true
-      for (const lease of leases().all()) count(lease, extensionMs)
+      for (const lease of leases().all()) track(lease, extensionMs)
     },
     demote() {
       primary = false
-      ends = new Map()
+      expiries = new Map()
       queue = new Heap(dueFirst)
       checkpoints = new Heap(dueFirst)
     },
     tick() {
       if (!primary) return
-      endDue()
+      revokeExpired()
       checkpointDue()
     },
     renew(id) {
       const lease = leases().get(id)
-      const at = ends.get(id)
-      // One that is over is not brought back, though its end may not be written yet.
+      const at = expiries.get(id)
+      // An expired lease cannot be renewed, even if its revocation is not committed yet.
       if (!lease || at === undefined || at <= monotonic()) throw leaseNotFound()
       if (lease.remaining > 0) checkpoint([{ id, remaining: 0 }]).catch(() => {})
       const fresh = monotonic() + lease.ttl * 1000
-      ends.set(id, fresh)
+      expiries.set(id, fresh)
       queue.push({ id, at: fresh })
       return lease.ttl
     },
     left(id) {
-      const at = ends.get(id)
+      const at = expiries.get(id)
       return at === undefined ? undefined : at - monotonic()
     },
     granted(lease) {
-      if (primary) count(lease, 0)
+      if (primary) track(lease, 0)
     },
     ended(id) {
-      ends.delete(id)
+      expiries.delete(id)
     },
     checkpointed({ id }) {
-      const at = ends.get(id)
+      const at = expiries.get(id)
       if (primary && at !== undefined) planCheckpoint(id, at)
     },
   }

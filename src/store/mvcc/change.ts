@@ -1,16 +1,16 @@
-/** What a revision did to one key, as watchers are told of it. */
+/** The change that one revision made to one key, as watch events. */
 import type { KeyValue, StoreEvent } from '../protocol.js'
 
 export interface Change {
-  /** The key's place among all others (key-order.ts). */
+  /** The key in order form (key-order.ts). */
   readonly order: string
-  /** Without the value before the change. */
+  /** The event without the previous value. */
   readonly event: StoreEvent
-  /** With the value before, when there was one. */
+  /** The event with the previous value, if there was one. */
   readonly full: StoreEvent
 }
 
-/** `item` is the version that the change made, of version 0 when the key was deleted. */
+/** `item` is the version that the change created. Version 0 marks a deletion. */
 export function eventOf(item: KeyValue): StoreEvent {
   return { type: item.version === 0 ? 'delete' : 'put', item }
 }

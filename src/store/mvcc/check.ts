@@ -1,5 +1,5 @@
 /**
- * What can be said of a request before it is proposed, in etcd's words (server/etcdserver/api/v3rpc/key.go). All throw code
+ * Validates requests before they are proposed, with etcd's messages (server/etcdserver/api/v3rpc/key.go). Every check throws code
  * 'InvalidRequest'.
  */
 import { CodedError } from '../../base/errors.js'
@@ -7,15 +7,13 @@ import { bounds } from '../bounds.js'
 import type { NestedOperation, NestedTxn, PutParams, Range, RangeCompare, RangeParams } from '../protocol.js'
 import { inRange, isWellFormed, type OrderRange, orderOf, orderRange } from './key-order.js'
 
-/** Throws code 'InvalidRequest' unless the transaction is well formed. */
 export function checkTxn(params: NestedTxn): void {
   checkShape(params, bounds.txnOperationsMax)
-  // One operation alone writes nothing twice.
-  for (const branch of [params.success, params.failure]) if (branch.length > 1 || branch[0]?.type === 'txn') checkWritesApart(branch)
+  // A single operation cannot write a key twice, unless it is a nested transaction.
+  for (const branch of [params.success, params.failure]) if (branch.length > 1 || branch[0]?.type === 'txn') checkDisjointWrites(branch)
   if (sizeOf(params) > bounds.requestBytesMax) throw invalid('etcdserver: request is too large')
 }
 
-/** Throws code 'InvalidRequest' unless the range is well formed. */
 export function checkRange(params: RangeParams): void {
   checkKeys(params)
   const { revision = 0, limit = 0 } = params
@@ -28,7 +26,6 @@ export function checkRange(params: RangeParams): void {
     throw invalid('etcdserver: invalid sort option')
 }
 
-/** Throws code 'InvalidRequest' unless `key` and `end` are keys. */
 export function checkKeys({ key, end }: Range): void {
   if (typeof key !== 'string' || (end !== undefined && typeof end !== 'string')) throw invalid('key and end must be strings')
   if (key === '') throw invalid('etcdserver: key is not provided')
@@ -38,7 +35,7 @@ export function checkKeys({ key, end }: Range): void {
     throw invalid(`a key must be at most ${bounds.keyBytesMax} bytes`)
 }
 
-/** Operations and compares count for every level: what is left for the transactions in it is less (etcd checkTxnRequest). */
+/** Each nesting level uses up part of the operation limit, leaving less for its nested transactions (etcd's checkTxnRequest). */
 function checkShape({ compare, success, failure }: NestedTxn, operationsMax: number): void {
   if (!Array.isArray(compare) || !Array.isArray(success) || !Array.isArray(failure))
     throw invalid('compare, success and failure must be lists')
@@ -74,7 +71,6 @@ function checkOperation(operation: Exclude<NestedOperation, { type: 'txn' }>): v
   }
 }
 
-/** Throws code 'InvalidRequest' unless the put is well formed. */
 function checkPut({ key, value, lease = 0, ignoreValue, ignoreLease }: PutParams): void {
   checkKeys({ key })
   if (!(value instanceof Uint8Array)) throw invalid('a value must be bytes')
@@ -89,10 +85,10 @@ interface Writes {
 }
 
 /**
- * A key is written once in a transaction: no two puts of it, no put under a deletion, in whatever branch; only the two branches of one inner
- * transaction may write the same, as one of them is taken (etcd checkIntervals). Returns what the branch writes.
+ * Checks that a branch writes each key at most once, at any depth: no two puts of a key, and no put inside a deleted range. The two
+ * branches of a nested transaction may overlap, because only one runs (etcd's checkIntervals). Returns the branch's writes.
  */
-function checkWritesApart(operations: readonly NestedOperation[]): Writes {
+function checkDisjointWrites(operations: readonly NestedOperation[]): Writes {
   const puts = new Set<string>()
   const deletes: OrderRange[] = []
   const add = (key: string): void => {
@@ -102,8 +98,8 @@ function checkWritesApart(operations: readonly NestedOperation[]): Writes {
   for (const one of operations) if (one.type === 'delete') deletes.push(orderRange(one))
   for (const one of operations) {
     if (one.type !== 'txn') continue
-    const then = checkWritesApart(one.success)
-    const otherwise = checkWritesApart(one.failure)
+    const then = checkDisjointWrites(one.success)
+    const otherwise = checkDisjointWrites(one.failure)
     for (const key of then.puts) add(key)
     for (const key of otherwise.puts) {
       if (!then.puts.has(key)) add(key)
@@ -121,7 +117,7 @@ function isDeleted(deletes: readonly OrderRange[], key: string): boolean {
   return deletes.some((range) => inRange(order, range))
 }
 
-/** Bytes of a transaction, near enough for bounds and the quota. */
+/** Estimates a transaction's size in bytes, for limits and the quota. */
 export function sizeOf({ compare, success, failure }: NestedTxn): number {
   let bytes = 0
   for (const one of compare) bytes += one.key.length + (one.value instanceof Uint8Array ? one.value.length : 8) + 8

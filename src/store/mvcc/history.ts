@@ -1,16 +1,15 @@
 /**
- * What happened in each revision since the compact revision, in order: the source of every watch. Revisions follow each
- * other without a gap, so a revision's place is found by subtraction.
+ * The changes of every revision since the compact revision, which watches read. Revisions are consecutive, so a lookup is an array index.
  *
- * All watchers share the events of the newest revisions. There may be a million older ones, few of which are ever asked for: of those it is only known which
- * keys they changed, and events are made anew from the versions of these.
+ * Recent revisions keep their events, which all watchers share. There may be a million older revisions that are seldom read. These keep
+ * only references to the changed keys, and their events are rebuilt from the keys' versions.
  */
 import { assert } from '../../base/assert.js'
 import type { KeyValue, StoreEvent } from '../protocol.js'
 import { type Change, eventOf } from './change.js'
 import type { KeyVersions } from './key-versions.js'
 
-/** A change that has just been made. Its events are made at the first question. */
+/** A recent change. Its events are created on first use. */
 export class FreshChange implements Change {
   readonly key: KeyVersions
   readonly #item: KeyValue
@@ -39,23 +38,23 @@ export class FreshChange implements Change {
   }
 }
 
-/** What is kept of a revision. Most have one change, and an array would cost more than it. */
-type Kept = FreshChange | KeyVersions | readonly (FreshChange | KeyVersions)[]
+/** The stored form of a revision. Most have one change, which is stored without an array to save memory. */
+type StoredRevision = FreshChange | KeyVersions | readonly (FreshChange | KeyVersions)[]
 
 const nothing: readonly Change[] = []
 
 /**
- * Revisions are kept in pieces of so many, each the collector's own object: one array of a million would be copied whenever it grows, and
- * looked through at once whenever memory is collected. The changes of the last one or two pieces are fresh.
+ * Revisions are stored in chunks of this length. A single array of a million would be copied whenever it grew, and scanned in one go by the
+ * garbage collector. Only the last two chunks hold FreshChanges.
  */
-const pieceLength = 1024
+const chunkLength = 1024
 
 export class History {
   #first: number
   #last: number
-  /** Of the first piece. */
+  /** The revision at which the first chunk starts. */
   #begin: number
-  readonly #pieces: Kept[][] = []
+  readonly #chunks: StoredRevision[][] = []
 
   /** An empty history whose first revision will be `first`. */
   constructor(first: number) {
@@ -64,12 +63,12 @@ export class History {
     this.#begin = first
   }
 
-  /** The oldest revision still here; one after the newest when there is none. */
+  /** The oldest retained revision, or `last` + 1 if the history is empty. */
   get first(): number {
     return this.#first
   }
 
-  /** The newest revision; one before first when there is none. */
+  /** The newest revision. */
   get last(): number {
     return this.#last
   }
@@ -77,47 +76,47 @@ export class History {
   push(revision: number, changes: readonly FreshChange[]): void {
     assert(revision === this.#last + 1, `revision ${revision} follows ${this.#last}`)
     this.#last = revision
-    const kept = changes.length === 1 ? (changes[0] as FreshChange) : changes
-    const piece = this.#pieces[Math.floor((revision - this.#begin) / pieceLength)]
-    if (piece) {
-      piece.push(kept)
+    const stored = changes.length === 1 ? (changes[0] as FreshChange) : changes
+    const chunk = this.#chunks[Math.floor((revision - this.#begin) / chunkLength)]
+    if (chunk) {
+      chunk.push(stored)
       return
     }
-    const before = this.#pieces[this.#pieces.length - 2]
-    for (const [i, one] of before?.entries() ?? []) (before as Kept[])[i] = aged(one)
-    this.#pieces.push([kept])
+    const before = this.#chunks[this.#chunks.length - 2]
+    for (const [i, one] of before?.entries() ?? []) (before as StoredRevision[])[i] = keysOnly(one)
+    this.#chunks.push([stored])
   }
 
-  /** The changes of a revision in [first, last]; none outside. Below the compact revision only their keys may be left to ask for. */
+  /** Returns a revision's changes, or none outside [first, last]. Below the compact revision, only their keys are safe to read. */
   at(revision: number): readonly Change[] {
     if (revision < this.#first || revision > this.#last) return nothing
-    const place = revision - this.#begin
-    const kept = this.#pieces[Math.floor(place / pieceLength)]?.[place % pieceLength] ?? []
-    // Every watcher asks for the newest ones.
-    if (kept instanceof FreshChange) return [kept]
-    return (isOne(kept) ? [kept] : kept).map((one) => (one instanceof FreshChange ? one : one.changeAt(revision)))
+    const offset = revision - this.#begin
+    const stored = this.#chunks[Math.floor(offset / chunkLength)]?.[offset % chunkLength] ?? []
+    // Fast path: every watcher reads the newest revisions.
+    if (stored instanceof FreshChange) return [stored]
+    return (isSingle(stored) ? [stored] : stored).map((one) => (one instanceof FreshChange ? one : one.changeAt(revision)))
   }
 
-  /** Forgets revisions below `revision`. */
+  /** Drops the revisions below `revision`. */
   dropBefore(revision: number): void {
     const first = Math.min(revision, this.#last + 1)
     if (first <= this.#first) return
-    const whole = Math.floor((first - this.#begin) / pieceLength)
-    this.#pieces.splice(0, whole)
-    this.#begin += whole * pieceLength
-    this.#pieces[0]?.fill([], 0, first - this.#begin)
+    const whole = Math.floor((first - this.#begin) / chunkLength)
+    this.#chunks.splice(0, whole)
+    this.#begin += whole * chunkLength
+    this.#chunks[0]?.fill([], 0, first - this.#begin)
     this.#first = first
   }
 }
 
-function isOne(kept: Kept): kept is FreshChange | KeyVersions {
-  return !Array.isArray(kept)
+function isSingle(stored: StoredRevision): stored is FreshChange | KeyVersions {
+  return !Array.isArray(stored)
 }
 
-/** What stays of a revision that is no longer new: its keys, unless it changed one of them twice. */
-function aged(kept: Kept): Kept {
-  if (kept instanceof FreshChange) return kept.key
-  if (isOne(kept)) return kept
-  const keys = new Set(kept.map((one) => (one instanceof FreshChange ? one.key : one)))
-  return keys.size === kept.length ? [...keys] : kept
+/** Reduces an old revision to its keys. If it changed a key twice, its events cannot be rebuilt, so it is kept whole. */
+function keysOnly(stored: StoredRevision): StoredRevision {
+  if (stored instanceof FreshChange) return stored.key
+  if (isSingle(stored)) return stored
+  const keys = new Set(stored.map((one) => (one instanceof FreshChange ? one.key : one)))
+  return keys.size === stored.length ? [...keys] : stored
 }

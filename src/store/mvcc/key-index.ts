@@ -1,10 +1,8 @@
 /**
- * The sorted index of the key space: records in order of their key, in chunks of a few hundred. A lookup by key is a
- * Map's; an insert moves half a chunk at most; a scan walks arrays. At 100,000 keys this beats a balanced tree and is a
- * quarter of its size.
+ * The keyspace's sorted index: a Map for lookups, plus sorted chunks of a few hundred records for scans. An insert shifts records within
+ * one chunk only. At 100,000 keys this is faster than a balanced tree and a quarter of its size.
  *
- * Invariants (check()): no chunk is empty; none is longer than chunkMax; order grows strictly; the Map holds the
- * same records.
+ * Invariants (see check()): no chunk is empty or longer than chunkMax, records are strictly ascending, and the Map holds the same records.
  */
 import { assert } from '../../base/assert.js'
 import type { OrderRange } from './key-order.js'
@@ -23,7 +21,7 @@ export class KeyIndex<T extends { readonly order: string }> {
     return this.#byOrder.get(order)
   }
 
-  /** Adds a record whose key is not there yet. */
+  /** Adds a record. Its key must be new. */
   insert(record: T): void {
     assert(!this.#byOrder.has(record.order), 'a key is inserted once')
     this.#byOrder.set(record.order, record)
@@ -36,7 +34,7 @@ export class KeyIndex<T extends { readonly order: string }> {
     const last = chunk[chunk.length - 1] as T
     if (last.order < record.order) chunk.push(record)
     else chunk.splice(lowerBound(chunk, record.order), 0, record)
-    // Keys that come in ascending order leave full chunks behind, not half-full ones.
+    // The last chunk is split at its end, so that ascending inserts leave full chunks behind.
     if (chunk.length > chunkMax) this.#chunks.splice(c + 1, 0, chunk.splice(c === this.#chunks.length - 1 ? chunkMax : chunkMax >> 1))
   }
 
@@ -61,7 +59,7 @@ export class KeyIndex<T extends { readonly order: string }> {
     }
   }
 
-  /** The last chunk that begins at or before `order`; -1 when all begin after it. */
+  /** Returns the index of the last chunk that starts at or before `order`, or -1 if there is none. */
   #chunkOf(order: string): number {
     let low = 0
     let high = this.#chunks.length
@@ -90,7 +88,7 @@ export class KeyIndex<T extends { readonly order: string }> {
   }
 }
 
-/** The first position whose record is not before `order`. */
+/** Returns the position of the first record at or after `order`. */
 function lowerBound<T extends { readonly order: string }>(chunk: readonly T[], order: string): number {
   let low = 0
   let high = chunk.length

@@ -1,27 +1,25 @@
 /**
- * Keys are bytes, ordered as bytes. In messages and in memory a key is a string; nearly all are ASCII, and for those `<` on
- * strings is the order of bytes. Any other key is turned once into its order form, a string with one unit for each byte of its
- * UTF-8 form, in which plain `<` is right.
+ * Keys are byte sequences and sort bytewise, but are represented as strings. For ASCII keys, which nearly all are, `<` on strings gives
+ * byte order. Any other key is converted once to its order form: a string with one character per UTF-8 byte, which `<` sorts correctly.
  *
- * Bytes that are no UTF-8 have a string form as well: each such byte b is the lone surrogate U+DC00 + b (Python's PEP 383 does
- * the same). So every sequence of bytes has one key, and every key that isWellFormed() one sequence of bytes. No such key
- * survives a message between actors; only etcd's clients, which speak to a replica in its own thread, can use them.
+ * A byte b that is not valid UTF-8 is represented as the lone surrogate U+DC00 + b, as in Python's PEP 383. Byte sequences and well-formed
+ * keys therefore map one to one. Lone surrogates do not survive a message between actors, so only etcd clients, which are served in the
+ * replica's own thread, can use such keys.
  */
 
 const beyondAscii = /[\u0080-\uffff]/
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** The form of a key that `<` orders as bytes are ordered. keyOf() is its inverse. */
+/** Returns a key's order form. keyOf() is the inverse. */
 export function orderOf(key: string): string {
   return beyondAscii.test(key) ? unitsOf(key) : key
 }
 
-/** The key of an order form. */
 export function keyOf(order: string): string {
   return beyondAscii.test(order) ? keyOfBytes(latin1Bytes(order)) : order
 }
 
-/** The key that these bytes are. */
+/** Decodes bytes to a key, escaping invalid UTF-8. */
 export function keyOfBytes(bytes: Uint8Array): string {
   try {
     return decoder.decode(bytes)
@@ -30,30 +28,28 @@ export function keyOfBytes(bytes: Uint8Array): string {
   }
 }
 
-/** The bytes of a key. */
 export function bytesOfKey(key: string): Uint8Array<ArrayBuffer> {
   return latin1Bytes(orderOf(key))
 }
 
-/** Whether a text is the key of some bytes: no half of a surrogate pair stands alone, but for bytes that are no UTF-8. */
+/** Whether a string represents some byte sequence: its only lone surrogates are escapes of invalid UTF-8. */
 export function isWellFormed(key: string): boolean {
   return !beyondAscii.test(key) || keyOf(unitsOf(key)) === key
 }
 
-/** A range of keys in order form: from `low` (included) to `high` (excluded; undefined: to the last key). */
+/** The half-open range [low, high) in order form. An undefined `high` means no upper bound. */
 export interface OrderRange {
   readonly low: string
   readonly high: string | undefined
 }
 
-/** What a Range of the protocol means: without `end` one key; `end` '\0': to the last key. */
+/** Converts a protocol Range. Without `end` it selects one key, and an `end` of '\0' means no upper bound. */
 export function orderRange({ key, end }: { readonly key: string; readonly end?: string | undefined }): OrderRange {
   const low = orderOf(key)
   if (end === undefined) return { low, high: `${low}\0` }
   return { low, high: end === '\0' ? undefined : orderOf(end) }
 }
 
-/** Whether a key's order form lies in a range. */
 export function inRange(order: string, { low, high }: OrderRange): boolean {
   return order >= low && (high === undefined || order < high)
 }
@@ -64,7 +60,7 @@ function latin1Bytes(order: string): Uint8Array<ArrayBuffer> {
   return bytes
 }
 
-/** One unit for each byte. A lone surrogate that is no escaped byte becomes that of U+FFFD, which is another key. */
+/** Encodes a key with one character per byte. A lone surrogate that is not an escape becomes U+FFFD, so it does not round-trip. */
 function unitsOf(key: string): string {
   let out = ''
   for (const character of key) {
@@ -83,7 +79,7 @@ function utf8Units(point: number): string {
   return String.fromCharCode(0xf0 | (point >> 18), tail(12), tail(6), tail(0))
 }
 
-/** Reads what is UTF-8 as such, and every other byte by itself. */
+/** Decodes valid UTF-8 sequences, and escapes every other byte. */
 function escaped(bytes: Uint8Array): string {
   let out = ''
   for (let at = 0; at < bytes.length; ) {
@@ -94,7 +90,7 @@ function escaped(bytes: Uint8Array): string {
   return out
 }
 
-/** Bytes of the UTF-8 sequence at `at`; 0 when there is none (RFC 3629, section 4). */
+/** Returns the length of the UTF-8 sequence at `at`, or 0 if it is invalid (RFC 3629, section 4). */
 function sequenceLength(bytes: Uint8Array, at: number): number {
   const first = bytes[at] as number
   const length =

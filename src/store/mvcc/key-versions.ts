@@ -1,8 +1,9 @@
 /**
- * All versions of one key since the compact revision. The newest is an object that reads, answers and events share; those before it are rows of a table,
- * and made anew for who asks.
+ * All versions of one key since the compact revision. The newest is an object that reads and events share. Older ones are rows of a
+ * VersionTable, and are turned into objects on demand.
  *
- * Invariants: versions ascend in modRevision (one transaction in another can put what the next one deletes, in one revision); a version of 0 is a tombstone.
+ * Versions are sorted by modRevision. Two can share one, because nested transactions can put and then delete a key in a single revision. An
+ * item with version 0 is a tombstone.
  */
 import { assert } from '../../base/assert.js'
 import type { KeyValue, StoreEvent } from '../protocol.js'
@@ -11,17 +12,16 @@ import type { VersionTable } from './version-table.js'
 
 export class KeyVersions {
   readonly order: string
-  /** Of the newest version; 0 for a tombstone. With a sign: V8 keeps other numbers of 32 bits in boxes of their own. */
+  /** The hash of the newest version, or 0 for a tombstone. It is signed, because V8 boxes larger 32-bit numbers on the heap. */
   hash = 0
   readonly #table: VersionTable
-  /** Rows of the table; the last is an object, and the first may be one. */
+  /** Row numbers in the table, oldest first. The last element is always an object, and the first may be. */
   readonly #versions: (KeyValue | number)[]
 
-  /** A key with its first version. */
   constructor(order: string, first: KeyValue, table: VersionTable) {
     this.order = order
     this.#table = table
-    // Room for one: most keys of most stores have no other.
+    // The literal allocates room for exactly one version, which is all that most keys have.
     this.#versions = [first]
   }
 
@@ -29,7 +29,7 @@ export class KeyVersions {
     return this.#versions.length
   }
 
-  /** The newest version, a tombstone too; undefined when there is none. */
+  /** The newest version, which may be a tombstone. */
   get newest(): KeyValue | undefined {
     return this.#versions[this.#versions.length - 1] as KeyValue | undefined
   }
@@ -42,14 +42,14 @@ export class KeyVersions {
 
   /** The version that a read at `revision` sees, if any. */
   liveAt(revision: number): KeyValue | undefined {
-    const place = this.placeAt(revision)
-    if (place < 0) return undefined
-    const item = this.at(place)
+    const position = this.positionAt(revision)
+    if (position < 0) return undefined
+    const item = this.at(position)
     return item.version > 0 ? item : undefined
   }
 
-  /** The place of the newest version at or below `revision`; -1 when there is none. */
-  placeAt(revision: number): number {
+  /** Returns the position of the newest version at or below `revision`, or -1 if there is none. */
+  positionAt(revision: number): number {
     let low = 0
     let high = this.#versions.length
     if (high > 0 && this.#revisionAt(high - 1) <= revision) return high - 1
@@ -61,9 +61,9 @@ export class KeyVersions {
     return low - 1
   }
 
-  /** The version at a place, from 0, the oldest. */
-  at(place: number): KeyValue {
-    const version = this.#versions[place] as KeyValue | number
+  /** Returns the version at a position. Position 0 is the oldest. */
+  at(position: number): KeyValue {
+    const version = this.#versions[position] as KeyValue | number
     return typeof version === 'number' ? this.#table.get(version, (this.newest as KeyValue).key) : version
   }
 
@@ -73,50 +73,53 @@ export class KeyVersions {
     this.#versions.push(item)
   }
 
-  /** What `revision` did to the key, which it changed once. To be asked while its versions are there: from the compact revision on. */
+  /**
+   * Returns the change made by `revision`, which must have changed this key exactly once. Its events can be read only at or above the
+   * compact revision.
+   */
   changeAt(revision: number): Change {
     return new PastChange(this, revision)
   }
 
-  /** Forgets versions that no read from `revision` on can see, nor the one just before it; returns them. */
+  /** Removes and returns the versions that no read at `revision` - 1 or later can see. */
   forgetBefore(revision: number): KeyValue[] {
-    const seen = this.placeAt(revision - 1)
+    const seen = this.positionAt(revision - 1)
     if (seen < 0) return []
     const oldest = this.at(seen)
     const end = oldest.version === 0 ? seen + 1 : seen
-    const gone = Array.from({ length: end }, (_, place) => this.at(place))
-    // What is left of old rows would keep the table from letting go of them.
+    const gone = Array.from({ length: end }, (_, position) => this.at(position))
+    // Turn the oldest remaining version into an object, because its row would keep the table from freeing old rows.
     if (end === seen) this.#replace(seen, oldest)
     for (const version of this.#versions.splice(0, end)) if (typeof version === 'number') this.#table.free(version)
     return gone
   }
 
-  /** Has each value lie where `move` says. */
+  /** Replaces each value with the copy that `move` returns. */
   moveValues(move: (value: Uint8Array) => Uint8Array): void {
-    for (const [place, version] of this.#versions.entries()) {
-      const { value } = this.at(place)
+    for (const [position, version] of this.#versions.entries()) {
+      const { value } = this.at(position)
       const moved = move(value)
       if (moved === value) continue
       if (typeof version === 'number') this.#table.move(version, moved)
-      // The only change that is ever made to an item: whoever has it sees the same bytes.
+      // This is the only mutation of an item, and it is safe because the bytes are equal.
       else (version as { value: Uint8Array }).value = moved
     }
   }
 
-  #revisionAt(place: number): number {
-    const version = this.#versions[place] as KeyValue | number
+  #revisionAt(position: number): number {
+    const version = this.#versions[position] as KeyValue | number
     return typeof version === 'number' ? this.#table.modRevision(version) : version.modRevision
   }
 
-  #replace(place: number, item: KeyValue): void {
-    const version = this.#versions[place]
+  #replace(position: number, item: KeyValue): void {
+    const version = this.#versions[position]
     if (typeof version !== 'number') return
     this.#table.free(version)
-    this.#versions[place] = item
+    this.#versions[position] = item
   }
 }
 
-/** A change that nobody may ever ask for more than its key. */
+/** An old change. Its events are built on demand, because usually only its key is read. */
 class PastChange implements Change {
   readonly #key: KeyVersions
   readonly #revision: number
@@ -131,19 +134,19 @@ class PastChange implements Change {
   }
 
   get event(): StoreEvent {
-    return eventOf(this.#key.at(this.#place()))
+    return eventOf(this.#key.at(this.#position()))
   }
 
   get full(): StoreEvent {
-    const place = this.#place()
-    const previous = place > 0 ? this.#key.at(place - 1) : undefined
-    const event = eventOf(this.#key.at(place))
+    const position = this.#position()
+    const previous = position > 0 ? this.#key.at(position - 1) : undefined
+    const event = eventOf(this.#key.at(position))
     return previous && previous.version > 0 ? { ...event, previous } : event
   }
 
-  #place(): number {
-    const place = this.#key.placeAt(this.#revision)
-    assert(place >= 0 && this.#key.at(place).modRevision === this.#revision, 'the revision changed the key')
-    return place
+  #position(): number {
+    const position = this.#key.positionAt(this.#revision)
+    assert(position >= 0 && this.#key.at(position).modRevision === this.#revision, 'the revision changed the key')
+    return position
   }
 }

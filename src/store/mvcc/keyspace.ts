@@ -1,15 +1,15 @@
 /**
- * The versioned key space: every key with all its versions since the compact revision, and the history of revisions
- * that watches read. etcd's semantics (server/storage/mvcc): the empty store is at revision 1, each transaction that
- * writes takes the next one, a deletion leaves a tombstone, reads go to any revision from the compact revision on.
+ * The multi-version keyspace: every key with its versions since the compact revision, and the revision history that watches read. It
+ * follows etcd's server/storage/mvcc. The empty store is at revision 1, each writing transaction takes the next revision, a deletion leaves
+ * a tombstone, and a read can use any revision from the compact revision on.
  *
- * A KeyValue object is made at the write, and shared from then on by versions, answers and events: never change one. (Only the memory that a
- * value lies in may become another.)
+ * A KeyValue is created by a write and then shared by versions, responses and events, so it must never be modified. Only its value may be
+ * moved to other memory.
  *
- * Invariants (check()): no version is above the revision (or one above, in the middle of a write); createRevision <= modRevision; live counts keys whose
- * newest version is no tombstone; the hash is the sum of theirs.
- *
- * Next: txn.ts for compare / then / else, snapshot.ts for how it is stored whole.
+ * Invariants (see check()):
+ * - No version is above the current revision, or above the next one during a write.
+ * - createRevision <= modRevision.
+ * - `keys` counts the keys whose newest version is not a tombstone, and `hash` is the sum of their hashes.
  */
 import { assert } from '../../base/assert.js'
 import { CodedError } from '../../base/errors.js'
@@ -20,7 +20,7 @@ import { FreshChange, History } from './history.js'
 import { KeyIndex } from './key-index.js'
 import { keyOf, type OrderRange, orderOf, orderRange } from './key-order.js'
 import { KeyVersions } from './key-versions.js'
-import { isPicky, pick } from './selection.js'
+import { isSortedOrFiltered, selectRange } from './selection.js'
 import { ValueMemory } from './value-memory.js'
 import { VersionTable } from './version-table.js'
 
@@ -36,15 +36,15 @@ export class Keyspace {
   #hash = 0
   #pins = 0
   #bytes = 0
-  /** Order forms of the keys of each lease that has any. */
+  /** The keys attached to each lease, in order form. */
   readonly #leased = new Map<number, Set<string>>()
-  /** Changes of the write under way. */
+  /** The changes of the current write, until commit(). */
   #pending: FreshChange[] = []
   readonly #memory = new ValueMemory()
-  /** The last key whose values were moved together after a compaction; undefined when that is not under way. */
-  #settled: string | undefined
+  /** The key from which value defragmentation continues after a compaction. Undefined when it is not running. */
+  #defragmentFrom: string | undefined
 
-  /** An empty key space, which is at revision 1, or at the one from which it is to be filled. */
+  /** Creates an empty keyspace. Pass a revision other than 1 to restore into it. */
   constructor(revision = 1) {
     this.#revision = revision
     this.#history = new History(revision + 1)
@@ -59,12 +59,12 @@ export class Keyspace {
     return this.#compactRevision
   }
 
-  /** Keys that are there now. */
+  /** The number of live keys. */
   get keys(): number {
     return this.#live
   }
 
-  /** Sum of the CRC-32Cs of all keys that are there now, modulo 2^32: the same however the state came about. */
+  /** The sum of the live keys' checksums, modulo 2^32. It does not depend on the order of the writes. */
   get hash(): number {
     return this.#hash
   }
@@ -73,40 +73,40 @@ export class Keyspace {
     return this.#history
   }
 
-  /** Keys and values of all versions that are kept, with what a version costs besides. */
+  /** The size of all retained versions: keys, values and a fixed overhead for each. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** The keys that live by a lease, in order. */
+  /** Returns the keys attached to a lease, sorted. */
   leaseKeys(lease: number): string[] {
     return [...(this.#leased.get(lease) ?? [])].sort().map(keyOf)
   }
 
-  /** Whether a read at `revision` can be answered: the error if not. 0 is the newest. */
-  refusal(revision: number): CodedError | undefined {
+  /** Returns the error that a read at `revision` would get, if any. Revision 0 means the newest. */
+  readError(revision: number): CodedError | undefined {
     if (revision === 0) return undefined
     if (revision > this.#revision) return new CodedError('FutureRevision', 'mvcc: required revision is a future revision')
     if (revision < this.#compactRevision) return compacted(this.#compactRevision)
     return undefined
   }
 
-  /** The newest version of a key; undefined when it is absent. */
+  /** Returns the current version of a key, or undefined if the key does not exist. */
   get(key: string): KeyValue | undefined {
     return this.#index.get(orderOf(key))?.live
   }
 
-  /** Throws codes 'Compacted' and 'FutureRevision'. An answer holds `bytesMax` of keys and values at most, and one item more. */
+  /** Throws code 'Compacted' or 'FutureRevision'. The result exceeds `bytesMax` by at most one item. */
   range(params: RangeParams, bytesMax: number = bounds.rangeBytesMax): RangeResult {
-    // What is sorted or sifted is looked at whole.
-    if (isPicky(params)) return pick(params, bytesMax, (all) => this.#range(all, Number.POSITIVE_INFINITY))
+    // Sorting and filtering need the whole range.
+    if (isSortedOrFiltered(params)) return selectRange(params, bytesMax, (all) => this.#range(all, Number.POSITIVE_INFINITY))
     return this.#range(params, bytesMax)
   }
 
   #range(params: RangeParams, bytesMax: number): RangeResult {
     const { revision = 0, limit = 0, keysOnly = false, countOnly = false } = params
-    const refusal = this.refusal(revision)
-    if (refusal) throw refusal
+    const error = this.readError(revision)
+    if (error) throw error
     const items: KeyValue[] = []
     let count = 0
     let room = bytesMax
@@ -123,17 +123,17 @@ export class Keyspace {
       const versions = this.#index.get(orderOf(params.key))
       if (versions) visit(versions)
     } else this.#index.scan(orderRange(params), visit)
-    return { revision: this.#seen(), items, more: !countOnly && count > items.length, count }
+    return { revision: this.#readRevision(), items, more: !countOnly && count > items.length, count }
   }
 
-  /** Puts a key in the write under way; `value` is kept as it is. Returns the version before. */
+  /** Puts a key as part of the current write, without copying `value`. Returns the previous version. */
   put(key: string, value: Uint8Array, lease: number): KeyValue | undefined {
     const order = orderOf(key)
     const last = this.#index.get(order)?.newest
     const previous = last && last.version > 0 ? last : undefined
     const modRevision = this.#revision + 1
     const item: KeyValue = {
-      // One text for all versions: they are kept until they are compacted.
+      // Share one key string among all versions, which are retained until compaction.
       key: last?.key ?? key,
       value,
       createRevision: previous?.createRevision ?? modRevision,
@@ -145,7 +145,7 @@ export class Keyspace {
     return previous
   }
 
-  /** Deletes the keys of a range in the write under way. Returns their last versions. */
+  /** Deletes a range as part of the current write. Returns the last versions of the deleted keys. */
   delete(range: Range): KeyValue[] {
     const found: KeyValue[] = []
     const collect = ({ live }: KeyVersions): boolean => {
@@ -164,7 +164,7 @@ export class Keyspace {
     return found
   }
 
-  /** Ends the write under way: all its changes become one revision, if there are any. Returns the revision then. */
+  /** Finishes the current write. Its changes, if there are any, become one revision. Returns the resulting revision. */
   commit(): number {
     if (this.#pending.length === 0) return this.#revision
     this.#revision++
@@ -174,8 +174,8 @@ export class Keyspace {
   }
 
   /**
-   * Forgets versions that no read from `revision` on can see. Throws codes 'Compacted' (not above the last one) and
-   * 'FutureRevision'. The state just before `revision` is kept as well: a watch from there tells previous values.
+   * Discards the versions that no read at `revision` or later can see. The state just before `revision` is kept too, so that a watch from
+   * `revision` can report previous values. Throws 'FutureRevision', or 'Compacted' unless `revision` is above the last compaction.
    */
   compact(revision: number): void {
     if (revision <= this.#compactRevision) throw compacted(this.#compactRevision)
@@ -185,14 +185,13 @@ export class Keyspace {
   }
 
   /**
-   * Lets the memory of what was compacted go, a piece at a time; returns whether there is more. Nothing that can be asked
-   * of the key space shows how far this is. Keys that changed below the compact revision are the only ones with
-   * something to forget; what is left of all others may still keep the memory that it shared with what has gone, and is moved then.
+   * Frees compacted data incrementally, and returns whether work remains. Clients cannot observe its progress. It first drops the old
+   * versions of the keys that changed below the compact revision. Then it moves surviving values out of buffers that are now mostly unused.
    */
   trim(): boolean {
     if (this.#pins > 0) return false
     const { first } = this.#history
-    if (first >= this.#compactRevision) return this.#settle()
+    if (first >= this.#compactRevision) return this.#defragment()
     const end = Math.min(this.#compactRevision, first + bounds.trimRevisionsMax)
     for (let revision = first; revision < end; revision++)
       for (const { order } of this.#history.at(revision)) {
@@ -204,30 +203,30 @@ export class Keyspace {
         if (versions?.length === 0) this.#index.remove(order)
       }
     this.#history.dropBefore(end)
-    if (end === this.#compactRevision) this.#settled = ''
+    if (end === this.#compactRevision) this.#defragmentFrom = ''
     return true
   }
 
-  /** Moves values together, of some keys at a time; returns whether there is more. */
-  #settle(): boolean {
-    if (this.#settled === undefined) return false
+  /** Defragments the values of the next few keys. Returns whether work remains. */
+  #defragment(): boolean {
+    if (this.#defragmentFrom === undefined) return false
     let left = bounds.trimRevisionsMax
     let last: string | undefined
-    this.#index.scan({ low: this.#settled, high: undefined }, (versions) => {
-      versions.moveValues((value) => this.#memory.settle(value))
+    this.#index.scan({ low: this.#defragmentFrom, high: undefined }, (versions) => {
+      versions.moveValues((value) => this.#memory.relocate(value))
       left -= versions.length
       last = versions.order
       return left > 0
     })
-    this.#settled = left > 0 || last === undefined ? undefined : `${last}\0`
-    if (this.#settled !== undefined) return true
+    this.#defragmentFrom = left > 0 || last === undefined ? undefined : `${last}\0`
+    if (this.#defragmentFrom !== undefined) return true
     this.#memory.collect()
     return false
   }
 
   /**
-   * Keeps every version and revision that is here now until released, whatever is compacted meanwhile (reads obey the
-   * compact revision all the same). For writing a snapshot in pieces.
+   * Suspends trimming until the returned function is called, so that a snapshot can be written incrementally. Reads still obey the compact
+   * revision.
    */
   pin(): () => void {
     this.#pins++
@@ -240,7 +239,7 @@ export class Keyspace {
     }
   }
 
-  /** Up to `count` keys after `after` with the versions that were there before `revision`: the base of a snapshot. */
+  /** Scans up to `count` keys after `after`, and returns their versions as of just before `revision`. These form the base of a snapshot. */
   baseAfter(after: string | undefined, revision: number, count: number): { readonly items: KeyValue[]; readonly last: string | undefined } {
     const range: OrderRange = { low: after === undefined ? '' : `${orderOf(after)}\0`, high: undefined }
     const items: KeyValue[] = []
@@ -255,7 +254,7 @@ export class Keyspace {
     return { items, last: seen < count ? undefined : last }
   }
 
-  /** Puts a key as it was into a key space that is being filled; keys come in any order, each once. */
+  /** Adds an item while a keyspace is being restored. Keys may come in any order, but only once each. */
   restore(item: KeyValue): void {
     const hash = itemHash(item)
     const order = orderOf(item.key)
@@ -278,8 +277,8 @@ export class Keyspace {
     this.#index.scan({ low: '', high: undefined }, (versions) => {
       assert(versions.length > 0, 'a key has a version')
       let before = 0
-      for (let place = 0; place < versions.length; place++) {
-        const item = versions.at(place)
+      for (let position = 0; position < versions.length; position++) {
+        const item = versions.at(position)
         assert(orderOf(item.key) === versions.order && item.modRevision >= before && item.modRevision <= this.#revision, 'versions ascend')
         assert(item.createRevision <= item.modRevision, 'a key is created before it is changed')
         before = item.modRevision
@@ -305,18 +304,19 @@ export class Keyspace {
   }
 
   /**
-   * A checksum over every version that reads from the compact revision to `revision` can see: the same on all replicas with the same compact
-   * revision, however far they have trimmed. Throws as refusal() says.
+   * Returns a checksum of every version visible between the compact revision and `revision`. Replicas with the same compact revision get
+   * the same result, however far they have trimmed. Throws the error of readError().
    */
   hashAt(revision: number): number {
-    const refusal = this.refusal(revision)
-    if (refusal) throw refusal
+    const error = this.readError(revision)
+    if (error) throw error
     let crc = 0
     this.#index.scan({ low: '', high: undefined }, (versions) => {
-      const end = versions.placeAt(revision)
-      const seen = versions.placeAt(this.#compactRevision)
+      const end = versions.positionAt(revision)
+      const seen = versions.positionAt(this.#compactRevision)
       const first = versions.liveAt(this.#compactRevision) ? seen : seen + 1
-      for (let place = first; place <= end; place++) crc = (Math.imul(crc ^ itemHash(versions.at(place)), 0x9e3779b1) >>> 0) ^ (crc >>> 15)
+      for (let position = first; position <= end; position++)
+        crc = (Math.imul(crc ^ itemHash(versions.at(position)), 0x9e3779b1) >>> 0) ^ (crc >>> 15)
       return true
     })
     return crc >>> 0
@@ -334,8 +334,8 @@ export class Keyspace {
     if (keys?.size === 0) this.#leased.delete(lease)
   }
 
-  /** The revision a read sees: that of the write under way once it has changed something. */
-  #seen(): number {
+  /** The revision that a read reports. Inside a write that has changed something, this is the next revision. */
+  #readRevision(): number {
     return this.#pending.length > 0 ? this.#revision + 1 : this.#revision
   }
 
@@ -361,7 +361,7 @@ export class Keyspace {
   }
 }
 
-/** What a version weighs: its key and value, and what is kept with them. */
+/** The accounted size of a version, including a fixed overhead. */
 function sizeOf({ key, value }: KeyValue): number {
   return key.length + value.length + 64
 }
@@ -373,7 +373,7 @@ function compacted(compactRevision: number): CodedError {
 const scratch = new Uint8Array(40)
 const scratchView = new DataView(scratch.buffer)
 
-/** A checksum over all that a client can see of a key, from -2^31 to 2^31 - 1. */
+/** Returns a signed 32-bit checksum of all fields of an item. */
 function itemHash({ key, value, createRevision, modRevision, version, lease }: KeyValue): number {
   scratchView.setFloat64(0, createRevision)
   scratchView.setFloat64(8, modRevision)

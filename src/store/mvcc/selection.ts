@@ -1,6 +1,6 @@
 /**
- * Ranges that are sorted, or sifted by revision (etcd server/etcdserver/apply.go, Range): all items are found first, and then
- * sifted, sorted and cut, so `count` is that of the range whatever is left of it.
+ * Range reads that sort or filter by revision (etcd's server/etcdserver/apply.go, Range). The whole range is read first and then filtered,
+ * sorted and limited, so `count` is that of the unfiltered range.
  */
 import { unreachable } from '../../base/assert.js'
 import type { KeyValue, RangeParams, RangeResult, RangeSort } from '../protocol.js'
@@ -8,15 +8,14 @@ import { orderOf } from './key-order.js'
 
 const nothing = new Uint8Array(0)
 
-/** Whether a range asks for more than the first items in order of key. */
-export function isPicky({ sort, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: RangeParams): boolean {
+export function isSortedOrFiltered({ sort, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: RangeParams): boolean {
   return Boolean(sort || minModRevision || maxModRevision || minCreateRevision || maxCreateRevision)
 }
 
-/** Answers a picky range; `whole` answers one that is not, without a bound. */
-export function pick(params: RangeParams, bytesMax: number, whole: (params: RangeParams) => RangeResult): RangeResult {
+/** Runs a sorted or filtered read. `readAll` runs a plain read without a size limit. */
+export function selectRange(params: RangeParams, bytesMax: number, readAll: (params: RangeParams) => RangeResult): RangeResult {
   const { sort, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision, limit = 0, keysOnly, ...rest } = params
-  const found = whole(rest)
+  const found = readAll(rest)
   if (params.countOnly) return found
   let items = found.items.filter(
     ({ modRevision, createRevision }) =>
@@ -63,7 +62,7 @@ function order(a: KeyValue, b: KeyValue, by: RangeSort['by']): number {
   }
 }
 
-/** Negative, zero or positive, as the first bytes that differ are. */
+/** Compares bytewise, returning a negative number, zero or a positive number. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length)
   for (let i = 0; i < length; i++) if (a[i] !== b[i]) return (a[i] as number) - (b[i] as number)

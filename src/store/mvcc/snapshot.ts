@@ -1,13 +1,12 @@
 /**
- * The key space as a sequence of blocks, and back. A snapshot is the state just before the compact revision (the base),
- * and then every write since, in order: filling a key space from it executes those writes again, so versions, history
- * and events come out as they were.
+ * Serializes a keyspace to a sequence of blocks, and back. A snapshot holds the state just before the compact revision (the base), followed
+ * by every write since. Loading replays those writes, which restores versions, history and events exactly.
  *
- * What is beside the key space (leases, alarms, users, members: state.ts) is one more block, of JSON; a snapshot that has none is of the first
- * format, as all were before there was anything beside it.
+ * The rest of the store's state (leases, alarms, users and members; see state.ts) is one extra block of JSON. A snapshot without that block
+ * uses format 1, and one with it format 2.
  *
- * Blocks are made one at a time between which others may write: the key space is pinned and versions never change, so
- * all of them show the revision at which the first was asked for.
+ * Blocks are generated lazily, and writes may happen in between. The keyspace is pinned and versions are immutable, so all blocks show the
+ * revision at which the snapshot was taken.
  */
 import { CodedError } from '../../base/errors.js'
 import { bounds } from '../bounds.js'
@@ -16,41 +15,40 @@ import type { KeyValue } from '../protocol.js'
 import { Slabs } from '../slabs.js'
 import { Keyspace } from './keyspace.js'
 
-/** The first format, and the one with a block for what is beside the key space. */
 const formatVersions = [1, 2] as const
 
-const blockType = { start: 1, base: 2, writes: 3, end: 4, beside: 5 } as const
+const blockType = { start: 1, base: 2, writes: 3, end: 4, extras: 5 } as const
 
-/** A snapshot being made: its blocks, to be asked for once, and what lets the key space go afterwards. */
-export interface SnapshotInMaking {
+/** A snapshot in progress. `blocks` can be iterated once. */
+export interface PendingSnapshot {
   readonly blocks: Iterable<Uint8Array>
-  /** Must be called in the end, whether the blocks were all taken or not. */
+  /** Unpins the keyspace. Must be called whether or not all blocks were read. */
   release(): void
 }
 
-/** A snapshot of the key space as it is now, and of what is `beside` it: plain data. */
-export function takeSnapshot(keyspace: Keyspace, beside?: unknown): SnapshotInMaking {
-  const besideText = beside === undefined ? undefined : JSON.stringify(beside)
+/** Snapshots the keyspace at its current revision, together with `extras`, which must be plain data. */
+export function takeSnapshot(keyspace: Keyspace, extras?: unknown): PendingSnapshot {
+  const extrasJson = extras === undefined ? undefined : JSON.stringify(extras)
   const release = keyspace.pin()
   const { revision, compactRevision, keys, hash } = keyspace
-  return { blocks: makeBlocks(keyspace, { revision, compactRevision, keys, hash }, besideText), release }
+  return { blocks: makeBlocks(keyspace, { revision, compactRevision, keys, hash }, extrasJson), release }
 }
 
 function* makeBlocks(
   keyspace: Keyspace,
   { revision, compactRevision, keys, hash }: Readonly<Record<'revision' | 'compactRevision' | 'keys' | 'hash', number>>,
-  beside: string | undefined,
+  extras: string | undefined,
 ): Generator<Uint8Array, void, void> {
   const out = new ByteWriter(64 * 1024)
   out.byte(blockType.start)
-  for (const value of [formatVersions[beside === undefined ? 0 : 1], revision, compactRevision]) out.uint(value)
+  for (const value of [formatVersions[extras === undefined ? 0 : 1], revision, compactRevision]) out.uint(value)
   yield out.finish()
   const firstWrite = Math.max(compactRevision, 2)
   yield* baseBlocks(keyspace, firstWrite, out)
   yield* writeBlocks(keyspace, firstWrite, revision, out)
-  if (beside !== undefined) {
-    out.byte(blockType.beside)
-    out.text(beside)
+  if (extras !== undefined) {
+    out.byte(blockType.extras)
+    out.text(extras)
     yield out.finish()
   }
   out.byte(blockType.end)
@@ -71,7 +69,7 @@ function* baseBlocks(keyspace: Keyspace, firstWrite: number, out: ByteWriter): G
       }
       writeItem(out, item)
     }
-    // Also when it has none of these keys: to look at them took its time, and others get their turn between blocks.
+    // Yield even an empty block: the scan took time, and other work runs only between blocks.
     yield out.finish()
     after = last
   } while (after !== undefined)
@@ -94,21 +92,21 @@ function* writeBlocks(keyspace: Keyspace, first: number, last: number, out: Byte
   if (out.size > 0) yield out.finish()
 }
 
-/** Fills a key space from blocks. */
+/** Rebuilds a keyspace from snapshot blocks. */
 export interface KeyspaceLoader {
-  /** Takes the next block, which may be reused afterwards. Throws code 'DataCorrupt'. */
+  /** Loads the next block. The caller may reuse its buffer afterwards. Throws code 'DataCorrupt'. */
   block(bytes: Uint8Array): void
-  /** The key space, once all blocks were given. Throws code 'DataCorrupt' when some are missing. */
+  /** Returns the keyspace. Throws code 'DataCorrupt' if blocks are missing. */
   finish(): Keyspace
-  /** What is beside the key space; undefined when there is nothing. */
-  readonly beside: unknown
+  /** The content of the extra block, if there was one. */
+  readonly extras: unknown
 }
 
 export function createKeyspaceLoader(): KeyspaceLoader {
   let keyspace: Keyspace | undefined
   let target = { revision: 0, compactRevision: 0 }
   let ended = false
-  let beside: unknown
+  let extras: unknown
   const slabs = new Slabs()
 
   function start(reader: ByteReader): void {
@@ -134,12 +132,12 @@ export function createKeyspaceLoader(): KeyspaceLoader {
       if (!keyspace || ended) throw corrupt('its blocks are out of order')
       if (type === blockType.base) while (!reader.done) keyspace.restore(readItem(reader, slabs))
       else if (type === blockType.writes) while (!reader.done) readWrites(keyspace, reader, slabs)
-      else if (type === blockType.beside) beside = JSON.parse(reader.text())
+      else if (type === blockType.extras) extras = JSON.parse(reader.text())
       else if (type === blockType.end) end(keyspace, reader)
       else throw corrupt(`unknown block type ${type}`)
     },
-    get beside() {
-      return beside
+    get extras() {
+      return extras
     },
     finish() {
       if (!keyspace || !ended) throw corrupt('blocks are missing')

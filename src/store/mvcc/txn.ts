@@ -1,7 +1,7 @@
 /**
- * Transactions: compare / then / else over the key space, as one revision (etcd server/etcdserver/txn). What can be told
- * from the request alone is checked before it is proposed (check.ts), so that the log holds only what can be applied;
- * what depends on the state (a range at a compacted revision, a lease that is gone) is checked before the first write of the branches taken.
+ * Applies compare/success/failure transactions to the keyspace, each as one revision (etcd's server/etcdserver/txn). check.ts validates a
+ * request before it is proposed, so the log holds only well-formed ones. Conditions that depend on the state, such as a compacted revision
+ * or a missing lease, are checked here before the first write.
  */
 import { unreachable } from '../../base/assert.js'
 import { CodedError } from '../../base/errors.js'
@@ -20,64 +20,63 @@ import type {
 import type { Keyspace } from './keyspace.js'
 import { compareBytes } from './selection.js'
 
-/** What a transaction depends on besides the key space. */
 export interface TxnRules {
-  /** Whether there is such a lease; without it any will do. */
+  /** Whether a lease exists. If omitted, any lease is accepted. */
   readonly hasLease?: (id: number) => boolean
-  /** What one range in it may answer, as in Keyspace.range. */
+  /** The size limit of each range result, as in Keyspace.range. */
   readonly bytesMax?: number
 }
 
-/** The branch that a transaction takes, and those of the transactions in it. */
+/** The branch chosen by a transaction and by each of its nested transactions. */
 interface Path {
   readonly succeeded: boolean
   readonly operations: readonly NestedOperation[]
-  /** One for each operation that is a transaction, in order. */
+  /** One for each nested transaction, in order. */
   readonly inner: readonly Path[]
 }
 
-/** Applies a checked transaction. Throws codes 'Compacted', 'FutureRevision', 'LeaseNotFound' and 'KeyNotFound', having changed nothing. */
+/** Applies a validated transaction, or throws 'Compacted', 'FutureRevision', 'LeaseNotFound' or 'KeyNotFound' and changes nothing. */
 export function applyTxn(keyspace: Keyspace, txn: TxnParams, rules?: TxnRules): TxnResult
 export function applyTxn(keyspace: Keyspace, txn: NestedTxn, rules?: TxnRules): NestedTxnResult
 export function applyTxn(keyspace: Keyspace, txn: NestedTxn, rules: TxnRules = {}): NestedTxnResult {
-  const path = decide(keyspace, txn)
-  // Puts first, as etcd does: which of several refusals is told depends on it.
-  refusePuts(keyspace, path, rules)
-  refuseRanges(keyspace, path)
+  const path = choosePath(keyspace, txn)
+  // Check puts first, as etcd does. The order decides which of several errors is reported.
+  checkPuts(keyspace, path, rules)
+  checkRanges(keyspace, path)
   const results = execute(keyspace, path, rules.bytesMax ?? bounds.rangeBytesMax)
   return { succeeded: path.succeeded, revision: keyspace.commit(), results }
 }
 
-/** Whether applying it cannot write, whatever its compares say. */
+/** Whether neither branch writes. */
 export function isReadOnly({ success, failure }: NestedTxn): boolean {
   return [...success, ...failure].every((one) => one.type === 'range' || (one.type === 'txn' && isReadOnly(one)))
 }
 
-function decide(keyspace: Keyspace, { compare, success, failure }: NestedTxn): Path {
+function choosePath(keyspace: Keyspace, { compare, success, failure }: NestedTxn): Path {
   const succeeded = compare.every((one) => holds(keyspace, one))
   const operations = succeeded ? success : failure
-  return { succeeded, operations, inner: operations.flatMap((one) => (one.type === 'txn' ? [decide(keyspace, one)] : [])) }
+  return { succeeded, operations, inner: operations.flatMap((one) => (one.type === 'txn' ? [choosePath(keyspace, one)] : [])) }
 }
 
-function refusePuts(keyspace: Keyspace, { operations, inner }: Path, rules: TxnRules): void {
+function checkPuts(keyspace: Keyspace, { operations, inner }: Path, rules: TxnRules): void {
   let at = 0
   for (const one of operations) {
-    if (one.type === 'put') refusePut(keyspace, one, rules)
-    else if (one.type === 'txn') refusePuts(keyspace, inner[at++] as Path, rules)
+    if (one.type === 'put') checkPut(keyspace, one, rules)
+    else if (one.type === 'txn') checkPuts(keyspace, inner[at++] as Path, rules)
   }
 }
 
-function refusePut(keyspace: Keyspace, { key, lease = 0, ignoreValue, ignoreLease }: PutParams, { hasLease }: TxnRules): void {
+function checkPut(keyspace: Keyspace, { key, lease = 0, ignoreValue, ignoreLease }: PutParams, { hasLease }: TxnRules): void {
   if ((ignoreValue || ignoreLease) && !keyspace.get(key)) throw new CodedError('KeyNotFound', 'etcdserver: key not found')
   if (lease !== 0 && hasLease && !hasLease(lease)) throw new CodedError('LeaseNotFound', 'etcdserver: requested lease not found')
 }
 
-function refuseRanges(keyspace: Keyspace, { operations, inner }: Path): void {
+function checkRanges(keyspace: Keyspace, { operations, inner }: Path): void {
   let at = 0
   for (const one of operations) {
-    const refusal = one.type === 'range' ? keyspace.refusal(one.revision ?? 0) : undefined
-    if (refusal) throw refusal
-    if (one.type === 'txn') refuseRanges(keyspace, inner[at++] as Path)
+    const error = one.type === 'range' ? keyspace.readError(one.revision ?? 0) : undefined
+    if (error) throw error
+    if (one.type === 'txn') checkRanges(keyspace, inner[at++] as Path)
   }
 }
 
@@ -118,7 +117,7 @@ function holds(keyspace: Keyspace, one: RangeCompare): boolean {
 function holdsOf(item: KeyValue | undefined, { target, is, value }: RangeCompare): boolean {
   const order =
     target === 'value'
-      ? // An absent key has no value to compare with; etcd's comparison of it fails whatever the operator.
+      ? // As in etcd, comparing the value of an absent key fails for every operator.
         item && compareBytes(item.value, value as Uint8Array)
       : Math.sign((item?.[target] ?? 0) - (value as number))
   if (order === undefined) return false

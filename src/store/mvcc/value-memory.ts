@@ -1,33 +1,33 @@
 /**
- * What memory the values of a key space keep. They are views of what they came in (slabs.ts), so that one of them can keep a whole slab; those
- * that are left in slabs of which less than `denseShare` is used are to be moved.
+ * Tracks which buffers the keyspace's values keep alive. A value is a view into a slab (slabs.ts), so a single one can retain the whole
+ * slab. Values in slabs that are less than `denseShare` full are moved after a compaction.
  */
 import { collectSoon, Slabs } from '../slabs.js'
 
 const denseShare = 0.75
-/** Less than this is left to the collection that comes anyway. */
+/** Freeing less than this is left to the regular garbage collection. */
 const collectBytesMin = 32 * 1024 * 1024
 
 export class ValueMemory {
-  /** Bytes that are used of each buffer. */
+  /** The bytes in use in each buffer. */
   readonly #used = new Map<ArrayBufferLike, number>()
   readonly #slabs = new Slabs()
-  /** Bytes of values that were removed since they were last collected. */
+  /** The bytes removed since the last forced collection. */
   #removed = 0
 
-  /** Bytes of all values. */
+  /** The total size of all values. */
   get used(): number {
     let bytes = 0
     for (const used of this.#used.values()) bytes += used
     return bytes
   }
 
-  /** A version with this value is kept. */
+  /** Accounts for the value of a new version. */
   add(value: Uint8Array): void {
     if (value.length > 0) this.#used.set(value.buffer, (this.#used.get(value.buffer) ?? 0) + value.length)
   }
 
-  /** A version with this value is kept no more. */
+  /** Accounts for the value of a discarded version. */
   remove(value: Uint8Array): void {
     if (value.length === 0) return
     this.#removed += value.length
@@ -36,8 +36,8 @@ export class ValueMemory {
     else this.#used.delete(value.buffer)
   }
 
-  /** The value at a place where it keeps nothing else for long: itself, as a rule. */
-  settle(value: Uint8Array): Uint8Array {
+  /** Returns a copy of `value` if its buffer is mostly unused, and otherwise `value` itself. */
+  relocate(value: Uint8Array): Uint8Array {
     if (value.length === 0 || (this.#used.get(value.buffer) ?? 0) >= value.buffer.byteLength * denseShare) return value
     this.remove(value)
     const moved = this.#slabs.keep(value)
@@ -45,7 +45,7 @@ export class ValueMemory {
     return moved
   }
 
-  /** All that was to be removed is: what it lay in is collected, if that is worth it. */
+  /** Requests a garbage collection if enough was freed. Call it when trimming is complete. */
   collect(): void {
     if (this.#removed < collectBytesMin) return
     this.#removed = 0

@@ -1,57 +1,57 @@
 /**
- * Versions that newer ones have replaced, as rows of a table. There may be a million of them that nobody asks for, and as objects they would be what the
- * collector of garbage spends its time on: it looks at every object again and again, and at none of the numbers here.
+ * Stores superseded key versions as rows in typed arrays. There may be a million that are never read. As objects they would dominate
+ * garbage collection time, whereas the collector never scans typed arrays.
  *
- * Rows are made in pieces, and a piece goes when all its rows are free.
+ * Rows are allocated in chunks, and a chunk is released when all its rows are free.
  */
 import { assert } from '../../base/assert.js'
 import type { KeyValue } from '../protocol.js'
 
-const pieceBits = 12
-const pieceLength = 1 << pieceBits
+const chunkBits = 12
+const chunkLength = 1 << chunkBits
 
 const columns = { createRevision: 0, modRevision: 1, version: 2, lease: 3, start: 4, length: 5 } as const
 const width = Object.keys(columns).length
 
-interface Piece {
+interface Chunk {
   readonly numbers: Float64Array
-  /** What each value lies in. */
+  /** The buffer that holds each row's value. */
   readonly buffers: (ArrayBufferLike | undefined)[]
   taken: number
   freed: number
 }
 
 export class VersionTable {
-  /** Holes are pieces that have gone: their numbers are given again, so that rows have small ones. */
-  readonly #pieces: (Piece | undefined)[] = []
+  /** Released chunks leave holes, which are reused to keep row numbers small. */
+  readonly #chunks: (Chunk | undefined)[] = []
   readonly #holes: number[] = []
-  /** The number of the piece that takes rows. */
+  /** The index of the chunk that receives new rows. */
   #open = -1
 
-  /** Keeps a version but for its key; returns its row. */
+  /** Stores a version without its key, and returns its row. */
   add({ createRevision, modRevision, version, lease, value }: KeyValue): number {
-    let piece = this.#pieces[this.#open]
-    if (!piece || piece.taken === pieceLength) piece = this.#begin()
-    const place = piece.taken++
-    const at = place * width
-    const { numbers } = piece
+    let chunk = this.#chunks[this.#open]
+    if (!chunk || chunk.taken === chunkLength) chunk = this.#begin()
+    const offset = chunk.taken++
+    const at = offset * width
+    const { numbers } = chunk
     numbers[at + columns.createRevision] = createRevision
     numbers[at + columns.modRevision] = modRevision
     numbers[at + columns.version] = version
     numbers[at + columns.lease] = lease
-    this.#lay(piece, place, value)
-    return this.#open * pieceLength + place
+    this.#setValue(chunk, offset, value)
+    return this.#open * chunkLength + offset
   }
 
-  /** The version as it was added, made anew. */
+  /** Rebuilds the version in a row. */
   get(row: number, key: string): KeyValue {
-    const piece = this.#pieceOf(row)
-    const place = row & (pieceLength - 1)
-    const at = place * width
-    const { numbers, buffers } = piece
+    const chunk = this.#chunkOf(row)
+    const offset = row & (chunkLength - 1)
+    const at = offset * width
+    const { numbers, buffers } = chunk
     return {
       key,
-      value: new Uint8Array(buffers[place] as ArrayBufferLike, numbers[at + columns.start], numbers[at + columns.length]),
+      value: new Uint8Array(buffers[offset] as ArrayBufferLike, numbers[at + columns.start], numbers[at + columns.length]),
       createRevision: integer(numbers[at + columns.createRevision] as number),
       modRevision: integer(numbers[at + columns.modRevision] as number),
       version: integer(numbers[at + columns.version] as number),
@@ -60,46 +60,46 @@ export class VersionTable {
   }
 
   modRevision(row: number): number {
-    return this.#pieceOf(row).numbers[(row & (pieceLength - 1)) * width + columns.modRevision] as number
+    return this.#chunkOf(row).numbers[(row & (chunkLength - 1)) * width + columns.modRevision] as number
   }
 
-  /** The same value now lies elsewhere. */
+  /** Points a row at a moved copy of its value. */
   move(row: number, value: Uint8Array): void {
-    this.#lay(this.#pieceOf(row), row & (pieceLength - 1), value)
+    this.#setValue(this.#chunkOf(row), row & (chunkLength - 1), value)
   }
 
   free(row: number): void {
-    const number = row >> pieceBits
-    const piece = this.#pieceOf(row)
-    piece.buffers[row & (pieceLength - 1)] = undefined
-    if (++piece.freed < pieceLength) return
-    this.#pieces[number] = undefined
+    const number = row >> chunkBits
+    const chunk = this.#chunkOf(row)
+    chunk.buffers[row & (chunkLength - 1)] = undefined
+    if (++chunk.freed < chunkLength) return
+    this.#chunks[number] = undefined
     this.#holes.push(number)
   }
 
-  #pieceOf(row: number): Piece {
-    const piece = this.#pieces[row >> pieceBits]
-    assert(piece, 'a row is not free')
-    return piece
+  #chunkOf(row: number): Chunk {
+    const chunk = this.#chunks[row >> chunkBits]
+    assert(chunk, 'a row is not free')
+    return chunk
   }
 
-  #lay({ numbers, buffers }: Piece, place: number, value: Uint8Array): void {
-    buffers[place] = value.buffer
-    numbers[place * width + columns.start] = value.byteOffset
-    numbers[place * width + columns.length] = value.length
+  #setValue({ numbers, buffers }: Chunk, offset: number, value: Uint8Array): void {
+    buffers[offset] = value.buffer
+    numbers[offset * width + columns.start] = value.byteOffset
+    numbers[offset * width + columns.length] = value.length
   }
 
-  #begin(): Piece {
-    const piece: Piece = { numbers: new Float64Array(pieceLength * width), buffers: [], taken: 0, freed: 0 }
-    this.#open = this.#holes.pop() ?? this.#pieces.length
-    this.#pieces[this.#open] = piece
-    return piece
+  #begin(): Chunk {
+    const chunk: Chunk = { numbers: new Float64Array(chunkLength * width), buffers: [], taken: 0, freed: 0 }
+    this.#open = this.#holes.pop() ?? this.#chunks.length
+    this.#chunks[this.#open] = chunk
+    return chunk
   }
 }
 
 /**
- * V8 keeps whatever comes out of a Float64Array in a box of its own, and from then on every number that any object has in the same place. An integer
- * that is small and says so has none.
+ * Converts a value to a small integer where possible. V8 boxes numbers read from a Float64Array, and one boxed value makes it box that
+ * field in all objects of the same shape.
  */
 function integer(value: number): number {
   const small = value | 0

@@ -1,14 +1,12 @@
 /**
- * A replica without a log that could be used: its disk is new, was wiped, or is damaged. It must not vote: what it once promised, a
- * vote or an entry, it does not know any more, and a second promise under the same id loses what was acknowledged. So it
- * asks to be taken in as somebody new. The leader (admissions.ts) puts a learner with a new id in its place; it begins an empty log
- * under that id, is brought up by Raft like any member that lags, with a snapshot and the log, and becomes a voter when it has caught up.
+ * The state of a replica without a usable log, because its disk is new, wiped or damaged. It has forgotten its votes and entries, and
+ * voting again under its old id could lose acknowledged writes. So it asks to join as a new member. The leader (admissions.ts) replaces the
+ * old member with a learner under a new id. The replica creates an empty log with that id and restarts. Raft then catches it up like any
+ * lagging member, and it is promoted to voter.
  *
- * Nobody can take it in where nobody has anything: on a cluster's first day. Then all replicas have new disks, each says so (a
- * 'census'), and each that has heard it of all others begins its log as a member of the first day. A replica that has lost its data
- * never says so: if all have lost theirs, no empty cluster takes their place.
- *
- * States: asking -> admitted or founding (a log is begun) -> the actor is started again, with a log. Next: admissions.ts.
+ * A new cluster has no leader to admit anyone. Each replica reports that its disk is empty (a 'census'), and becomes a founding member once
+ * it has heard the same from all others. A replica with damaged or quarantined data reports 'lost' instead, so losing all data that way
+ * never starts an empty cluster.
  */
 import { CodedError } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
@@ -17,72 +15,72 @@ import type { Disk } from '../disk.js'
 import type { PeerMessage } from '../peer-message.js'
 import type { StoreProtocol } from '../protocol.js'
 import { openWal } from '../wal.js'
-import { putAside } from './aside.js'
-import { startAnew } from './start-anew.js'
+import { quarantine } from './quarantine.js'
+import { restartReplica } from './restart.js'
 
 export interface JoiningOptions {
   readonly settings: ReplicaSettings
   readonly disk: Disk
-  /** 'empty': nothing was ever promised by this disk, as far as it shows. */
+  /** 'empty' means that the disk shows no trace of an earlier log. */
   readonly state: 'empty' | 'lost'
-  /** Why there is no log, for people. */
+  /** A human-readable explanation of why there is no log. */
   readonly reason: string
-  /** False where what is on the disk is somebody else's: it is left alone, and the replica stays out until somebody has seen to it. */
-  readonly asks: boolean
+  /** False if the disk holds foreign or incompatible data. The data is left untouched, and the replica stays out until an operator acts. */
+  readonly mayJoin: boolean
 }
 
 export interface Joining {
   receive(from: string, messages: readonly PeerMessage[]): void
-  /** What everybody is told who asks for anything else. */
+  /** The error with which all requests are rejected. */
   refusal(): CodedError
   inspect(): Readonly<Record<string, unknown>>
   close(): Promise<void>
 }
 
-export function createJoining(context: Context, { settings, disk, state, reason, asks }: JoiningOptions): Joining {
+export function createJoining(context: Context, { settings, disk, state, reason, mayJoin }: JoiningOptions): Joining {
   const others = settings.peers.filter(({ id }) => id !== settings.id)
-  /** Names this attempt, in answers to it. */
+  /** Identifies this attempt in the leader's response. */
   const attempt = context.ids.uid()
-  /** What the others say of their logs. */
+  /** The log state that each other replica has reported. */
   const census = new Map<number, string>()
-  let begun = false
+  let isCreatingLog = false
 
   const cast = (name: string, message: PeerMessage): void => context.actor<StoreProtocol>(name).cast('raft', { messages: [message] })
-  const ask = (name: string): void => {
-    if (asks && !begun) cast(name, { type: 'join', attempt, state })
+  const requestJoin = (name: string): void => {
+    if (mayJoin && !isCreatingLog) cast(name, { type: 'join', attempt, state })
   }
 
-  function begin(member: number): void {
-    if (begun) return
-    begun = true
+  function createLog(member: number): void {
+    if (isCreatingLog) return
+    isCreatingLog = true
     context.log.info('Creating a new log', { member, reason })
-    context.spawn('begin a log', async () => {
-      await putAside(disk)
+    context.spawn('create a log', async () => {
+      await quarantine(disk)
       const { wal } = await openWal(disk, { replica: settings.id, member, cluster: settings.cluster })
       await wal.close()
-      startAnew(context, 'StoreJoined', `Restarting the replica as member ${member}`)
+      restartReplica(context, 'StoreJoined', `Restarting the replica as member ${member}`)
     })
   }
 
-  function receiveOne(place: number, name: string, message: PeerMessage): void {
+  function receiveOne(ordinal: number, name: string, message: PeerMessage): void {
     if (message.type === 'join') {
-      census.set(place, message.state)
+      census.set(ordinal, message.state)
       cast(name, { type: 'census', state })
-    } else if (message.type === 'census') census.set(place, message.state)
-    else if (message.type === 'admitted' && message.attempt === attempt) return begin(message.member)
+    } else if (message.type === 'census') census.set(ordinal, message.state)
+    else if (message.type === 'admitted' && message.attempt === attempt) return createLog(message.member)
     else return
-    const nobodyHasAnything = others.every(({ id }) => ['empty', 'founding'].includes(census.get(id) ?? ''))
-    if (asks && state === 'empty' && nobodyHasAnything) begin(settings.id)
+    const allAreNew = others.every(({ id }) => ['empty', 'founding'].includes(census.get(id) ?? ''))
+    if (mayJoin && state === 'empty' && allAreNew) createLog(settings.id)
   }
 
   for (const { name } of others)
     context.monitor(name, ({ type }) => {
-      if (type === 'up') ask(name)
+      if (type === 'up') requestJoin(name)
     })
   context.clock.every(settings.electionTicks * settings.tickMs, () => {
-    for (const { name } of others) ask(name)
+    for (const { name } of others) requestJoin(name)
   })
-  if (asks) context.log.warn('No usable log; requesting to join as a new member', { reason })
+  if (mayJoin) context.log.warn('No usable log; requesting to join as a new member', { reason })
   else context.log.error('Not joining the cluster: the log is incompatible', { reason })
 
   return {

@@ -1,41 +1,40 @@
 /**
- * Ids of Raft's members. A replica has a place among the replicas for as long as the cluster lives (1, 2, 3: `id` in its
- * settings); the member that stands there is another one each time its disk was lost, so that no id is ever given to two
- * disks. Members of the first day have their place as their id; later ones carry the index of the log at which they were
- * taken in, which no other member can have: so the place can be told from the id, and nobody keeps a list.
+ * Raft member ids. Each replica has a fixed ordinal (1, 2, 3: `id` in its settings). It becomes a new member whenever it loses its disk, so
+ * no member id is ever used with two disks. A founding member's id is its ordinal. A later member's id also encodes the log index of its
+ * admission, which makes it unique. The ordinal can be computed from any id, so no table is needed.
  */
 import { assert } from '../../base/assert.js'
 import { memberIds } from '../../raft/membership.js'
 import type { ConfState } from '../../raft/types.js'
 
-/** Ids between those of the same place. */
-const places = 1024
+/** The distance between ids with the same ordinal. */
+const ordinalsMax = 1024
 
-/** Starts of one member that are told apart. */
+/** The number of starts of one member that get distinct lives. */
 const startsMax = 65_536
 
-/** The member that stands at `place` from the log's `index` on; 0 for one of the first day. */
-export function memberId(place: number, index: number): number {
-  assert(Number.isInteger(place) && place >= 1 && place < places, `${place} is a valid replica slot`)
-  return index * places + place
+/** Returns the id of the member admitted at log `index` for a replica. Index 0 gives the founding member. */
+export function memberId(ordinal: number, index: number): number {
+  assert(Number.isInteger(ordinal) && ordinal >= 1 && ordinal < ordinalsMax, `${ordinal} is a valid replica ordinal`)
+  return index * ordinalsMax + ordinal
 }
 
-/** Where a member stands. */
-export function placeOf(member: number): number {
-  return member % places
+/** Returns the ordinal of the replica that hosts a member. */
+export function ordinalOf(member: number): number {
+  return member % ordinalsMax
 }
 
-/** Who stands at a place, the newest where there are two; undefined when nobody does. */
-export function memberAt(members: ConfState, place: number): number | undefined {
-  return memberIds(members).findLast((id) => placeOf(id) === place)
+/** Returns the member that a replica hosts, if any. If there are two, returns the newer. */
+export function memberAt(members: ConfState, ordinal: number): number | undefined {
+  return memberIds(members).findLast((id) => ordinalOf(id) === ordinal)
 }
 
-/** Whether a member is there from the cluster's first day. */
+/** Whether a member belongs to the cluster's initial configuration. */
 export function isFounder(member: number): boolean {
-  return member < places
+  return member < ordinalsMax
 }
 
-/** A number for the nth start of a member that is larger than that of every earlier start at its place. */
+/** Returns a number for a member's nth start that is greater than that of every earlier start of the same replica. */
 export function lifeOf(member: number, starts: number): number {
-  return Math.floor(member / places) * startsMax + Math.min(starts, startsMax - 1)
+  return Math.floor(member / ordinalsMax) * startsMax + Math.min(starts, startsMax - 1)
 }

@@ -1,7 +1,4 @@
-/**
- * What an operator does with the members: looks at them, takes one out, takes a replica in again, makes a learner a voter. Any replica can be
- * asked; the leader does it.
- */
+/** Membership operations for operators: list, remove, add and promote. Any replica accepts them, and forwards them to the leader. */
 import { CodedError } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import { type ConfigChange, isVoter, memberIds } from '../../raft/membership.js'
@@ -9,7 +6,7 @@ import { type ConfState, noNode } from '../../raft/types.js'
 import type { ReplicaSettings } from '../config.js'
 import type { MemberStatus, StoreProtocol } from '../protocol.js'
 import type { Replica } from '../replica.js'
-import { memberAt, memberId, placeOf } from './member-id.js'
+import { memberAt, memberId, ordinalOf } from './member-id.js'
 
 type ChangeMember = StoreProtocol['calls']['changeMember']
 
@@ -18,29 +15,29 @@ export interface MemberOperations {
   changeMember(params: ChangeMember['params']): Promise<ChangeMember['result']>
 }
 
-interface Wanted {
+interface MemberChange {
   readonly change: ConfigChange
-  /** The id of the member that was changed, when these members show that it was. */
+  /** Returns the affected member's id if `members` reflects the change. */
   readonly changed: (members: ConfState) => number | undefined
 }
 
 export function createMemberOperations(context: Context, settings: ReplicaSettings, replica: Replica): MemberOperations {
-  const nameOf = (id: number): string => settings.peers.find((peer) => peer.id === placeOf(id))?.name ?? `member ${id}`
+  const nameOf = (id: number): string => settings.peers.find((peer) => peer.id === ordinalOf(id))?.name ?? `member ${id}`
 
-  /** Asks the leader, if this replica does not lead; undefined when it does. */
+  /** Returns a reference to the leader, or undefined if this replica leads. */
   function leader() {
     if (replica.leader === noNode) throw new CodedError('NoLeader', 'Cannot read the membership: no leader is known')
     return replica.leader === replica.member ? undefined : replica.peer(replica.leader)
   }
 
-  /** Resolves with the member's id once the change has come about. */
-  function propose({ change, changed }: Wanted): Promise<number> {
+  /** Resolves with the member's id once the change is applied. */
+  function propose({ change, changed }: MemberChange): Promise<number> {
     return new Promise((resolve, reject) => {
       const end = context.clock.monotonic() + settings.noLeaderMs * 2
-      const look = context.clock.every(settings.tickMs, () => {
+      const poll = context.clock.every(settings.tickMs, () => {
         const id = changed(replica.raftStatus().members)
         if (id === undefined && context.clock.monotonic() < end) return
-        look.cancel()
+        poll.cancel()
         if (id !== undefined) resolve(id)
         else reject(new CodedError('NoLeader', 'The membership change timed out; its outcome is unknown'))
       })
@@ -48,17 +45,17 @@ export function createMemberOperations(context: Context, settings: ReplicaSettin
     })
   }
 
-  /** What is asked for, as a change of the configuration; throws 'MemberRefused'. */
-  function changeFor({ action, name }: ChangeMember['params']): Wanted {
-    const place = settings.peers.find((peer) => peer.name === name)?.id
-    if (place === undefined)
+  /** Converts a request to a configuration change. Throws 'MemberRefused'. */
+  function changeFor({ action, name }: ChangeMember['params']): MemberChange {
+    const ordinal = settings.peers.find((peer) => peer.name === name)?.id
+    if (ordinal === undefined)
       throw refused('NotFound', `unknown replica "${name}"; available replicas: ${settings.peers.map((peer) => peer.name).join(', ')}`)
     const { members, lastIndex } = replica.raftStatus()
-    const present = memberAt(members, place)
+    const present = memberAt(members, ordinal)
     if (action === 'add') {
       if (present !== undefined) throw refused('Exists', `"${name}" is already a member`)
-      // It may be there under a newer id by then: a replica that begins its log anew just now is taken in once more.
-      return { change: auto({ type: 'addLearner', id: memberId(place, lastIndex + 1) }), changed: (now) => memberAt(now, place) }
+      // Accept any id at this ordinal: a replica that is rejoining at this moment is admitted again under a newer one.
+      return { change: auto({ type: 'addLearner', id: memberId(ordinal, lastIndex + 1) }), changed: (now) => memberAt(now, ordinal) }
     }
     if (present === undefined) throw refused('NotFound', `"${name}" is not a member`)
     if (action === 'promote') {

@@ -1,15 +1,15 @@
 /**
- * Opens a replica's log, or says that it has none: only then is it decided who it is. With an empty disk it is a member of the first day
- * where the cluster begins now, or where there are no others; else it must ask to be taken in (joining.ts).
+ * Opens a replica's WAL, which determines its member id. With an empty disk, the replica becomes a founding member if the cluster is
+ * starting for the first time or has only one replica. Otherwise it must ask to join (joining.ts).
  */
 import { CodedError } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import type { ReplicaSettings } from '../config.js'
 import type { Disk } from '../disk.js'
 import { openWal, type Wal, type WalState } from '../wal.js'
-import { contentsOf } from './aside.js'
+import { contentsOf } from './quarantine.js'
 
-/** Throws code 'LogMissing', details {state: 'empty' | 'lost'}, and as openWal does. */
+/** Throws code 'LogMissing' with details {state: 'empty' | 'lost'}, and the errors of openWal. */
 export async function openOwnWal(
   context: Context,
   { id, peers, cluster, founding, segmentBytesMax }: ReplicaSettings,

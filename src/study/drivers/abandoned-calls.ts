@@ -2,7 +2,7 @@ import { codeOf } from '../../base/errors.js'
 import { isInRejectionScope } from '../../kernel/thread/platform.js'
 
 /**
- * For a thread that only steps through simulations. Going back ends a world in the middle of its scenario, which rejects the calls that
+ * For a thread that only steps through simulations. Going back ends a simulation in the middle of its scenario, which rejects the calls that
  * the scenario has started and not yet awaited. Any other unhandled rejection outside a user's actor system still ends the thread.
  */
 export function ignoreAbandonedCalls(): void {

@@ -1,14 +1,13 @@
 /**
- * The viewer's program as one text: its modules, as the build has left them, joined in the order in which they need each
- * other, each in a function of its own. A bundler in thirty lines, because one is only needed for modules that import
- * nothing but each other, by name; anything else is refused here, not in the browser.
+ * Bundles the viewer's built modules into one script, in dependency order, with each module in its own function. This minimal bundler
+ * supports only named imports between these modules. It rejects anything else here, so that the error does not first appear in the browser.
  */
 import { readFile } from 'node:fs/promises'
 import { CodedError } from '../../base/errors.js'
 
 const entry = new URL('../viewer/main.js', import.meta.url)
 
-/** Reads and joins the modules. Throws code 'ViewerBroken' for one that cannot be joined. */
+/** Returns the bundled script. Throws code 'ViewerBroken' for a module that cannot be bundled. */
 export async function readViewerScript(): Promise<string> {
   const names = new Map<string, string>()
   const parts: string[] = []

@@ -1,131 +1,9 @@
-/**
- * The browser as far as the viewer uses it. The types are spelled out here because the rest of the project must not see
- * a browser's globals: with the DOM's library in the compilation, a slip to one of them would go unnoticed everywhere.
- */
-export interface Style {
-  setProperty(name: string, value: string): void
-  getPropertyValue(name: string): string
-  left: string
-  top: string
-  cursor: string
-}
-
-export interface Element {
-  textContent: string | null
-  value: string
-  hidden: boolean
-  disabled: boolean
-  checked: boolean
-  readonly open: boolean
-  type: string
-  title: string
-  className: string
-  readonly style: Style
-  readonly files: ArrayLike<{ text(): Promise<string>; readonly name: string }> | null
-  readonly tagName: string
-  append(...children: (Element | string)[]): void
-  replaceChildren(...children: (Element | string)[]): void
-  setAttribute(name: string, value: string): void
-  addEventListener(type: string, listener: (event: InputEvent) => void, options?: { passive: boolean }): void
-  focus(): void
-  blur(): void
-  select(): void
-  showModal(): void
-  getBoundingClientRect(): { readonly left: number; readonly top: number; readonly width: number; readonly height: number }
-}
-
-export interface Canvas extends Element {
-  width: number
-  height: number
-  getContext(kind: '2d'): Pen
-  setPointerCapture(id: number): void
-}
-
-/** CanvasRenderingContext2D. */
-export interface Pen {
-  fillStyle: string
-  strokeStyle: string
-  globalAlpha: number
-  lineWidth: number
-  font: string
-  textBaseline: string
-  textAlign: string
-  setTransform(a: number, b: number, c: number, d: number, e: number, f: number): void
-  setLineDash(segments: readonly number[]): void
-  clearRect(x: number, y: number, width: number, height: number): void
-  fillRect(x: number, y: number, width: number, height: number): void
-  strokeRect(x: number, y: number, width: number, height: number): void
-  beginPath(): void
-  closePath(): void
-  moveTo(x: number, y: number): void
-  lineTo(x: number, y: number): void
-  rect(x: number, y: number, width: number, height: number): void
-  roundRect(x: number, y: number, width: number, height: number, radius: number): void
-  arc(x: number, y: number, radius: number, from: number, to: number): void
-  fill(): void
-  stroke(): void
-  save(): void
-  restore(): void
-  translate(x: number, y: number): void
-  rotate(angle: number): void
-  fillText(text: string, x: number, y: number): void
-  drawImage(image: Canvas, x: number, y: number, width: number, height: number): void
-  measureText(text: string): { readonly width: number }
-}
-
-/** What is used of pointer, wheel and keyboard events. */
-export interface InputEvent {
-  readonly key: string
-  readonly ctrlKey: boolean
-  readonly metaKey: boolean
-  readonly altKey: boolean
-  readonly shiftKey: boolean
-  readonly deltaX: number
-  readonly deltaY: number
-  readonly deltaMode: number
-  readonly offsetX: number
-  readonly offsetY: number
-  readonly buttons: number
-  readonly pointerId: number
-  composedPath(): readonly [Element, ...Partial<Element>[]]
-  stopPropagation(): void
-  preventDefault(): void
-}
-
-interface Document
-  extends Record<'addEventListener' | 'removeEventListener', (type: 'keydown', listener: (event: InputEvent) => void) => void> {
-  readonly documentElement: Element
-  getElementById(id: string): Element | null
-  createElement(name: string): Element
-}
-
-/** ShadowRoot. */
-export interface Root extends Pick<Element, 'append' | 'addEventListener'>, Pick<Document, 'getElementById'> {
-  adoptedStyleSheets: object[]
-}
-
-type Observer = new (listener: () => void) => { observe(target: Element, options?: object): void; disconnect(): void }
-
-interface Window {
-  readonly devicePixelRatio: number
-  requestAnimationFrame(run: () => void): number
-  getComputedStyle(element: Element): Style
-  matchMedia(query: string): Record<'addEventListener' | 'removeEventListener', (type: 'change', listener: () => void) => void>
-  readonly CSSStyleSheet: new () => { replaceSync(text: string): void }
-  readonly ResizeObserver: Observer
-  readonly MutationObserver: Observer
-}
-
-declare const document: Document
-declare const window: Window
-
-export const browser = window
-export const page = document
+/** DOM helpers. The viewer is type-checked with the dashboard (src/dashboard/ui/tsconfig.json), which has the DOM library. */
 
 /** Gives `host` a shadow root. A constructed style sheet needs no exception in a Content Security Policy. */
-export function attachRoot(host: object, style: string, children: readonly Element[]): Root {
-  const root = (host as { attachShadow(options: { mode: 'open' }): Root }).attachShadow({ mode: 'open' })
-  const sheet = new window.CSSStyleSheet()
+export function attachRoot(host: HTMLElement, style: string, children: readonly HTMLElement[]): ShadowRoot {
+  const root = host.attachShadow({ mode: 'open' })
+  const sheet = new CSSStyleSheet()
   sheet.replaceSync(style)
   root.adoptedStyleSheets = [sheet]
   root.append(...children)
@@ -133,8 +11,8 @@ export function attachRoot(host: object, style: string, children: readonly Eleme
 }
 
 /** Calls `changed` when the element's size or the page's theme may have changed. Returns a function that stops observing. */
-export function observeAppearance(target: Element, changed: () => void): () => void {
-  const [size, theme] = [new window.ResizeObserver(changed), new window.MutationObserver(changed)]
+export function observeAppearance(target: HTMLElement, changed: () => void): () => void {
+  const [size, theme] = [new ResizeObserver(changed), new MutationObserver(changed)]
   const system = window.matchMedia('(prefers-color-scheme: dark)')
   size.observe(target)
   theme.observe(document.documentElement, { attributes: true })
@@ -146,22 +24,33 @@ export function observeAppearance(target: Element, changed: () => void): () => v
   }
 }
 
-export function element(root: Pick<Root, 'getElementById'>, id: string): Element {
+/** Returns the element with this id. `T` is its type in the viewer's own markup. */
+export function element<T extends HTMLElement = HTMLElement>(root: NonElementParentNode, id: string): T {
   const found = root.getElementById(id)
   if (!found) throw new Error(`Cannot show the run: the page has no "${id}"`)
-  return found
+  return found as T
 }
 
-/** A new element with text or children, and attributes. */
-export function make(name: string, attributes: Readonly<Record<string, string>>, ...children: (Element | string)[]): Element {
+export function contextOf(canvas: HTMLCanvasElement): CanvasRenderingContext2D {
+  const context = canvas.getContext('2d')
+  if (!context) throw new Error('Cannot show the run: the browser has no 2D canvas')
+  return context
+}
+
+/** Creates an element with attributes and children. */
+export function make<Tag extends keyof HTMLElementTagNameMap>(
+  name: Tag,
+  attributes: Readonly<Record<string, string>>,
+  ...children: (HTMLElement | string)[]
+): HTMLElementTagNameMap[Tag] {
   const made = document.createElement(name)
   for (const [attribute, value] of Object.entries(attributes)) made.setAttribute(attribute, value)
   made.append(...children)
   return made
 }
 
-/** A button that does something. */
-export function button(text: string, title: string, run: () => void): Element {
+/** Creates a button with a click handler. */
+export function button(text: string, title: string, run: () => void): HTMLElement {
   const made = make('button', { type: 'button', title }, text)
   made.addEventListener('click', run)
   return made

@@ -1,7 +1,6 @@
 /** Draws the visible rows of the diagram and the arrows that touch them. When zoomed far out, it draws an even sample of the arrows. */
 import type { TraceRecord } from '../event.js'
 import { topicOf } from '../topic.js'
-import type { Canvas, Pen } from './dom.js'
 import { drawHead, drawLifeline, drawRoleBars, drawRoleChanges, type Sight } from './lanes.js'
 import { gutter } from './layout.js'
 import { coneOf } from './model.js'
@@ -15,11 +14,11 @@ export interface Drawn {
   readonly arrowsInSight: number
 }
 
-export function drawDiagram(canvas: Canvas, scene: Scene): Drawn {
+export function drawDiagram(canvas: HTMLCanvasElement, scene: Scene): Drawn {
   const { pen, width, height } = preparePen(canvas)
   const { model, palette } = scene
   const { laneWidth, headHeight } = scene.layout
-  const place = new Map(model.columns.map((a, position) => [a, gutter + (position + 0.5) * laneWidth - scene.left]))
+  const laneX = new Map(model.columns.map((a, position) => [a, gutter + (position + 0.5) * laneWidth - scene.left]))
   pen.fillStyle = palette.of('bg')
   pen.fillRect(0, 0, width, height)
   pen.textBaseline = 'middle'
@@ -30,22 +29,22 @@ export function drawDiagram(canvas: Canvas, scene: Scene): Drawn {
   const lastRow = Math.min(model.rows.length - 1, model.rowAt(sight.bottom) + 1)
   const shade = shading(scene)
   bands(pen, scene, sight, firstRow, lastRow)
-  for (const [a, x] of place) {
+  for (const [a, x] of laneX) {
     drawRoleBars(pen, scene, a, x, sight)
     drawLifeline(pen, scene, a, x, sight)
   }
   const arrows = model.arrows(firstRow, lastRow)
-  const drawn = drawArrows(pen, scene, arrows, place, shade)
-  for (const [a, x] of place) drawRoleChanges(pen, scene, a, x, sight)
-  drawEvents(pen, scene, { firstRow, lastRow, place, shade, width, height })
+  const drawn = drawArrows(pen, scene, arrows, laneX, shade)
+  for (const [a, x] of laneX) drawRoleChanges(pen, scene, a, x, sight)
+  drawEvents(pen, scene, { firstRow, lastRow, laneX, shade, width, height })
   pen.restore()
-  drawHead(pen, scene, place, width)
+  drawHead(pen, scene, laneX, width)
   return { arrows: drawn, arrowsInSight: arrows.length }
 }
 
 type Shade = (record: number) => 'self' | 'past' | 'future' | 'apart' | 'none'
 
-/** How a record stands to the selected one. */
+/** Returns a function that gives a record's causal relation to the selected one. */
 function shading({ model: { run, selected }, showsCausality }: Scene): Shade {
   if (selected < 0 || !showsCausality) return () => 'none'
   const cone = coneOf(run, selected)
@@ -60,7 +59,13 @@ function shading({ model: { run, selected }, showsCausality }: Scene): Shade {
 const bandColours: Readonly<Record<string, string>> = { violation: 'band', crashed: 'band', fault: 'fault-band' }
 
 /** Highlights the rows of incidents, the selection and the first difference between two runs. */
-function bands(pen: Pen, { model, palette, divergence, hovered }: Scene, sight: Sight, firstRow: number, lastRow: number): void {
+function bands(
+  pen: CanvasRenderingContext2D,
+  { model, palette, divergence, hovered }: Scene,
+  sight: Sight,
+  firstRow: number,
+  lastRow: number,
+): void {
   for (const i of model.rows.subarray(firstRow, lastRow + 1)) {
     const colour = bandColours[model.run.records[i]?.kind ?? ''] ?? (i === model.selected || i === hovered ? 'hover' : undefined)
     if (!colour) continue
@@ -78,10 +83,10 @@ function bands(pen: Pen, { model, palette, divergence, hovered }: Scene, sight: 
 const faded = 0.16
 
 function drawArrows(
-  pen: Pen,
+  pen: CanvasRenderingContext2D,
   { model, palette, hovered }: Scene,
   arrows: readonly number[],
-  place: ReadonlyMap<number, number>,
+  laneX: ReadonlyMap<number, number>,
   shade: Shade,
 ): number {
   const { run } = model
@@ -90,7 +95,7 @@ function drawArrows(
   for (let n = 0; n < arrows.length; n += step) {
     const from = arrows[n] as number
     const to = run.partner[from] as number
-    const [x1, x2] = [place.get(run.actorOf[from] as number), place.get(run.actorOf[to] as number)]
+    const [x1, x2] = [laneX.get(run.actorOf[from] as number), laneX.get(run.actorOf[to] as number)]
     if (x1 === undefined || x2 === undefined) continue
     drawn++
     const related = shade(from) !== 'apart' && shade(to) !== 'apart' && sameSide(shade(from), shade(to))
@@ -110,7 +115,7 @@ function sameSide(a: string, b: string): boolean {
   return a === b || a === 'self' || b === 'self'
 }
 
-function arrowHead(pen: Pen, x1: number, y1: number, x2: number, y2: number): void {
+function arrowHead(pen: CanvasRenderingContext2D, x1: number, y1: number, x2: number, y2: number): void {
   const angle = Math.atan2(y2 - y1, x2 - x1)
   const [x, y] = [x2 - 4 * Math.cos(angle), y2 - 4 * Math.sin(angle)]
   pen.fillStyle = pen.strokeStyle
@@ -125,7 +130,7 @@ function arrowHead(pen: Pen, x1: number, y1: number, x2: number, y2: number): vo
 interface EventsInSight {
   readonly firstRow: number
   readonly lastRow: number
-  readonly place: ReadonlyMap<number, number>
+  readonly laneX: ReadonlyMap<number, number>
   readonly shade: Shade
   readonly width: number
   readonly height: number
@@ -133,20 +138,20 @@ interface EventsInSight {
 
 const labelHeight = 13
 
-function drawEvents(pen: Pen, scene: Scene, { firstRow, lastRow, place, shade, width, height }: EventsInSight): void {
+function drawEvents(pen: CanvasRenderingContext2D, scene: Scene, { firstRow, lastRow, laneX, shade, width, height }: EventsInSight): void {
   const { model, palette } = scene
   const { run } = model
-  // Where marks would run into each other they are dashes.
+  // Draw dashes when dots would overlap.
   const small = (lastRow - firstRow) * 4 > height
   let labelled = Number.NEGATIVE_INFINITY
   let lastDot = ''
   for (let row = firstRow; row <= lastRow; row++) {
     const i = model.rows[row] as number
-    const x = place.get(run.actorOf[i] as number)
+    const x = laneX.get(run.actorOf[i] as number)
     const y = model.yOf(i)
     const record = run.records[i] as TraceRecord
     const side = shade(i)
-    // Rows thinner than a pixel share their mark.
+    // Rows within one pixel share a mark.
     const dot = `${Math.round(y)}/${x}`
     const message = record.kind === 'sent' || record.kind === 'received'
     if (message && dot === lastDot && i !== model.selected) continue
@@ -169,7 +174,12 @@ function timeText(at: number): string {
 }
 
 /** An event's text, in the description column or else beside the event on an opaque background. */
-function label(pen: Pen, scene: Scene, record: TraceRecord, at: { i: number; x: number; y: number; width: number }): void {
+function label(
+  pen: CanvasRenderingContext2D,
+  scene: Scene,
+  record: TraceRecord,
+  at: { i: number; x: number; y: number; width: number },
+): void {
   const { palette, matches, layout } = scene
   const isInline = layout.descriptionX === undefined
   let x = layout.descriptionX ?? Math.max(gutter, at.x + 9)
@@ -190,7 +200,7 @@ function label(pen: Pen, scene: Scene, record: TraceRecord, at: { i: number; x: 
 }
 
 function mark(
-  pen: Pen,
+  pen: CanvasRenderingContext2D,
   { model, palette, hovered }: Scene,
   record: TraceRecord,
   { i, x, y, small, side }: { i: number; x: number; y: number; small: boolean; side: string },
@@ -228,7 +238,7 @@ function mark(
 }
 
 /** A message that was lost or is still in flight. */
-function unfinishedArrow(pen: Pen, x: number, y: number, reach: number): void {
+function unfinishedArrow(pen: CanvasRenderingContext2D, x: number, y: number, reach: number): void {
   pen.strokeStyle = pen.fillStyle
   pen.lineWidth = 1.3
   pen.setLineDash([3, 3])
@@ -237,7 +247,7 @@ function unfinishedArrow(pen: Pen, x: number, y: number, reach: number): void {
   arrowHead(pen, x, y, x + reach, y + 6)
 }
 
-function cross(pen: Pen, x: number, y: number, size: number, colour: string): void {
+function cross(pen: CanvasRenderingContext2D, x: number, y: number, size: number, colour: string): void {
   pen.strokeStyle = colour
   pen.lineWidth = size > 4 ? 2.6 : 1.4
   line(pen, x - size, y - size, x + size, y + size)

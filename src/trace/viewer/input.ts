@@ -1,13 +1,13 @@
 /** Maps keys, the pointer and the toolbar to the viewer's commands. */
-import { type Canvas, element, type InputEvent, page, type Root } from './dom.js'
+import { element } from './dom.js'
 import type { Viewport } from './viewport.js'
 
 export interface Commands {
-  readonly root: Root
+  readonly root: ShadowRoot
   readonly viewport: Viewport
   toggleActors(): void
   toggleHeartbeats(): void
-  /** Outside with negative coordinates. */
+  /** Negative coordinates mean that the pointer has left the diagram. */
   hover(x: number, y: number): void
   select(record: number): void
   step(by: 1 | -1, anyActor: boolean): void
@@ -30,30 +30,31 @@ const lineHeight = 18
 export function listen(commands: Commands): () => void {
   listenToPointer(commands)
   listenToControls(commands)
-  const onKey = (event: InputEvent): void => {
+  const onKey = (event: KeyboardEvent): void => {
     if (event.ctrlKey || event.metaKey || event.altKey) return
     // The embedding page cannot see into the shadow root, and would take these keys for its shortcuts.
-    if (isTyping(event) || event.composedPath().some(({ tagName }) => tagName === 'DIALOG')) return event.stopPropagation()
+    if (isTyping(event) || event.composedPath().some((target) => target instanceof HTMLDialogElement)) return event.stopPropagation()
     const run = keyOf(event, commands)
     if (!run) return
     event.preventDefault()
     run()
   }
-  page.addEventListener('keydown', onKey)
-  return () => page.removeEventListener('keydown', onKey)
+  document.addEventListener('keydown', onKey)
+  return () => document.removeEventListener('keydown', onKey)
 }
 
-/** Keys belong to the field that has the focus; Escape leaves it. */
-function isTyping(event: InputEvent): boolean {
+/** Reports whether the focused control handles this key. Escape removes the focus from a field. */
+function isTyping(event: KeyboardEvent): boolean {
   const { key } = event
   const [target] = event.composedPath()
-  const field = target.tagName === 'SELECT' || (target.tagName === 'INPUT' && target.type !== 'checkbox')
+  if (!(target instanceof HTMLElement)) return false
+  const field = target.tagName === 'SELECT' || (target instanceof HTMLInputElement && target.type !== 'checkbox')
   const pressing = (target.tagName === 'BUTTON' || target.tagName === 'SUMMARY') && (key === 'Enter' || key === ' ')
   if (field && key === 'Escape') target.blur()
   return field || pressing
 }
 
-function keyOf({ key, shiftKey }: InputEvent, commands: Commands): (() => void) | undefined {
+function keyOf({ key, shiftKey }: KeyboardEvent, commands: Commands): (() => void) | undefined {
   const { root, viewport } = commands
   const keys: Readonly<Record<string, () => void>> = {
     ArrowDown: () => commands.step(1, shiftKey),
@@ -69,7 +70,7 @@ function keyOf({ key, shiftKey }: InputEvent, commands: Commands): (() => void) 
     '-': () => viewport.zoomBy(1 / 1.35),
     '0': () => viewport.fit(),
     t: () => viewport.toggleAxis(),
-    '/': () => element(root, 'search').select(),
+    '/': () => element<HTMLInputElement>(root, 'search').select(),
     n: () => commands.nextMatch(1),
     N: () => commands.nextMatch(-1),
     v: () => commands.toViolation(),
@@ -80,7 +81,7 @@ function keyOf({ key, shiftKey }: InputEvent, commands: Commands): (() => void) 
     h: () => commands.toggleHeartbeats(),
     x: () => commands.swap(),
     d: () => commands.toDivergence(),
-    '?': () => element(root, 'keys').showModal(),
+    '?': () => element<HTMLDialogElement>(root, 'keys').showModal(),
     Escape: () => commands.release(),
   }
   return keys[key]
@@ -88,7 +89,7 @@ function keyOf({ key, shiftKey }: InputEvent, commands: Commands): (() => void) 
 
 function listenToPointer(commands: Commands): void {
   const { root, viewport } = commands
-  const [diagram, map] = [element(root, 'diagram') as Canvas, element(root, 'map') as Canvas]
+  const [diagram, map] = [element<HTMLCanvasElement>(root, 'diagram'), element<HTMLCanvasElement>(root, 'map')]
   diagram.addEventListener(
     'wheel',
     (event) => {
@@ -120,7 +121,7 @@ function listenToPointer(commands: Commands): void {
     dragged = undefined
   })
   diagram.addEventListener('pointerleave', () => commands.hover(-1, -1))
-  const jump = (event: InputEvent) => {
+  const jump = (event: PointerEvent) => {
     if (event.buttons === 0) return
     map.setPointerCapture(event.pointerId)
     viewport.scrollToShare(event.offsetY / map.getBoundingClientRect().height)
@@ -141,23 +142,23 @@ function listenToControls(commands: Commands): void {
   click('zoom-out', () => viewport.zoomBy(1 / 1.6))
   click('fit', () => viewport.fit())
   click('swap', () => commands.swap())
-  click('help', () => element(root, 'keys').showModal())
+  click('help', () => element<HTMLDialogElement>(root, 'keys').showModal())
   click('search-next', () => commands.nextMatch(1))
   click('search-previous', () => commands.nextMatch(-1))
-  const search = element(root, 'search')
+  const search = element<HTMLInputElement>(root, 'search')
   search.addEventListener('input', () => commands.search())
   search.addEventListener('keydown', (event) => {
     if (event.key !== 'Enter') return
     event.preventDefault()
     commands.nextMatch(event.shiftKey ? -1 : 1)
   })
-  const object = element(root, 'object')
+  const object = element<HTMLInputElement>(root, 'object')
   object.addEventListener('change', () => commands.follow({ object: object.value.trim() }))
-  const other = element(root, 'other')
+  const other = element<HTMLInputElement>(root, 'other')
   other.addEventListener('change', () => {
     const file = other.files?.[0]
     if (file) commands.compareWith(file.text(), file.name)
-    // The same file may be chosen again.
+    // Clear the input, so that choosing the same file again fires a change event.
     other.value = ''
     other.blur()
   })

@@ -1,6 +1,5 @@
 /** Draws the lanes: actor names, lifelines and Raft roles. */
 import type { RoleChange } from '../raft-roles.js'
-import type { Pen } from './dom.js'
 import { gutter } from './layout.js'
 import { type Model, roleAt } from './model.js'
 import { ellipsize, font, line, type Scene } from './scene.js'
@@ -13,7 +12,7 @@ export interface Sight {
 }
 
 /** Each role of a Raft member as a coloured bar along its lifeline. */
-export function drawRoleBars(pen: Pen, { model, palette }: Scene, a: number, x: number, { top, bottom }: Sight): void {
+export function drawRoleBars(pen: CanvasRenderingContext2D, { model, palette }: Scene, a: number, x: number, { top, bottom }: Sight): void {
   const changes = model.roles[a] ?? []
   for (const [n, { record, role }] of changes.entries()) {
     const next = changes[n + 1]
@@ -25,7 +24,7 @@ export function drawRoleBars(pen: Pen, { model, palette }: Scene, a: number, x: 
 }
 
 /** Names the role just above each change, unless the next change follows at once. */
-export function drawRoleChanges(pen: Pen, scene: Scene, a: number, x: number, { top, bottom }: Sight): void {
+export function drawRoleChanges(pen: CanvasRenderingContext2D, scene: Scene, a: number, x: number, { top, bottom }: Sight): void {
   const { model } = scene
   const changes = model.roles[a] ?? []
   for (const [n, change] of changes.entries()) {
@@ -38,7 +37,7 @@ export function drawRoleChanges(pen: Pen, scene: Scene, a: number, x: number, { 
   }
 }
 
-function drawRoleBadge(pen: Pen, { palette, layout }: Scene, { role, term }: RoleChange, x: number, y: number): void {
+function drawRoleBadge(pen: CanvasRenderingContext2D, { palette, layout }: Scene, { role, term }: RoleChange, x: number, y: number): void {
   if (role === 'unknown') return
   const text = layout.descriptionX === undefined ? `${role.charAt(0).toUpperCase()}${term}` : `${role} t${term}`
   pen.font = font(10, role === 'leader' ? 600 : 400)
@@ -52,7 +51,7 @@ function drawRoleBadge(pen: Pen, { palette, layout }: Scene, { role, term }: Rol
 }
 
 /** The band of actor names, with each Raft member's role at the top edge of the view. */
-export function drawHead(pen: Pen, scene: Scene, place: ReadonlyMap<number, number>, width: number): void {
+export function drawHead(pen: CanvasRenderingContext2D, scene: Scene, laneX: ReadonlyMap<number, number>, width: number): void {
   const { model, palette } = scene
   const { headHeight, laneWidth, descriptionX } = scene.layout
   pen.fillStyle = palette.of('panel')
@@ -60,7 +59,7 @@ export function drawHead(pen: Pen, scene: Scene, place: ReadonlyMap<number, numb
   pen.strokeStyle = palette.of('faint')
   pen.lineWidth = 1
   line(pen, 0, headHeight - 0.5, width, headHeight - 0.5)
-  for (const [a, x] of place) {
+  for (const [a, x] of laneX) {
     if (x < gutter - 20 || x > width + 20) continue
     const name = model.run.actors[a]?.name ?? ''
     const role = roleAt(model, a, model.rows[model.rowAt(model.top)] ?? 0)
@@ -86,11 +85,11 @@ export function drawHead(pen: Pen, scene: Scene, place: ReadonlyMap<number, numb
 }
 
 /** Solid while an incarnation lives, dotted while none does. */
-export function drawLifeline(pen: Pen, { model, palette }: Scene, a: number, x: number, { top, bottom }: Sight): void {
+export function drawLifeline(pen: CanvasRenderingContext2D, { model, palette }: Scene, a: number, x: number, { top, bottom }: Sight): void {
   const { records, actors } = model.run
   const events = actors[a]?.events ?? []
   let from = Number.NEGATIVE_INFINITY
-  // Whoever is in the trace before it is seen to start was there when the recording began.
+  // An actor that appears before its start record was already running when the recording began.
   let alive = records[events[0] ?? 0]?.kind !== 'started'
   const stretch = (to: number): void => {
     const [y1, y2] = [Math.max(top - 5, from), Math.min(bottom + 5, to)]

@@ -1,5 +1,5 @@
 /** The viewer's elements. An embedding page can fill the slots `controls` and `panel`. */
-import { type Element, make } from './dom.js'
+import { make } from './dom.js'
 
 /** The keys are separated by spaces. */
 export type Shortcut = readonly [keys: string, action: string]
@@ -18,12 +18,12 @@ const shortcuts: readonly Shortcut[] = [
 ]
 
 const textField = { autocomplete: 'off', spellcheck: 'false' }
-const group = (...children: Element[]) => make('span', { class: 'group' }, ...children)
+const group = (...children: HTMLElement[]) => make('span', { class: 'group' }, ...children)
 const control = (id: string, text: string, title: string) =>
   make('button', { id, title, ...(text.length === 1 ? { 'aria-label': title } : {}) }, text)
-const section = (title: string, ...children: Element[]) => make('details', {}, make('summary', {}, title), ...children)
+const section = (title: string, ...children: HTMLElement[]) => make('details', {}, make('summary', {}, title), ...children)
 
-function toolbar(): Element {
+function toolbar(): HTMLElement {
   const file = make('input', { id: 'other', type: 'file', accept: '.ndjson,.json,.jsonl,.txt' })
   return make(
     'div',
@@ -52,7 +52,7 @@ function toolbar(): Element {
   )
 }
 
-function panel(): Element {
+function panel(): HTMLElement {
   return make(
     'aside',
     {},
@@ -74,7 +74,7 @@ function panel(): Element {
   )
 }
 
-export function viewerMarkup(pageShortcuts: readonly Shortcut[]): Element[] {
+export function viewerMarkup(pageShortcuts: readonly Shortcut[]): HTMLElement[] {
   const rows = [...pageShortcuts, ...shortcuts].map(([keys, action]) =>
     make('tr', {}, make('td', {}, ...keys.split(' ').map((key) => make('kbd', {}, key))), make('td', {}, action)),
   )

@@ -1,13 +1,14 @@
 /** Draws the overview strip beside the diagram. */
+
 import type { TraceRecord } from '../event.js'
 import { isIncident } from '../focus.js'
 import { topicOf } from '../topic.js'
-import { browser, type Canvas, page } from './dom.js'
+import { contextOf } from './dom.js'
 import type { Model } from './model.js'
 import { colourOfLife, type Palette, preparePen, type Scene } from './scene.js'
 
 /** The whole run in one strip: how much happens where, faults, matches, and what is in sight. */
-export function drawMap(canvas: Canvas, scene: Scene): void {
+export function drawMap(canvas: HTMLCanvasElement, scene: Scene): void {
   const { pen, width, height } = preparePen(canvas)
   const { model, palette, matches } = scene
   const { run } = model
@@ -36,24 +37,24 @@ export function drawMap(canvas: Canvas, scene: Scene): void {
   }
 }
 
-let thumbnail: { readonly of: string; readonly rows: Int32Array; readonly palette: Palette; readonly image: Canvas } | undefined
+let thumbnail: { readonly of: string; readonly rows: Int32Array; readonly palette: Palette; readonly image: HTMLCanvasElement } | undefined
 
 /** The run at a glance: a mark where an actor does something. Drawn once for each choice of rows. */
-function thumbnailOf({ model, palette }: Scene, width: number, height: number, total: number): Canvas {
+function thumbnailOf({ model, palette }: Scene, width: number, height: number, total: number): HTMLCanvasElement {
   const of = `${width}x${height} ${model.axis}`
   if (thumbnail?.of === of && thumbnail.rows === model.rows && thumbnail.palette === palette) return thumbnail.image
-  const image = page.createElement('canvas') as Canvas
-  const ratio = browser.devicePixelRatio
+  const image = document.createElement('canvas')
+  const ratio = window.devicePixelRatio
   image.width = Math.round(width * ratio)
   image.height = Math.round(height * ratio)
-  const pen = image.getContext('2d')
+  const pen = contextOf(image)
   pen.setTransform(ratio, 0, 0, ratio, 0, 0)
   const { run, rows, columns } = model
   const cell = (width - 10) / Math.max(1, columns.length)
-  const place = new Map(columns.map((a, position) => [a, 5 + position * cell]))
+  const laneX = new Map(columns.map((a, position) => [a, 5 + position * cell]))
   pen.globalAlpha = rows.length > height * 4 ? 0.25 : 0.6
   for (const i of rows) {
-    const x = place.get(run.actorOf[i] as number)
+    const x = laneX.get(run.actorOf[i] as number)
     if (x === undefined) continue
     pen.fillStyle = palette.of(topicOf(run.records[i] as TraceRecord))
     pen.fillRect(x, (model.yOf(i) / total) * height, Math.max(1, cell - 0.5), 1)

@@ -1,6 +1,6 @@
 /**
- * What of a run is shown, and where: which records pass the filters (rows), where a row stands on the vertical axis, which
- * arrows cross a stretch of it. Knows nothing of the page, so that 50,000 events are a matter of arrays.
+ * The viewer's model: which records pass the filters and become rows, where each row is on the vertical axis, and which arrows cross a
+ * range of rows. It uses plain arrays and no DOM, so that it scales to 50,000 events.
  */
 import { isMessage, type TraceRecord, titleOf } from '../event.js'
 import { isHeartbeat, isIncident } from '../focus.js'
@@ -16,53 +16,17 @@ export interface Filter {
   /** Whether to show messages whose other end is a hidden actor. */
   showsHiddenPeers: boolean
   foldsHeartbeats: boolean
-  /** Message types, and 'life' for what is no message. */
+  /** Message types, and 'life' for all other records. */
   readonly hiddenTypes: Set<string>
-  /** '' for any. */
+  /** Empty for any method. */
   method: string
-  /** With all that was asked for its sake, and what it was asked for. */
+  /** Follows a request, with all calls that share its root. */
   request: string
   object: string
 }
 
-/** 'order': every event has a row of its own. 'time': distances are durations. */
+/** With 'order', every event has its own row. With 'time', distances are proportional to durations. */
 export type Axis = 'order' | 'time'
-
-export interface Model {
-  readonly run: Run
-  /** The calls, by request. */
-  readonly spans: ReadonlyMap<string, Span>
-  /** A record of each call, by request. */
-  readonly calls: ReadonlyMap<string | undefined, TraceRecord>
-  readonly filter: Filter
-  /** Raft role changes, by position in Run.actors. */
-  readonly roles: readonly (readonly RoleChange[] | undefined)[]
-  /** The records whose row stands for a run of heartbeat events, with its length. */
-  readonly folds: ReadonlyMap<number, number>
-  axis: Axis
-  /** Pixels a row, on the axis of order; pixels a millisecond, on that of time. */
-  zoom: number
-  /** Pixels from the top of all to the top of what is shown. */
-  top: number
-  selected: number
-  /** Records that are shown, in order. */
-  readonly rows: Int32Array
-  /** Row of each record, -1 when it is not shown. */
-  readonly rowOf: Int32Array
-  /** To be called when the filter has changed. */
-  refilter(): void
-  /** Pixels from the top of all. */
-  yOf(record: number): number
-  height(): number
-  /** First row at or below this y. */
-  rowAt(y: number): number
-  /** Sendings whose arrows touch these rows; both ends are shown. */
-  arrows(firstRow: number, lastRow: number): number[]
-  /** Position in Run.actors of those that are shown. */
-  readonly columns: readonly number[]
-  /** What can be searched for in a record. */
-  textOf(record: number): string
-}
 
 const rowsPerBlock = 256
 /** Space above the first and below the last event, in pixels. */
@@ -93,140 +57,152 @@ export function roleAt({ roles }: Model, a: number, record: number): RoleChange 
   return change?.role === 'unknown' ? undefined : change
 }
 
-export function createModel(run: Run, filter = defaultFilter(run)): Model {
-  const { records, partner } = run
-  const spans = spansOf(run)
-  const wayOf = (request: string | undefined) => (request === undefined ? undefined : (spans.get(request)?.root.request ?? request))
-  const texts: (string | undefined)[] = []
-  const roles = raftRoles(records)
-  const folds = new Map<number, number>()
-  const first = records[0]?.at ?? 0
-  let rows = new Int32Array(0)
-  let rowOf = new Int32Array(records.length)
-  let columns: number[] = []
-  /** By block of rows: sendings above its start whose receiving is at or below it. */
-  let crossing: number[][] = []
-
-  const passes = (record: TraceRecord, about: (objects: readonly string[]) => boolean): boolean => {
+/** Returns the records and actors that pass the filter, and fills `folds`. */
+function applyFilter({ run, spans, filter, folds }: Model): { readonly shown: readonly number[]; readonly columns: readonly number[] } {
+  const { records } = run
+  const rootOf = (request: string | undefined) => (request === undefined ? undefined : (spans.get(request)?.root.request ?? request))
+  // A complete key selects that object. Other text selects every key that contains it.
+  const isExact = records.some(({ objects }) => objects?.includes(filter.object))
+  const matchesObject = (object: string) => (isExact ? object === filter.object : object.includes(filter.object))
+  const passes = (record: TraceRecord): boolean => {
     if (filter.hiddenTypes.has(topicOf(record))) return false
     if (!isMessage(record)) return true
     if (filter.method !== '' && record.method !== filter.method) return false
-    if (filter.request !== '' && wayOf(record.request) !== wayOf(filter.request)) return false
-    return filter.object === '' || about(record.objects ?? [])
+    if (filter.request !== '' && rootOf(record.request) !== rootOf(filter.request)) return false
+    return filter.object === '' || (record.objects ?? []).some(matchesObject)
+  }
+  const passing = [...records.keys()].filter((i) => passes(records[i] as TraceRecord))
+  const following = filter.request !== '' || filter.object !== ''
+  const messages = () => passing.map((i) => records[i] as TraceRecord).filter(isMessage)
+  const actors = following ? new Set(messages().map(({ actor }) => actor)) : filter.actors
+  const hasLane = (name: string | undefined) => name === undefined || !actors || actors.has(name)
+  const shown = passing.filter((i) => {
+    const record = records[i] as TraceRecord
+    return isIncident(record) || (hasLane(record.actor) && (following || filter.showsHiddenPeers || hasLane(record.peer)))
+  })
+  folds.clear()
+  return {
+    shown: filter.foldsHeartbeats && !following ? foldHeartbeats(records, shown, folds) : shown,
+    columns: [...run.actors.keys()].filter((a) => hasLane(run.actors[a]?.name)),
+  }
+}
+
+/** Binary search: returns the first index below `length` for which `isBefore` is false, or `length`. */
+function partitionPoint(length: number, isBefore: (index: number) => boolean): number {
+  let low = 0
+  let high = length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (isBefore(middle)) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+export class Model {
+  readonly run: Run
+  /** The calls, by request id. */
+  readonly spans: ReadonlyMap<string, Span>
+  /** One record of each call, by request id. */
+  readonly calls: ReadonlyMap<string | undefined, TraceRecord>
+  readonly filter: Filter
+  /** Raft role changes, by position in Run.actors. */
+  readonly roles: readonly (readonly RoleChange[] | undefined)[]
+  /** The records whose row stands for a run of heartbeat events, with its length. */
+  readonly folds = new Map<number, number>()
+  axis: Axis = 'order'
+  /** Pixels per row on the 'order' axis, and pixels per millisecond on the 'time' axis. */
+  zoom = rowHeight
+  /** The scroll position, in pixels. */
+  top = 0
+  selected = -1
+  /** The indexes of the visible records, in order. */
+  rows: Int32Array = new Int32Array(0)
+  /** The row of each record, or -1 if it is filtered out. */
+  rowOf: Int32Array = new Int32Array(0)
+  /** The visible actors, as indexes into Run.actors. */
+  columns: readonly number[] = []
+  /** For each block of rows, the sends above it whose receive is in or below it. */
+  #crossing: number[][] = []
+  readonly #texts: (string | undefined)[] = []
+
+  constructor(run: Run, filter = defaultFilter(run)) {
+    const roles = raftRoles(run.records)
+    this.run = run
+    this.filter = filter
+    this.spans = spansOf(run)
+    this.calls = new Map(run.records.filter(({ type }) => type === 'call').map((record) => [record.request, record]))
+    this.roles = run.actors.map(({ name }) => roles.get(name))
+    this.refilter()
   }
 
-  const refilter = (): void => {
-    // A whole key means that object; a part of one all that have it.
-    const exact = records.some(({ objects }) => objects?.includes(filter.object))
-    const about = (objects: readonly string[]) =>
-      exact ? objects.includes(filter.object) : objects.some((object) => object.includes(filter.object))
-    let shown = [...records.keys()].filter((i) => passes(records[i] as TraceRecord, about))
-    const following = filter.request !== '' || filter.object !== ''
-    const messages = () => shown.map((i) => records[i] as TraceRecord).filter(isMessage)
-    const actors = following ? new Set(messages().map(({ actor }) => actor)) : filter.actors
-    const hasLane = (name: string | undefined) => name === undefined || !actors || actors.has(name)
-    shown = shown.filter((i) => {
-      const record = records[i] as TraceRecord
-      return isIncident(record) || (hasLane(record.actor) && (following || filter.showsHiddenPeers || hasLane(record.peer)))
-    })
-    folds.clear()
-    if (filter.foldsHeartbeats && !following) shown = foldHeartbeats(records, shown, folds)
-    columns = [...run.actors.keys()].filter((a) => hasLane(run.actors[a]?.name))
-    rows = Int32Array.from(shown)
-    rowOf = new Int32Array(records.length).fill(-1)
-    for (const [row, i] of rows.entries()) rowOf[i] = row
-    crossing = []
-    for (let row = 0; row < rows.length; row++) {
-      const to = receivingRow(row)
-      for (let block = Math.floor(row / rowsPerBlock) + 1; block * rowsPerBlock <= to; block++)
-        (crossing[block] ??= []).push(rows[row] as number)
+  /** Recomputes the rows. Call it after changing the filter. */
+  refilter(): void {
+    const { shown, columns } = applyFilter(this)
+    this.columns = columns
+    this.rows = Int32Array.from(shown)
+    this.rowOf = new Int32Array(this.run.records.length).fill(-1)
+    for (const [row, i] of shown.entries()) this.rowOf[i] = row
+    this.#crossing = []
+    for (const [row, i] of shown.entries()) {
+      const to = this.#receivingRow(row)
+      for (let block = Math.floor(row / rowsPerBlock) + 1; block * rowsPerBlock <= to; block++) (this.#crossing[block] ??= []).push(i)
     }
   }
 
-  /** Row where the message sent in this row arrives; -1 when it is none, or its arrival is not shown. */
-  const receivingRow = (row: number): number => {
-    const i = rows[row] as number
-    const to = records[i]?.kind === 'sent' && !folds.has(i) ? (partner[i] as number) : -1
-    return to < 0 ? -1 : (rowOf[to] as number)
-  }
-
-  const yOfRow = (row: number): number => {
-    if (model.axis === 'order') return margin + (row + 0.5) * model.zoom
-    return margin + ((records[rows[row] as number]?.at ?? first) - first) * model.zoom
-  }
-
-  const rowAt = (y: number): number => {
-    if (model.axis === 'order') return Math.min(rows.length, Math.max(0, Math.floor((y - margin) / model.zoom)))
-    let low = 0
-    let high = rows.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (yOfRow(middle) < y) low = middle + 1
-      else high = middle
+  /** Returns a record's y, in pixels from the top of the whole diagram. */
+  yOf(record: number): number {
+    const { records } = this.run
+    if (this.axis === 'time') {
+      const first = records[0]?.at ?? 0
+      return margin + ((records[record]?.at ?? first) - first) * this.zoom
     }
-    return low
+    const row = this.rowOf[record] ?? -1
+    if (row >= 0) return margin + (row + 0.5) * this.zoom
+    // A hidden record is placed after the last visible record before it.
+    return margin + partitionPoint(this.rows.length, (other) => (this.rows[other] as number) < record) * this.zoom
   }
 
-  const model: Model = {
-    run,
-    spans,
-    filter,
-    folds,
-    calls: new Map(records.filter(({ type }) => type === 'call').map((record) => [record.request, record])),
-    roles: run.actors.map(({ name }) => roles.get(name)),
-    axis: 'order',
-    zoom: rowHeight,
-    top: 0,
-    selected: -1,
-    get rows() {
-      return rows
-    },
-    get rowOf() {
-      return rowOf
-    },
-    get columns() {
-      return columns
-    },
-    refilter,
-    yOf(record) {
-      const row = rowOf[record] ?? -1
-      if (row >= 0) return yOfRow(row)
-      // Where it would be: behind the last shown record before it.
-      let low = 0
-      let high = rows.length
-      while (low < high) {
-        const middle = (low + high) >>> 1
-        if ((rows[middle] as number) < record) low = middle + 1
-        else high = middle
-      }
-      return model.axis === 'order' ? margin + low * model.zoom : margin + ((records[record]?.at ?? first) - first) * model.zoom
-    },
-    height: () => (rows.length === 0 ? 0 : yOfRow(rows.length - 1) + margin + (model.axis === 'order' ? model.zoom / 2 : 0)),
-    rowAt,
-    arrows(firstRow, lastRow) {
-      const block = Math.floor(firstRow / rowsPerBlock)
-      const found = (crossing[block] ?? []).filter((i) => receivingRow(rowOf[i] as number) >= firstRow)
-      for (let row = block * rowsPerBlock; row <= lastRow && row < rows.length; row++)
-        if (receivingRow(row) >= firstRow) found.push(rows[row] as number)
-      return found
-    },
-    textOf(record) {
-      const known = texts[record]
-      if (known !== undefined) return known
-      const one = records[record] as TraceRecord
-      const text =
-        `${one.actor}#${one.incarnation} ${titleOf(one)} ${one.detail ?? ''} ${one.request ?? ''} ${one.objects?.join(' ') ?? ''}`.toLowerCase()
-      texts[record] = text
-      return text
-    },
+  height(): number {
+    const last = this.rows.at(-1)
+    return last === undefined ? 0 : this.yOf(last) + margin + (this.axis === 'order' ? this.zoom / 2 : 0)
   }
-  refilter()
-  return model
+
+  /** Returns the first row at or below this y. */
+  rowAt(y: number): number {
+    if (this.axis === 'order') return Math.min(this.rows.length, Math.max(0, Math.floor((y - margin) / this.zoom)))
+    return partitionPoint(this.rows.length, (row) => this.yOf(this.rows[row] as number) < y)
+  }
+
+  /** Returns the sends whose arrows touch these rows and have both ends visible. */
+  arrows(firstRow: number, lastRow: number): number[] {
+    const block = Math.floor(firstRow / rowsPerBlock)
+    const found = (this.#crossing[block] ?? []).filter((i) => this.#receivingRow(this.rowOf[i] as number) >= firstRow)
+    for (let row = block * rowsPerBlock; row <= lastRow && row < this.rows.length; row++)
+      if (this.#receivingRow(row) >= firstRow) found.push(this.rows[row] as number)
+    return found
+  }
+
+  /** Returns a record's searchable text, in lower case. */
+  textOf(record: number): string {
+    const one = this.run.records[record] as TraceRecord
+    this.#texts[record] ??=
+      `${one.actor}#${one.incarnation} ${titleOf(one)} ${one.detail ?? ''} ${one.request ?? ''} ${one.objects?.join(' ') ?? ''}`.toLowerCase()
+    return this.#texts[record]
+  }
+
+  /** Returns the row in which this row's message is received, or -1 if there is no such visible row. */
+  #receivingRow(row: number): number {
+    const i = this.rows[row] as number
+    const to = this.run.records[i]?.kind === 'sent' && !this.folds.has(i) ? (this.run.partner[i] as number) : -1
+    return to < 0 ? -1 : (this.rowOf[to] as number)
+  }
 }
 
 /**
- * Of each actor the last of its events that happened before record `i`, and the first that happened after it, as
- * positions in the actor's events (-1 and the number of events where there is none). All between is concurrent with it.
+ * Returns the causal cone of record `i`. For each actor, `past` is its last event that happened before the record (or -1), and `future` is
+ * its first event that happened after it (or the number of events). Both are positions in the actor's events. The events in between are
+ * concurrent with the record.
  */
 export function coneOf({ actors, actorOf, indexOf, known }: Run, i: number): readonly { readonly past: number; readonly future: number }[] {
   const width = actors.length
@@ -234,14 +210,8 @@ export function coneOf({ actors, actorOf, indexOf, known }: Run, i: number): rea
   const index = indexOf[i] as number
   return actors.map(({ events }, a) => {
     const past = (known[i * width + a] as number) - 1
-    // Knowledge only grows along an actor's events.
-    let low = 0
-    let high = events.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if ((known[(events[middle] as number) * width + self] as number) >= index) high = middle
-      else low = middle + 1
-    }
-    return a === self ? { past: index - 2, future: index } : { past, future: low }
+    // Binary search works because clock entries never decrease along an actor's events.
+    const future = partitionPoint(events.length, (at) => (known[(events[at] as number) * width + self] as number) < index)
+    return a === self ? { past: index - 2, future: index } : { past, future }
   })
 }

@@ -1,28 +1,28 @@
-/** The panel beside the diagram: what is known of the selected event, and the filters. */
+/** The side panel: the selected event's details, and the filters. */
 import { isMessage, type TraceRecord, titleOf } from '../event.js'
 import { clockOf } from '../run.js'
 import { topicOf } from '../topic.js'
-import { button, type Element, element, make, type Root } from './dom.js'
+import { button, element, make } from './dom.js'
 import type { Drawn } from './draw.js'
 import { type Model, roleAt } from './model.js'
 
-/** What the panel asks of the viewer. */
+/** The viewer's operations that the panel calls. */
 export interface PanelActions {
-  readonly root: Root
+  readonly root: ShadowRoot
   select(record: number): void
   follow(what: { readonly request?: string; readonly object?: string }): void
-  /** The filter was changed. */
+  /** Called after the filter has changed. */
   filtered(): void
 }
 
-/** Shows the selected event, or how to begin. */
+/** Shows the selected event, or an overview if none is selected. */
 export function showDetails(model: Model, actions: PanelActions): void {
-  const place = element(actions.root, 'details')
+  const details = element(actions.root, 'details')
   const i = model.selected
   const record = model.run.records[i]
-  if (!record) return place.replaceChildren(...overview(model))
+  if (!record) return details.replaceChildren(...overview(model))
   const partner = model.run.partner[i] ?? -1
-  const buttons: Element[] = []
+  const buttons: HTMLElement[] = []
   if (partner >= 0)
     buttons.push(
       button(record.kind === 'sent' ? 'Go to receiver →' : '← Go to sender', 'Shortcut: left and right arrow keys', () =>
@@ -36,7 +36,7 @@ export function showDetails(model: Model, actions: PanelActions): void {
     buttons.push(button(`Follow ${object}`, 'Show only events for this object (o)', () => actions.follow({ object })))
   const fate =
     record.kind === 'sent' && partner < 0 ? 'Not handled: it was lost or rejected, or is still in flight where the trace ends.' : ''
-  place.replaceChildren(
+  details.replaceChildren(
     make('h2', { class: record.kind }, isMessage(record) ? titleOf(record) : record.kind),
     make('p', { class: 'detail' }, record.detail ?? ''),
     make('p', {}, fate),
@@ -48,7 +48,7 @@ export function showDetails(model: Model, actions: PanelActions): void {
   )
 }
 
-function overview({ run, rows }: Model): Element[] {
+function overview({ run, rows }: Model): HTMLElement[] {
   const { records, actors } = run
   const count = (kind: string) => records.filter((record) => record.kind === kind).length
   const fact = (name: string, value: string) => [make('dt', {}, name), make('dd', {}, value)]
@@ -68,7 +68,7 @@ function overview({ run, rows }: Model): Element[] {
   ]
 }
 
-function facts(model: Model, i: number, record: TraceRecord, partner: number): Element[] {
+function facts(model: Model, i: number, record: TraceRecord, partner: number): HTMLElement[] {
   const { run, spans } = model
   const raft = roleAt(model, run.actorOf[i] ?? -1, i)
   const other = run.records[partner]
@@ -91,7 +91,7 @@ function facts(model: Model, i: number, record: TraceRecord, partner: number): E
   return rows.flatMap(([name, value]) => (value === undefined ? [] : [make('dt', {}, name), make('dd', {}, value)]))
 }
 
-function clock({ run }: Model, i: number, record: TraceRecord): Element {
+function clock({ run }: Model, i: number, record: TraceRecord): HTMLElement {
   const entries = Object.entries(clockOf(run, i)).flatMap(([name, entry]) => {
     const own = name === record.actor
     return [make(own ? 'b' : 'span', {}, name), make(own ? 'b' : 'span', {}, String(entry))]
@@ -101,7 +101,7 @@ function clock({ run }: Model, i: number, record: TraceRecord): Element {
 
 /** Updates the status line and the toolbar's toggles. `compared` names the shown run when there are two. */
 export function showStatus(
-  root: Root,
+  root: ShadowRoot,
   { run, rows, columns, axis, filter, folds }: Model,
   drawn: Drawn,
   compared: string | undefined,
@@ -125,12 +125,12 @@ export function showStatus(
     element(root, id).setAttribute('aria-pressed', String(isOn))
 }
 
-/** Fills the filters for a run. */
+/** Renders the filter controls for a run. */
 export function showFilters(model: Model, actions: PanelActions): void {
   showTypes(model, actions)
   showMethods(model, actions)
   showActors(model, actions)
-  element(actions.root, 'object').value = model.filter.object
+  element<HTMLInputElement>(actions.root, 'object').value = model.filter.object
   const objects = new Set(model.run.records.flatMap(({ objects }) => objects ?? []))
   element(actions.root, 'objects').replaceChildren(...[...objects].sort().map((object) => make('option', { value: object })))
 }
@@ -153,7 +153,7 @@ function showTypes({ run, filter }: Model, actions: PanelActions): void {
 
 function showMethods({ run, filter }: Model, actions: PanelActions): void {
   const methods = new Set(run.records.flatMap(({ method }) => method ?? []))
-  const select = element(actions.root, 'method')
+  const select = element<HTMLSelectElement>(actions.root, 'method')
   select.replaceChildren(
     make('option', { value: '' }, 'any'),
     ...[...methods].sort().map((method) => make('option', { value: method }, method)),
@@ -166,7 +166,7 @@ function showMethods({ run, filter }: Model, actions: PanelActions): void {
 }
 
 function showActors({ run, filter }: Model, actions: PanelActions): void {
-  const boxes: Element[] = []
+  const boxes: HTMLInputElement[] = []
   const lines = run.actors.map(({ name, events }) => {
     const box = make('input', { type: 'checkbox' })
     box.checked = filter.actors?.has(name) ?? true
@@ -187,17 +187,17 @@ function showActors({ run, filter }: Model, actions: PanelActions): void {
   }
   bind(element(actions.root, 'all-actors'), 'click', () => all(true))
   bind(element(actions.root, 'no-actors'), 'click', () => all(false))
-  const hiddenPeers = element(actions.root, 'hidden-peers')
+  const hiddenPeers = element<HTMLInputElement>(actions.root, 'hidden-peers')
   bind(hiddenPeers, 'change', () => {
     filter.showsHiddenPeers = hiddenPeers.checked
     actions.filtered()
   })
 }
 
-const bound = new WeakMap<Element, Map<string, () => void>>()
+const bound = new WeakMap<HTMLElement, Map<string, () => void>>()
 
-/** Like addEventListener, but the last listener of a kind is the only one: filters are filled anew for another run. */
-function bind(target: Element, type: string, run: () => void): void {
+/** Like addEventListener, but replaces the previous listener of this type. The filters are rendered again for each run. */
+function bind(target: HTMLElement, type: string, run: () => void): void {
   const known = bound.get(target) ?? new Map<string, () => void>()
   bound.set(target, known)
   if (!known.has(type))

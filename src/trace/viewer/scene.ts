@@ -1,5 +1,5 @@
 /** What the drawing modules share: the scene, its colours and a few canvas helpers. */
-import { browser, type Canvas, type Element, type Pen } from './dom.js'
+import { contextOf } from './dom.js'
 import type { Layout } from './layout.js'
 import type { Model } from './model.js'
 
@@ -8,11 +8,11 @@ export interface Palette {
 }
 
 /** The style sheet's colours, resolved for the current colour scheme through a hidden element. */
-export function readPalette(swatch: Element): Palette {
+export function readPalette(swatch: HTMLElement): Palette {
   const known = new Map<string, string>()
   const resolve = (name: string): string => {
     swatch.style.setProperty('color', `var(--trace-${name})`)
-    const colour = browser.getComputedStyle(swatch).getPropertyValue('color')
+    const colour = window.getComputedStyle(swatch).getPropertyValue('color')
     known.set(name, colour)
     return colour
   }
@@ -36,28 +36,28 @@ export interface Scene {
 export const font = (size: number, weight = 400): string => `${weight} ${size}px Inter, system-ui, "DejaVu Sans", sans-serif`
 
 /** Shortens a text to one line of at most `width` pixels in the pen's font. */
-export function ellipsize(pen: Pen, text: string, width: number): string {
+export function ellipsize(pen: CanvasRenderingContext2D, text: string, width: number): string {
   let fitted = text.slice(0, 300)
   for (let size = pen.measureText(fitted).width; size > width && fitted.length > 1; size = pen.measureText(fitted).width)
     fitted = `${fitted.slice(0, Math.max(0, Math.floor((fitted.length * width) / size) - 1))}…`
   return fitted
 }
 
-/** Fits a canvas to its place on the page and returns its pen, in CSS pixels. */
-export function preparePen(canvas: Canvas): { pen: Pen; width: number; height: number } {
+/** Sizes a canvas's buffer to its CSS size, and returns a context that draws in CSS pixels. */
+export function preparePen(canvas: HTMLCanvasElement): { pen: CanvasRenderingContext2D; width: number; height: number } {
   const { width, height } = canvas.getBoundingClientRect()
-  const ratio = browser.devicePixelRatio
+  const ratio = window.devicePixelRatio
   const [w, h] = [Math.round(width * ratio), Math.round(height * ratio)]
   if (canvas.width !== w || canvas.height !== h) {
     canvas.width = w
     canvas.height = h
   }
-  const pen = canvas.getContext('2d')
+  const pen = contextOf(canvas)
   pen.setTransform(ratio, 0, 0, ratio, 0, 0)
   return { pen, width, height }
 }
 
-export function line(pen: Pen, x1: number, y1: number, x2: number, y2: number): void {
+export function line(pen: CanvasRenderingContext2D, x1: number, y1: number, x2: number, y2: number): void {
   pen.beginPath()
   pen.moveTo(x1, y1)
   pen.lineTo(x2, y2)

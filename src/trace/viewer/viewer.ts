@@ -9,13 +9,13 @@ import { parseTrace } from '../file.js'
 import { involvedActors, isHeartbeat, isIncident, type Visibility } from '../focus.js'
 import { readRun } from '../run.js'
 import { topicOf } from '../topic.js'
-import { attachRoot, browser, button, type Canvas, type Element, element, make, observeAppearance, type Root } from './dom.js'
+import { attachRoot, button, element, make, observeAppearance } from './dom.js'
 import { drawDiagram } from './draw.js'
 import { type Commands, listen } from './input.js'
 import { rowHeight } from './layout.js'
 import { type Shortcut, viewerMarkup } from './markup.js'
 import { drawMap } from './minimap.js'
-import { createModel, type Model } from './model.js'
+import { Model } from './model.js'
 import { type PanelActions, showDetails, showFilters, showStatus } from './panel.js'
 import { type Palette, readPalette } from './scene.js'
 import { viewerStyle } from './style.js'
@@ -29,7 +29,7 @@ export interface ViewerOptions {
 }
 
 export class TraceViewer implements Commands, PanelActions {
-  readonly root: Root
+  readonly root: ShadowRoot
   readonly viewport: Viewport
   /** Stops observing the page. */
   readonly close: () => void
@@ -42,12 +42,12 @@ export class TraceViewer implements Commands, PanelActions {
   #isDrawPending = false
 
   /** `host` is an element of the page that has a height and no shadow root yet. */
-  constructor(host: object, file: TraceFile, { embedded = false, shortcuts = [] }: ViewerOptions = {}) {
+  constructor(host: HTMLElement, file: TraceFile, { embedded = false, shortcuts = [] }: ViewerOptions = {}) {
     this.root = attachRoot(host, viewerStyle, viewerMarkup(shortcuts))
-    this.#model = createModel(readRun(file.header, file.records))
+    this.#model = new Model(readRun(file.header, file.records))
     this.#palette = readPalette(this.#element('swatch'))
     this.viewport = new Viewport(
-      this.#element('diagram') as Canvas,
+      this.#element<HTMLCanvasElement>('diagram'),
       () => this.#model,
       () => this.#draw(),
     )
@@ -74,7 +74,7 @@ export class TraceViewer implements Commands, PanelActions {
   update({ header, records }: TraceFile): void {
     const { filter, axis, zoom, run } = this.#model
     for (const { kind, actor } of records.slice(run.records.length)) if (kind === 'fault' || kind === 'crashed') filter.actors?.add(actor)
-    this.#model = Object.assign(createModel(readRun(header, records), filter), { axis, zoom })
+    this.#model = Object.assign(new Model(readRun(header, records), filter), { axis, zoom })
     const { rows, folds } = this.#model
     const violation = rows.findLast((i) => i >= run.records.length && records[i]?.kind === 'violation')
     this.#model.selected = violation ?? rows.findLast((i) => !folds.has(i)) ?? -1
@@ -83,14 +83,14 @@ export class TraceViewer implements Commands, PanelActions {
     this.viewport.scrollToShare(1)
   }
 
-  #element(id: string): Element {
-    return element(this.root, id)
+  #element<T extends HTMLElement = HTMLElement>(id: string): T {
+    return element<T>(this.root, id)
   }
 
   #draw(): void {
     if (this.#isDrawPending) return
     this.#isDrawPending = true
-    browser.requestAnimationFrame(() => {
+    window.requestAnimationFrame(() => {
       this.#isDrawPending = false
       const { left, layout, width, height } = this.viewport
       if (width <= 0 || height <= 0) return
@@ -104,8 +104,8 @@ export class TraceViewer implements Commands, PanelActions {
         showsCausality: this.#showsCausality,
         divergence: this.#comparison?.divergence?.at ?? -1,
       }
-      showStatus(this.root, this.#model, drawDiagram(this.#element('diagram') as Canvas, scene), this.#comparison?.shown)
-      drawMap(this.#element('map') as Canvas, scene)
+      showStatus(this.root, this.#model, drawDiagram(this.#element<HTMLCanvasElement>('diagram'), scene), this.#comparison?.shown)
+      drawMap(this.#element<HTMLCanvasElement>('map'), scene)
     })
   }
 
@@ -114,8 +114,8 @@ export class TraceViewer implements Commands, PanelActions {
     this.#element('title').textContent = header.title ?? originOf(header)
     this.#element('origin').textContent = header.title === undefined ? '' : originOf(header)
     this.#element('question').textContent = header.question ?? ''
-    this.#element('violation').disabled = !records.some(({ kind }) => kind === 'violation')
-    this.#element('crash').disabled = !records.some(({ kind }) => kind === 'crashed' || kind === 'fault')
+    this.#element<HTMLButtonElement>('violation').disabled = !records.some(({ kind }) => kind === 'violation')
+    this.#element<HTMLButtonElement>('crash').disabled = !records.some(({ kind }) => kind === 'crashed' || kind === 'fault')
     this.#element('swap').hidden = !this.#comparison
     this.#element('swap').textContent = `Run ${this.#comparison?.shown ?? 'A'}`
     showFilters(this.#model, this)
@@ -132,8 +132,8 @@ export class TraceViewer implements Commands, PanelActions {
     this.select(incident)
     this.#showsCausality = false
     // The causes of a violation are above it, and the effects of a fault are below it.
-    if (incident >= 0) this.viewport.place(incident, records[incident]?.kind === 'violation' ? 0.85 : 0.2)
-    else this.viewport.place(model.rows.find((i) => records[i]?.kind === 'sent') ?? 0, 0.05)
+    if (incident >= 0) this.viewport.scrollToRecord(incident, records[incident]?.kind === 'violation' ? 0.85 : 0.2)
+    else this.viewport.scrollToRecord(model.rows.find((i) => records[i]?.kind === 'sent') ?? 0, 0.05)
   }
 
   #applyFilters(): void {
@@ -146,7 +146,7 @@ export class TraceViewer implements Commands, PanelActions {
     const anchor = this.viewport.anchor()
     model.refilter()
     model.zoom = Math.max(model.zoom, this.viewport.fitZoom())
-    this.viewport.place(anchor)
+    this.viewport.scrollToRecord(anchor)
     if (model.selected < 0) showDetails(model, this)
   }
 
@@ -198,11 +198,12 @@ export class TraceViewer implements Commands, PanelActions {
 
   /** Searches the whole run. While typing it jumps only among visible events, so that half a word does not lift the filters. */
   search(jump = true): void {
-    const words = this.#element('search').value.trim().toLowerCase()
+    const words = this.#element<HTMLInputElement>('search').value.trim().toLowerCase()
     const model = this.#model
     const found = words === '' ? [] : [...model.run.records.keys()].filter((i) => model.textOf(i).includes(words))
     this.#matches = new Set(found)
-    this.#element('search-next').disabled = this.#element('search-previous').disabled = found.length === 0
+    this.#element<HTMLButtonElement>('search-next').disabled = this.#element<HTMLButtonElement>('search-previous').disabled =
+      found.length === 0
     this.#element('found').textContent = words === '' ? '' : `${found.length.toLocaleString('en')} found`
     const visible = found.filter((i) => model.rowOf[i] !== -1 && !model.folds.has(i))
     const first = visible.find((i) => model.yOf(i) >= model.top) ?? visible[0]
@@ -236,9 +237,9 @@ export class TraceViewer implements Commands, PanelActions {
   }
 
   step(by: 1 | -1, anyActor: boolean): void {
-    const { rows, run, selected, top, folds, rowAt } = this.#model
+    const { rows, run, selected, top, folds } = this.#model
     const fits = (i: number) => !folds.has(i) && (anyActor || selected < 0 || run.actorOf[i] === run.actorOf[selected])
-    const from = selected < 0 ? (rows[rowAt(top)] ?? 0) - by : selected
+    const from = selected < 0 ? (rows[this.#model.rowAt(top)] ?? 0) - by : selected
     const next = by > 0 ? rows.find((i) => i > from && fits(i)) : rows.findLast((i) => i < from && fits(i))
     if (next !== undefined) this.select(next)
   }
@@ -276,7 +277,7 @@ export class TraceViewer implements Commands, PanelActions {
   /** Loads a second run and goes to the first difference. */
   compare({ header, records }: TraceFile): void {
     if (this.#comparison?.shown === 'B') this.swap()
-    const other = createModel(readRun(header, records), this.#model.filter)
+    const other = new Model(readRun(header, records), this.#model.filter)
     const divergence = firstDivergence(this.#model.run.records, other.run.records)
     this.#comparison = { other, shown: 'A', divergence }
     this.#showRun()
@@ -288,7 +289,7 @@ export class TraceViewer implements Commands, PanelActions {
     this.toDivergence()
   }
 
-  #showBanner(...content: (Element | string)[]): void {
+  #showBanner(...content: (HTMLElement | string)[]): void {
     this.#element('banner').hidden = false
     this.#element('banner').replaceChildren(...content)
   }

@@ -1,5 +1,4 @@
 /** Scrolling, zooming and hit testing. */
-import type { Canvas } from './dom.js'
 import { gutter, type Layout, layoutOf, rowHeight } from './layout.js'
 import type { Model } from './model.js'
 
@@ -8,11 +7,11 @@ const pixelsPerMsMax = 100_000
 export class Viewport {
   /** Horizontal scroll offset in pixels. */
   left = 0
-  readonly #canvas: Canvas
+  readonly #canvas: HTMLCanvasElement
   readonly #model: () => Model
   readonly #changed: () => void
 
-  constructor(canvas: Canvas, model: () => Model, changed: () => void) {
+  constructor(canvas: HTMLCanvasElement, model: () => Model, changed: () => void) {
     this.#canvas = canvas
     this.#model = model
     this.#changed = changed
@@ -53,7 +52,7 @@ export class Viewport {
   }
 
   /** Scrolls so that a record is `share` of the way down. */
-  place(record: number, share = 0.5): void {
+  scrollToRecord(record: number, share = 0.5): void {
     // Half a row more, so that the top edge falls between two rows.
     this.scrollTo(this.#model().yOf(record) - (Math.floor((this.height * share) / rowHeight) + 0.5) * rowHeight)
   }
@@ -62,7 +61,7 @@ export class Viewport {
   reveal(record: number): void {
     const model = this.#model()
     const y = model.yOf(record) - model.top
-    if (y < 30 || y > this.height - 30) this.place(record)
+    if (y < 30 || y > this.height - 30) this.scrollToRecord(record)
     const x = this.#xOf(record)
     if (x < gutter + 20 || x > this.width - 20) this.slideBy(x - this.width / 2)
   }
@@ -100,7 +99,7 @@ export class Viewport {
     model.axis = model.axis === 'order' ? 'time' : 'order'
     const span = Math.max(0.001, model.run.records.at(-1)?.at ?? 1)
     model.zoom = model.axis === 'order' ? rowHeight : Math.max(this.fitZoom(), (rowHeight * model.rows.length) / span / 4)
-    this.place(anchor)
+    this.scrollToRecord(anchor)
   }
 
   /** The record at a point of the canvas, or -1. */

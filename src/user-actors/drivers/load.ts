@@ -1,5 +1,5 @@
 import { CodedError } from '../../base/errors.js'
-import { importUserModule } from '../../jobs/user-module.js'
+import { importUserModule } from '../../kernel/thread/user-module.js'
 import { exportedSystem } from '../definition.js'
 import type { SystemDefinition } from '../types.js'
 

@@ -1,4 +1,4 @@
-/** Expressions that choose devices: what they cost at worst, or why they are refused; compared with kube-apiserver 1.36's. */
+/** The worst-case cost or compile error of CEL device selectors, compared with kube-apiserver 1.36. */
 import t from 'tap'
 import { deviceExpression } from '../../../src/api/cel/device.js'
 
@@ -50,10 +50,10 @@ const expressions: readonly (readonly [text: string, found: number | string])[] 
   ],
 ]
 
-t.test('an expression about a device is priced, or refused in upstream’s words', async (t) => {
+t.test('a device selector has upstream’s cost estimate or error message', async (t) => {
   const found = expressions.map(([text]) => {
-    const judged = deviceExpression(text)
-    return [text, 'costMax' in judged ? judged.costMax : `${judged.isInternal ? 'InternalError: ' : ''}${judged.error}`]
+    const compiled = deviceExpression(text)
+    return [text, 'costMax' in compiled ? compiled.costMax : `${compiled.isInternal ? 'InternalError: ' : ''}${compiled.error}`]
   })
   t.strictSame(found, expressions)
 })

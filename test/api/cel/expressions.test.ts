@@ -1,10 +1,10 @@
-/** What expressions give and cost over an object, in all of Kubernetes' functions; compared with kube-apiserver 1.36's. */
+/** The results and costs of CEL expressions across Kubernetes' function libraries, compared with kube-apiserver 1.36. */
 import t from 'tap'
-import { declare, named } from '../../../src/api/cel/declarations.js'
+import { declare, namedTypesOf } from '../../../src/api/cel/declarations.js'
 import { type Environment, functions } from '../../../src/api/cel/environment.js'
 import { CompileError, compile } from '../../../src/api/cel/program.js'
 import { typedValue } from '../../../src/api/cel/typed-values.js'
-import { Fault } from '../../../src/api/cel/values.js'
+import { CelError } from '../../../src/api/cel/values.js'
 import type { Schema } from '../../../src/api/validation/apiextensions/schema-parts.js'
 
 const text = { type: 'string' }
@@ -46,7 +46,7 @@ const self = {
   'x-y': 'z',
 }
 
-/** Expression, what it gives (`!` before an error), and its cost. */
+/** [expression, result, cost]. A result that starts with `!` is an error. */
 const expressions: readonly (readonly [string, string, number])[] = [
   ['"%f %.2f %e %.1e".format([1234567.891, 1234.5, 1234.5, 0.00012])', '1,234,567.891000 1,234.50 1.234500×10⁰³ 1.200000×10⁻⁰⁴', 2],
   ['"%.0f %.0f %.1f".format([2.5, 3.5, 0.25])', '2 4 0.2', 2],
@@ -145,27 +145,27 @@ const expressions: readonly (readonly [string, string, number])[] = [
   ['string(self.lm.map(e, {"k": e.k}).size())', '2', 93],
 ]
 const declaration = declare(schema, false)
-const types = declaration && named(declaration, 'selfType')
+const types = declaration && namedTypesOf(declaration, 'selfType')
 const environment: Environment = {
   variables: new Map(types ? [['self', types.type]] : []),
   functions,
   struct: (name) => types?.structs.get(name),
 }
 
-t.test('expressions give what they should, at its price', async (t) => {
-  for (const [expression, wanted, price] of expressions) {
+t.test('expressions have the expected result and cost', async (t) => {
+  for (const [expression, expected, expectedCost] of expressions) {
     const program = compile(expression, environment)
     if (program instanceof CompileError) {
       t.fail(expression, { program })
       continue
     }
     const { value, cost } = program.run((name) => (name === 'self' ? typedValue(self, schema) : undefined))
-    t.strictSame([value instanceof Fault ? `!${value.message}` : value, cost], [wanted, price], expression)
+    t.strictSame([value instanceof CelError ? `!${value.message}` : value, cost], [expected, expectedCost], expression)
   }
 })
 
-/** Expression and what is wrong with it. */
-const mistakes: readonly (readonly [string, string])[] = [
+/** [expression, compile error]. */
+const compileErrors: readonly (readonly [string, string])[] = [
   [
     'self.a ==',
     "ERROR: <input>:1:10: Syntax error: mismatched input '<EOF>' expecting {'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}\n | self.a ==\n | .........^",
@@ -224,9 +224,15 @@ const mistakes: readonly (readonly [string, string])[] = [
   ['self.a.find("[") == ""', 'error parsing regexp: missing closing ]: `[`'],
 ]
 
-t.test('mistakes are told in upstream’s words', async (t) => {
-  for (const [expression, wanted] of mistakes) {
+t.test('compile errors match upstream’s messages', async (t) => {
+  for (const [expression, expected] of compileErrors) {
     const program = compile(expression, environment)
-    t.equal(program instanceof CompileError ? program.message : 'nothing', wanted, expression)
+    t.equal(program instanceof CompileError ? program.message : 'nothing', expected, expression)
   }
+})
+
+t.test('an optional that holds null has a value', async (t) => {
+  const run = (expression: string) => compile(expression, environment).run(() => undefined).value
+  t.equal(run('optional.of(null).value()'), null)
+  t.match(run('optional.none().value()'), { message: 'optional.none() dereference' })
 })

@@ -1,12 +1,12 @@
-/** Expressions that a seed draws, in order and garbled: whatever they are, there is an answer, and always the same one. */
+/** Fuzzes CEL with seeded well-formed and corrupted expressions. Each must give a deterministic result or error, and never throw. */
 import fc from 'fast-check'
 import t from 'tap'
-import { declare, named } from '../../../src/api/cel/declarations.js'
+import { declare, namedTypesOf } from '../../../src/api/cel/declarations.js'
 import { type Environment, functions } from '../../../src/api/cel/environment.js'
 import { CompileError, callCostMax, compile } from '../../../src/api/cel/program.js'
 import { typedValue } from '../../../src/api/cel/typed-values.js'
 import { dynType } from '../../../src/api/cel/types.js'
-import { Fault } from '../../../src/api/cel/values.js'
+import { CelError } from '../../../src/api/cel/values.js'
 import type { Schema } from '../../../src/api/validation/apiextensions/schema-parts.js'
 import { definitionOf, definitionsPath } from '../../support/definitions.js'
 import { policiesPath, policyWorld, rulesFor } from '../../support/policies.js'
@@ -29,7 +29,7 @@ const schema: Schema = {
 }
 const self = { s: 'a.b/c', i: 3, d: 0.5, l: [3, 1, 2], m: { a: '1', b: '2' }, o: { t: '2026-01-01T00:00:00Z' }, x: '50%' }
 
-/** Every function that there is, by the name that it is called by. */
+/** The names of all callable functions. */
 const names = [...functions].map(([name]) => name).filter((name) => /^[A-Za-z][\w.]*$/.test(name))
 const atoms = [
   'self',
@@ -94,7 +94,7 @@ const expressions = fc.letrec<{ expression: string }>((tie) => {
     ),
   }
 })
-/** A text with some of its letters replaced by others. */
+/** An expression with a few characters inserted, replaced or deleted. */
 const garbled = fc
   .tuple(
     expressions.expression,
@@ -110,24 +110,24 @@ const garbled = fc
 
 const declaration = declare(schema, true)
 if (!declaration) throw new Error('the schema has no type')
-const { type, structs } = named(declaration, 'selfType')
+const { type, structs } = namedTypesOf(declaration, 'selfType')
 const typed: Environment = { variables: new Map([['self', type]]), functions, struct: (name) => structs.get(name) }
-/** Where `self` may be anything, far more expressions can be run. */
-const free: Environment = { ...typed, variables: new Map([['self', dynType]]) }
+/** With `self` declared as dyn, many more expressions pass the type checker and run. */
+const untyped: Environment = { ...typed, variables: new Map([['self', dynType]]) }
 
-/** What comes of an expression, as a text. */
+/** Compiles and runs an expression, and describes the outcome. */
 function outcome(expression: string, environment = typed): string {
   const program = compile(expression, environment)
   if (program instanceof CompileError) return program.message
   const { value, cost } = program.run((name) => (name === 'self' ? typedValue(self, schema) : undefined), callCostMax)
-  return `${cost} ${value instanceof Fault ? value.message : typeof value}`
+  return `${cost} ${value instanceof CelError ? value.message : typeof value}`
 }
 
-t.test('every expression has an outcome, and the same one each time', async (t) => {
+t.test('every expression has a deterministic outcome', async (t) => {
   let ran = 0
   fc.assert(
     fc.property(fc.oneof(expressions.expression, garbled), (expression) => {
-      return [typed, free].every((environment) => {
+      return [typed, untyped].every((environment) => {
         const first = outcome(expression, environment)
         if (/^\d/.test(first)) ran++
         return first !== '' && outcome(expression, environment) === first
@@ -135,10 +135,10 @@ t.test('every expression has an outcome, and the same one each time', async (t) 
     }),
     { seed, numRuns: 1500 },
   )
-  t.ok(ran > 100, `${ran} of them could be run`)
+  t.ok(ran > 100, `${ran} expressions ran`)
 })
 
-t.test('nesting without end is refused', async (t) => {
+t.test('very deep nesting does not overflow the stack', async (t) => {
   const deep = 100_000
   for (const [before, after] of [
     ['(', ')'],
@@ -152,8 +152,8 @@ t.test('nesting without end is refused', async (t) => {
     t.type(outcome(`${before.repeat(deep)}1${after.repeat(deep)}`), 'string', before)
 })
 
-t.test('the API answers whatever it is sent', async (t) => {
-  const world = await policyWorld()
+t.test('no expression in a CRD or policy causes a 500', async (t) => {
+  const server = await policyWorld()
   const matchConstraints = rulesFor('', 'configmaps')
   const codes = new Set<number>()
   let i = 0
@@ -170,7 +170,7 @@ t.test('the API answers whatever it is sent', async (t) => {
         [`${definitionsPath}?dryRun=All`, definition],
         [`${policiesPath}/validatingadmissionpolicies?dryRun=All`, policy],
       ] as const)
-        codes.add((await world.ask('POST', path, body)).code)
+        codes.add((await server.ask('POST', path, body)).code)
     }),
     { seed, numRuns: 100 },
   )

@@ -1,6 +1,6 @@
 /**
- * The official conformance tests of CEL, as far as they are of the language without protobuf messages and of the extensions
- * that Kubernetes has.
+ * Runs CEL's official conformance tests for the language and for the extensions that Kubernetes enables, except those with protobuf
+ * messages.
  */
 import { getConformanceSuite, type IncrementalTest, type IncrementalTestSuite } from '@bufbuild/cel-spec/testdata/tests.js'
 import t from 'tap'
@@ -8,7 +8,7 @@ import { equal } from '../../../src/api/cel/compare.js'
 import { functions, noStructs } from '../../../src/api/cel/environment.js'
 import { CompileError, compile } from '../../../src/api/cel/program.js'
 import { dynType, type Type } from '../../../src/api/cel/types.js'
-import { ArrayList, EntryMap, Fault, TypeValue, Uint, type Value } from '../../../src/api/cel/values.js'
+import { ArrayList, CelError, EntryMap, TypeValue, Uint, type Value } from '../../../src/api/cel/values.js'
 
 const suites = [
   'basic',
@@ -30,25 +30,25 @@ const suites = [
   'type_deduction',
 ]
 
-/** Tests of what Kubernetes does otherwise, by a part of their name. */
-const otherwise = [
-  // A key that is said twice has its last value.
+/** Substrings of the names of tests where Kubernetes behaves differently. */
+const knownDifferences = [
+  // The last value of a repeated map key wins.
   'map_value_repeat_key',
-  // A field of what can have none is missing; that is no error.
+  // An optional field of a value that has no fields is absent rather than an error.
   'optionals/map_null_entry_no_such_key',
   'optionals/map_present_key_invalid_field',
-  // An older way of formatting, `1.5×10⁰³`.
+  // Kubernetes uses an older number format, `1.5×10⁰³`.
   'string_ext/format',
-  // Beyond the end there is nothing to be found.
+  // Searching past the end finds nothing rather than failing.
   'indexof_out_of_range',
 ]
-/** Lists and maps may not mix types, and there are no names in backquotes. */
-const refusals = /expected type '.*' but found|unsupported syntax: '`'/
+/** Kubernetes rejects lists and maps of mixed types, and backquoted identifiers. */
+const expectedCompileErrors = /expected type '.*' but found|unsupported syntax: '`'/
 
 type Source = IncrementalTest['original']
 type SourceValue = NonNullable<Source['resultMatcher']['value']>
 
-/** A value of the tests; undefined for protobuf messages. */
+/** Converts a value from the test data. Returns undefined for protobuf messages. */
 function readValue(source: unknown): Value | undefined {
   const { kind } = source as { readonly kind: { readonly case: string; readonly value: unknown } }
   switch (kind.case) {
@@ -83,18 +83,18 @@ function variablesOf(source: Source): ReadonlyMap<string, Type> {
   return new Map(names.map((name) => [name, known[name] ?? dynType]))
 }
 
-function judge({ original }: IncrementalTest): string | undefined {
+function runTest({ original }: IncrementalTest): string | undefined {
   const { expr, resultMatcher, bindings, checkOnly } = original
   const program = compile(expr, { variables: variablesOf(original), functions, struct: noStructs })
   const wantsError = resultMatcher.case === 'evalError' || resultMatcher.case === 'anyEvalErrors'
-  if (program instanceof CompileError) return wantsError || refusals.test(program.message) ? undefined : program.message
+  if (program instanceof CompileError) return wantsError || expectedCompileErrors.test(program.message) ? undefined : program.message
   if (checkOnly) return undefined
   const { value } = program.run((name) => {
     const bound = bindings[name]?.kind
     return bound?.case === 'value' ? readValue(bound.value) : undefined
   })
-  if (wantsError) return value instanceof Fault ? undefined : 'an error was wanted'
-  if (value instanceof Fault) return value.message
+  if (wantsError) return value instanceof CelError ? undefined : 'an error was wanted'
+  if (value instanceof CelError) return value.message
   const source: SourceValue | undefined = resultMatcher.case === 'typedResult' ? resultMatcher.value.result : resultMatcher.value
   const wanted = source === undefined || resultMatcher.case === undefined ? true : readValue(source)
   if (wanted === undefined) return undefined
@@ -108,18 +108,18 @@ function* testsIn(suite: IncrementalTestSuite, path = ''): Generator<readonly [s
 }
 
 for (const suite of getConformanceSuite().suites.filter(({ name }) => suites.includes(name))) {
-  t.test(`CEL's ${suite.name}`, (t) => {
+  t.test(`CEL conformance: ${suite.name}`, (t) => {
     let tried = 0
     for (const [name, test] of testsIn(suite)) {
       const { expr, container, disableMacros, disableCheck } = test.original
-      const isOther = otherwise.some((part) => `${suite.name}/${name}`.includes(part))
+      const isOther = knownDifferences.some((part) => `${suite.name}/${name}`.includes(part))
       const isBound = Object.values(test.original.bindings).every(
         ({ kind }) => kind.case === 'value' && readValue(kind.value) !== undefined,
       )
       if (messages.test(expr) || !isBound || container || disableMacros || disableCheck || isOther) continue
       tried++
-      const wrong = judge(test)
-      if (wrong !== undefined) t.fail(`${name}: ${expr}`, { wrong })
+      const failure = runTest(test)
+      if (failure !== undefined) t.fail(`${name}: ${expr}`, { wrong: failure })
     }
     t.ok(tried > 0, `${tried} tests`)
     t.end()

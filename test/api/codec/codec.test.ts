@@ -1,4 +1,4 @@
-/** Bodies to objects and back: JSON, YAML and protobuf. */
+/** Decoding and encoding of request bodies in JSON, YAML and protobuf. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
@@ -33,8 +33,8 @@ function decode(apiVersion: string, kind: string, text: string, options: { forma
   return decodeBody(bytesOf(text), options.format ?? 'json', schemaOf(apiVersion, kind), registry, options.validation ?? 'Strict')
 }
 
-/** The message of the ApiError that decoding throws, or what it gives. */
-function refusal(
+/** Returns the message of the ApiError that decoding throws, or the decoded body. */
+function decodeError(
   apiVersion: string,
   kind: string,
   text: string,
@@ -48,7 +48,7 @@ function refusal(
   }
 }
 
-t.test('parseJson() words syntax errors as Go does', async (t) => {
+t.test('parseJson() reports syntax errors with Go’s messages', async (t) => {
   const message = (text: string): string => {
     try {
       return JSON.stringify(parseJson(text).value)
@@ -74,7 +74,7 @@ t.test('parseJson() words syntax errors as Go does', async (t) => {
   t.equal(message(`${'['.repeat(1001)}`), "invalid character '[' exceeded max depth")
 })
 
-t.test('parseJson() keeps how a number was written and which keys come twice', async (t) => {
+t.test('parseJson() preserves number literals and reports duplicate keys', async (t) => {
   const { value, repeated } = parseJson('{"a":1.0,"b":{"c":1,"d":2,"c":3},"__proto__":{"x":1}}')
   const object = value as { a: unknown; b: object }
   t.ok(object.a instanceof NumberLiteral)
@@ -87,7 +87,7 @@ t.test('parseJson() keeps how a number was written and which keys come twice', a
   t.equal(Object.getPrototypeOf(object), Object.prototype)
 })
 
-t.test('unknown and duplicate fields are errors, warnings or nothing, as validation says', async (t) => {
+t.test('fieldValidation makes unknown and duplicate fields errors, warnings or ignored', async (t) => {
   const text =
     '{"metadata":{"name":"a","name":"b","foo":1},"spec":{"replicas":1,"replicas":2,"template":{"spec":{"containers":[{"name":"c","nope":{"deep":1}}]}}}}'
   const found = [
@@ -97,7 +97,7 @@ t.test('unknown and duplicate fields are errors, warnings or nothing, as validat
     'unknown field "spec.template.spec.containers[0].nope"',
   ]
   t.equal(
-    refusal('apps/v1', 'Deployment', text),
+    decodeError('apps/v1', 'Deployment', text),
     `Deployment in version "v1" cannot be handled as a Deployment: strict decoding error: ${found.join(', ')}`,
   )
   const warned = decode('apps/v1', 'Deployment', text, { validation: 'Warn' })
@@ -106,9 +106,9 @@ t.test('unknown and duplicate fields are errors, warnings or nothing, as validat
   t.same(decode('apps/v1', 'Deployment', text, { validation: 'Ignore' }).warnings, [])
 })
 
-t.test('what does not fit its type is refused in the words of Go', async (t) => {
+t.test('type mismatches are rejected with Go’s messages', async (t) => {
   const of = (spec: string): unknown =>
-    String(refusal('v1', 'Service', `{"spec":${spec}}`)).replace('Service in version "v1" cannot be handled as a Service: ', '')
+    String(decodeError('v1', 'Service', `{"spec":${spec}}`)).replace('Service in version "v1" cannot be handled as a Service: ', '')
   t.equal(of('{"ports":[{"port":"80"}]}'), 'json: cannot unmarshal string into Go struct field ServicePort.spec.ports.port of type int32')
   t.equal(
     of('{"ports":[{"port":80.5}]}'),
@@ -126,7 +126,10 @@ t.test('what does not fit its type is refused in the words of Go', async (t) => 
   t.equal(of('{"type":1}'), 'json: cannot unmarshal number into Go struct field ServiceSpec.spec.type of type v1.ServiceType')
   t.equal(of('{"selector":{"a":1}}'), 'json: cannot unmarshal number into Go struct field ServiceSpec.spec.selector of type string')
   const pod = (container: string): unknown =>
-    String(refusal('v1', 'Pod', `{"spec":{"containers":[${container}]}}`)).replace('Pod in version "v1" cannot be handled as a Pod: ', '')
+    String(decodeError('v1', 'Pod', `{"spec":{"containers":[${container}]}}`)).replace(
+      'Pod in version "v1" cannot be handled as a Pod: ',
+      '',
+    )
   t.equal(
     pod('{"resources":{"limits":{"cpu":"1x"}}}'),
     "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
@@ -134,36 +137,40 @@ t.test('what does not fit its type is refused in the words of Go', async (t) => 
   t.match(
     pod('{"stdin":"x","resources":{"limits":{"cpu":"1x"}}}'),
     /^quantities/,
-    'an error of a type that decodes itself wins over the first misfit',
+    'a custom unmarshaler’s error takes precedence over an earlier type mismatch',
   )
   t.equal(
-    refusal('v1', 'Secret', '{"data":{"a":"@"}}'),
+    decodeError('v1', 'Secret', '{"data":{"a":"@"}}'),
     'Secret in version "v1" cannot be handled as a Secret: illegal base64 data at input byte 0',
   )
-  t.match(decode('v1', 'Secret', '{"data":{"a":[104,105],"b":[]}}').object, { data: { a: 'aGk=', b: '' } }, 'Go takes numbers for bytes')
-  t.match(refusal('v1', 'Secret', '{"data":{"a":[256]}}'), /cannot unmarshal/)
+  t.match(
+    decode('v1', 'Secret', '{"data":{"a":[104,105],"b":[]}}').object,
+    { data: { a: 'aGk=', b: '' } },
+    'Go accepts an array of numbers as bytes',
+  )
+  t.match(decodeError('v1', 'Secret', '{"data":{"a":[256]}}'), /cannot unmarshal/)
 })
 
-t.test('a body of another kind or none is refused', async (t) => {
+t.test('a body with another kind or no kind is rejected', async (t) => {
   t.equal(
-    refusal('v1', 'Pod', '{'),
+    decodeError('v1', 'Pod', '{'),
     "the object provided is unrecognized (must be of type Pod): couldn't get version/kind; json parse error: unexpected end of JSON input ({)",
   )
   t.equal(
-    refusal('v1', 'Pod', ''),
+    decodeError('v1', 'Pod', ''),
     "the object provided is unrecognized (must be of type Pod): couldn't get version/kind; json parse error: unexpected end of JSON input (<empty>)",
   )
-  t.match(refusal('v1', 'Pod', '[]'), /json: cannot unmarshal array into Go value of type struct \{ APIVersion string .* \(5b5d\)$/)
+  t.match(decodeError('v1', 'Pod', '[]'), /json: cannot unmarshal array into Go value of type struct \{ APIVersion string .* \(5b5d\)$/)
   t.equal(
-    refusal('v1', 'Pod', '{"kind":"Service","apiVersion":"v1"}'),
+    decodeError('v1', 'Pod', '{"kind":"Service","apiVersion":"v1"}'),
     'Service in version "v1" cannot be handled as a Pod: converting (v1.Service) to (core.Pod): unknown conversion',
   )
   t.match(
-    refusal('v1', 'Pod', '{"kind":"Pod","apiVersion":"v2"}'),
+    decodeError('v1', 'Pod', '{"kind":"Pod","apiVersion":"v2"}'),
     /^Pod in version "v2" cannot be handled as a Pod: no kind "Pod" is registered for version "v2" in scheme/,
   )
   t.equal(
-    refusal('autoscaling/v2', 'HorizontalPodAutoscaler', '{"kind":"HorizontalPodAutoscaler","apiVersion":"autoscaling/v1"}'),
+    decodeError('autoscaling/v2', 'HorizontalPodAutoscaler', '{"kind":"HorizontalPodAutoscaler","apiVersion":"autoscaling/v1"}'),
     'the API version in the data (autoscaling/v1) does not match the expected API version (autoscaling/v2)',
   )
   const options = { ...schemaOf('v1', 'DeleteOptions'), anyGroupVersion: true }
@@ -183,13 +190,17 @@ t.test('a body of another kind or none is refused', async (t) => {
   )
 })
 
-t.test('an object is kept as a Go round trip would keep it', async (t) => {
+t.test('an object is normalized as a round trip through Go would', async (t) => {
   const { object } = decode(
     'v1',
     'Pod',
     '{"metadata":{"name":"p","creationTimestamp":null,"labels":{},"annotations":{"a":""}},"spec":{"hostNetwork":false,"containers":[{"name":"c","image":"","env":[],"resources":{"limits":{"cpu":"1000m","memory":1024}},"securityContext":{"runAsUser":0,"privileged":false}}]},"status":null}',
   )
-  t.match(object, { metadata: { labels: {} }, spec: { containers: [{ env: { length: 0 } }] } }, 'whoever judges it sees what holds nothing')
+  t.match(
+    object,
+    { metadata: { labels: {} }, spec: { containers: [{ env: { length: 0 } }] } },
+    'validation still sees empty lists and maps',
+  )
   t.same(omitEmpty(object, schemaOf('v1', 'Pod').schema), {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -206,7 +217,7 @@ t.test('an object is kept as a Go round trip would keep it', async (t) => {
   t.equal(event['eventTime'], '2020-01-01T00:00:00.000001Z')
 })
 
-t.test('toWire() writes what Go writes though it holds nothing', async (t) => {
+t.test('toWire() writes null for the empty fields that Go does not omit', async (t) => {
   const { schema } = schemaOf('rbac.authorization.k8s.io/v1', 'ClusterRole')
   t.equal(
     encodeJson({ kind: 'ClusterRole', apiVersion: 'rbac.authorization.k8s.io/v1', metadata: { name: 'r' }, rules: [] }, schema),
@@ -218,7 +229,7 @@ t.test('toWire() writes what Go writes though it holds nothing', async (t) => {
   ])
 })
 
-t.test('decodeObject() decodes values as bodies are decoded', async (t) => {
+t.test('decodeObject() decodes a value like a request body', async (t) => {
   const target = schemaOf('v1', 'ConfigMap')
   t.same(decodeObject({ data: { a: 'b' }, x: 1 }, target, registry, 'Warn'), {
     object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: {}, data: { a: 'b' } },
@@ -243,16 +254,16 @@ t.test('YAML is read as version 1.1', async (t) => {
   )
   t.same(parseYaml('a: 1\nb:\n  c: 1\n  c: 2\n').strict, ['yaml: unmarshal errors:\n  line 4: key "c" already set in map'])
   t.match(
-    refusal('v1', 'ConfigMap', 'data:\n  a: b\n  a: c\n', { format: 'yaml' }),
+    decodeError('v1', 'ConfigMap', 'data:\n  a: b\n  a: c\n', { format: 'yaml' }),
     /strict decoding error: yaml: unmarshal errors:\n {2}line 3: key "a" already set in map/,
   )
   t.match(
-    refusal('v1', 'ConfigMap', 'a: b: c\n', { format: 'yaml' }),
+    decodeError('v1', 'ConfigMap', 'a: b: c\n', { format: 'yaml' }),
     /^the object provided is unrecognized \(must be of type ConfigMap\): yaml: line 1: mapping values are not allowed in this context/,
   )
 })
 
-t.test('protobuf without its prefix, or cut short, is refused', async (t) => {
+t.test('protobuf that is truncated or lacks its prefix is rejected', async (t) => {
   const target = schemaOf('v1', 'Namespace')
   const whole = encodeProtobuf({ metadata: { name: 'n' } }, target.schema, { apiVersion: 'v1', kind: 'Namespace' })
   t.same(decodeBody(whole, 'protobuf', target, registry, 'Strict').object, {
@@ -270,17 +281,17 @@ t.test('protobuf without its prefix, or cut short, is refused', async (t) => {
       return false
     }
   })
-  t.same(taken, [4, 21, whole.length - 4, whole.length - 2], 'only between the fields of the envelope, where it is a shorter message')
+  t.same(taken, [4, 21, whole.length - 4, whole.length - 2], 'only cuts between envelope fields leave a valid message')
 })
 
-/** An object's bytes in one form, and what is decoded from them. */
+/** One object in each encoding. */
 interface Forms {
   readonly json: string
   readonly protobuf: Uint8Array
   readonly yaml?: string
 }
 
-/** Decodes each form and encodes it again. `indent` is that of the JSON. */
+/** Decodes each encoding and encodes the object again. `indent` is the JSON's indentation. */
 function roundTrip(t: Test, name: string, { json, protobuf, yaml }: Forms, indent?: number): void {
   const { apiVersion, kind } = decodeProtobuf.envelope(protobuf)
   const target = schemaOf(apiVersion, kind)
@@ -298,12 +309,12 @@ function roundTrip(t: Test, name: string, { json, protobuf, yaml }: Forms, inden
   t.equal(toYaml(wire), yaml, `${name} to YAML`)
 }
 
-t.test('objects are the same in JSON and protobuf, to the byte', async (t) => {
+t.test('objects round-trip byte for byte in JSON and protobuf', async (t) => {
   for (const { json, protobuf } of [...objects, status])
     roundTrip(t, (JSON.parse(json) as { kind: string }).kind, { json, protobuf: Buffer.from(protobuf, 'base64') })
 })
 
-t.test('every published kind is the same in JSON, YAML and protobuf, to the byte', { skip: noReference }, async (t) => {
+t.test('every published kind round-trips byte for byte in JSON, YAML and protobuf', { skip: noReference }, async (t) => {
   const folder = reference('k8s-1.36', 'api-roundtrip') ?? ''
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8')
   let compared = 0
@@ -370,14 +381,14 @@ interface Row {
   readonly response?: { readonly message?: string }
 }
 
-/** Types that have another name in 1.36: a claim's resources are VolumeResourceRequirements since 1.29. */
+/** Skipped because the Go type's name differs in 1.36: a claim's resources are VolumeResourceRequirements since 1.29. */
 const renamed = new Set([
   'create/v1/PersistentVolumeClaim/pvc/notobject:spec.resources.requests',
   'create/apps/v1/StatefulSet/sts/notobject:spec.volumeClaimTemplates.0.spec.resources',
 ])
 
-t.test('recorded decoding errors are given word for word, and nothing else is refused', { skip: noReference }, async (t) => {
-  let judged = 0
+t.test('decoding errors match the recorded ones exactly, and no other body is rejected', { skip: noReference }, async (t) => {
+  let checked = 0
   for (const row of referenceLines<Row>('golden-1.26', 'answers.ndjson')) {
     if (!/^(create|update|misc)\//.test(row.id) || row.body === undefined || !['POST', 'PUT'].includes(row.method) || renamed.has(row.id))
       continue
@@ -390,20 +401,20 @@ t.test('recorded decoding errors are given word for word, and nothing else is re
       row.status === 400 && /cannot be handled|unrecognized/.test(message)
         ? withInlined(message).replace('scheme.go:100', 'scheme.go:111')
         : undefined
-    const got = refusal(kind.group ? `${kind.group}/${kind.version}` : kind.version, kind.kind, body, {
+    const got = decodeError(kind.group ? `${kind.group}/${kind.version}` : kind.version, kind.kind, body, {
       validation: row.path.includes('Strict') ? 'Strict' : 'Warn',
     })
     const refused = typeof got === 'string' ? got : undefined
-    judged++
+    checked++
     if (refused !== expected) t.equal(refused, expected, row.id)
   }
-  t.ok(judged > 3000, `${judged} bodies`)
+  t.ok(checked > 3000, `${checked} bodies`)
 })
 
-/** 1.36 leaves out empty members of a failure policy's rules, and a NetworkPolicy has no status since 1.28. */
-const otherwise = /^(create|update)\/(batch\/v1\/Job\/job|networking.k8s.io\/v1\/NetworkPolicy\/np)(\/from)?$/
+/** Skipped because 1.36 omits empty fields of Pod failure policy rules, and NetworkPolicy has no status since 1.28. */
+const changedSince126 = /^(create|update)\/(batch\/v1\/Job\/job|networking.k8s.io\/v1\/NetworkPolicy\/np)(\/from)?$/
 
-t.test('recorded objects come out as they went in', { skip: noReference }, async (t) => {
+t.test('recorded objects round-trip unchanged', { skip: noReference }, async (t) => {
   let compared = 0
   for (const row of referenceLines<Row>('golden-1.26', 'answers.ndjson')) {
     const recorded = row.response as { apiVersion?: string; kind?: string } | undefined
@@ -412,7 +423,7 @@ t.test('recorded objects come out as they went in', { skip: noReference }, async
       !recorded?.apiVersion ||
       !recorded.kind ||
       /List$|^Table$|^Status$/.test(recorded.kind) ||
-      otherwise.test(row.id)
+      changedSince126.test(row.id)
     )
       continue
     if (recorded.apiVersion.includes('beta')) continue

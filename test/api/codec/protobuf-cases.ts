@@ -1,13 +1,13 @@
 /**
- * Objects as an API server writes them: the JSON, and the same in protobuf as base64. They were made to hold what protobuf
- * writes in a way of its own: times, quantities, numbers or text, pointers to zero, bytes, any JSON, schemas.
+ * Objects as an API server encodes them, in JSON and in base64 protobuf. They cover the types that have a special protobuf encoding: times,
+ * quantities, IntOrString, pointers to zero, bytes, raw JSON and schemas.
  */
 export interface ProtobufCase {
   readonly json: string
   readonly protobuf: string
 }
 
-/** One object each. */
+/** Single objects, as opposed to the list, watch event and status below. */
 export const objects: readonly ProtobufCase[] = [
   {
     json: '{"kind":"PodTemplate","apiVersion":"v1","metadata":{"name":"web","namespace":"default","uid":"de3ff0c0-ccc3-4a17-aa01-11aff78daaff","resourceVersion":"376","generation":1,"creationTimestamp":"2026-12-18T03:40:25Z","labels":{"a":"1","b":"2"}},"template":{"metadata":{},"spec":{"containers":[{"name":"main","image":"busybox:1","command":["sleep","1"],"ports":[{"name":"http","containerPort":80,"protocol":"TCP"}],"resources":{"limits":{"cpu":"1500m","memory":"1Gi"}},"livenessProbe":{"tcpSocket":{"port":80},"timeoutSeconds":1,"periodSeconds":10,"successThreshold":1,"failureThreshold":3},"readinessProbe":{"httpGet":{"path":"/","port":"http","scheme":"HTTP"},"timeoutSeconds":1,"periodSeconds":10,"successThreshold":1,"failureThreshold":3},"terminationMessagePath":"/dev/termination-log","terminationMessagePolicy":"File","imagePullPolicy":"IfNotPresent","securityContext":{"privileged":false,"runAsUser":0}}],"restartPolicy":"Always","terminationGracePeriodSeconds":0,"dnsPolicy":"ClusterFirst","nodeSelector":{"disk":"ssd"},"securityContext":{},"schedulerName":"default-scheduler"}}}',

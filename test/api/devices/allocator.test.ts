@@ -1,4 +1,4 @@
-/** Devices are found for claims, or it is said why not. */
+/** The DRA allocator finds devices for claims, or reports why it cannot. */
 import t from 'tap'
 import { createAllocator } from '../../../src/api/devices/allocator.js'
 import { devicesInUse } from '../../../src/api/devices/in-use.js'
@@ -32,25 +32,25 @@ function described({ devices, nodeSelector }: AllocationResult): string[] {
   ]
 }
 
-t.test('claims get', async (t) => {
+t.test('each case gets the expected devices or error', async (t) => {
   for (const [name, one] of Object.entries(cases)) t.strictSame(allocate(one), one.gets, name)
 })
 
-t.test('a search that takes too long is given up', async (t) => {
+t.test('a search that takes too long is abandoned', async (t) => {
   let steps = 0
-  const one = cases['more than there is'] as Case
+  const one = cases['more devices than are available'] as Case
   t.equal(
     allocate(one, () => steps++ === 2),
     'node here: timed out trying to allocate devices',
   )
 })
 
-t.test('an allocation says how its devices are configured, and for whom', async (t) => {
+t.test('an allocation records the class’s and the claim’s configuration, with the requests it applies to', async (t) => {
   const config = (i: number) => ({ opaque: { driver: 'gpu.example.com', parameters: { i } } })
   const [given] = classes
   const { slices, claims } = cases['two claims'] as Case
   const [claim] = claims
-  if (!given || !claim) throw new Error('there')
+  if (!given || !claim) throw new Error('the case has no class or claim')
   const requests = ['a', 'b'].map((name) => ({ name, exactly: { deviceClassName: 'any' } }))
   const result = createAllocator({
     slices,

@@ -1,4 +1,4 @@
-/** Who gets which devices: claims, what there is for them on node `here`, and the answer; the same as Kubernetes' own allocator's. */
+/** Allocation cases: claims, the slices available to node `here`, and the result, which matches Kubernetes' own allocator. */
 import type { Node } from '../../../src/api/types/core-v1.js'
 import type { Device, DeviceClass, DeviceConstraint, ResourceClaim, ResourceSlice } from '../../../src/api/types/resource-v1.js'
 import type { Loose } from '../../support/memory-api.js'
@@ -6,9 +6,9 @@ import type { Loose } from '../../support/memory-api.js'
 export interface Case {
   readonly slices: readonly ResourceSlice[]
   readonly claims: readonly ResourceClaim[]
-  /** Claims that have devices already. */
+  /** Claims that are already allocated. */
   readonly allocated?: readonly ResourceClaim[]
-  /** `request: pool/device` of each claim in turn, or why not. */
+  /** `request: pool/device` for each claim in order, or the failure message. */
   readonly gets: readonly string[] | string
 }
 
@@ -25,7 +25,7 @@ export const classes: readonly DeviceClass[] = [
 ]
 
 let slices = 0
-/** A slice on this node; `more` may place it elsewhere, or say that there are others. */
+/** A slice on this node. The third argument can select other nodes, or set the pool's slice count and generation. */
 const slice = (pool: string, devices: readonly Loose[], { count = 1, generation = 1, ...more }: Loose = {}): ResourceSlice => ({
   apiVersion: 'resource.k8s.io/v1',
   kind: 'ResourceSlice',
@@ -46,10 +46,10 @@ const claim = (requests: Readonly<Record<string, Loose | readonly Loose[]>>, con
   metadata: { name: 'c', namespace: 'default' },
   spec: {
     devices: {
-      requests: Object.entries(requests).map(([name, wish]) =>
-        Array.isArray(wish)
-          ? { name, firstAvailable: wish.map((one, i) => ({ name: `way-${i}`, ...exact(one) })) }
-          : { name, exactly: exact(wish as Loose) },
+      requests: Object.entries(requests).map(([name, request]) =>
+        Array.isArray(request)
+          ? { name, firstAvailable: request.map((one, i) => ({ name: `way-${i}`, ...exact(one) })) }
+          : { name, exactly: exact(request as Loose) },
       ),
       ...(constraints ? { constraints: [...constraints] } : {}),
     },
@@ -60,7 +60,7 @@ const exact = ({ of = 'any', count = 1, all, ...more }: Loose) => ({
   ...(all ? { allocationMode: 'All' } : { allocationMode: 'ExactCount', count }),
   ...more,
 })
-const has = (...results: readonly Loose[]): ResourceClaim => ({
+const allocatedClaim = (...results: readonly Loose[]): ResourceClaim => ({
   ...claim({}),
   status: { allocation: { devices: { results: results.map((one) => ({ request: 'r', driver, pool: 'p', ...one }) as never) } } },
 })
@@ -70,7 +70,7 @@ const four = () => [slice('p', [gpu('a', '1Gi', numa(0)), gpu('b', '1Gi', numa(1
 const tainted = () => [slice('p', [gpu('a', '1Gi', { taints: [{ key: 'sick', value: 'yes', effect: 'NoSchedule' }] })])]
 const shared = () => [slice('p', [gpu('a', '10Gi', { allowMultipleAllocations: true })])]
 const share = (memory: string): Loose => ({ capacity: { requests: { memory } } })
-/** Two halves and a whole of one piece of hardware. */
+/** A partitionable board, offered as two halves and as a whole. */
 const parts = () => {
   const part = (name: string, value: string) => ({ name, consumesCounters: [{ counterSet: 'board', counters: { memory: { value } } }] })
   const counters = { sharedCounters: [{ name: 'board', counters: { memory: { value: '40Gi' } } }], count: 2 }
@@ -80,24 +80,34 @@ const none = 'cannot allocate all claims'
 
 export const cases: Readonly<Record<string, Case>> = {
   'the first device that is free': { slices: pair(), claims: [claim({ r: {} })], gets: ['r: p/a'] },
-  'one that its class chooses': { slices: pair(), claims: [claim({ r: { of: 'large' } })], gets: ['r: p/b'] },
-  'one that the request chooses': {
+  'a device that the class selects': { slices: pair(), claims: [claim({ r: { of: 'large' } })], gets: ['r: p/b'] },
+  'a device that the request selects': {
     slices: pair(),
     claims: [claim({ r: cel(`device.capacity["${driver}"].memory == quantity("40Gi")`) })],
     gets: ['r: p/b'],
   },
-  'not what another claim has': { slices: pair(), allocated: [has({ device: 'a' })], claims: [claim({ r: {} })], gets: ['r: p/b'] },
-  'more than there is': { slices: pair(), claims: [claim({ r: { count: 3 } })], gets: none },
-  'a later request that needs what the first would take': {
+  'an allocated device is skipped': {
+    slices: pair(),
+    allocated: [allocatedClaim({ device: 'a' })],
+    claims: [claim({ r: {} })],
+    gets: ['r: p/b'],
+  },
+  'more devices than are available': { slices: pair(), claims: [claim({ r: { count: 3 } })], gets: none },
+  'backtracking for a later request': {
     slices: pair(),
     claims: [claim({ a: {}, b: cel(`device.capacity["${driver}"].memory == quantity("20Gi")`) })],
     gets: ['a: p/b', 'b: p/a'],
   },
   'two claims': { slices: pair(), claims: [claim({ r: {} }), claim({ s: {} })], gets: ['r: p/a', 's: p/b'] },
-  'all that match': { slices: pair(), claims: [claim({ r: { all: true } })], gets: ['r: p/a', 'r: p/b'] },
-  'all, and one is taken': { slices: pair(), allocated: [has({ device: 'b' })], claims: [claim({ r: { all: true } })], gets: none },
-  'all of none': { slices: [], claims: [claim({ r: { all: true } })], gets: none },
-  'more than a claim may have': {
+  'all matching devices': { slices: pair(), claims: [claim({ r: { all: true } })], gets: ['r: p/a', 'r: p/b'] },
+  'all devices when one is allocated': {
+    slices: pair(),
+    allocated: [allocatedClaim({ device: 'b' })],
+    claims: [claim({ r: { all: true } })],
+    gets: none,
+  },
+  'all devices when there are none': { slices: [], claims: [claim({ r: { all: true } })], gets: none },
+  'more devices than the claim limit': {
     slices: pair(),
     claims: [claim({ r: { count: 33 } })],
     gets: 'claim default/c: number of requested devices 33 exceeds the claim limit of 32',
@@ -107,12 +117,12 @@ export const cases: Readonly<Record<string, Case>> = {
     claims: [claim({ r: [{ of: 'large', count: 2 }, { count: 2 }] })],
     gets: ['r/way-1: p/a', 'r/way-1: p/b'],
   },
-  'devices with the same value': {
+  'a matchAttribute constraint': {
     slices: four(),
     claims: [claim({ r: { count: 2 } }, [{ matchAttribute: `${driver}/numa` }])],
     gets: ['r: p/b', 'r: p/c'],
   },
-  'devices with values of their own': {
+  'a distinctAttribute constraint': {
     slices: four(),
     claims: [claim({ a: {}, b: {} }, [{ distinctAttribute: `${driver}/numa` }])],
     gets: ['a: p/a', 'b: p/b'],
@@ -128,15 +138,15 @@ export const cases: Readonly<Record<string, Case>> = {
     claims: [claim({ r: { tolerations: [{ key: 'sick', operator: 'Exists' }] } })],
     gets: ['r: p/a'],
   },
-  'access for administration to what others have': {
+  'admin access to an allocated device': {
     slices: pair(),
-    allocated: [has({ device: 'a' })],
+    allocated: [allocatedClaim({ device: 'a' })],
     claims: [claim({ r: { adminAccess: true } })],
     gets: ['r: p/a'],
   },
-  'what only administration has': {
+  'a device allocated only with admin access': {
     slices: pair(),
-    allocated: [has({ device: 'a', adminAccess: true })],
+    allocated: [allocatedClaim({ device: 'a', adminAccess: true })],
     claims: [claim({ r: {} })],
     gets: ['r: p/a'],
   },
@@ -145,25 +155,30 @@ export const cases: Readonly<Record<string, Case>> = {
     claims: [claim({ r: share('6Gi'), s: share('4Gi') })],
     gets: ['r: p/a (memory 6Gi)', 's: p/a (memory 4Gi)'],
   },
-  'a share that is not left': {
+  'a share larger than the remaining capacity': {
     slices: shared(),
-    allocated: [has({ device: 'a', shareID: 'x', consumedCapacity: { memory: '5Gi' } })],
+    allocated: [allocatedClaim({ device: 'a', shareID: 'x', consumedCapacity: { memory: '5Gi' } })],
     claims: [claim({ r: share('6Gi') })],
     gets: none,
   },
-  'a share of all when none is named': { slices: shared(), claims: [claim({ r: {} })], gets: ['r: p/a (memory 10Gi)'] },
+  'a share without an amount takes the whole capacity': { slices: shared(), claims: [claim({ r: {} })], gets: ['r: p/a (memory 10Gi)'] },
   'a capacity that no device has': { slices: pair(), claims: [claim({ r: { capacity: { requests: { cores: '1' } } } })], gets: none },
   'parts of one board': { slices: parts(), claims: [claim({ r: { count: 2 } })], gets: ['r: p/half-0', 'r: p/half-1'] },
-  'the whole of a board of which a part is taken': {
+  'the whole board when a part is allocated': {
     slices: parts(),
-    allocated: [has({ device: 'half-0' })],
+    allocated: [allocatedClaim({ device: 'half-0' })],
     claims: [claim({ r: cel('false'), s: {} })],
     gets: none,
   },
-  'the rest of a board': { slices: parts(), allocated: [has({ device: 'half-0' })], claims: [claim({ r: {} })], gets: ['r: p/half-1'] },
+  'the rest of a board': {
+    slices: parts(),
+    allocated: [allocatedClaim({ device: 'half-0' })],
+    claims: [claim({ r: {} })],
+    gets: ['r: p/half-1'],
+  },
   'no third part of a board': { slices: parts(), claims: [claim({ r: { count: 3 } })], gets: none },
-  'a pool of which a slice is missing': { slices: [slice('p', [gpu('a', '1Gi')], { count: 2 })], claims: [claim({ r: {} })], gets: none },
-  'all while a slice is missing': {
+  'an incomplete pool': { slices: [slice('p', [gpu('a', '1Gi')], { count: 2 })], claims: [claim({ r: {} })], gets: none },
+  'all devices of an incomplete pool': {
     slices: [slice('p', [gpu('a', '1Gi')], { count: 2 })],
     claims: [claim({ r: { all: true } })],
     gets: `claim default/c, request r: asks for all devices, but resource pool ${driver}/p is currently being updated`,
@@ -173,13 +188,13 @@ export const cases: Readonly<Record<string, Case>> = {
     claims: [claim({ r: {} })],
     gets: ['r: p/new'],
   },
-  'a pool with a name twice': {
+  'a pool with a duplicate device name': {
     slices: [slice('p', [gpu('a', '1Gi'), gpu('a', '1Gi')])],
     claims: [claim({ r: {} })],
     gets: 'invalid resource pools were encountered',
   },
   'devices of other nodes': { slices: [slice('p', [gpu('a', '1Gi')], { nodeName: 'there' })], claims: [claim({ r: {} })], gets: none },
-  'devices of nodes like this one': {
+  'devices with a matching node selector': {
     slices: [
       slice('p', [gpu('a', '1Gi')], {
         nodeSelector: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'rack', operator: 'In', values: ['1'] }] }] },
@@ -193,22 +208,22 @@ export const cases: Readonly<Record<string, Case>> = {
     claims: [claim({ r: {} })],
     gets: ['r: p/a', 'anywhere'],
   },
-  'devices that are each placed alone': {
+  'per-device node selection': {
     slices: [slice('p', [gpu('a', '1Gi', { nodeName: 'there' }), gpu('b', '1Gi', { allNodes: true })], { perDeviceNodeSelection: true })],
     claims: [claim({ r: {} })],
     gets: ['r: p/b', 'anywhere'],
   },
-  'devices to wait for last': {
+  'devices with binding conditions come last': {
     slices: [slice('a', [gpu('late', '1Gi', { bindingConditions: ['ready'] })]), slice('b', [gpu('now', '1Gi')])],
     claims: [claim({ r: {} })],
     gets: ['r: b/now'],
   },
-  'a class that does not know': {
+  'a class whose selector fails': {
     slices: pair(),
     claims: [claim({ r: { of: 'broken' } })],
     gets: 'class broken: selector #0: CEL runtime error: no such key: nothing',
   },
-  'a class that is not there': {
+  'a missing class': {
     slices: pair(),
     claims: [claim({ r: { of: 'gone' } })],
     gets: 'claim default/c, request r: could not retrieve device class gone: deviceclass.resource.k8s.io "gone" not found',

@@ -1,4 +1,4 @@
-/** Discovery documents against those that Kubernetes publishes, without and with the versions that are off by default. */
+/** Compares discovery documents with those that Kubernetes publishes, without and with the versions that are off by default. */
 import { createHash } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import t, { type Test } from 'tap'
@@ -20,21 +20,21 @@ interface Versioned {
 }
 type IsOn = (version: { version: string }) => boolean
 
-t.test('every discovery document is the published one', { skip: noReference }, async (t) => {
+t.test('every discovery document matches the published one', { skip: noReference }, async (t) => {
   t.equal(
     compareDocuments(t, registry, ({ version }) => /^v\d+$/.test(version)),
     22,
   )
 })
 
-t.test('they are with the versions that are off by default', { skip: noReference }, async (t) => {
+t.test('the documents also match with the versions that are off by default', { skip: noReference }, async (t) => {
   t.equal(
     compareDocuments(t, builtinRegistry({ apisOn: Object.keys(disabledTables) }), () => true),
     36,
   )
 })
 
-/** Compares all documents and gives the number of group-versions. */
+/** Compares all documents and returns the number of group-versions. */
 function compareDocuments(t: Test, registry: Registry, isOn: IsOn): number {
   const served = <T extends Versioned>(groups: T[]): T[] =>
     groups.map((group) => ({ ...group, versions: group.versions.filter(isOn) })).filter(({ versions }) => versions.length > 0)
@@ -60,13 +60,13 @@ function compareDocuments(t: Test, registry: Registry, isOn: IsOn): number {
   return lists
 }
 
-t.test('what is not served has no document', async (t) => {
+t.test('a group or version that is not served has no document', async (t) => {
   t.equal(apiGroup(registry, 'example.com'), undefined)
   t.equal(apiResourceList(registry, 'apps', 'v2'), undefined)
   t.match(aggregatedDiscovery(registry, 'api'), { items: [{ metadata: {}, versions: [{ version: 'v1', freshness: 'Current' }] }] })
 })
 
-t.test('a resource tells by a hash in which version it is stored', async (t) => {
+t.test('storageVersionHash identifies a resource’s storage version', async (t) => {
   const hashOf = (text: string): string => createHash('sha256').update(text).digest().subarray(0, 8).toString('base64')
   const own = builtinRegistry()
   const pods = own.findKind({ group: '', version: 'v1', kind: 'Pod' })
@@ -83,10 +83,10 @@ t.test('a resource tells by a hash in which version it is stored', async (t) => 
     return apiResourceList(registry, 'example.com', 'v1')?.resources[0]?.storageVersionHash
   }
   t.equal(shown([version('v1', false), version('v2', true)]), hashOf('example.com/v2/Widget'))
-  t.equal(shown([version('v1', false), version('v2', true, false)]), undefined, 'not of one that is not served')
+  t.equal(shown([version('v1', false), version('v2', true, false)]), undefined, 'absent if the storage version is not served')
 })
 
-t.test('the messages of aggregated discovery have the published numbers', { skip: noReference }, async (t) => {
+t.test('aggregated discovery uses the published protobuf field numbers', { skip: noReference }, async (t) => {
   const published = referenceJson<Record<string, { fields: [name: string, number: number][] }>>('k8s-1.36', 'protobuf-fields.json')
   const seen = new Set<string>()
   const compare = (schema: ObjectSchema): void => {

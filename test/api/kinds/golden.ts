@@ -1,4 +1,4 @@
-/** What kube-apiserver 1.26 made of objects, and what this API makes of them: decoding, defaults, strategies, encoding. */
+/** Helpers that run an object through decoding, defaults, its strategy and encoding, and compare it with a recorded response. */
 import { decodeBody } from '../../../src/api/codec/body.js'
 import { toWire } from '../../../src/api/codec/encode.js'
 import type { Kind } from '../../../src/api/kind.js'
@@ -15,7 +15,7 @@ export interface Recorded {
   readonly response?: Record<string, unknown>
 }
 
-/** Objects after a create, up to what the store and admission add. */
+/** Returns the object as a create prepares it, without the fields that the store and admission add. */
 export function created(kind: Kind, body: unknown): KubeObject {
   const object = decoded(kind, body)
   kind.strategy.applyDefaults?.(object)
@@ -33,19 +33,18 @@ export function decoded(kind: Kind, body: unknown): KubeObject {
   return decodeBody(bytes, 'json', { gvk: kind, schema: kind.schema }, registry, 'Ignore').object
 }
 
-/** The kind of an object; undefined for versions that are not served. */
+/** Returns the object's Kind, or undefined if its version is not served. */
 export function kindOf(body: { readonly apiVersion: string; readonly kind: string }): Kind | undefined {
   const gv = parseApiVersion(body.apiVersion)
   return gv && registry.findKind({ ...gv, kind: body.kind })
 }
 
-/** The wire's form, as JSON. */
+/** Returns the object as a client receives it. */
 export function wire(kind: Kind, object: KubeObject): Record<string, unknown> {
   return JSON.parse(JSON.stringify(toWire(object, kind.schema))) as Record<string, unknown>
 }
 
-/** What the function gives, or undefined when it throws. */
-export function tried<T>(make: () => T): T | undefined {
+export function tryOrUndefined<T>(make: () => T): T | undefined {
   try {
     return make()
   } catch {
@@ -59,7 +58,7 @@ export interface Difference {
   readonly text: string
 }
 
-/** Where two JSON values differ. */
+/** Lists the differences between two JSON values. */
 export function differences(theirs: unknown, ours: unknown, path = ''): Difference[] {
   if (JSON.stringify(theirs) === JSON.stringify(ours)) return []
   if (!isObject(theirs) || !isObject(ours)) return [{ path, text: `${path}: ${JSON.stringify(theirs)} → ${JSON.stringify(ours)}` }]

@@ -1,4 +1,4 @@
-/** Kinds by name, and Pods that leave out all they may. */
+/** Helpers that look up kinds and build minimal Pods. */
 import type { Kind } from '../../../src/api/kind.js'
 import { kindOf } from './golden.js'
 

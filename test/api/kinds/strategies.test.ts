@@ -1,4 +1,4 @@
-/** What strategies do on the way in: to new objects, to updates, to writes of status. */
+/** How strategies default and prepare creates, updates and status updates. */
 import t from 'tap'
 import type { Kind } from '../../../src/api/kind.js'
 import { imageTag } from '../../../src/api/kinds/core/image-tag.js'
@@ -10,7 +10,7 @@ import { kind, podBody, pods } from './pods.js'
 const now = Date.UTC(2030, 0, 1)
 const context = { now, uid: () => 'uid' }
 
-/** The object after an update of the main resource, or of status. */
+/** Returns the object after an update of the main resource or the status. */
 function updated(of: Kind, old: KubeObject, change: (object: KubeObject) => void, subresource: '' | 'status' = ''): KubeObject {
   const object = structuredClone(old)
   change(object)
@@ -20,7 +20,7 @@ function updated(of: Kind, old: KubeObject, change: (object: KubeObject) => void
   return object
 }
 
-t.test('a new Pod is pending, has a quality of service, and nothing of the status that was sent', (t) => {
+t.test('a new Pod is Pending, has a QoS class, and ignores the submitted status', (t) => {
   const pod = created(pods, podBody({ nodeName: 'n' }, {}))
   t.strictSame(pod.status, { phase: 'Pending', qosClass: 'BestEffort' })
   const gated = created(pods, podBody({ schedulingGates: [{ name: 'a.b/c' }] }))
@@ -28,7 +28,7 @@ t.test('a new Pod is pending, has a quality of service, and nothing of the statu
   t.end()
 })
 
-t.test('a Pod gets what it leaves out', (t) => {
+t.test('a Pod’s omitted fields are defaulted', (t) => {
   const spec = created(
     pods,
     podBody({
@@ -87,7 +87,7 @@ t.test('a Pod gets what it leaves out', (t) => {
   t.end()
 })
 
-t.test('resources of a whole Pod follow from its containers', (t) => {
+t.test('Pod-level resources are defaulted from the containers', (t) => {
   const resourcesOf = (spec: object): unknown => (created(pods, podBody(spec)).spec as { resources?: unknown }).resources
   const container = (requests: object, limits: object = {}, more: object = {}) => ({
     name: 'c',
@@ -117,7 +117,7 @@ t.test('resources of a whole Pod follow from its containers', (t) => {
   t.end()
 })
 
-t.test('qosClassOf()', (t) => {
+t.test('qosClassOf() classifies Pods by their requests and limits', (t) => {
   const spec = (...resources: object[]) => ({ containers: resources.map((one, i) => ({ name: `c${i}`, resources: one })) })
   const full = { cpu: '1', memory: '1Gi' }
   t.equal(qosClassOf(spec({})), 'BestEffort')
@@ -147,7 +147,7 @@ t.test('imageTag() reads references as Docker does', (t) => {
   t.end()
 })
 
-t.test('keys of labels become selectors when a Pod is created', (t) => {
+t.test('matchLabelKeys are merged into selectors when a Pod is created', (t) => {
   const term = { topologyKey: 'z', labelSelector: {}, matchLabelKeys: ['a', 'absent'], mismatchLabelKeys: ['b'] }
   const pod = created(
     pods,
@@ -168,11 +168,11 @@ t.test('keys of labels become selectors when a Pod is created', (t) => {
       { key: 'b', operator: 'NotIn', values: ['2'] },
     ],
   })
-  t.notMatch(pod.spec, { topologySpreadConstraints: [{ labelSelector: {} }] }, 'a selector that is absent stays so')
+  t.notMatch(pod.spec, { topologySpreadConstraints: [{ labelSelector: {} }] }, 'an absent selector stays absent')
   t.end()
 })
 
-t.test('a write of a Pod’s status changes no spec, no owners, no deletion, and forgets no generation', (t) => {
+t.test('a Pod status update keeps the spec, owners, deletionTimestamp and observed generations', (t) => {
   const old = created(pods, podBody({}, { ownerReferences: [{ apiVersion: 'v1', kind: 'X', name: 'x', uid: 'u' }] }))
   old.status = { qosClass: 'BestEffort', observedGeneration: 4, conditions: [{ type: 'Ready', status: 'False', observedGeneration: 3 }] }
   const pod = updated(
@@ -198,21 +198,21 @@ t.test('a write of a Pod’s status changes no spec, no owners, no deletion, and
   t.end()
 })
 
-t.test('a Pod’s grace period', (t) => {
+t.test('a Pod’s grace period depends on its node, its phase and the request', (t) => {
   const grace = (spec: object, status: object, requested?: number): number | bigint | undefined => {
     const pod = created(pods, podBody(spec))
     pod.status = status
     return pods.strategy.gracePeriodSeconds?.(pod, requested)
   }
-  t.equal(grace({}, { phase: 'Running' }), 0, 'none without a node')
+  t.equal(grace({}, { phase: 'Running' }), 0, 'zero for an unscheduled Pod')
   t.equal(grace({ nodeName: 'n' }, { phase: 'Running' }), 30)
   t.equal(grace({ nodeName: 'n' }, { phase: 'Running' }, 5), 5)
-  t.equal(grace({ nodeName: 'n' }, { phase: 'Failed' }, 5), 0, 'none after the end')
+  t.equal(grace({ nodeName: 'n' }, { phase: 'Failed' }, 5), 0, 'zero for a terminated Pod')
   t.equal(grace({ nodeName: 'n', terminationGracePeriodSeconds: -3 }, { phase: 'Running' }), 1)
   t.end()
 })
 
-t.test('a Job gets labels that only its Pods have', (t) => {
+t.test('a Job gets a generated selector and labels unless manualSelector is set', (t) => {
   const jobs = kind('batch/v1', 'Job')
   const body = (spec: object, labels?: object) => ({
     apiVersion: 'batch/v1',
@@ -246,7 +246,7 @@ t.test('a Job gets labels that only its Pods have', (t) => {
   t.end()
 })
 
-t.test('a Deployment’s generation counts its annotations, a DaemonSet’s annotation its templates', (t) => {
+t.test('annotation changes increment a Deployment’s generation, and template changes a DaemonSet’s template generation', (t) => {
   const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i:1' }] } }
   const workload = (name: string) => ({
     apiVersion: 'apps/v1',
@@ -279,7 +279,7 @@ t.test('a Deployment’s generation counts its annotations, a DaemonSet’s anno
   t.end()
 })
 
-t.test('what only the server may say of a kind stays as it was', (t) => {
+t.test('clients cannot overwrite server-owned fields', (t) => {
   const namespaces = kind('v1', 'Namespace')
   const namespace = created(namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'n' }, status: { phase: 'Terminating' } })
   t.match(namespace, {
@@ -352,7 +352,7 @@ t.test('what only the server may say of a kind stays as it was', (t) => {
   t.end()
 })
 
-t.test('a write of status takes along no metadata where upstream lets none through', (t) => {
+t.test('a status update cannot change metadata, for the kinds where upstream resets it', (t) => {
   const marks = {
     labels: { a: 'b' },
     annotations: { c: 'd' },
@@ -379,7 +379,7 @@ t.test('a write of status takes along no metadata where upstream lets none throu
   t.end()
 })
 
-t.test('which kinds take a PUT of an absent name, and which want to be read before they are written', (t) => {
+t.test('the expected kinds allow create on update, and require a resourceVersion', (t) => {
   const kinds = [...registry.kinds()].filter(({ verbs }) => verbs.includes('update'))
   const named = (wanted: (one: Kind) => boolean): string[] => [...new Set(kinds.filter(wanted).map((one) => one.kind))].sort()
   t.strictSame(
@@ -409,7 +409,7 @@ t.test('which kinds take a PUT of an absent name, and which want to be read befo
   t.end()
 })
 
-t.test('the state of a device goes with its allocation', (t) => {
+t.test('a device’s status is removed when it is deallocated', (t) => {
   const claims = kind('resource.k8s.io/v1', 'ResourceClaim')
   const device = (name: string) => ({ driver: 'd', pool: 'p', device: name })
   const claim = (allocated: string[]) => ({

@@ -1,4 +1,4 @@
-/** What strategies warn of, and what patched objects look like. */
+/** The warnings of strategies, and the results of recorded patches. */
 import t from 'tap'
 import { toWire } from '../../../src/api/codec/encode.js'
 import type { Kind } from '../../../src/api/kind.js'
@@ -13,7 +13,7 @@ import { kind, podBody, pods } from './pods.js'
 const now = Date.UTC(2030, 0, 1)
 const context = { now, uid: () => 'uid' }
 
-t.test('warnings', (t) => {
+t.test('Pods, Services and CronJobs get upstream’s warnings', (t) => {
   const warn = (spec: object, metadata: object = {}): string[] => pods.strategy.warnings?.(created(pods, podBody(spec, metadata))) ?? []
   t.strictSame(warn({}), [])
   t.strictSame(warn({ nodeSelector: { 'beta.kubernetes.io/os': 'linux' } }), [
@@ -22,7 +22,7 @@ t.test('warnings', (t) => {
   const env = (...values: [string, string][]) => ({
     containers: [{ name: 'c', image: 'i', env: values.map(([name, value]) => ({ name, value })) }],
   })
-  t.strictSame(warn(env(['A', '1'], ['A', '$(A)2'])), [], 'a value that builds on the old one is meant')
+  t.strictSame(warn(env(['A', '1'], ['A', '$(A)2'])), [], 'no warning if the value extends the previous one')
   t.strictSame(warn(env(['A', '1'], ['A', '2'])), [
     'spec.containers[0].env[1]: hides previous definition of "A", which may be dropped when using apply',
   ])
@@ -54,7 +54,12 @@ t.test('warnings', (t) => {
   const items = [
     { key: 'a', path: 'x' },
     { key: 'b', path: 'x/y' },
+    { key: 'c', path: 'x.conf' },
   ]
+  const sources = [{ secret: { name: 's', items: [items[2], items[0]] } }, { serviceAccountToken: { path: 'x/token' } }]
+  t.strictSame(warn({ volumes: [{ name: 'p', projected: { sources } }] }), [
+    'volume "p" (Projected): overlapping paths: "x/token" (ServiceAccountToken) with "x" (Secret "s")',
+  ])
   t.strictSame(
     warn({
       volumes: [
@@ -97,7 +102,7 @@ t.test('warnings', (t) => {
   t.end()
 })
 
-t.test('patched objects are as kube-apiserver left them', { skip: noReference }, (t) => {
+t.test('patched objects match kube-apiserver’s', { skip: noReference }, (t) => {
   const rows = referenceLines<Recorded & { readonly path: string; readonly contentType?: string }>('golden-1.26', 'answers.ndjson')
   const byPath = new Map(rows.filter(({ id }) => /^update\/.*\/from$/.test(id)).map((row) => [row.path, row.response]))
   let compared = 0
@@ -128,7 +133,7 @@ function patched(of: Kind, document: unknown, patch: unknown, contentType: strin
   return contentType.includes('json-patch') ? applyJsonPatch(document as never, patch as never) : applyMergePatch(document, patch)
 }
 
-t.test('of volumes that no longer work Pods and PersistentVolumes say the same', (t) => {
+t.test('Pods and PersistentVolumes get the same warnings for deprecated volume types', (t) => {
   const volumes = [
     { name: 'a', storageos: {} },
     { name: 'b', rbd: { image: 'i', monitors: ['m'] } },

@@ -1,4 +1,4 @@
-/** The vocabulary of metadata and values: quantities, times, durations, selectors, conditions, owners. */
+/** The value types of api/meta: quantities, times, durations, selectors, conditions and owner references. */
 import fc from 'fast-check'
 import t from 'tap'
 import { changedConditions, findCondition, removeConditions, setCondition } from '../../../src/api/meta/conditions.js'
@@ -43,7 +43,7 @@ t.test('a quantity prints in its canonical form', async (t) => {
   t.equal(Quantity.parse(2).toString(), '2', 'a JSON number is a quantity as well')
 })
 
-t.test('what is no quantity is refused in upstream’s words', async (t) => {
+t.test('an invalid quantity is rejected with upstream’s message', async (t) => {
   const pattern = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
   for (const text of ['', 'abc', '1x', '1..2']) t.throws(() => Quantity.parse(text), { message: pattern }, text)
   for (const text of ['1K', '1mi', '1ee', '--1'])
@@ -56,7 +56,7 @@ t.test('quantities are added, compared and rounded exactly', async (t) => {
   const q = (text: string) => Quantity.parse(text)
   t.equal(q('0.1').add(q('0.2')).toString(), '300m')
   t.equal(q('1Gi').sub(q('1Mi')).toString(), '1023Mi')
-  t.equal(q('0').add(q('1Gi')).toString(), '1Gi', 'nothing takes the other’s format')
+  t.equal(q('0').add(q('1Gi')).toString(), '1Gi', 'zero takes the other operand’s format')
   t.equal(q('1').cmp(q('1000m')), 0)
   t.equal(q('1Ki').cmp(q('1k')), 1)
   t.equal(q('100m').value(), 1n, 'whole units round up')
@@ -74,7 +74,7 @@ const quantity = fc
   )
   .map(([whole, fraction, suffix]) => `${whole}${fraction ? `.${fraction}` : ''}${suffix}`)
 
-t.test('a quantity survives being printed, and adding survives taking away', async (t) => {
+t.test('formatting a quantity round-trips, and subtraction undoes addition', async (t) => {
   fc.assert(
     fc.property(quantity, quantity, (a, b) => {
       const [x, y] = [Quantity.parse(a), Quantity.parse(b)]
@@ -97,7 +97,7 @@ t.test('times are RFC 3339 in UTC', async (t) => {
   t.equal(timeError('2026-01-02x'), 'parsing time "2026-01-02x" as "2006-01-02T15:04:05Z07:00": cannot parse "x" as "T"')
 })
 
-t.test('durations are Go’s', async (t) => {
+t.test('durations are parsed and formatted as in Go', async (t) => {
   for (const [text, ms] of Object.entries({
     '1h30m0s': 5_400_000,
     '1.5s': 1500,
@@ -123,14 +123,14 @@ t.test('durations are Go’s', async (t) => {
   t.equal(durationError('1y'), 'time: unknown unit "y" in duration "1y"')
 })
 
-t.test('a percentage is taken of the total and rounded as told', async (t) => {
+t.test('a percentage is scaled to the total and rounded as requested', async (t) => {
   t.equal(scaledValue('25%', 10, true), 3)
   t.equal(scaledValue('25%', 10, false), 2)
   t.equal(scaledValue(7, 10, true), 7)
   t.throws(() => scaledValue('7', 10, true), { message: 'invalid value for IntOrString: invalid type: string is not a percentage' })
 })
 
-t.test('label selectors select', async (t) => {
+t.test('label selectors match the expected labels', async (t) => {
   const labels = { app: 'web', tier: 'front', n: '5' }
   const cases: Record<string, boolean> = {
     '': true,
@@ -154,7 +154,7 @@ t.test('label selectors select', async (t) => {
   t.equal(formatLabelQuery(parseLabelSelector('z in (b,a),a, !k ,m!=1')), 'a,!k,m!=1,z in (a,b)')
 })
 
-t.test('a label selector that cannot be read is refused in upstream’s words', async (t) => {
+t.test('an invalid label selector is rejected with upstream’s message', async (t) => {
   const cases: Record<string, string> = {
     'a=b=c': "found '=', expected: ',' or 'end of string'",
     'a,,b': "found ',', expected: identifier after ','",
@@ -191,7 +191,7 @@ t.test('a LabelSelector object selects nothing when absent and everything when e
   })
 })
 
-t.test('field selectors compare, escape and refuse', async (t) => {
+t.test('field selectors match, support escapes and reject invalid syntax', async (t) => {
   const fields: Record<string, string> = { 'metadata.name': 'x', 'status.phase': 'Running', odd: 'a,b=c\\' }
   const matches = (text: string) => matchesFields(parseFieldSelector(text), (name) => fields[name])
   t.equal(matches('metadata.name=x,status.phase!=Pending'), true)
@@ -207,7 +207,7 @@ t.test('field selectors compare, escape and refuse', async (t) => {
   )
 })
 
-t.test('a condition’s transition time moves with its status only', async (t) => {
+t.test('a condition’s lastTransitionTime changes only with its status', async (t) => {
   const ready = { type: 'Ready', status: 'True', reason: 'A', message: '', lastTransitionTime: 't0' }
   const same = setCondition([ready], { type: 'Ready', status: 'True', reason: 'B' }, 't1')
   t.match(findCondition(same, 'Ready'), { reason: 'B', lastTransitionTime: 't0' })
@@ -216,12 +216,12 @@ t.test('a condition’s transition time moves with its status only', async (t) =
     lastTransitionTime: 't1',
   })
   const list = [ready]
-  t.equal(setCondition(list, { ...ready }, 't1'), list, 'nothing new is the same list')
+  t.equal(setCondition(list, { ...ready }, 't1'), list, 'an unchanged condition returns the same list')
   t.strictSame(removeConditions(list, 'Ready'), [])
   t.strictSame(changedConditions(list, same), ['Ready'])
 })
 
-t.test('owners are found, added once and told apart', async (t) => {
+t.test('owner references are found, added once and deduplicated', async (t) => {
   const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'r', uid: 'u' } }
   const reference = controllerReference(owner)
   t.equal(controllerOf({ metadata: { ownerReferences: withOwner(undefined, reference) } }), reference)
@@ -238,7 +238,7 @@ interface Row {
   readonly response?: { readonly message?: string }
 }
 
-t.test('times and quantities are refused as the recorded server refuses them', { skip: noReference }, async (t) => {
+t.test('invalid times are rejected with the recorded messages', { skip: noReference }, async (t) => {
   const rows = referenceLines<Row>('golden-1.26', 'answers.ndjson')
   let seen = 0
   for (const { id, response } of rows) {
@@ -248,5 +248,5 @@ t.test('times and quantities are refused as the recorded server refuses them', {
       t.ok(response.message.endsWith(timeError(time[1], time[2] ? 'micro' : 'second')), id)
     }
   }
-  t.ok(seen > 0, 'there are such rows')
+  t.ok(seen > 0, 'the recording has such cases')
 })

@@ -1,4 +1,4 @@
-/** OpenAPI v3 in protobuf: read back by the message's own definition it says what the JSON document says. */
+/** OpenAPI v3 in protobuf: decoded with gnostic's message definitions, it must equal the JSON document. */
 import { readFileSync } from 'node:fs'
 import protobuf from 'protobufjs'
 import t from 'tap'
@@ -7,10 +7,10 @@ import { encodeGnosticV3 } from '../../../src/api/openapi/gnostic-v3.js'
 import { openApiV3 } from '../../../src/api/openapi/v3.js'
 import { builtinRegistry } from '../../../src/api/registry.js'
 
-/** What tests look into. */
+/** Untyped JSON. */
 type Loose = ReturnType<typeof JSON.parse>
 
-/** The messages of gnostic's OpenAPIv3.proto as far as Kubernetes uses them; TROUPE_OPENAPIV3_PROTO names the whole file. */
+/** The parts of gnostic's OpenAPIv3.proto that Kubernetes uses. Set TROUPE_OPENAPIV3_PROTO to use the complete file. */
 const definition = `syntax = "proto3"; package openapi.v3;
 message Document { string openapi = 1; Info info = 2; Paths paths = 4; Components components = 5; }
 message Info { string title = 1; string version = 6; }
@@ -62,7 +62,7 @@ const any = ({ yaml }: Loose): unknown => JSON.parse(yaml)
 const media = (types: Loose): Loose => types && named(types.additional_properties, ({ schema }) => ({ schema: schemaOf(schema) }))
 const parameter = ({ parameter }: Loose): Loose => ({ ...parameter, schema: schemaOf(parameter.schema) })
 
-/** JSON of what a message says; undefined members are dropped by whoever compares. */
+/** Converts a decoded schema to its JSON form. The caller drops undefined members. */
 function schemaOf({ schema, reference }: Loose): Loose {
   if (reference) return { $ref: reference._ref }
   const { unique_items, all_of, one_of, any_of, items, properties, additional_properties: more, specification_extension, ...rest } = schema
@@ -107,7 +107,7 @@ function documentOf({ paths, components, ...rest }: Loose): Loose {
   }
 }
 
-t.test('the message says what the document says', async (t) => {
+t.test('the protobuf form equals the JSON document', async (t) => {
   const descriptions = parseDescriptions('{"io.k8s.api.apps.v1.Deployment":{"":"A deployment.","spec":"What is wanted."}}')
   for (const name of ['apis/apps/v1', 'apis/apiextensions.k8s.io/v1', 'apis/apps', 'version']) {
     const document = JSON.parse(JSON.stringify(openApiV3(builtinRegistry(), name, { descriptions })))

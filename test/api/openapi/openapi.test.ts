@@ -1,4 +1,7 @@
-/** OpenAPI documents against those that Kubernetes publishes; descriptions are compared nowhere, for they are not in the sources. */
+/**
+ * Compares OpenAPI documents with those that Kubernetes publishes. Descriptions are not compared, because the source tree does not have
+ * them.
+ */
 import { existsSync, readFileSync } from 'node:fs'
 import protobuf from 'protobufjs'
 import t from 'tap'
@@ -12,27 +15,27 @@ import { noReference, reference, referenceJson } from '../reference.js'
 
 type Json = Record<string, unknown>
 const registry = builtinRegistry()
-/** With all that is off by default. */
-const whole = builtinRegistry({ apisOn: Object.keys(disabledTables) })
+/** Includes the versions that are off by default. */
+const fullRegistry = builtinRegistry({ apisOn: Object.keys(disabledTables) })
 const options = { descriptions: new Map() }
 
 /**
- * What the published documents and those of a running server have in common. There are no descriptions in it, nor the allOf that only made
- * room for one. The published ones are made with CBOR, which is off by default, and without enumerations and the defaults of elements.
+ * Reduces a document to what the published ones and a running server's have in common. It removes descriptions, and any allOf that only
+ * wrapped a reference to hold one. The published documents also have CBOR, which is off by default, and lack enums and item defaults.
  */
-function bare(value: unknown): unknown {
-  if (Array.isArray(value)) return value.filter((member) => !isCbor(member)).map(bare)
+function normalize(value: unknown): unknown {
+  if (Array.isArray(value)) return value.filter((member) => !isCbor(member)).map(normalize)
   if (typeof value !== 'object' || value === null) return value
   const entries = Object.entries(value).filter(
     ([key, member]) => !(key === 'description' && typeof member === 'string') && !(key === 'enum' && Array.isArray(member)) && !isCbor(key),
   )
   const [first] = entries
-  if (entries.length === 1 && first?.[0] === 'allOf' && (first[1] as unknown[]).length === 1) return bare((first[1] as unknown[])[0])
+  if (entries.length === 1 && first?.[0] === 'allOf' && (first[1] as unknown[]).length === 1) return normalize((first[1] as unknown[])[0])
   return Object.fromEntries(
     entries.map(([key, member]) => {
-      if (key !== 'items' && key !== 'additionalProperties') return [key, bare(member)]
+      if (key !== 'items' && key !== 'additionalProperties') return [key, normalize(member)]
       const { default: _, ...element } = member as Json
-      return [key, bare(element)]
+      return [key, normalize(element)]
     }),
   )
 }
@@ -41,14 +44,14 @@ const isCbor = (value: unknown): boolean => typeof value === 'string' && value.i
 
 const keys = (...objects: (object | undefined)[]): string[] => [...new Set(objects.flatMap((object) => Object.keys(object ?? {})))]
 
-t.test('OpenAPI v3: every definition and every operation is the published one', { skip: noReference }, async (t) => {
+t.test('OpenAPI v3: every definition and operation matches the published one', { skip: noReference }, async (t) => {
   let operations = 0
   let definitions = 0
-  for (const name of openApiV3Names(whole)) {
+  for (const name of openApiV3Names(fullRegistry)) {
     const file = `${name.replaceAll('/', '__')}_openapi.json`
     if (!reference('k8s-1.36', 'openapi-v3', file)) continue
-    const want = bare(referenceJson('k8s-1.36', 'openapi-v3', file)) as { paths: Record<string, Json>; components: { schemas?: Json } }
-    const got = bare(JSON.parse(JSON.stringify(openApiV3(whole, name, options)))) as typeof want
+    const want = normalize(referenceJson('k8s-1.36', 'openapi-v3', file)) as { paths: Record<string, Json>; components: { schemas?: Json } }
+    const got = normalize(JSON.parse(JSON.stringify(openApiV3(fullRegistry, name, options)))) as typeof want
     for (const key of keys(want.components.schemas, got.components.schemas)) {
       definitions++
       t.strictSame(got.components.schemas?.[key], want.components.schemas?.[key], `${name} ${key}`)
@@ -62,7 +65,11 @@ t.test('OpenAPI v3: every definition and every operation is the published one', 
   t.ok(operations > 1170 && definitions > 1260, `${operations} operations, ${definitions} definitions`)
   for (const name of openApiV3Names(registry))
     if (!/^apis\/[^/]+$/.test(name))
-      t.strictSame(openApiV3(registry, name, options), openApiV3(whole, name, options), `${name} is no other without them`)
+      t.strictSame(
+        openApiV3(registry, name, options),
+        openApiV3(fullRegistry, name, options),
+        `${name} does not depend on the versions that are off by default`,
+      )
 })
 
 interface Swagger {
@@ -71,14 +78,14 @@ interface Swagger {
   readonly parameters?: Record<string, Json>
 }
 
-/** Paths of 1.36's document that Troupe does not have, and those with the definitions that the default API server does not serve. */
+/** Paths in 1.36's document that Troupe lacks, then the paths and definitions that a default API server does not serve. */
 const absent = /^\/logs\//
 const notServed = /\/v\d+(alpha|beta)\d+(\/|$)|^\/apis\/(internal\.apiserver|storagemigration)\.k8s\.io\//
 const notDefined = /\.v\d+(alpha|beta)\d+\.|meta\.v1\.GroupResource$/
 
-t.test('OpenAPI v2: every definition and every operation is the published one', { skip: noReference }, async (t) => {
-  const want = bare(referenceJson('k8s-1.36', 'swagger.json')) as Swagger
-  const got = bare(JSON.parse(JSON.stringify(openApiV2(whole, options)))) as Swagger
+t.test('OpenAPI v2: every definition and operation matches the published one', { skip: noReference }, async (t) => {
+  const want = normalize(referenceJson('k8s-1.36', 'swagger.json')) as Swagger
+  const got = normalize(JSON.parse(JSON.stringify(openApiV2(fullRegistry, options)))) as Swagger
   t.strictSame(got.definitions, want.definitions)
   const resolved = (list: unknown): unknown =>
     ((list ?? []) as Json[])
@@ -93,7 +100,7 @@ t.test('OpenAPI v2: every definition and every operation is the published one', 
       t.strictSame(comparable(got.paths[path]?.[method], method), comparable(want.paths[path]?.[method], method), `${method} ${path}`)
     }
   t.ok(operations > 1170, `${operations} operations`)
-  const usual = bare(JSON.parse(JSON.stringify(openApiV2(registry, options)))) as Swagger
+  const usual = normalize(JSON.parse(JSON.stringify(openApiV2(registry, options)))) as Swagger
   const without = (all: object, pattern: RegExp): object => Object.fromEntries(Object.entries(all).filter(([name]) => !pattern.test(name)))
   t.strictSame(usual.definitions, without(got.definitions, notDefined))
   t.strictSame(usual.paths, without(got.paths, notServed))
@@ -104,10 +111,10 @@ t.test('the index names every document with its hash', async (t) => {
   t.equal(index.paths['apis/apps/v1']?.serverRelativeURL, '/openapi/v3/apis/apps/v1?hash=H12')
   for (const name of Object.keys(index.paths)) t.ok(openApiV3(registry, name, options), name)
   for (const name of ['', 'apis/', 'apis/nothing', 'apis/apps/v9', 'api/v2', 'apis/apps/v1/more'])
-    t.notOk(openApiV3(registry, name, options), `nothing at "${name}"`)
+    t.notOk(openApiV3(registry, name, options), `no document at "${name}"`)
 })
 
-t.test('descriptions stand where they are given', async (t) => {
+t.test('descriptions appear on their types and fields', async (t) => {
   const descriptions = parseDescriptions(
     '{"io.k8s.api.core.v1.Container":{"":"A container.","image":"Its image."},"io.k8s.api.core.v1.Probe":{"":"A probe."}}',
   )
@@ -120,11 +127,11 @@ t.test('descriptions stand where they are given', async (t) => {
   t.same(
     container?.properties['livenessProbe'],
     { description: 'A probe.', allOf: [{ $ref: '#/components/schemas/io.k8s.api.core.v1.Probe' }] },
-    'a type speaks for a field of which nothing is said',
+    'a field without a description gets that of its type',
   )
 })
 
-t.test('enumerations are told, and what elements are by default', async (t) => {
+t.test('schemas include enums and item defaults', async (t) => {
   const { components } = openApiV3(registry, 'api/v1', options) as { components: { schemas: Record<string, { properties: Json }> } }
   const of = (name: string) => components.schemas[`io.k8s.api.core.v1.${name}`]?.properties ?? {}
   t.same(of('PodSpec')['restartPolicy'], {
@@ -136,7 +143,7 @@ t.test('enumerations are told, and what elements are by default', async (t) => {
   t.match(of('ServiceSpec')['ipFamilies'], { items: { default: '', enum: ['', 'IPv4', 'IPv6'] } })
 })
 
-t.test('the protobuf form is a message of the same paths and definitions', async (t) => {
+t.test('the protobuf form has the same paths and definitions', async (t) => {
   const document = openApiV2(registry, options) as unknown as Swagger
   const reader = protobuf.Reader.create(encodeGnosticV2(document as unknown as Json))
   const count = new Map<number, number>()

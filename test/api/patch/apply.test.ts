@@ -71,14 +71,14 @@ function update(old: KubeObject | undefined, updated: KubeObject, manager: strin
 const fieldsOf = (object: KubeObject, manager: string, operation?: string) =>
   object.metadata.managedFields?.find((entry) => entry.manager === manager && (operation === undefined || entry.operation === operation))
     ?.fieldsV1
-const refusal = (run: () => unknown): ApiError['status'] => {
+const errorStatus = (run: () => unknown): ApiError['status'] => {
   try {
     run()
   } catch (error) {
     if (error instanceof ApiError) return error.status
     throw error
   }
-  throw new Error('nothing was refused')
+  throw new Error('expected an ApiError')
 }
 
 const element = fc.constantFrom('f:a', 'f:b', 'k:{"name":"a"}', 'k:{"name":"b"}', 'v:1', 'v:"x"', 'i:0')
@@ -90,7 +90,7 @@ const setOf = (list: readonly (readonly string[])[]): FieldSet => {
 }
 const keys = (set: FieldSet): string[] => [...pathsOf(set)].map((path) => path.join('/')).sort()
 
-t.test('field sets are sets', async (t) => {
+t.test('field sets obey the set operations', async (t) => {
   fc.assert(
     fc.property(paths, paths, (a, b) => {
       const [x, y] = [setOf(a), setOf(b)]
@@ -121,7 +121,7 @@ t.test('field sets are sets', async (t) => {
   t.pass()
 })
 
-t.test('FieldsV1 is read in any spelling and written in one', async (t) => {
+t.test('FieldsV1 is read in any key order and written canonically', async (t) => {
   fc.assert(
     fc.property(paths, (list) => {
       const set = sortFieldSet(setOf(list))
@@ -145,7 +145,7 @@ t.test('FieldsV1 is read in any spelling and written in one', async (t) => {
   )
 })
 
-t.test('a create makes its writer the manager of all it says, less what identifies the object', async (t) => {
+t.test('a create makes its manager own every field except the identifying ones', async (t) => {
   const created = update(
     undefined,
     deployment(
@@ -188,7 +188,7 @@ t.test('a create makes its writer the manager of all it says, less what identifi
   ])
 })
 
-t.test('an update takes what it changes, and its time moves only then', async (t) => {
+t.test('an update takes ownership of the fields it changes, and only then gets a new time', async (t) => {
   const first = update(undefined, deployment({ labels: { a: '1', b: '1' } }, { replicas: 1 }), 'one', second)
   const other = update(first, { ...first, spec: { replicas: 2 } }, 'two', 2 * second)
   t.strictSame(fieldsOf(other, 'one'), { 'f:metadata': { 'f:labels': { '.': {}, 'f:a': {}, 'f:b': {} } } })
@@ -196,12 +196,12 @@ t.test('an update takes what it changes, and its time moves only then', async (t
   const same = update(other, { ...other }, 'two', 3 * second)
   t.strictSame(same.metadata.managedFields, other.metadata.managedFields)
   const fewer = update(other, { ...other, metadata: { ...other.metadata, labels: { a: '1' } } }, 'three', 3 * second)
-  t.strictSame(fieldsOf(fewer, 'one'), { 'f:metadata': { 'f:labels': { '.': {}, 'f:a': {} } } }, 'what is gone nobody owns')
+  t.strictSame(fieldsOf(fewer, 'one'), { 'f:metadata': { 'f:labels': { '.': {}, 'f:a': {} } } }, 'a removed field has no owner')
   t.equal(fieldsOf(fewer, 'three'), undefined)
   t.strictSame(fewer.metadata.managedFields?.find(({ manager }) => manager === 'one')?.time, '1970-01-01T00:00:01Z')
 })
 
-t.test('subresources have records of their own, without what they cannot write', async (t) => {
+t.test('a subresource has its own entry, without the fields it cannot write', async (t) => {
   const created = update(undefined, deployment({}, { replicas: 1 }), 'kubectl')
   const status = update(created, { ...created, spec: { replicas: 9 }, status: { readyReplicas: 1 } }, 'controller', 2 * second, 'status')
   t.match(
@@ -212,12 +212,12 @@ t.test('subresources have records of their own, without what they cannot write',
     ],
   )
   t.strictSame(fieldsOf(status, 'controller'), { 'f:status': { 'f:readyReplicas': {} } })
-  t.strictSame(fieldsOf(status, 'kubectl'), { 'f:spec': { 'f:replicas': {} } }, 'a status write takes nothing of the spec')
+  t.strictSame(fieldsOf(status, 'kubectl'), { 'f:spec': { 'f:replicas': {} } }, 'a status update takes no spec fields')
   const main = update(created, { ...created, status: { readyReplicas: 5 } }, 'x')
   t.equal(fieldsOf(main, 'x'), undefined)
 })
 
-t.test('clients may reset the records, and cannot lose them by accident', async (t) => {
+t.test('clients can clear managedFields, but not lose them by accident', async (t) => {
   const created = update(undefined, deployment({ labels: { a: '1' } }, { replicas: 1 }), 'one')
   const sending = (managedFields: KubeObject['metadata']['managedFields']) =>
     update(created, { ...created, metadata: { ...created.metadata, managedFields } }, 'two')
@@ -233,7 +233,7 @@ t.test('clients may reset the records, and cannot lose them by accident', async 
   )
 })
 
-t.test('of many updaters the oldest become ancient changes', async (t) => {
+t.test('the oldest of too many updaters are merged into ancient-changes', async (t) => {
   let object = update(undefined, deployment({ labels: { l0: 'x' } }), 'm0', 0)
   for (let i = 1; i <= 12; i++)
     object = update(
@@ -248,7 +248,7 @@ t.test('of many updaters the oldest become ancient changes', async (t) => {
   })
 })
 
-t.test('applying twice changes nothing, and leaving out removes', async (t) => {
+t.test('a repeated apply changes nothing, and an omitted field is removed', async (t) => {
   const config = deployment({ labels: { a: '1' } }, { replicas: 2, ...containers({ name: 'c', image: 'i' }) })
   const first = apply(undefined, config, 'one')
   t.equal(first.changed, true)
@@ -260,13 +260,13 @@ t.test('applying twice changes nothing, and leaving out removes', async (t) => {
   t.equal(less.object.metadata.labels, undefined)
 })
 
-t.test('what others own conflicts unless forced', async (t) => {
+t.test('changing another manager’s field conflicts unless forced', async (t) => {
   const first = apply(undefined, deployment({}, { replicas: 1, ...containers({ name: 'c', image: 'i:1' }) }), 'one').object
-  const one = refusal(() => apply(first, deployment({}, { replicas: 2 }), 'two'))
+  const one = errorStatus(() => apply(first, deployment({}, { replicas: 2 }), 'two'))
   t.match(one, { code: 409, reason: 'Conflict', message: 'Apply failed with 1 conflict: conflict with "one": .spec.replicas' })
   t.strictSame(one.details?.causes, [{ reason: 'FieldManagerConflict', message: 'conflict with "one"', field: '.spec.replicas' }])
   const updated = update(first, { ...first, spec: { ...(first.spec as object), replicas: 3 } }, 'hand', 2 * second)
-  const both = refusal(() => apply(updated, deployment({}, { replicas: 2, ...containers({ name: 'c', image: 'i:2' }) }), 'two'))
+  const both = errorStatus(() => apply(updated, deployment({}, { replicas: 2, ...containers({ name: 'c', image: 'i:2' }) }), 'two'))
   t.equal(
     both.message,
     'Apply failed with 2 conflicts: conflicts with "hand" using apps/v1:\n- .spec.replicas\nconflicts with "one":\n- .spec.template.spec.containers[name="c"].image',
@@ -274,20 +274,24 @@ t.test('what others own conflicts unless forced', async (t) => {
   const forced = apply(updated, deployment({}, { replicas: 2 }), 'two', { force: true }).object
   t.equal(fieldsOf(forced, 'hand'), undefined)
   t.strictSame(fieldsOf(forced, 'two'), { 'f:spec': { 'f:replicas': {} } })
-  t.equal(apply(updated, deployment({}, { replicas: 3 }), 'two').changed, false, 'to say the same is to share')
+  t.equal(apply(updated, deployment({}, { replicas: 3 }), 'two').changed, false, 'applying the same value shares ownership')
 })
 
-t.test('what was there before the first apply belongs to before-first-apply', async (t) => {
+t.test('fields that predate the first apply belong to before-first-apply', async (t) => {
   const live = { ...deployment({ uid: 'u', labels: { a: '1' } }, { replicas: 1 }) }
   t.match(
-    refusal(() => apply(live, deployment({}, { replicas: 2 }), 'one')).message,
+    errorStatus(() => apply(live, deployment({}, { replicas: 2 }), 'one')).message,
     'conflict with "before-first-apply" using apps/v1: .spec.replicas',
   )
-  t.equal(update(live, { ...live, spec: { replicas: 5 } }, 'x').metadata.managedFields, undefined, 'until then nobody is tracked')
+  t.equal(
+    update(live, { ...live, spec: { replicas: 5 } }, 'x').metadata.managedFields,
+    undefined,
+    'updates are not tracked before the first apply',
+  )
 })
 
-t.test('a configuration that is not of the kind is refused in upstream’s words', async (t) => {
-  const broken = (config: object) => refusal(() => apply(undefined, config as KubeObject, 'one'))
+t.test('a configuration that does not fit the schema is rejected with upstream’s message', async (t) => {
+  const broken = (config: object) => errorStatus(() => apply(undefined, config as KubeObject, 'one'))
   t.match(broken({ ...deployment({}), kind: 'Pod' }), { code: 400, message: 'invalid object type: apps/v1, Kind=Pod' })
   t.match(broken(deployment({ managedFields: [] })), { code: 400, message: 'metadata.managedFields must be nil' })
   const cases: [Record<string, unknown>, string][] = [
@@ -309,7 +313,7 @@ t.test('a configuration that is not of the kind is refused in upstream’s words
     )
 })
 
-t.test('kubectl goes on from what it applied from the client’s side', async (t) => {
+t.test('kubectl can switch from client-side to server-side apply', async (t) => {
   const annotation = 'kubectl.kubernetes.io/last-applied-configuration'
   const config = deployment({ annotations: {} }, { replicas: 1 })
   const live = update(
@@ -324,22 +328,25 @@ t.test('kubectl goes on from what it applied from the client’s side', async (t
     '{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"d"},"spec":{"replicas":2}}\n',
   )
   t.match(
-    refusal(() => apply(live, deployment({}, { replicas: 2 }), 'other')).message,
+    errorStatus(() => apply(live, deployment({}, { replicas: 2 }), 'other')).message,
     'conflict with "kubectl-client-side-apply" using apps/v1: .spec.replicas',
   )
-  t.match(refusal(() => apply(live, deployment({}, { replicas: 2, paused: false }), 'kubectl')).message, /1 conflict: .*: \.spec\.paused$/)
+  t.match(
+    errorStatus(() => apply(live, deployment({}, { replicas: 2, paused: false }), 'kubectl')).message,
+    /1 conflict: .*: \.spec\.paused$/,
+  )
 })
 
-t.test('what has changed since kubectl applied it is no longer kubectl’s', async (t) => {
+t.test('a field that changed since kubectl’s client-side apply conflicts', async (t) => {
   const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(deployment({}, { replicas: 1 })) }
   const live = update(undefined, deployment({ annotations }, { replicas: 5 }), 'autoscaler')
   t.match(
-    refusal(() => apply(live, deployment({}, { replicas: 2 }), 'kubectl')).message,
+    errorStatus(() => apply(live, deployment({}, { replicas: 2 }), 'kubectl')).message,
     'conflict with "autoscaler" using apps/v1: .spec.replicas',
   )
 })
 
-t.test('an applied list keeps its order, and what it does not have stays among its neighbours', async (t) => {
+t.test('an applied list keeps its order, and other items keep their neighbours', async (t) => {
   const listed = (names: string) => containers(...[...names].map((name) => ({ name })))
   const merged = (live: string, applied: string) => {
     const first = apply(undefined, deployment({}, listed(live)), 'one').object
@@ -359,7 +366,7 @@ t.test('an applied list keeps its order, and what it does not have stays among i
     t.equal(merged(live, applied), result, `${applied} into ${live}`)
 })
 
-t.test('a write that only moves times keeps the old ones', async (t) => {
+t.test('a write that changes only managedFields times keeps the old times', async (t) => {
   const live = apply(undefined, deployment({}, { replicas: 1 }), 'one').object
   const later = {
     ...live,
@@ -373,7 +380,7 @@ t.test('a write that only moves times keeps the old ones', async (t) => {
   t.equal(keepUnchangedTimes(changed, live), changed)
 })
 
-t.test('owners of replicas are the same in the Scale', async (t) => {
+t.test('ownership of replicas carries over to and from the Scale', async (t) => {
   const pathsIn = { 'apps/v1': ['spec', 'replicas'] }
   const live = apply(undefined, deployment({ labels: { a: '1' } }, { replicas: 1 }), 'one').object
   const scale = scaleManagedFields(live.metadata.managedFields, pathsIn)
@@ -428,7 +435,7 @@ const configuration = fc
     ),
   )
 
-t.test('whatever two appliers do, applying again changes nothing and each keeps what only it said', async (t) => {
+t.test('with two appliers, a repeated apply changes nothing and each keeps the fields that only it set', async (t) => {
   fc.assert(
     fc.property(configuration, configuration, configuration, (a, b, c) => {
       const first = apply(undefined, a, 'one').object
@@ -446,10 +453,10 @@ t.test('whatever two appliers do, applying again changes nothing and each keeps 
   t.pass()
 })
 
-t.test('an update recorded is an update that can be read back', async (t) => {
+t.test('a tracked update owns its fields, and repeating it changes nothing', async (t) => {
   fc.assert(
     fc.property(configuration, configuration, (a, b) => {
-      // Of an object nobody owns anything of, nothing is tracked.
+      // An object without managedFields is not tracked, so the create must own a field.
       const created = update(undefined, { ...a, metadata: { ...a.metadata, labels: { ...a.metadata.labels, z: '0' } } }, 'one')
       const changed = update(
         created,
@@ -476,7 +483,7 @@ interface Row {
   readonly response: Record<string, unknown> & { readonly message?: string; readonly metadata?: KubeObject['metadata'] }
 }
 
-t.test('recorded applies come out as recorded', { skip: noReference }, async (t) => {
+t.test('recorded applies give the recorded results', { skip: noReference }, async (t) => {
   const server = await createResourceWorld()
   t.teardown(server.stop)
   let live: KubeObject | undefined
@@ -487,7 +494,7 @@ t.test('recorded applies come out as recorded', { skip: noReference }, async (t)
       apply(live, row.body as unknown as KubeObject, manager, { force: query.get('force') === 'true', now: 0 }).object
     if (row.status < 300) {
       const times = (object: KubeObject) => object.metadata.managedFields?.map(({ time: _, ...entry }) => entry)
-      t.strictSame(times(run()), row.response.metadata?.managedFields, `${row.id}: who manages what`)
+      t.strictSame(times(run()), row.response.metadata?.managedFields, `${row.id}: managedFields`)
       const { managedFields: _, namespace: __, generation: ___, ...metadata } = row.response.metadata ?? { name: '' }
       const { managedFields: _4, namespace: _5, generation: _6, ...mine } = run().metadata
       t.strictSame(mine, metadata, `${row.id}: metadata`)
@@ -497,7 +504,7 @@ t.test('recorded applies come out as recorded', { skip: noReference }, async (t)
       t.strictSame([code, body.message], [row.status, row.response.message], row.id)
     } else {
       const { status: _, ...status } = row.response
-      const { status: __, ...mine } = refusal(run)
+      const { status: __, ...mine } = errorStatus(run)
       t.strictSame(mine, status, row.id)
     }
   }

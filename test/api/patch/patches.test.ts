@@ -20,7 +20,7 @@ const schemaOf = (group: string, version: string, kind: string) => {
 const podSchema = schemaOf('', 'v1', 'Pod')
 const strategic = (document: unknown, patch: unknown): unknown => applyStrategicMerge(document, patch, podSchema)
 
-t.test('JSON patches apply as RFC 6902 tells', async (t) => {
+t.test('JSON patches apply as RFC 6902 specifies', async (t) => {
   const cases: [unknown, unknown[], unknown][] = [
     [{ a: 1 }, [{ op: 'add', path: '/b', value: [1] }], { a: 1, b: [1] }],
     [{ a: [1, 3] }, [{ op: 'add', path: '/a/1', value: 2 }], { a: [1, 2, 3] }],
@@ -50,7 +50,7 @@ t.test('JSON patches apply as RFC 6902 tells', async (t) => {
     ],
     [{ a: 1 }, [{ op: 'replace', path: '', value: { z: 1 } }], { z: 1 }],
     [{ a: 1 }, [{ op: 'add', path: '/a', value: null }], { a: null }],
-    // Where upstream is laxer than the RFC.
+    // Cases where upstream is more lenient than the RFC.
     [{ a: [1, 2] }, [{ op: 'replace', path: '/a/-1', value: 3 }], { a: [1, 3] }],
     [{}, [{ op: 'replace', path: '/a', value: 3 }], { a: 3 }],
     [{}, [{ op: 'test', path: '/a', value: null }], {}],
@@ -96,7 +96,7 @@ t.test('a JSON patch that does not apply is rejected without a reason', async (t
   })
 })
 
-t.test('keys that JavaScript holds dear are only keys', async (t) => {
+t.test('__proto__ and constructor are ordinary keys', async (t) => {
   const patched = applyJsonPatch(
     {},
     JSON.parse('[{"op":"add","path":"/__proto__","value":{"polluted":1}},{"op":"add","path":"/constructor","value":1}]'),
@@ -106,7 +106,7 @@ t.test('keys that JavaScript holds dear are only keys', async (t) => {
   t.equal(({} as Record<string, unknown>)['polluted'], undefined)
 })
 
-t.test('merge patches apply as RFC 7396 tells', async (t) => {
+t.test('merge patches apply as RFC 7396 specifies', async (t) => {
   const cases: [unknown, unknown, unknown][] = [
     [{ a: 'b' }, { a: 'c' }, { a: 'c' }],
     [{ a: 'b' }, { b: 'c' }, { a: 'b', b: 'c' }],
@@ -129,7 +129,7 @@ const json = fc.letrec((tie) => ({
   object: fc.dictionary(fc.constantFrom('a', 'b', 'c', 'd'), tie('value'), { maxKeys: 3, noNullPrototype: true }),
 })).object
 
-t.test('merging a patch twice is merging it once, and the document itself changes nothing', async (t) => {
+t.test('a merge patch is idempotent, and patching a document with itself changes nothing', async (t) => {
   fc.assert(
     fc.property(json, json, (document, patch) => equalJson(mergePatch(mergePatch(document, patch), patch), mergePatch(document, patch))),
   )
@@ -139,7 +139,7 @@ t.test('merging a patch twice is merging it once, and the document itself change
 
 const pod = (spec: object) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec })
 
-t.test('strategic merge merges lists by their key and puts what is new first', async (t) => {
+t.test('strategic merge merges lists by key and puts new items first', async (t) => {
   const live = pod({
     containers: [
       { name: 'a', image: 'a:1', env: [{ name: 'X', value: '1' }] },
@@ -192,7 +192,7 @@ t.test('directives delete, replace, retain and order', async (t) => {
       }),
     ),
     'bcna',
-    'b, which the patch does not know, stays before c',
+    'b, which the patch does not mention, stays before c',
   )
   t.strictSame(strategic(live, { spec: { nodeSelector: { $patch: 'replace', z: '3' } } }), pod({ ...live.spec, nodeSelector: { z: '3' } }))
   t.strictSame(strategic(live, { spec: { nodeSelector: { $patch: 'delete' } } }), pod({ ...live.spec, nodeSelector: {} }))
@@ -207,14 +207,14 @@ t.test('directives delete, replace, retain and order', async (t) => {
   t.strictSame(
     strategic(finalizers, { metadata: { finalizers: ['c/c'] } }),
     { metadata: { finalizers: ['c/c', 'a/a', 'b/b'] } },
-    'a set takes what is new',
+    'new items are added to a set',
   )
   t.strictSame(strategic(finalizers, { metadata: { '$deleteFromPrimitiveList/finalizers': ['a/a'] } }), {
     metadata: { finalizers: ['b/b'] },
   })
 })
 
-t.test('a malformed strategic patch is refused in upstream’s words', async (t) => {
+t.test('a malformed strategic patch is rejected with upstream’s message', async (t) => {
   const live = pod({ containers: [{ name: 'a' }] })
   const cases: [unknown, number, string][] = [
     [{ spec: { containers: [{ image: 'x' }] } }, 500, 'map: map[image:x] does not contain declared merge key: name'],
@@ -239,7 +239,7 @@ interface Row {
   readonly response?: Record<string, unknown> & { readonly message?: string }
 }
 
-/** Whether all that `part` says `whole` says too; lists item by item. */
+/** Whether `whole` contains everything in `part`. Lists are compared item by item. */
 function within(part: unknown, whole: unknown): boolean {
   if (Array.isArray(part)) return Array.isArray(whole) && part.length === whole.length && part.every((item, i) => within(item, whole[i]))
   if (typeof part !== 'object' || part === null) return part === whole
@@ -250,7 +250,7 @@ function within(part: unknown, whole: unknown): boolean {
   )
 }
 
-t.test('recorded patches come out as recorded, before defaults', { skip: noReference }, async (t) => {
+t.test('recorded patches give the recorded results, before defaulting', { skip: noReference }, async (t) => {
   const rows = referenceLines<Row>('golden-1.26', 'answers.ndjson')
   const created = new Map(
     rows.filter(({ id, status }) => id.startsWith('create/') && status === 201).map(({ id, response }) => [id, response]),
@@ -273,7 +273,7 @@ t.test('recorded patches come out as recorded, before defaults', { skip: noRefer
     }
     const message = row.response?.message ?? ''
     if (row.status === 200) {
-      // Allocated and derived fields follow from the patch, not of it.
+      // Leaves out the fields that the server allocates or derives after patching.
       const { metadata, ...rest } = run() as { metadata: Record<string, unknown>; spec?: Record<string, unknown> }
       const { generation: _, ...bare } = metadata
       const derived =
@@ -284,6 +284,6 @@ t.test('recorded patches come out as recorded, before defaults', { skip: noRefer
     } else if (/^error decoding patch: json/.test(message) || (row.status === 422 && /^the server rejected/.test(message)))
       t.throws(run, { message }, row.id)
     else if (/^error decoding patch/.test(message)) t.throws(run, { message: message.slice('error decoding patch: '.length) }, row.id)
-    else t.doesNotThrow(run, `${row.id}: refused later, when the object is judged`)
+    else t.doesNotThrow(run, `${row.id}: the patch applies, and validation rejects it later`)
   }
 })

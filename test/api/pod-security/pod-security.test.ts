@@ -1,11 +1,11 @@
-/** The Pod Security Standards: every field they restrict, at the level and from the version on at which they do, in upstream's words. */
+/** The Pod Security Standards: each restricted field, with the level and version that restrict it and upstream's message. */
 import t from 'tap'
 import { type Level, policyOfLabels, standardText, violations, violationsText } from '../../../src/api/pod-security/policy.js'
 
 // biome-ignore lint/suspicious/noExplicitAny: specs are put together field by field
 type Loose = any
 
-/** A Pod that keeps to all levels. */
+/** A Pod that satisfies every level. */
 const hardened = (): Loose => ({
   metadata: {},
   spec: {
@@ -18,18 +18,18 @@ const hardened = (): Loose => ({
   },
 })
 
-function wrong(level: Level, change: (pod: Loose) => void, version: number | 'latest' = 'latest'): string {
+function violationsAfter(level: Level, change: (pod: Loose) => void, version: number | 'latest' = 'latest'): string {
   const pod = hardened()
   change(pod)
   return violationsText(violations({ level, version }, pod))
 }
 
-/** What the change comes to, at both levels. */
+/** A change to the Pod, and its violations at each level. */
 interface Row {
   readonly field: string
   readonly change: (pod: Loose) => void
   readonly baseline: string
-  /** Default: as the baseline. */
+  /** Default: the same as for baseline. */
   readonly restricted?: string
 }
 
@@ -183,7 +183,7 @@ const table: readonly Row[] = [
     restricted: 'allowPrivilegeEscalation != false (container "a" must set securityContext.allowPrivilegeEscalation=false)',
   },
   {
-    field: 'runAsNonRoot, not said',
+    field: 'runAsNonRoot, unset',
     change: (pod) => {
       delete pod.spec.securityContext.runAsNonRoot
     },
@@ -191,7 +191,7 @@ const table: readonly Row[] = [
     restricted: 'runAsNonRoot != true (pod or containers "a", "b" must set securityContext.runAsNonRoot=true)',
   },
   {
-    field: 'runAsNonRoot, denied',
+    field: 'runAsNonRoot, false',
     change: (pod) => {
       context(pod).runAsNonRoot = false
     },
@@ -208,79 +208,82 @@ const table: readonly Row[] = [
   },
 ]
 
-t.test('every field that is restricted, at each level', async (t) => {
+t.test('each restricted field gives the expected violation at each level', async (t) => {
   t.equal(
-    wrong('restricted', () => {}),
+    violationsAfter('restricted', () => {}),
     '',
-    'a hardened Pod keeps to all',
+    'a hardened Pod has no violations',
   )
   for (const { field, change, baseline, restricted = baseline } of table) {
-    t.equal(wrong('privileged', change), '', `privileged: ${field}`)
-    t.equal(wrong('baseline', change), baseline, `baseline: ${field}`)
-    t.equal(wrong('restricted', change), restricted, `restricted: ${field}`)
+    t.equal(violationsAfter('privileged', change), '', `privileged: ${field}`)
+    t.equal(violationsAfter('baseline', change), baseline, `baseline: ${field}`)
+    t.equal(violationsAfter('restricted', change), restricted, `restricted: ${field}`)
   }
 })
 
-t.test('containers for debugging count as others', async (t) => {
+t.test('ephemeral containers are checked too', async (t) => {
   const debug = (pod: Loose) => {
     pod.spec.ephemeralContainers = [{ name: 'debug', securityContext: { ...context(pod), privileged: true } }]
   }
-  t.equal(wrong('baseline', debug), 'privileged (container "debug" must not set securityContext.privileged=true)')
+  t.equal(violationsAfter('baseline', debug), 'privileged (container "debug" must not set securityContext.privileged=true)')
 })
 
-t.test('what a level asks for changes with versions', async (t) => {
+t.test('checks depend on the policy version', async (t) => {
   const windows = (pod: Loose) => {
     pod.spec.os = { name: 'windows' }
     for (const container of pod.spec.containers) delete container.securityContext
   }
-  t.match(wrong('restricted', windows, 24), /^allowPrivilegeEscalation != false .*unrestricted capabilities/)
-  t.equal(wrong('restricted', windows, 25), '')
-  const ownUsers = (pod: Loose) => {
+  t.match(violationsAfter('restricted', windows, 24), /^allowPrivilegeEscalation != false .*unrestricted capabilities/)
+  t.equal(violationsAfter('restricted', windows, 25), '')
+  const userNamespace = (pod: Loose) => {
     pod.spec.hostUsers = false
     pod.spec.securityContext.runAsNonRoot = false
     pod.spec.securityContext.runAsUser = 0
     context(pod).procMount = 'Unmasked'
   }
-  t.match(wrong('restricted', ownUsers, 34), /^procMount .*runAsNonRoot != true .*runAsUser=0/)
-  t.match(wrong('restricted', ownUsers, 35), /^procMount \([^)]*\)$/, 'proc stays masked')
-  t.equal(wrong('baseline', ownUsers, 35), '')
+  t.match(violationsAfter('restricted', userNamespace, 34), /^procMount .*runAsNonRoot != true .*runAsUser=0/)
+  t.match(violationsAfter('restricted', userNamespace, 35), /^procMount \([^)]*\)$/, 'restricted still forbids an unmasked /proc')
+  t.equal(violationsAfter('baseline', userNamespace, 35), '')
   const hosts = handler('livenessProbe')
-  t.equal(wrong('baseline', hosts, 33), '')
-  t.not(wrong('baseline', hosts, 34), '')
+  t.equal(violationsAfter('baseline', hosts, 33), '')
+  t.not(violationsAfter('baseline', hosts, 34), '')
   const sysctl = (pod: Loose) => {
     pod.spec.securityContext.sysctls = [{ name: 'net.ipv4.tcp_fin_timeout', value: '1' }]
   }
-  t.equal(wrong('baseline', sysctl, 28), 'forbidden sysctls (net.ipv4.tcp_fin_timeout)')
-  t.equal(wrong('baseline', sysctl, 29), '')
-  const noUser = (pod: Loose) => {
+  t.equal(violationsAfter('baseline', sysctl, 28), 'forbidden sysctls (net.ipv4.tcp_fin_timeout)')
+  t.equal(violationsAfter('baseline', sysctl, 29), '')
+  const rootUser = (pod: Loose) => {
     context(pod).runAsUser = 0
   }
-  t.equal(wrong('restricted', noUser, 22), '')
-  t.not(wrong('restricted', noUser, 23), '')
+  t.equal(violationsAfter('restricted', rootUser, 22), '')
+  t.not(violationsAfter('restricted', rootUser, 23), '')
   const annotated = (pod: Loose) => {
     pod.metadata.annotations = { 'seccomp.security.alpha.kubernetes.io/pod': 'unconfined' }
   }
-  t.equal(wrong('baseline', annotated, 18), 'seccompProfile (forbidden annotation seccomp.security.alpha.kubernetes.io/pod="unconfined")')
-  t.equal(wrong('baseline', annotated, 19), '')
-  t.equal(wrong('baseline', noUser, 99), '', 'a version to come is the latest')
+  t.equal(
+    violationsAfter('baseline', annotated, 18),
+    'seccompProfile (forbidden annotation seccomp.security.alpha.kubernetes.io/pod="unconfined")',
+  )
+  t.equal(violationsAfter('baseline', annotated, 19), '')
+  t.equal(violationsAfter('baseline', rootUser, 99), '', 'a future version counts as latest')
 })
 
-t.test('labels say what is enforced, audited and warned of', async (t) => {
+t.test('namespace labels set the enforce, audit and warn policies', async (t) => {
   const read = (labels: Record<string, string>) => {
     const named = Object.fromEntries(Object.entries(labels).map(([name, value]) => [`pod-security.kubernetes.io/${name}`, value]))
     const { policy, errors } = policyOfLabels(named)
-    const said = [policy.enforce, policy.audit, policy.warn].map(standardText).join(' ')
-    return { said, errors: errors.map(({ field, detail }) => `${field}: ${detail}`) }
+    const levels = [policy.enforce, policy.audit, policy.warn].map(standardText).join(' ')
+    return { levels, errors: errors.map(({ field, detail }) => `${field}: ${detail}`) }
   }
-  t.strictSame(read({}), { said: 'privileged:latest privileged:latest privileged:latest', errors: [] })
-  t.equal(read({ enforce: 'baseline', 'enforce-version': 'v1.30' }).said, 'baseline:v1.30 privileged:latest baseline:v1.30')
-  t.equal(read({ enforce: 'baseline', warn: 'privileged' }).said, 'baseline:latest privileged:latest privileged:latest')
+  t.strictSame(read({}), { levels: 'privileged:latest privileged:latest privileged:latest', errors: [] })
+  t.equal(read({ enforce: 'baseline', 'enforce-version': 'v1.30' }).levels, 'baseline:v1.30 privileged:latest baseline:v1.30')
+  t.equal(read({ enforce: 'baseline', warn: 'privileged' }).levels, 'baseline:latest privileged:latest privileged:latest')
   t.equal(
-    read({ enforce: 'baseline', warn: 'restricted', audit: 'restricted' }).said,
+    read({ enforce: 'baseline', warn: 'restricted', audit: 'restricted' }).levels,
     'baseline:latest restricted:latest restricted:latest',
   )
   t.strictSame(read({ enforce: 'strict', 'enforce-version': '1.30', audit: 'x', 'warn-version': 'v1.01' }), {
-    said: 'restricted:latest privileged:latest privileged:latest',
+    levels: 'restricted:latest privileged:latest privileged:latest',
     errors: [
       'metadata.labels[pod-security.kubernetes.io/enforce]: Invalid value: "strict": must be one of privileged, baseline, restricted',
       'metadata.labels[pod-security.kubernetes.io/enforce-version]: Invalid value: "1.30": must be "latest" or "v1.x"',

@@ -1,4 +1,4 @@
-/** Kinds, lookups, order, storage, and kinds that come and go. */
+/** The registry of kinds: lookups, version order, storage keys, and adding and removing kinds. */
 import t from 'tap'
 import type { Kind } from '../../../src/api/kind.js'
 import { builtinRegistry, compareVersions } from '../../../src/api/registry.js'
@@ -17,7 +17,7 @@ t.test('the built-in registry serves what 1.36 serves by default', async (t) => 
   t.notOk(registry.serves({ group: 'resource.k8s.io', version: 'v1beta1' }))
 })
 
-t.test('objects lie where etcd has them', async (t) => {
+t.test('resources have upstream’s storage prefixes and versions', async (t) => {
   const registry = builtinRegistry()
   const storage = (group: string, resource: string, version = 'v1'): unknown => {
     const kind = registry.findResource({ group, version, resource })
@@ -34,7 +34,7 @@ t.test('objects lie where etcd has them', async (t) => {
   t.same(storage('autoscaling', 'horizontalpodautoscalers'), ['horizontalpodautoscalers', { group: 'autoscaling', version: 'v2' }])
 })
 
-t.test('bodies that are no resources have schemas', async (t) => {
+t.test('kinds that are not resources have schemas', async (t) => {
   const registry = builtinRegistry()
   for (const [group, version, kind] of [
     ['', 'v1', 'DeleteOptions'],
@@ -57,10 +57,7 @@ t.test('kinds are added and removed at run time, and registries share nothing', 
   t.same(registry.groups().at(-1), { group: 'example.com', versions: ['v2', 'v1', 'v1beta1', 'v1alpha1'] })
   t.equal(registry.findResource({ group: 'example.com', version: 'v1', resource: 'widgets' })?.kind, 'Widget')
   registry.add({ ...widget('v1'), plural: 'gadgets' })
-  t.notOk(
-    registry.findResource({ group: 'example.com', version: 'v1', resource: 'widgets' }),
-    'a kind that is replaced gives up its resource',
-  )
+  t.notOk(registry.findResource({ group: 'example.com', version: 'v1', resource: 'widgets' }), 'replacing a kind removes its old resource')
   for (const version of ['v1alpha1', 'v2', 'v1', 'v1beta1']) registry.remove(widget(version))
   t.equal(registry.preferredVersion('example.com'), undefined)
   t.equal([...registry.kinds()].length, [...builtinRegistry().kinds()].length)

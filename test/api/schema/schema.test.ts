@@ -1,4 +1,4 @@
-/** The tables of types, read back: against the published schema, and what Go adds to it. */
+/** Schemas parsed from the generated tables: the published OpenAPI facts, and those from the Go types. */
 import t from 'tap'
 import { groupVersions } from '../../../src/api/generated/group-versions.js'
 import { tables } from '../../../src/api/generated/tables.js'
@@ -14,7 +14,7 @@ t.test('every line of every table parses', async (t) => {
   t.ok(fields > 2400, `${fields} fields`)
 })
 
-t.test('a field has its type, list type, patch strategy, default and numbers', async (t) => {
+t.test('a field has its type, list type, patch strategy, default and protobuf numbers', async (t) => {
   const container = schemas.object('io.k8s.api.core.v1.Container')
   const ports = container.fields.get('ports')
   t.match(ports, {
@@ -64,10 +64,10 @@ t.test('published defaults are filled in wherever they apply', async (t) => {
   t.same(pod.spec.volumes[0]?.azureDisk, { diskName: 'd', diskURI: 'u', cachingMode: 'None', fsType: 'ext4', kind: 'Shared' })
   const controller = { spec: { replicas: 0 } }
   applySchemaDefaults(controller, schemas.object('io.k8s.api.core.v1.ReplicationController'))
-  t.equal(controller.spec.replicas, 0, 'what is there stays, zero or not, where Go holds a pointer')
+  t.equal(controller.spec.replicas, 0, 'an explicit zero in a pointer field is kept')
 })
 
-t.test('columns are those of the printers', async (t) => {
+t.test('tableColumns() returns a printer’s columns', async (t) => {
   t.same(
     tableColumns('Namespace')?.map(({ name, priority }) => [name, priority]),
     [

@@ -1,4 +1,4 @@
-/** Strings and JSON as Go writes them; what is expected is what Go gave. */
+/** Go's formatting of strings and JSON. The expected values are Go's output. */
 import t from 'tap'
 import { field, tooLong, tooMany } from '../../../src/api/validation/field-path.js'
 import { goJson, quoted } from '../../../src/api/validation/go-text.js'
@@ -12,12 +12,12 @@ t.test('strings are quoted as %q quotes them', async (t) => {
   t.equal(quoted('<&>'), '"<&>"')
 })
 
-t.test('JSON is safe within HTML', async (t) => {
+t.test('JSON escapes HTML characters', async (t) => {
   t.equal(goJson({ a: '<b>&\u2028' }), '{"a":"\\u003cb\\u003e\\u0026\\u2028"}')
   t.equal(goJson(undefined), 'null')
 })
 
-t.test('one is told apart from many', async (t) => {
+t.test('messages use the singular for a limit of 1', async (t) => {
   const details = [tooLong(field('a'), 1), tooLong(field('a'), 2), tooMany(field('a'), 3, 1), tooMany(field('a'), 3, 2)].map(
     ({ detail }) => detail,
   )

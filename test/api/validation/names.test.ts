@@ -1,4 +1,4 @@
-/** Names, addresses and metadata: what is refused, and in which words. */
+/** Validation of names, IP addresses and metadata, with upstream's messages. */
 import t from 'tap'
 import { builtinRegistry } from '../../../src/api/registry.js'
 import { type FieldError, field } from '../../../src/api/validation/field-path.js'
@@ -12,9 +12,9 @@ import {
 } from '../../../src/api/validation/object-meta.js'
 import { noReference, referenceLines } from '../reference.js'
 
-const say = (errors: readonly FieldError[]): string[] => errors.map(({ field: at, detail }) => `${at}: ${detail}`)
+const formatErrors = (errors: readonly FieldError[]): string[] => errors.map(({ field: at, detail }) => `${at}: ${detail}`)
 
-t.test('good names pass and bad ones are named', async (t) => {
+t.test('valid names pass, and invalid ones get upstream’s messages', async (t) => {
   const subdomain =
     "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"
   t.strictSame(names.isDns1123Subdomain('a.b-c.1'), [])
@@ -65,18 +65,18 @@ t.test('addresses are parsed and printed canonically', async (t) => {
   t.equal(ip.parseCidr('10.0.0.0/33'), undefined)
 })
 
-t.test('old fields keep addresses that nothing new may have, with a warning', async (t) => {
+t.test('a legacy field keeps an existing non-standard address with a warning, and rejects a new one', async (t) => {
   const path = field('spec', 'ip')
-  t.strictSame(say(ip.validateLegacyIp(path, '010.0.0.1', ['010.0.0.1'])), [])
-  t.strictSame(say(ip.validateLegacyIp(path, '010.0.0.1')), ['spec.ip: Invalid value: "010.0.0.1": must not have leading 0s'])
-  t.strictSame(say(ip.validateLegacyIp(path, '::FFFF')), [], 'an old field need not be canonical')
+  t.strictSame(formatErrors(ip.validateLegacyIp(path, '010.0.0.1', ['010.0.0.1'])), [])
+  t.strictSame(formatErrors(ip.validateLegacyIp(path, '010.0.0.1')), ['spec.ip: Invalid value: "010.0.0.1": must not have leading 0s'])
+  t.strictSame(formatErrors(ip.validateLegacyIp(path, '::FFFF')), [], 'a legacy field need not be canonical')
   t.strictSame(ip.warningsForIp(path, '010.0.0.1'), ['spec.ip: non-standard IP address "010.0.0.1" is invalid: use "10.0.0.1"'])
-  t.strictSame(say(ip.validateIp(path, '010.0.0.1')), ['spec.ip: Invalid value: "010.0.0.1": must not have leading 0s'])
-  t.strictSame(say(ip.validateIp(path, '::FFFF')), ['spec.ip: Invalid value: "::FFFF": must be in canonical form ("::ffff")'])
-  t.strictSame(say(ip.validateCidr(path, '10.0.0.1/8')), [
+  t.strictSame(formatErrors(ip.validateIp(path, '010.0.0.1')), ['spec.ip: Invalid value: "010.0.0.1": must not have leading 0s'])
+  t.strictSame(formatErrors(ip.validateIp(path, '::FFFF')), ['spec.ip: Invalid value: "::FFFF": must be in canonical form ("::ffff")'])
+  t.strictSame(formatErrors(ip.validateCidr(path, '10.0.0.1/8')), [
     'spec.ip: Invalid value: "10.0.0.1/8": must not have bits set beyond the prefix length',
   ])
-  t.strictSame(say(ip.validateLegacyCidr(path, 'x')), [
+  t.strictSame(formatErrors(ip.validateLegacyCidr(path, 'x')), [
     'spec.ip: Invalid value: "x": must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)',
   ])
   t.strictSame(ip.warningsForCidr(path, '10.0.0.1/8'), [
@@ -84,7 +84,7 @@ t.test('old fields keep addresses that nothing new may have, with a warning', as
   ])
 })
 
-t.test('metadata is judged in upstream’s order and words', async (t) => {
+t.test('metadata errors have upstream’s order and messages', async (t) => {
   const errors = validateObjectMeta(
     {
       name: 'Bad',
@@ -122,26 +122,26 @@ t.test('metadata is judged in upstream’s order and words', async (t) => {
     ],
   )
   t.match(
-    say(errors).join('\n'),
+    formatErrors(errors).join('\n'),
     'metadata.ownerReferences: Invalid value: {"apiVersion":"v1","kind":"Event","name":"e","uid":"u","controller":true}: /v1, Kind=Event is disallowed from being an owner',
   )
-  t.strictSame(say(validateObjectMeta({ name: 'a', namespace: 'b' }, { namespaced: false })), [
+  t.strictSame(formatErrors(validateObjectMeta({ name: 'a', namespace: 'b' }, { namespaced: false })), [
     'metadata.namespace: Forbidden: not allowed on this type',
   ])
-  t.strictSame(say(validateObjectMeta({ name: '' }, { namespaced: true })), [
+  t.strictSame(formatErrors(validateObjectMeta({ name: '' }, { namespaced: true })), [
     'metadata.name: Required value: name or generateName is required',
     'metadata.namespace: Required value',
   ])
   const annotations = { a: 'x'.repeat(annotationsBytesMax) }
-  t.strictSame(say(validateObjectMeta({ name: 'a', annotations }, { namespaced: false })), [
+  t.strictSame(formatErrors(validateObjectMeta({ name: 'a', annotations }, { namespaced: false })), [
     'metadata.annotations: Too long: may not be more than 262144 bytes',
   ])
-  t.strictSame(say(validateFieldManager('x'.repeat(129), field('fieldManager'))), [
+  t.strictSame(formatErrors(validateFieldManager('x'.repeat(129), field('fieldManager'))), [
     'fieldManager: Too long: may not be more than 128 bytes',
   ])
 })
 
-t.test('an update may not touch what identifies the object', async (t) => {
+t.test('an update may not change the object’s identity', async (t) => {
   const old = {
     name: 'a',
     namespace: 'n',
@@ -154,7 +154,7 @@ t.test('an update may not touch what identifies the object', async (t) => {
   }
   t.strictSame(validateObjectMetaUpdate({ ...old }, old), [])
   const errors = validateObjectMetaUpdate({ name: 'b', namespace: 'm', uid: 'v', generation: 1, finalizers: ['x/y', 'x/z'] }, old)
-  t.strictSame(say(errors), [
+  t.strictSame(formatErrors(errors), [
     'metadata.finalizers: Forbidden: no new finalizers can be added if the object is being deleted, found new finalizers []string{"x/z"}',
     'metadata.resourceVersion: Invalid value: "": must be specified for an update',
     'metadata.generation: Invalid value: 1: must not be decremented',
@@ -174,10 +174,10 @@ interface Row {
   readonly response?: { readonly details?: { readonly causes?: readonly { readonly field: string; readonly message: string }[] } }
 }
 
-/** Since 1.26, label values have a length in bytes. */
+/** 1.26 reported the length of label values in characters, and 1.36 reports it in bytes. */
 const since = (message: string): string => message.replace('must be no more than 63 characters', 'must be no more than 63 bytes')
 
-t.test('recorded complaints about names and labels are ours', { skip: noReference }, async (t) => {
+t.test('name and label errors match the recorded ones', { skip: noReference }, async (t) => {
   const kinds = new Map([...builtinRegistry().kinds()].map((kind) => [`${kind.group}/${kind.version}/${kind.plural}`, kind]))
   let [seen, same] = [0, 0]
   for (const row of referenceLines<Row>('golden-1.26', 'answers.ndjson')) {
@@ -185,7 +185,7 @@ t.test('recorded complaints about names and labels are ours', { skip: noReferenc
     const wanted = (row.response?.details?.causes ?? []).filter(({ field: at }) =>
       /^metadata\.(name|labels|annotations|finalizers)$/.test(at),
     )
-    // Rules that a kind adds to its name are the kind's.
+    // Skips kind-specific name rules, which are not metadata validation.
     if (wanted.length === 0 || wanted.some(({ message }) => /must be `?spec|invalid DNS label|Duplicate/.test(message))) continue
     const [, group = '', version, plural] = /^\/(?:api|apis\/([^/]+))\/([^/]+)\/(?:namespaces\/[^/]+\/)?([^/?]+)/.exec(row.path) ?? []
     const kind = kinds.get(`${group}/${version}/${plural}`)
@@ -204,7 +204,7 @@ t.test('recorded complaints about names and labels are ours', { skip: noReferenc
     if (JSON.stringify(texts) === JSON.stringify(expected)) same++
     else t.comment(`${row.id}: ${JSON.stringify(expected)} / ${JSON.stringify(texts)}`)
   }
-  t.ok(seen > 100, 'there are such rows')
+  t.ok(seen > 100, 'the recording has such cases')
   t.comment(`${same} of ${seen}`)
   t.ok(same >= seen * 0.95)
 })

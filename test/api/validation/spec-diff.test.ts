@@ -1,4 +1,4 @@
-/** Differences of specs, line for line as kube-apiserver 1.36 prints them: spec-diff.json holds what its own code gave for these specs. */
+/** PodSpec diffs must match kube-apiserver 1.36's line for line. spec-diff.json holds upstream's output for these specs. */
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import t from 'tap'
@@ -63,7 +63,6 @@ const spec = {
   preemptionPolicy: 'PreemptLowerPriority',
 } satisfies PodSpec
 
-/** What is changed, as fields of any type. */
 // biome-ignore lint/suspicious/noExplicitAny: the changes reach deep into the spec
 type Loose = any
 const changed = (change: (spec: Loose) => void): PodSpec => {
@@ -72,7 +71,7 @@ const changed = (change: (spec: Loose) => void): PodSpec => {
   return copy
 }
 
-t.test('a change deep in a container and one beside it', async (t) => {
+t.test('the diff shows a nested container change and a top-level change', async (t) => {
   const now = changed((copy) => {
     copy.containers[1].env[0].value = 'x'
     copy.hostname = 'h'
@@ -80,7 +79,7 @@ t.test('a change deep in a container and one beside it', async (t) => {
   t.equal(podSpecDiff(spec, now), expected.one)
 })
 
-t.test('things moved, taken away and added', async (t) => {
+t.test('the diff shows moved, removed and added items', async (t) => {
   const now = changed((copy) => {
     copy.containers.reverse()
     copy.volumes.shift()
@@ -89,7 +88,7 @@ t.test('things moved, taken away and added', async (t) => {
   t.equal(podSpecDiff(spec, now), expected.two)
 })
 
-t.test('structs that go, ports of both kinds, what is shared with the node', async (t) => {
+t.test('the diff shows a removed struct, a named port and a host namespace change', async (t) => {
   const now = changed((copy) => {
     delete copy.affinity
     copy.hostNetwork = false
@@ -99,6 +98,6 @@ t.test('structs that go, ports of both kinds, what is shared with the node', asy
   t.equal(podSpecDiff(spec, now), expected.three)
 })
 
-t.test('nothing changed', async (t) => {
+t.test('equal specs give an empty diff', async (t) => {
   t.equal(podSpecDiff(spec, structuredClone(spec)), '')
 })

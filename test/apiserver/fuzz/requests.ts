@@ -1,6 +1,6 @@
 /**
- * Requests that nobody in their senses would send, drawn by fast-check: half of them nearly right, since those get
- * furthest. Paths, queries, headers, bodies, patches, selectors and schemas of custom resources, names at their limits.
+ * fast-check generators for malformed requests. Many are nearly valid, because those get furthest into the server. They vary paths,
+ * queries, headers, bodies, patches, selectors, CRD schemas and name lengths.
  */
 import fc from 'fast-check'
 import { definitionOf, definitionsPath } from '../../support/definitions.js'
@@ -46,10 +46,10 @@ const quantities = mostly(
   oneOf<unknown>('', '-1', '1e400', '9'.repeat(40), '1KiB', 'm', '0.0000000001', '1Ei', '+1', '.5'),
 )
 
-interface Place {
+interface FuzzTarget {
   readonly path: string
   readonly object: (name: string, filling: unknown) => object
-  /** Where a value of any kind may be put into an object. */
+  /** Dotted paths at which to insert arbitrary values. */
   readonly holes: readonly string[]
   readonly subresources: readonly string[]
 }
@@ -58,7 +58,7 @@ const pod = (containers: unknown) => ({ containers, terminationGracePeriodSecond
 const template = { metadata: { labels: { a: 'b' } }, spec: pod([{ name: 'c', image: 'i' }]) }
 const typed = (apiVersion: string, kind: string, rest: object) => (name: string) => ({ apiVersion, kind, metadata: { name }, ...rest })
 
-const places: readonly Place[] = [
+const targets: readonly FuzzTarget[] = [
   {
     path: '/api/v1/namespaces/default/configmaps',
     object: typed('v1', 'ConfigMap', { data: { a: 'b' } }),
@@ -156,8 +156,8 @@ const places: readonly Place[] = [
   },
 ]
 
-/** Puts a value in at a dotted path, making what is on the way. */
-function placed(object: unknown, path: string, value: unknown): unknown {
+/** Returns a copy with `value` at a dotted path, creating the intermediate objects. */
+function withValueAt(object: unknown, path: string, value: unknown): unknown {
   const root = structuredClone(object) as Record<string, unknown>
   const parts = path.split('.')
   let at: Record<string, unknown> = root
@@ -168,12 +168,12 @@ function placed(object: unknown, path: string, value: unknown): unknown {
 }
 
 const text = (value: unknown): string => JSON.stringify(value)
-const bodyOf = (place: Place): fc.Arbitrary<string> =>
+const bodyOf = (target: FuzzTarget): fc.Arbitrary<string> =>
   mostly(
     fc
-      .tuple(names, fc.array(fc.tuple(oneOf(...place.holes), fc.oneof(odd, quantities)), { maxLength: 2 }))
+      .tuple(names, fc.array(fc.tuple(oneOf(...target.holes), fc.oneof(odd, quantities)), { maxLength: 2 }))
       .map(([name, holes]) =>
-        text(holes.reduce<unknown>((object, [path, value]) => placed(object, path, value), place.object(name, undefined))),
+        text(holes.reduce<unknown>((object, [path, value]) => withValueAt(object, path, value), target.object(name, undefined))),
       ),
     fc.oneof(
       oneOf('', '{', '[]', 'null', '"x"', '{"a":1,"a":2}', '{"kind":1}', '[{}]', `${'['.repeat(300)}`, 'a: b: c', '- a', '\u0000'),
@@ -209,15 +209,15 @@ const directives = oneOf<object>(
   { spec: { template: { spec: { containers: [{ image: 'x' }] } } } },
 )
 
-const patches = (place: Place): fc.Arbitrary<Pick<FuzzRequest, 'body' | 'headers'>> => {
-  const partial = fc.tuple(oneOf(...place.holes), odd).map(([path, value]) => placed({}, path, value))
+const patches = (target: FuzzTarget): fc.Arbitrary<Pick<FuzzRequest, 'body' | 'headers'>> => {
+  const partial = fc.tuple(oneOf(...target.holes), odd).map(([path, value]) => withValueAt({}, path, value))
   const of = (type: string, body: fc.Arbitrary<string>) =>
     body.map((one) => ({ body: one, headers: { 'content-type': `application/${type}` } }))
   return fc.oneof(
-    of('json-patch+json', mostly(jsonPatch.map(text), bodyOf(place))),
-    of('merge-patch+json', mostly(partial.map(text), bodyOf(place))),
-    of('strategic-merge-patch+json', fc.oneof(partial.map(text), directives.map(text), bodyOf(place))),
-    of('apply-patch+yaml', bodyOf(place)),
+    of('json-patch+json', mostly(jsonPatch.map(text), bodyOf(target))),
+    of('merge-patch+json', mostly(partial.map(text), bodyOf(target))),
+    of('strategic-merge-patch+json', fc.oneof(partial.map(text), directives.map(text), bodyOf(target))),
+    of('apply-patch+yaml', bodyOf(target)),
   )
 }
 
@@ -291,10 +291,10 @@ const types = mostly(
   oneOf('application/yaml', 'application/json; charset=utf-8', 'text/plain', 'application/vnd.kubernetes.protobuf', 'odd'),
 )
 
-const onResource: fc.Arbitrary<FuzzRequest> = oneOf(...places).chain((place) => {
+const onResource: fc.Arbitrary<FuzzRequest> = oneOf(...targets).chain((target) => {
   const path = fc
-    .tuple(names, mostly(oneOf<string | undefined>(undefined), oneOf<string | undefined>(...place.subresources)))
-    .map(([name, subresource]) => `${place.path}/${encodeURIComponent(name)}${subresource ? `/${subresource}` : ''}`)
+    .tuple(names, mostly(oneOf<string | undefined>(undefined), oneOf<string | undefined>(...target.subresources)))
+    .map(([name, subresource]) => `${target.path}/${encodeURIComponent(name)}${subresource ? `/${subresource}` : ''}`)
   const plain = (method: string, at: fc.Arbitrary<string>, body: fc.Arbitrary<string>): fc.Arbitrary<FuzzRequest> =>
     fc.record({ at, query: parameters, body, accept: accepts, type: types }).map(({ at: url, query, body: sent, accept, type }) => ({
       method,
@@ -308,17 +308,17 @@ const onResource: fc.Arbitrary<FuzzRequest> = oneOf(...places).chain((place) => 
     oneOf('{"propagationPolicy":"Background"}', '{"preconditions":{"uid":"x"}}', '{"kind":"Odd"}', '{"gracePeriodSeconds":-1}', '[]'),
   )
   return fc.oneof(
-    { arbitrary: plain('POST', fc.constant(place.path), bodyOf(place)), weight: 5 },
-    { arbitrary: plain('PUT', path, bodyOf(place)), weight: 3 },
+    { arbitrary: plain('POST', fc.constant(target.path), bodyOf(target)), weight: 5 },
+    { arbitrary: plain('PUT', path, bodyOf(target)), weight: 3 },
     {
       arbitrary: fc
-        .record({ at: path, query: parameters, patch: patches(place) })
+        .record({ at: path, query: parameters, patch: patches(target) })
         .map(({ at, query, patch }) => ({ method: 'PATCH', url: withQuery(at, query), ...patch })),
       weight: 6,
     },
     { arbitrary: plain('GET', path, nothing), weight: 2 },
-    { arbitrary: plain('GET', fc.constant(place.path), nothing), weight: 3 },
-    { arbitrary: plain('DELETE', fc.oneof(path, fc.constant(place.path)), options), weight: 2 },
+    { arbitrary: plain('GET', fc.constant(target.path), nothing), weight: 3 },
+    { arbitrary: plain('DELETE', fc.oneof(path, fc.constant(target.path)), options), weight: 2 },
   )
 })
 
@@ -373,10 +373,10 @@ const definitions: fc.Arbitrary<FuzzRequest> = fc
   .map(({ schema, plural, group, hole, dry }) => {
     const definition: unknown = definitionOf({ plural, group, kind: 'Oddity', schema: schema as Record<string, unknown> })
     const url = dry ? `${definitionsPath}?dryRun=All` : definitionsPath
-    return { method: 'POST', url, headers: json, body: text(hole ? placed(definition, ...hole) : definition) }
+    return { method: 'POST', url, headers: json, body: text(hole ? withValueAt(definition, ...hole) : definition) }
   })
 
-/** Definitions come and go, and whatever schema they have there are objects of them. */
+/** Creates and deletes CRDs with arbitrary schemas, and creates objects of them. */
 const onDefinitions: fc.Arbitrary<FuzzRequest> = fc.oneof(
   { arbitrary: definitions, weight: 6 },
   { arbitrary: oneOf({ method: 'DELETE', url: oddities, headers: {}, body: '' }), weight: 1 },
@@ -442,7 +442,7 @@ export const fuzzRequests: fc.Arbitrary<FuzzRequest> = fc.oneof(
   { arbitrary: elsewhere, weight: 1 },
 )
 
-/** The definition of the widgets that requests are about. */
+/** The CRD for the Widget requests. */
 export const widgetDefinition = {
   spec: {
     size: { type: 'integer' },

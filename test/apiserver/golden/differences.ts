@@ -1,9 +1,9 @@
 /**
- * Where 1.36 answers otherwise than 1.26, which was recorded, and why: as rewordings, by which an old message becomes
- * the new one, as rows that one version accepts and the other refuses, and as members of objects.
+ * The known differences between the recorded 1.26 responses and 1.36, each with its reason: reworded messages, requests whose validation
+ * changed, and changed object fields.
  */
 
-/** Structs that lie in others without a name of their own, by what they stand in and what stands in them. */
+/** Go's embedded structs, each with a pattern for the position in a field path where its name appears. */
 const inlined: readonly (readonly [around: RegExp, struct: string])[] = [
   [/(\.volumes)\.(?!name\b)(?=\w)/, 'VolumeSource'],
   [/(Probe)\.(?=(?:exec|grpc|httpGet|tcpSocket)\b)/, 'ProbeHandler'],
@@ -13,10 +13,10 @@ const inlined: readonly (readonly [around: RegExp, struct: string])[] = [
   [/(field \w+\.spec)\.(?=hostPath\b)/, 'PersistentVolumeSource'],
 ]
 
-/** An error of decoding as 1.36 tells it: with the structs that lie in others in the field's path. */
+/** Rewrites a decoding error to 1.36's form, whose field paths include the names of embedded structs. */
 export function withInlined(text: string): string {
-  return text.replace(/into Go struct field \S+ of type/g, (told) =>
-    inlined.reduce((path, [around, struct]) => path.replace(around, `$1.${struct}.`), told),
+  return text.replace(/into Go struct field \S+ of type/g, (fragment) =>
+    inlined.reduce((path, [around, struct]) => path.replace(around, `$1.${struct}.`), fragment),
   )
 }
 
@@ -234,7 +234,7 @@ const rows: readonly { readonly row: RegExp; readonly reason: string }[] = [
   { row: /StatefulSet\/sts\/.*:spec\.revisionHistoryLimit$/, reason: "a StatefulSet's revisionHistoryLimit is mutable since 1.33" },
 ]
 
-/** Members of objects that 1.36 writes otherwise. */
+/** Object fields that differ in 1.36. */
 const members: readonly { readonly row: RegExp; readonly path: RegExp; readonly reason: string }[] = [
   { row: / Pod$/, path: /minDomains$/, reason: 'minDomains of topology spread (KEP-3022)' },
   {
@@ -254,8 +254,8 @@ const members: readonly { readonly row: RegExp; readonly path: RegExp; readonly 
   { row: /^table\//, path: /^columns$/, reason: 'Tables have more columns, in another order' },
 ]
 
-/** A recorded message as 1.36 tells it, as far as only words differ; `reasons` says what was changed. */
-export function asNow(message: string): { readonly text: string; readonly reasons: readonly string[] } {
+/** Applies the rewordings to a recorded message. `reasons` lists those that matched. */
+export function reword(message: string): { readonly text: string; readonly reasons: readonly string[] } {
   let text = message.split('\n')[0] ?? ''
   const reasons: string[] = []
   for (const { old, now, reason } of rewordings) {
@@ -266,9 +266,9 @@ export function asNow(message: string): { readonly text: string; readonly reason
   return { text, reasons }
 }
 
-/** Why a row is accepted by one version and refused by the other, or refused for more; undefined when it should not. */
+/** Returns why the request's validation differs between the versions, or undefined if it should not. */
 export const rowReasonOf = (id: string): string | undefined => rows.find(({ row }) => row.test(id))?.reason
 
-/** Why an answer's member is another. `path` is 'spec.ports.0.nodePort', or 'columns' of a Table. */
+/** Returns why a response field differs. `path` is like 'spec.ports.0.nodePort', or 'columns' for a Table. */
 export const bodyReasonOf = (id: string, kind: string, path: string): string | undefined =>
   members.find((one) => one.row.test(`${id} ${kind}`) && one.path.test(path))?.reason

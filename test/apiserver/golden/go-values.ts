@@ -1,16 +1,16 @@
 /**
- * Values in error texts: Go's own syntax (`%#v`) up to 1.30, JSON since 1.31. Reads the one and says whether the other is
- * the same value; what Go did not show (behind pointers) is not compared.
+ * Compares the values in error messages, which are in Go syntax (`%#v`) up to 1.30 and JSON since 1.31. Values behind pointers, which Go
+ * does not print, are not compared.
  */
 
-/** A text with its structured values taken out. */
-export interface Levelled {
+/** A message with its structured values extracted. */
+export interface ExtractedValues {
   readonly text: string
   readonly values: readonly string[]
 }
 
-/** A message up to its first line break, with each structure that follows `value: ` or `Not found: ` as `<value>`. */
-export function levelled(message: string | undefined): Levelled {
+/** Takes a message's first line, and replaces each structure after `value: ` or `Not found: ` with `<value>`. */
+export function extractValues(message: string | undefined): ExtractedValues {
   const line = (message ?? '').split('\n')[0] ?? ''
   const values: string[] = []
   let text = ''
@@ -33,7 +33,7 @@ export function levelled(message: string | undefined): Levelled {
   return { text, values }
 }
 
-/** Where the structure that starts at `start` ends; `start` when there is none. */
+/** Returns the end of the structure at `start`, or `start` if there is none. */
 function structureEnd(line: string, start: number): number {
   const head = /^(?:null|(?:[&*]?(?:\[\]|map\[\w+\])?[\w.]*(?:\[\]\w+|)\(nil\))|(?:&|\*)?(?:\[\]|map\[[\w.]+\])*[\w.]*[{[])/.exec(
     line.slice(start),
@@ -54,10 +54,10 @@ function structureEnd(line: string, start: number): number {
   return line.length
 }
 
-/** What Go hides. */
+/** Stands for a value that Go does not print. */
 const hidden = Symbol('hidden')
 
-/** Whether JSON says what Go's syntax says; a value that is there and empty is not one that is absent. */
+/** Whether the Go and JSON texts are the same value. An empty value differs from a missing one. */
 export function sameValue(go: string, json: string): boolean {
   if (go === json) return true
   let value: unknown
@@ -85,7 +85,7 @@ function same(go: unknown, json: unknown): boolean {
   )
 }
 
-/** A struct of Go's: published types (v1) have JSON names and leave out what is empty, internal ones show every field by its Go name. */
+/** A versioned (v1) struct uses JSON names and omits empty fields. An internal one shows every field by its Go name. */
 function sameStruct({ type, fields }: Struct, json: unknown): boolean {
   if (typeof json !== 'object' || json === null) return false
   const members = new Map(Object.entries(json))
@@ -112,7 +112,7 @@ class Struct {
   }
 }
 
-/** Reads one value of Go's syntax; what it cannot read is hidden. */
+/** Parses one value in Go syntax. Anything that it cannot parse becomes `hidden`. */
 class GoReader {
   #at = 0
   readonly #text: string

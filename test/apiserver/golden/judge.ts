@@ -1,16 +1,16 @@
-/** Compares an answer with the recorded one, and tells what 1.36 answers otherwise from what is wrong. */
-import { asNow, bodyReasonOf, rowReasonOf } from './differences.js'
-import { levelled, sameValue } from './go-values.js'
+/** Compares a response with the recorded one, and separates known 1.36 changes from errors. */
+import { bodyReasonOf, reword, rowReasonOf } from './differences.js'
+import { extractValues, sameValue } from './go-values.js'
 import type { Loose, Replayed } from './replay.js'
 
 export interface Verdict extends Replayed {
   /** The rule changed after 1.26, so the recording does not give the expected response. */
   readonly unchecked?: true
-  /** In what the answer is not the recorded one: 'status', 'reason', 'causes', 'message', 'body', 'columns'. Empty: it is the same. */
+  /** The parts that differ from the recording: 'status', 'reason', 'causes', 'message', 'body' or 'columns'. */
   readonly differs: readonly string[]
-  /** Why, each a difference between 1.26 and 1.36. */
+  /** The known changes between 1.26 and 1.36 that explain the differences. */
   readonly reasons: readonly string[]
-  /** What is left that no reason explains; undefined when all is explained. */
+  /** The unexplained differences, if any. */
   readonly wrong: string | undefined
 }
 
@@ -31,7 +31,7 @@ const volatile = new Set([
   'batch.kubernetes.io/controller-uid',
 ])
 
-export function judge(replayed: Replayed): Verdict {
+export function compare(replayed: Replayed): Verdict {
   const { row, status, body } = replayed
   const area = row.id.split('/')[0] ?? ''
   const same: Record<string, boolean> = { status: status === row.status }
@@ -45,17 +45,17 @@ export function judge(replayed: Replayed): Verdict {
   if (differs.length === 0) return { ...replayed, differs, reasons: [], wrong: undefined }
   const byRow = rowReasonOf(row.id)
   if (byRow && status >= 200 && status < 500) return { ...replayed, differs, reasons: [byRow], unchecked: true, wrong: undefined }
-  return { ...replayed, differs, ...(row.status >= 400 ? judgeError(replayed) : judgeObject(replayed, area)) }
+  return { ...replayed, differs, ...(row.status >= 400 ? compareError(replayed) : compareObject(replayed, area)) }
 }
 
-function judgeError({ row, status, body }: Replayed): Pick<Verdict, 'reasons' | 'wrong'> {
-  const { text, reasons: reworded } = asNow(row.response?.message ?? '')
+function compareError({ row, status, body }: Replayed): Pick<Verdict, 'reasons' | 'wrong'> {
+  const { text, reasons: reworded } = reword(row.response?.message ?? '')
   const reasons = [...reworded]
-  const [theirs, ours] = [levelled(text), levelled(body?.message)]
+  const [theirs, ours] = [extractValues(text), extractValues(body?.message)]
   const values = theirs.values.map((value, i) => sameValue(value, ours.values[i] ?? ''))
   const sameValues = theirs.values.length === ours.values.length && values.every(Boolean)
-  const toldOnce = causesOf(body) !== causesOf(row.response) && distinct(causesOf(body)) === distinct(causesOf(row.response))
-  if (toldOnce) reasons.push('duplicate errors are reported once since 1.36')
+  const isDeduplicated = causesOf(body) !== causesOf(row.response) && distinct(causesOf(body)) === distinct(causesOf(row.response))
+  if (isDeduplicated) reasons.push('duplicate errors are reported once since 1.36')
   const sameCauses = causesOf(body) === causesOf(row.response) || reasons.length > 0
   if (status === row.status && body?.reason === row.response?.reason && sameCauses && theirs.text === ours.text && sameValues) {
     if (theirs.values.some((value, i) => value !== ours.values[i])) reasons.push('values in messages are JSON since 1.31')
@@ -67,7 +67,7 @@ function judgeError({ row, status, body }: Replayed): Pick<Verdict, 'reasons' | 
   }
 }
 
-function judgeObject({ row, status, body }: Replayed, area: string): Pick<Verdict, 'reasons' | 'wrong'> {
+function compareObject({ row, status, body }: Replayed, area: string): Pick<Verdict, 'reasons' | 'wrong'> {
   if (status !== row.status) return { reasons: [], wrong: `want ${row.status}\n    got  ${status} ${body?.message ?? ''}` }
   const [theirs, ours] = [row.response, body].map((object) => JSON.parse(plain(object, area) ?? 'null'))
   const reasons: string[] = []
@@ -80,7 +80,7 @@ function judgeObject({ row, status, body }: Replayed, area: string): Pick<Verdic
   return { reasons, wrong: wrong.length > 0 ? wrong.join('\n    ') : undefined }
 }
 
-/** The first line of a message, without what each server has of its own: pointers, uids, revisions. */
+/** A message's first line, without server-specific pointers, UIDs and revisions. */
 const firstLine = (message: string | undefined): string | undefined =>
   message
     ?.split('\n')[0]
@@ -95,10 +95,10 @@ const distinct = (causes: string): string => [...new Set(causes.split('|'))].joi
 const columnsOf = (table: Loose): string =>
   JSON.stringify((table?.columnDefinitions ?? []).map(({ name, priority }: Loose) => [name, priority]))
 
-/** An object without what the server chooses, its members by name. */
+/** An object's JSON with sorted keys and without volatile fields. */
 function plain(object: Loose, area: string): string | undefined {
   return JSON.stringify(object, (name, value) => {
-    // Managers are in the order of their times.
+    // managedFields are ordered by time, which varies, so sort them by manager.
     if (name === 'managedFields' && area === 'apply') return [...value].sort((a, b) => (a.manager < b.manager ? -1 : 1))
     if (volatile.has(name) || name === 'managedFields') return undefined
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
@@ -117,7 +117,7 @@ function tableDifferences(theirs: Loose, ours: Loose): Difference[] {
   return columnsOf(theirs) === columnsOf(ours) ? [] : [{ path: 'columns', text }]
 }
 
-/** Where two JSON values differ. */
+/** Lists the paths at which two JSON values differ. */
 function differences(theirs: unknown, ours: unknown, path = ''): Difference[] {
   if (JSON.stringify(theirs) === JSON.stringify(ours)) return []
   const isObject = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null

@@ -1,6 +1,6 @@
 /**
- * Sends recorded requests through the whole request path of an API server, as the recording was made: an administrator,
- * a namespace with a service account, no controllers. Gives each row with the answer it got.
+ * Replays recorded requests through the API server's whole request path, in the recording's setup: an administrator, a namespace with a
+ * service account, and no controllers. Returns each row with its response.
  */
 import { parseApiVersion } from '../../../src/api/meta/object.js'
 import { keyOf } from '../../../src/apiserver/resource/keys.js'
@@ -25,8 +25,8 @@ export interface Replayed {
   readonly body: Loose
 }
 
-type Answer = Omit<Replayed, 'row'>
-/** Who asked where the answers were recorded. */
+type Outcome = Omit<Replayed, 'row'>
+/** The user who made the recording. */
 const user = { name: 'bench-admin', groups: ['system:masters', 'system:authenticated'] }
 const tableOnly = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json'
 
@@ -65,11 +65,14 @@ class Replay {
     return this.#out
   }
 
-  async #inTurn(rows: readonly Row[], ask: (row: Row) => Promise<Answer>): Promise<void> {
+  async #inTurn(rows: readonly Row[], ask: (row: Row) => Promise<Outcome>): Promise<void> {
     for (const row of rows) this.#out.push({ row, ...(await ask(row)) })
   }
 
-  /** The objects that updates and patches are of, as an upgrade finds them: in the store as they were read where they were recorded. */
+  /**
+   * Creates the objects that updates and patches target. Where possible, the recorded 1.26 object is written directly to the store, as
+   * after an upgrade.
+   */
   async #bases(rows: readonly Row[]): Promise<void> {
     const read = new Map(rows.filter(({ id }) => id.endsWith('/from')).map((row) => [row.path, row.response]))
     for (const { path, body } of rows.filter(isBase)) {
@@ -79,7 +82,7 @@ class Replay {
     }
   }
 
-  /** False for a version in which objects are not stored. */
+  /** Returns false if the object is not in its kind's storage version. */
   async #store(object: Loose): Promise<boolean> {
     const gv = parseApiVersion(object.apiVersion)
     const kind = gv && this.#world.registry.findKind({ ...gv, kind: object.kind })
@@ -92,16 +95,16 @@ class Replay {
     return true
   }
 
-  async #put(recorded: Row): Promise<Answer> {
+  async #put(recorded: Row): Promise<Outcome> {
     const [path = ''] = recorded.path.split('?')
     const body = structuredClone(recorded.body)
-    const send = async (): Promise<Answer> => {
+    const send = async (): Promise<Outcome> => {
       if (typeof body?.metadata === 'object' && body.metadata) body.metadata.resourceVersion = this.#versions.get(path)
       return this.#call('PUT', recorded.path, body)
     }
     if (!this.#versions.has(path)) await this.#look(path)
-    const answer = await send()
-    if (answer.status !== 409 || recorded.status === 409) return answer
+    const outcome = await send()
+    if (outcome.status !== 409 || recorded.status === 409) return outcome
     await this.#look(path)
     return send()
   }
@@ -116,10 +119,10 @@ class Replay {
     body?: unknown,
     contentType = 'application/json',
     accept = 'application/json',
-  ): Promise<Answer> {
+  ): Promise<Outcome> {
     const bytes = body === undefined ? new Uint8Array() : new TextEncoder().encode(typeof body === 'string' ? body : JSON.stringify(body))
     const headers = { accept, 'content-type': contentType }
-    const reply = await this.#world.pipeline.serveAs(user, {
+    const response = await this.#world.pipeline.serveAs(user, {
       method,
       url: path,
       headers,
@@ -131,23 +134,23 @@ class Replay {
       signal: new AbortController().signal,
       abort() {},
     })
-    if (reply.type !== 'whole') return { status: 0, body: reply.type }
-    const text = typeof reply.body === 'string' ? reply.body : new TextDecoder().decode(reply.body)
+    if (response.type !== 'whole') return { status: 0, body: response.type }
+    const text = typeof response.body === 'string' ? response.body : new TextDecoder().decode(response.body)
     try {
-      return { status: reply.status, body: JSON.parse(text) }
+      return { status: response.status, body: JSON.parse(text) }
     } catch {
-      return { status: reply.status, body: text }
+      return { status: response.status, body: text }
     }
   }
 }
 
-/** Flow control's beta versions are gone: v1 is asked what they were asked. */
+/** Flow control's beta versions have been removed, so their requests go to v1. */
 function asServed(row: Row): Row {
   if (!row.path.includes('/flowcontrol.apiserver.k8s.io/')) return row
   const { id, ...rest } = row
   return { id, ...JSON.parse(JSON.stringify(rest).replace(/\bv1beta[23]\b/g, 'v1')) }
 }
 
-/** Whether a row makes an object that has nothing wrong with it. */
+/** Whether a row creates a valid object. */
 const isBase = ({ id }: Row): boolean =>
   /^create\//.test(id) && !/\/(delete|bad|empty|long|neg|zero|big|str|flip|none|dup|notarray|unknown|notobject):/.test(id)

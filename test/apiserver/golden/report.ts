@@ -13,6 +13,8 @@ Troupe serves 1.36, so each response is in one of four groups:
 - **Adjusted**: it matches after applying a known change of wording, or excluding a field that changed since 1.26.
 - **Unchecked**: the validation rule changed since 1.26, so the expected response is unknown. The test only requires a status below 500.
 - **Wrong**: any other difference. It fails the test.
+
+\`test/apiserver/golden/differences.ts\` lists each upstream change.
 `
 
 const groups = ['Identical', 'Adjusted', 'Unchecked', 'Wrong']
@@ -34,37 +36,11 @@ export function report(verdicts: readonly Verdict[]): string {
     ...[...areas, ['all', verdicts] as const].map(
       ([area, list]) => `| ${area} | ${list.length} | ${groups.map((group) => inGroup(list, group).length).join(' | ')} |`,
     ),
-    '\n## Adjusted\n\nA request can appear in several rows.\n',
-    ...table(inGroup(verdicts, 'Adjusted')),
-    '\n## Unchecked\n',
-    ...table(inGroup(verdicts, 'Unchecked')),
   ].join('\n')}\n`
 }
-
-const table = (verdicts: readonly Verdict[]): string[] => [
-  '| Upstream change | Requests | Kinds |',
-  '|---|---|---|',
-  ...[...groupsBy(verdicts, ({ reasons }) => reasons)]
-    .sort(([a, x], [b, y]) => y.length - x.length || (a < b ? -1 : 1))
-    .map(([reason, list]) => `| ${reason} | ${list.length} | ${kindsOf(list)} |`),
-]
 
 function groupsBy(verdicts: readonly Verdict[], keysOf: (verdict: Verdict) => readonly string[]): Map<string, Verdict[]> {
   const groups = new Map<string, Verdict[]>()
   for (const verdict of verdicts) for (const key of new Set(keysOf(verdict))) groups.set(key, [...(groups.get(key) ?? []), verdict])
   return groups
-}
-
-/** The kinds that are concerned: `create Pod, Job; update Pod`. */
-function kindsOf(verdicts: readonly Verdict[]): string {
-  const areas = groupsBy(verdicts, ({ row }) => [row.id.split('/')[0] ?? ''])
-  return [...areas]
-    .map(([area, list]) => `${area} ${[...groupsBy(list, ({ row }) => [kindOf(row.id)]).keys()].join(', ')}`.trim())
-    .join('; ')
-}
-
-/** `create/v1/Pod/pod/delete:spec` and `create/apps/v1/Deployment/...`: the kind; '' for areas without one. */
-function kindOf(id: string): string {
-  const parts = id.split('/')
-  return parts.find((part, i) => i > 1 && /^[A-Z]/.test(part)) ?? ''
 }

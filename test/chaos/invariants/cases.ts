@@ -1,9 +1,9 @@
-/** For every invariant a history that is right, and some with a violation planted. */
-import { asking, ended, type Fields, going, ownedBy, ready, running, type Script } from './script.js'
+/** For every invariant, one valid history and several with a planted violation. */
+import { ended, type Fields, ownedBy, ready, requesting, running, type Script, terminating } from './script.js'
 
 export interface Case {
   readonly rightly: (script: Script) => unknown
-  /** By what is planted: the script, and what the violation says. */
+  /** Each planted violation, by description: its script and the expected message. */
   readonly planted: Readonly<Record<string, readonly [plant: (script: Script) => unknown, says: RegExp]>>
 }
 
@@ -21,33 +21,33 @@ export const set = (script: Script, name: string, replicas: number, status: Fiel
     { namespace: 'default', name, uid: name, ...ownedBy('Deployment', 'd') },
     { spec: { replicas }, status },
   )
-export const job = (script: Script, status: Fields, spec: Fields = { completions: 2 }) =>
+const job = (script: Script, status: Fields, spec: Fields = { completions: 2 }) =>
   script.put('batch/v1', 'Job', { namespace: 'default', name: 'sum' }, { spec, status })
-export const lease = (script: Script, holderIdentity: string, renewTime: string, leaseTransitions: number) =>
+const lease = (script: Script, holderIdentity: string, renewTime: string, leaseTransitions: number) =>
   script.put(
     'coordination.k8s.io/v1',
     'Lease',
     { namespace: 'default', name: 'leader' },
     { spec: { holderIdentity, renewTime, leaseTransitions, leaseDurationSeconds: 15 } },
   )
-export const slice = (script: Script, uid: string, conditions: Fields = { ready: true }) =>
+const slice = (script: Script, uid: string, conditions: Fields = { ready: true }) =>
   script.put(
     'discovery.k8s.io/v1',
     'EndpointSlice',
     { namespace: 'default', name: 'web-1', labels: { 'kubernetes.io/service-name': 'web' } },
     { endpoints: [{ addresses: ['10.0.0.1'], conditions, targetRef: { kind: 'Pod', name: 'a', namespace: 'default', uid } }] },
   )
-export const budget = (script: Script, disruptionsAllowed: number, disruptedPods: Fields = {}) =>
+const budget = (script: Script, disruptionsAllowed: number, disruptedPods: Fields = {}) =>
   script.put(
     'policy/v1',
     'PodDisruptionBudget',
     { namespace: 'default', name: 'web' },
     { spec: { selector: { matchLabels: { app: 'web' } } }, status: { disruptionsAllowed, disruptedPods } },
   )
-export const evicted = { conditions: [...ready.conditions, { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' }] }
-export const web = { labels: { app: 'web' } }
-export const withIp = (ip: string) => ({ ...ready, podIPs: [{ ip }] })
-export const inNamespace = (script: Script, metadata: Fields = {}) => script.put('v1', 'Namespace', { name: 'default', ...metadata })
+const evicted = { conditions: [...ready.conditions, { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' }] }
+const web = { labels: { app: 'web' } }
+const withIp = (ip: string) => ({ ...ready, podIPs: [{ ip }] })
+const inNamespace = (script: Script, metadata: Fields = {}) => script.put('v1', 'Namespace', { name: 'default', ...metadata })
 export const node = (script: Script, allocatable: Fields = { cpu: '2', pods: '10' }) =>
   script.put('v1', 'Node', { name: 'n1' }, { status: { allocatable } })
 
@@ -60,7 +60,7 @@ export const cases: Readonly<Record<string, Case>> = {
         /Pod default\/a: resourceVersion 7 after 7/,
       ],
       'another uid': [(s) => s.pod('a', { uid: 'x' }).pod('a', { uid: 'y' }), /uid changed from x to y/],
-      'a deletion taken back': [(s) => s.pod('a', going).pod('a'), /deletionTimestamp was cleared/],
+      'a deletion taken back': [(s) => s.pod('a', terminating).pod('a'), /deletionTimestamp was cleared/],
       'a time of birth that moves': [(s) => s.pod('a').pod('a', { creationTimestamp: 'later' }), /creationTimestamp changed/],
     },
   },
@@ -69,7 +69,7 @@ export const cases: Readonly<Record<string, Case>> = {
       deployment(s, 1, { observedGeneration: 1 })
       deployment(s, 2, { observedGeneration: 1 })
       deployment(s, 2, { observedGeneration: 2 })
-      deployment(s, 2, { observedGeneration: 2 }, { ...going, generation: 3 })
+      deployment(s, 2, { observedGeneration: 2 }, { ...terminating, generation: 3 })
     },
     planted: {
       'a spec that is not counted': [
@@ -95,11 +95,11 @@ export const cases: Readonly<Record<string, Case>> = {
     rightly: (s) =>
       s
         .pod('a', { finalizers: ['x'] })
-        .pod('a', { finalizers: ['x'], ...going })
+        .pod('a', { finalizers: ['x'], ...terminating })
         .remove('Pod', 'a'),
     planted: {
       'a vanishing': [(s) => s.pod('a', { finalizers: ['x'] }).remove('Pod', 'a'), /removed with finalizers x/],
-      'one that comes late': [(s) => s.pod('a', going).pod('a', { ...going, finalizers: ['x'] }), /finalizer x was added/],
+      'one that comes late': [(s) => s.pod('a', terminating).pod('a', { ...terminating, finalizers: ['x'] }), /finalizer x was added/],
     },
   },
   PodBoundOnce: {
@@ -140,17 +140,17 @@ export const cases: Readonly<Record<string, Case>> = {
   NodeNotOverCapacity: {
     rightly: (s) => {
       node(s)
-      for (const name of ['a', 'b']) s.pod(name, { spec: asking('1') }).pod(name, { spec: { ...asking('1'), nodeName: 'n1' } })
-      s.pod('a', { spec: { ...asking('1'), nodeName: 'n1' }, status: { phase: 'Succeeded' } })
-      s.pod('c', { spec: asking('1') }).pod('c', { spec: { ...asking('1'), nodeName: 'n1' } })
-      s.pod('static', { spec: { ...asking('9'), nodeName: 'n1' } })
+      for (const name of ['a', 'b']) s.pod(name, { spec: requesting('1') }).pod(name, { spec: { ...requesting('1'), nodeName: 'n1' } })
+      s.pod('a', { spec: { ...requesting('1'), nodeName: 'n1' }, status: { phase: 'Succeeded' } })
+      s.pod('c', { spec: requesting('1') }).pod('c', { spec: { ...requesting('1'), nodeName: 'n1' } })
+      s.pod('static', { spec: { ...requesting('9'), nodeName: 'n1' } })
     },
     planted: {
       'a pod too many': [
         (s) => {
           node(s)
           for (const name of ['a', 'b', 'c'])
-            s.pod(name, { spec: asking('900m') }).pod(name, { spec: { ...asking('900m'), nodeName: 'n1' } })
+            s.pod(name, { spec: requesting('900m') }).pod(name, { spec: { ...requesting('900m'), nodeName: 'n1' } })
         },
         /Node n1, Pod default\/c: 2700m of cpu requested by 3 pods, but only 2 allocatable/,
       ],
@@ -164,7 +164,7 @@ export const cases: Readonly<Record<string, Case>> = {
       'an init container that is larger': [
         (s) => {
           node(s)
-          const spec = { ...asking('1'), initContainers: [{ name: 'i', resources: { requests: { cpu: '3' } } }] }
+          const spec = { ...requesting('1'), initContainers: [{ name: 'i', resources: { requests: { cpu: '3' } } }] }
           s.pod('a', { spec }).pod('a', { spec: { ...spec, nodeName: 'n1' } })
         },
         /3 of cpu requested by 1 pods/,
@@ -197,7 +197,7 @@ export const cases: Readonly<Record<string, Case>> = {
       set(s, 'r', 1)
       for (const name of ['a', 'b']) s.pod(name, ownedBy('ReplicaSet', 'r'))
       s.pass(20_000)
-        .pod('b', { ...ownedBy('ReplicaSet', 'r'), ...going })
+        .pod('b', { ...ownedBy('ReplicaSet', 'r'), ...terminating })
         .pass(60_000)
       s.fault('partition', 'begin').pod('c', ownedBy('ReplicaSet', 'r')).pass(60_000).fault('partition', 'end')
       s.pass(20_000).remove('Pod', 'c').pass(60_000)
@@ -218,9 +218,9 @@ export const cases: Readonly<Record<string, Case>> = {
       node(s)
       const owner = ownedBy('StatefulSet', 's')
       const spec = { nodeName: 'n1' }
-      s.pod('db-0', { ...owner, spec, status: running }).pod('db-0', { ...owner, ...going, spec, status: ended })
+      s.pod('db-0', { ...owner, spec, status: running }).pod('db-0', { ...owner, ...terminating, spec, status: ended })
       s.remove('Pod', 'db-0').pod('db-0', { ...owner, spec, status: running })
-      // Its node is taken away: what ran there runs no more.
+      // Deleting the node implies that its pods have stopped.
       s.remove('Node', 'n1').put('v1', 'Node', { name: 'n2' }).remove('Pod', 'db-0')
       s.pod('db-0', { ...owner, spec: { nodeName: 'n2' }, status: running })
     },
@@ -244,7 +244,7 @@ export const cases: Readonly<Record<string, Case>> = {
       s.pod('a', pod)
         .pod('b', { ...pod, spec: { nodeName: 'n2' } })
         .pass(60_000)
-        .pod('a', { ...pod, ...going })
+        .pod('a', { ...pod, ...terminating })
         .pod('c', pod)
         .pass(60_000)
     },
@@ -289,7 +289,7 @@ export const cases: Readonly<Record<string, Case>> = {
       s.pod('a', { uid: 'a', status: withIp('10.0.0.1') })
       slice(s, 'a')
       s.pass(60_000)
-        .pod('a', { uid: 'a', ...going, status: withIp('10.0.0.1') })
+        .pod('a', { uid: 'a', ...terminating, status: withIp('10.0.0.1') })
         .pass(5000)
       slice(s, 'a', { ready: false, serving: true, terminating: true }).remove('Pod', 'a').pass(60_000)
     },
@@ -323,7 +323,7 @@ export const cases: Readonly<Record<string, Case>> = {
       budget(s, 1)
       budget(s, 0, { a: 'now' })
         .pod('a', { ...web, status: evicted })
-        .pod('a', { ...web, ...going, status: evicted })
+        .pod('a', { ...web, ...terminating, status: evicted })
         .remove('Pod', 'a')
       budget(s, 1)
     },
@@ -354,11 +354,11 @@ export const cases: Readonly<Record<string, Case>> = {
   NamespaceEnds: {
     rightly: (s) => {
       inNamespace(s).pod('a')
-      inNamespace(s, going).remove('Pod', 'a').remove('Namespace', 'default').pass(200_000)
+      inNamespace(s, terminating).remove('Pod', 'a').remove('Namespace', 'default').pass(200_000)
       inNamespace(s).pod('a')
     },
     planted: {
-      'one that stays': [(s) => inNamespace(s, going).pass(130_000), /Namespace default: deletion has not finished \(for 130000 ms/],
+      'one that stays': [(s) => inNamespace(s, terminating).pass(130_000), /Namespace default: deletion has not finished \(for 130000 ms/],
       'one that leaves something': [
         (s) => inNamespace(s).pod('a').remove('Namespace', 'default'),
         /was removed, but Pod default\/a is still present/,
@@ -408,7 +408,7 @@ export const cases: Readonly<Record<string, Case>> = {
         (s) => deployment(s, 2, { observedGeneration: 1, replicas: 2, updatedReplicas: 2, availableReplicas: 1 }).pass(130_000),
         /wants 2, has 1 available \(for 130000 ms with no active fault\)/,
       ],
-      'an object that does not go': [(s) => s.pod('a', { ...going, finalizers: ['x'] }).pass(130_000), /deletion has not finished/],
+      'an object that does not go': [(s) => s.pod('a', { ...terminating, finalizers: ['x'] }).pass(130_000), /deletion has not finished/],
     },
   },
   NoHotLoop: {

@@ -1,18 +1,17 @@
 /**
- * Every invariant of the catalogue accepts a history that is right and catches one with a planted violation; none says anything of
- * random lives of objects that keep all the rules.
+ * Every built-in invariant accepts a valid history and detects a planted violation. None reports anything for random valid histories.
  *
- *   CHECK_SEED=7 node dist/test/chaos/invariants/kubernetes.test.js    one seed again
+ *   CHECK_SEED=7 node dist/test/chaos/invariants/kubernetes.test.js    replay one seed
  */
 import t from 'tap'
 import type { KubeObject } from '../../../src/api/meta/object.js'
 import { createRandom, type Random } from '../../../src/base/random.js'
-import { kubernetesInvariants } from '../../../src/chaos/invariants/kubernetes/catalogue.js'
+import { kubernetesInvariants } from '../../../src/chaos/invariants/kubernetes/catalog.js'
 import { compareEndStates, sameEndState } from '../../../src/chaos/invariants/kubernetes/same-end-state.js'
 import { createMonitor, inOrder } from '../../../src/chaos/invariants/monitor.js'
 import type { Observed } from '../../../src/chaos/invariants/observed.js'
 import { cases, deployment, node, set } from './cases.js'
-import { asking, type Fields, going, judge, ownedBy, running, Script } from './script.js'
+import { checkScript, type Fields, ownedBy, requesting, running, Script, terminating } from './script.js'
 
 const only = process.env['CHECK_SEED']
 const seeds = only === undefined ? Array.from({ length: 40 }, (_, at) => at + 1) : [Number(only)]
@@ -27,30 +26,30 @@ for (const [name, { rightly, planted }] of Object.entries(cases))
     const invariants = kubernetesInvariants.filter((one) => one.name === name)
     const script = new Script()
     rightly(script)
-    t.same(judge(script, invariants), [], 'what is right is accepted')
+    t.same(checkScript(script, invariants), [], 'the valid history is accepted')
     for (const [what, [plant, says]] of Object.entries(planted)) {
-      const spoiled = new Script()
-      plant(spoiled)
-      const found = judge(spoiled, invariants)
+      const corrupted = new Script()
+      plant(corrupted)
+      const found = checkScript(corrupted, invariants)
       t.match(found[0] ?? 'nothing', says, what)
     }
   })
 
-t.test('what a controller could not know is not held against it', async (t) => {
+t.test('a controller is not blamed for a spec that it has not observed', async (t) => {
   const script = new Script()
   deployment(script, 5)
   set(script, 'old', 5, { availableReplicas: 5 })
   // Scaled down, and the controller has not seen it yet.
   deployment(script, 1)
   set(script, 'new', 1)
-  t.same(judge(script), [])
+  t.same(checkScript(script), [])
   deployment(script, 1, { observedGeneration: 2 })
   set(script, 'new', 2)
-  t.match(judge(script), [/DeploymentWithinBounds.*scaled up to 7 replicas in total; the maximum is 2/])
+  t.match(checkScript(script), [/DeploymentWithinBounds.*scaled up to 7 replicas in total; the maximum is 2/])
 })
 
-/** A random life of pods under a ReplicaSet, as a kubelet, a scheduler and a controller would write it. */
-function life(random: Random): Script {
+/** Generates a random history of a ReplicaSet's pods, as a kubelet, a scheduler and a controller would write it. */
+function randomHistory(random: Random): Script {
   const script = new Script()
   node(script, { cpu: '64', pods: '100' })
   const uid = 'r'
@@ -67,10 +66,10 @@ function life(random: Random): Script {
     }
     const pod = random.pick(alive)
     const owner = { ...ownedBy('ReplicaSet', uid), generation: 1 }
-    const spec = pod.stage === 0 ? asking('1') : { ...asking('1'), nodeName: 'n1' }
+    const spec = pod.stage === 0 ? requesting('1') : { ...requesting('1'), nodeName: 'n1' }
     const podStatus = pod.stage < 2 ? {} : { ...running, podIPs: [{ ip: pod.ip }] }
     if (pod.stage < 3) script.pod(pod.name, { ...owner, spec, status: podStatus })
-    else if (pod.stage === 3) script.pod(pod.name, { ...owner, ...going, spec, status: podStatus })
+    else if (pod.stage === 3) script.pod(pod.name, { ...owner, ...terminating, spec, status: podStatus })
     else {
       script.remove('Pod', pod.name)
       alive.splice(alive.indexOf(pod), 1)
@@ -80,23 +79,23 @@ function life(random: Random): Script {
   return script
 }
 
-t.test('random lives that keep the rules are accepted, and each planted fault is seen', async (t) => {
+t.test('random valid histories are accepted, and each planted violation is detected', async (t) => {
   const faults: Readonly<Record<string, (script: Script, random: Random) => readonly Observed[] | undefined>> = {
     PodBoundOnce: ({ events }, random) =>
-      spoilPod(events, random, (pod) =>
+      corruptPod(events, random, (pod) =>
         (pod['spec'] as { nodeName?: string }).nodeName ? { ...pod, spec: { nodeName: 'n2' } } : undefined,
       ),
-    PodIpUnique: ({ events }, random) => spoilPod(events, random, (pod) => ((pod['status'] as Fields)['podIPs'] ? twin(pod) : undefined)),
+    PodIpUnique: ({ events }, random) => corruptPod(events, random, (pod) => ((pod['status'] as Fields)['podIPs'] ? twin(pod) : undefined)),
     ObjectVersionsRise: ({ events }, random) =>
-      spoilPod(events, random, (pod) => ({ ...pod, metadata: { ...pod.metadata, resourceVersion: '3' } })),
+      corruptPod(events, random, (pod) => ({ ...pod, metadata: { ...pod.metadata, resourceVersion: '3' } })),
     GenerationCountsSpec: ({ events }, random) =>
-      spoilPod(events, random, (pod) => ({ ...pod, metadata: { ...pod.metadata, generation: 0 } })),
+      corruptPod(events, random, (pod) => ({ ...pod, metadata: { ...pod.metadata, generation: 0 } })),
   }
   const caught: Record<string, number> = {}
   for (const seed of seeds) {
     const random = createRandom(`life ${seed}`)
-    const script = life(random)
-    const found = judge(script, kubernetesInvariants, { emptyWritesMax: 1000 })
+    const script = randomHistory(random)
+    const found = checkScript(script, kubernetesInvariants, { emptyWritesMax: 1000 })
     if (found.length > 0) t.fail(`seed ${seed}: ${found[0]}`)
     for (const [name, plant] of Object.entries(faults)) {
       const events = plant(script, random)
@@ -105,17 +104,17 @@ t.test('random lives that keep the rules are accepted, and each planted fault is
       for (const event of events) monitor.observe(event)
       monitor.finish()
       if (monitor.violations.some(({ invariant }) => invariant === name)) caught[name] = (caught[name] ?? 0) + 1
-      else t.fail(`seed ${seed}: ${name} is not seen`)
+      else t.fail(`seed ${seed}: ${name} was not detected`)
     }
   }
   if (only === undefined) for (const name of Object.keys(faults)) t.ok((caught[name] ?? 0) > seeds.length / 3, `${name}: ${caught[name]}`)
 })
 
-/** One change of a pod that was there, spoiled; the rest of the stream stays. */
-function spoilPod(
+/** Corrupts one update of a bound pod, and leaves the other events unchanged. */
+function corruptPod(
   events: readonly Observed[],
   random: Random,
-  spoil: (pod: KubeObject) => KubeObject | undefined,
+  corrupt: (pod: KubeObject) => KubeObject | undefined,
 ): readonly Observed[] | undefined {
   const places = events.flatMap((event, at) =>
     event.type === 'MODIFIED' && event.object.kind === 'Pod' && boundBefore(events, at) ? [at] : [],
@@ -123,7 +122,7 @@ function spoilPod(
   for (const at of random.shuffle(places)) {
     const event = events[at]
     if (event?.type !== 'MODIFIED') continue
-    const object = spoil(event.object)
+    const object = corrupt(event.object)
     if (!object) continue
     const isTwin = object.metadata.name !== event.object.metadata.name
     return isTwin
@@ -147,7 +146,7 @@ function twin(pod: KubeObject): KubeObject {
   return { ...pod, metadata: { ...pod.metadata, name: 'twin', uid: 'twin' } }
 }
 
-t.test('streams of many watches come in one order', async (t) => {
+t.test('inOrder merges the streams of several watches', async (t) => {
   const script = new Script().pod('a').pass(10).pod('b').pass(10)
   const [first, time, second] = script.events
   const shuffled = [second, time, first].flatMap((event) => (event ? [event] : []))
@@ -157,7 +156,7 @@ t.test('streams of many watches come in one order', async (t) => {
   )
 })
 
-t.test('end states are compared but for what differs in every run', async (t) => {
+t.test('end states are compared without the values that differ in every run', async (t) => {
   const end = (random: Random, replicas = 2): KubeObject[] => {
     const uid = random.bytes(4).join('')
     const web: KubeObject = {
@@ -190,7 +189,7 @@ t.test('end states are compared but for what differs in every run', async (t) =>
   t.match(compareEndStates(reference, failed), [
     { message: 'differs from the run without faults: status.phase is "Failed", not "Running"' },
   ])
-  // A Job's uid is in labels, and in what it selects its pods by.
+  // A Job's uid appears in its labels and its selector.
   const job = (uid: string): KubeObject => {
     const labels = { app: 'once', 'controller-uid': uid, 'batch.kubernetes.io/controller-uid': uid }
     const selector = { matchLabels: { 'batch.kubernetes.io/controller-uid': uid } }
@@ -198,7 +197,7 @@ t.test('end states are compared but for what differs in every run', async (t) =>
     return { apiVersion: 'batch/v1', kind: 'Job', metadata, spec: { selector, template: { metadata: { labels } } } }
   }
   t.same(compareEndStates([job('one')], [job('other')]), [])
-  // A Service's address is drawn, and names an object.
+  // A Service's address is random, and is the name of its IPAddress.
   const address = (name: string, of: string): KubeObject => {
     const parentRef = { group: '', resource: 'services', namespace: 'default', name: of }
     return { apiVersion: 'networking.k8s.io/v1', kind: 'IPAddress', metadata: { name }, spec: { parentRef } }
@@ -206,5 +205,5 @@ t.test('end states are compared but for what differs in every run', async (t) =>
   t.same(compareEndStates([address('10.96.0.7', 'web')], [address('10.96.0.8', 'web')]), [])
   t.match(compareEndStates([address('10.96.0.7', 'web')], []), [{ object: 'IPAddress of services default/web' }])
   const script = new Script().pod('a')
-  t.match(judge(script, [sameEndState([])]), [/SameEndState: Pod default\/a: found 1 at the end, but 0 in the run without faults/])
+  t.match(checkScript(script, [sameEndState([])]), [/SameEndState: Pod default\/a: found 1 at the end, but 0 in the run without faults/])
 })

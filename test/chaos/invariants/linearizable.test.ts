@@ -1,8 +1,8 @@
 /**
- * The linearizability checker gives the known verdict on every published history (TROUPE_REFERENCE names the place of the reference
- * data), and on random ones: those that a model made are legal, and those with an answer that no order explains are not.
+ * The linearizability checker gives the known verdict for every published history (under TROUPE_REFERENCE). It accepts random histories
+ * that a model generated, and rejects them once a response is corrupted.
  *
- *   CHECK_SEED=7 node dist/test/chaos/invariants/linearizable.test.js    one seed again
+ *   CHECK_SEED=7 node dist/test/chaos/invariants/linearizable.test.js    replay one seed
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -22,7 +22,7 @@ const seeds = only === undefined ? Array.from({ length: 150 }, (_, at) => at + 1
 
 type Open<I, O> = { -readonly [K in keyof Operation<I, O>]: Operation<I, O>[K] }
 
-/** Lines of `process type f value` in their order, which is their time. A process that got no answer comes back under its own name. */
+/** Builds a history from `process type f value` lines, using line numbers as time. A process may invoke again after getting no response. */
 function history<I, O>(lines: readonly { client: string; type: string; input: () => I; output: () => O | undefined }[]): Operation<I, O>[] {
   const open = new Map<string, Open<I, O>>()
   const all: Open<I, O>[] = []
@@ -36,8 +36,8 @@ function history<I, O>(lines: readonly { client: string; type: string; input: ()
     const operation = open.get(client)
     if (!operation) throw new Error(`line ${instant} answers nothing`)
     open.delete(client)
-    const answer = output()
-    if (answer !== undefined) Object.assign(operation, { outcome: 'ok', return: instant, output: answer })
+    const response = output()
+    if (response !== undefined) Object.assign(operation, { outcome: 'ok', return: instant, output: response })
     else if (type === 'fail') Object.assign(operation, { outcome: 'failed', return: instant })
   }
   return all
@@ -86,7 +86,7 @@ t.test('every published history has its known verdict', { skip }, async (t) => {
     const result = checkLinearizable(registerModel, operations)
     steps += result.steps
     t.equal(result.verdict, legal === 'true' ? 'ok' : 'illegal', name)
-    certain(t, registerModel, operations, result)
+    verifyEvidence(t, registerModel, operations, result)
   }
   const files = readdirSync(join(reference, 'kv')).sort()
   for (const file of files) {
@@ -94,14 +94,14 @@ t.test('every published history has its known verdict', { skip }, async (t) => {
     const result = checkLinearizable(keyValueModel, operations)
     steps += result.steps
     t.equal(result.verdict, file.endsWith('-ok.txt') ? 'ok' : 'illegal', file)
-    certain(t, keyValueModel, operations, result)
+    verifyEvidence(t, keyValueModel, operations, result)
   }
   t.equal(verdicts.length + files.length, 108, 'histories')
   t.comment(`${steps} steps`)
 })
 
-/** What the checker shows for its verdict is checked without it: an order that is one, a prefix that is one and cannot go on. */
-function certain<S, I, O>(
+/** Verifies the checker's evidence independently: the order or the prefix must be valid, and a counterexample must name an operation. */
+function verifyEvidence<S, I, O>(
   t: { fail(message: string): unknown },
   model: Model<S, I, O>,
   operations: readonly Operation<I, O>[],
@@ -110,14 +110,14 @@ function certain<S, I, O>(
   if (result.verdict === 'ok') {
     const taken = [...result.order.values()].flat()
     const must = operations.filter(({ outcome }) => outcome === 'ok')
-    if (!must.every((operation) => taken.includes(operation))) t.fail('the order holds every operation that was answered')
-    for (const order of result.order.values()) if (!isOrder(model, order)) t.fail('the order is one of the model and of time')
+    if (!must.every((operation) => taken.includes(operation))) t.fail('the order includes every completed operation')
+    for (const order of result.order.values()) if (!isOrder(model, order)) t.fail('the order respects the model and real time')
     return
   }
   if (result.verdict === 'unknown') return
   const { prefix, unplaced } = result.counterexample
-  if (!isOrder(model, prefix)) t.fail('the prefix is one of the model and of time')
-  if (unplaced.length === 0) t.fail('something could not be placed')
+  if (!isOrder(model, prefix)) t.fail('the prefix respects the model and real time')
+  if (unplaced.length === 0) t.fail('the counterexample names an operation')
 }
 
 function isOrder<S, I, O>(model: Model<S, I, O>, order: readonly Operation<I, O>[]): boolean {
@@ -126,7 +126,7 @@ function isOrder<S, I, O>(model: Model<S, I, O>, order: readonly Operation<I, O>
   for (const { input, outcome, output, call, return: returned = Number.POSITIVE_INFINITY } of order) {
     const step = model.apply(state, input)
     if (outcome === 'ok' && !model.accepts(step.output, output as O)) return false
-    // Nothing that was called after this one had returned may stand before it.
+    // No earlier operation in the order may have been called after this one returned.
     if (returned < calledLast) return false
     calledLast = Math.max(calledLast, call)
     state = step.state
@@ -134,7 +134,7 @@ function isOrder<S, I, O>(model: Model<S, I, O>, order: readonly Operation<I, O>
   return true
 }
 
-/** A legal history: each operation takes effect at an instant between its call and its return; some outcomes are not known. */
+/** Generates a linearizable history, in which each operation takes effect between its call and its return. Some outcomes are unknown. */
 function legal<S, I, O>(
   random: Random,
   model: Model<S, I, O>,
@@ -154,7 +154,7 @@ function legal<S, I, O>(
   const states = new Map<string, S>()
   const operations: Operation<I, O>[] = []
   for (const { client, input, call, end, fate } of planned.sort((a, b) => a.at - b.at)) {
-    // A third of those without an answer never take effect.
+    // A third of the operations without a response never take effect.
     if (fate < unknown / 3) {
       operations.push({ client, input, outcome: 'unknown', call })
       continue
@@ -175,29 +175,29 @@ const drawRegister = (random: Random): RegisterInput => {
   return { type: 'cas', from: random.below(4), to: random.below(4) }
 }
 
-t.test('what a model did is legal, and an answer that nothing explains is seen', async (t) => {
+t.test('generated histories are accepted, and an impossible response is detected', async (t) => {
   let illegal = 0
   for (const seed of seeds) {
     const random = createRandom(`linearizable ${seed}`)
     const operations = legal(random, registerModel, drawRegister)
     const result = checkLinearizable(registerModel, operations)
     if (result.verdict !== 'ok') t.fail(`seed ${seed}: a legal history is ${result.verdict}`)
-    certain(t, registerModel, operations, result)
-    // A value that nobody wrote.
+    verifyEvidence(t, registerModel, operations, result)
+    // Make one read return a value that was never written.
     const reads = operations.filter(({ input, outcome }) => input.type === 'read' && outcome === 'ok')
     if (reads.length > 0) {
       const wrong = random.pick(reads)
       const spoiled = operations.map((one) => (one === wrong ? { ...one, output: { type: 'value' as const, value: 99 } } : one))
-      const judged = checkLinearizable(registerModel, spoiled)
-      if (judged.verdict !== 'illegal') t.fail(`seed ${seed}: a value that nobody wrote is ${judged.verdict}`)
-      certain(t, registerModel, spoiled, judged)
+      const checked = checkLinearizable(registerModel, spoiled)
+      if (checked.verdict !== 'illegal') t.fail(`seed ${seed}: the verdict for a value that was never written is ${checked.verdict}`)
+      verifyEvidence(t, registerModel, spoiled, checked)
       illegal++
     }
   }
   t.ok(illegal > seeds.length / 2, `${illegal} spoiled histories of ${seeds.length} seeds`)
 })
 
-t.test('objects of the API: a lost update, and a success told as an error, are seen', async (t) => {
+t.test('API objects: a lost update and a success reported as an error are detected', async (t) => {
   let planted = 0
   for (const seed of seeds) {
     const random = createRandom(`objects ${seed}`)
@@ -216,8 +216,8 @@ t.test('objects of the API: a lost update, and a success told as an error, are s
     const operations = legal(random, apiObjectModel, draw, { clients: 3, count: 50 })
     const result = checkLinearizable(apiObjectModel, operations)
     if (result.verdict !== 'ok') t.fail(`seed ${seed}: a legal history is ${result.verdict}`)
-    certain(t, apiObjectModel, operations, result)
-    // Alone at its time, a write that was done and is told to be in conflict leaves a value that nobody wrote.
+    verifyEvidence(t, apiObjectModel, operations, result)
+    // If a successful write is reported as a conflict, a later read returns a value that was never written.
     const wrong = operations.find((one, at) => {
       const later = operations.slice(at + 1)
       return (
@@ -230,7 +230,7 @@ t.test('objects of the API: a lost update, and a success told as an error, are s
     planted++
     const spoiled = operations.map((one) => (one === wrong ? { ...one, output: { type: 'error', reason: 'Conflict' } as const } : one))
     if (checkLinearizable(apiObjectModel, spoiled).verdict !== 'illegal')
-      t.fail(`seed ${seed}: a write that was done and told to be refused is not seen`)
+      t.fail(`seed ${seed}: a successful write reported as a conflict was not detected`)
   }
   if (only === undefined) t.ok(planted > seeds.length / 3, `${planted} planted`)
   // Two clients read the same version, and both replace it.
@@ -248,32 +248,32 @@ t.test('objects of the API: a lost update, and a success told as an error, are s
   t.equal(checkLinearizable(apiObjectModel, [created, at(1, update('two')), at(2, update('three'))]).verdict, 'illegal', 'a lost update')
 })
 
-t.test('the verdict is that of trying every order', async (t) => {
+t.test('the verdict matches a brute-force search', async (t) => {
   const count = { ok: 0, illegal: 0 }
   for (const seed of seeds) {
     const random = createRandom(`every order ${seed}`)
     const operations = legal(random, registerModel, drawRegister, { clients: 3, count: 6, unknown: 0.3 }).map((one) =>
-      // Some answers are another one's: legal or not, nobody knows.
+      // Randomize some responses, so that the history may or may not be linearizable.
       one.outcome === 'ok' && one.input.type === 'read' && random.chance(0.5)
         ? { ...one, output: { type: 'value' as const, value: random.pick([null, 0, 1, 2, 3]) } }
         : one,
     )
-    const expected = someOrder(registerModel, registerModel.initial, operations) ? 'ok' : 'illegal'
+    const expected = bruteForce(registerModel, registerModel.initial, operations) ? 'ok' : 'illegal'
     count[expected]++
     const { verdict } = checkLinearizable(registerModel, operations)
-    if (verdict !== expected) t.fail(`seed ${seed}: ${verdict}, but trying every order says ${expected}: ${JSON.stringify(operations)}`)
+    if (verdict !== expected) t.fail(`seed ${seed}: ${verdict}, but brute force gives ${expected}: ${JSON.stringify(operations)}`)
   }
   if (only === undefined) t.ok(count.ok > 10 && count.illegal > 10, JSON.stringify(count))
 })
 
-/** By definition, without any cleverness. */
-function someOrder<S, I, O>(model: Model<S, I, O>, state: S, rest: readonly Operation<I, O>[]): boolean {
+/** A brute-force search that follows the definition of linearizability. */
+function bruteForce<S, I, O>(model: Model<S, I, O>, state: S, rest: readonly Operation<I, O>[]): boolean {
   if (rest.every(({ outcome }) => outcome !== 'ok')) return true
   return rest.some((one) => {
     if (rest.some((other) => other !== one && other.return !== undefined && other.return < one.call)) return false
     const step = model.apply(state, one.input)
     if (one.outcome === 'ok' && !model.accepts(step.output, one.output as O)) return false
-    return someOrder(
+    return bruteForce(
       model,
       step.state,
       rest.filter((other) => other !== one),
@@ -296,7 +296,7 @@ const write = (client: string, call: number, end: number | undefined, value: num
   ...(end === undefined ? { outcome: 'unknown' } : { outcome: 'ok', return: end, output: { type: 'done' } }),
 })
 
-t.test('a stale read is shown with what it could have answered', async (t) => {
+t.test('the counterexample for a stale read shows the expected response', async (t) => {
   const result = checkLinearizable(registerModel, [write('a', 0, 1, 1), write('a', 2, 3, 2), read('b', 4, 5, 1)])
   t.equal(result.verdict, 'illegal')
   if (result.verdict !== 'illegal') return
@@ -313,23 +313,23 @@ t.test('a stale read is shown with what it could have answered', async (t) => {
   )
 })
 
-t.test('an unknown outcome may come late or never, and not both ways', async (t) => {
+t.test('an operation with an unknown outcome may take effect late or never, but is not undone', async (t) => {
   const verdict = (...operations: Operation<RegisterInput, RegisterOutput>[]) => checkLinearizable(registerModel, operations).verdict
   t.equal(verdict(write('a', 0, undefined, 7), read('b', 10, 11, null)), 'ok', 'never')
   t.equal(verdict(write('a', 0, undefined, 7), read('b', 10, 11, null), read('b', 12, 13, 7)), 'ok', 'late')
   t.equal(verdict(write('a', 0, undefined, 7), read('b', 10, 11, 7), read('b', 12, 13, null)), 'illegal', 'not undone')
-  t.equal(verdict({ ...write('a', 0, 1, 7), outcome: 'failed' }, read('b', 10, 11, 7)), 'illegal', 'what failed did nothing')
-  t.equal(verdict(read('b', 1, 2, 7), write('a', 2, 3, 7)), 'ok', 'the same instant is no order')
+  t.equal(verdict({ ...write('a', 0, 1, 7), outcome: 'failed' }, read('b', 10, 11, 7)), 'illegal', 'a failed operation has no effect')
+  t.equal(verdict(read('b', 1, 2, 7), write('a', 2, 3, 7)), 'ok', 'equal instants count as concurrent')
   t.equal(verdict(read('b', 1, 2, 7), write('a', 2.5, 3, 7)), 'illegal', 'a read of the future')
 })
 
-t.test('a search that is too long ends', async (t) => {
+t.test('the search stops at its step limit', async (t) => {
   const writes = Array.from({ length: 24 }, (_, at) => write(`w${at}`, 0, 100, at))
   const result = checkLinearizable(registerModel, [...writes, read('r', 101, 102, 99)], { stepsMax: 10_000 })
   t.match(result, { verdict: 'unknown', reached: 24 })
 })
 
-t.test('recorders give every event an instant of its own, and merged clocks claim no order', async (t) => {
+t.test('a recorder gives every event a distinct instant, and merging allows for clock error', async (t) => {
   let now = 1000
   const recorder = createHistoryRecorder<RegisterInput, RegisterOutput>(() => now)
   const first = recorder.called('a', { type: 'write', value: 1 })

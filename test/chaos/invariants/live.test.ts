@@ -3,7 +3,7 @@
  * store, because the API server would refuse many of them.
  */
 import t from 'tap'
-import { kubernetesInvariants } from '../../../src/chaos/invariants/kubernetes/catalogue.js'
+import { kubernetesInvariants } from '../../../src/chaos/invariants/kubernetes/catalog.js'
 import { internals } from '../../../src/cluster/cluster.js'
 import { createStoreClient } from '../../../src/store/client.js'
 import { startCluster, until } from '../../support/cluster.js'

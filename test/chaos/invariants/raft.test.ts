@@ -1,8 +1,7 @@
 /**
- * Raft's invariants: nothing to say of whole clusters of the real core under random faults, and each one breaks by what is planted
- * for it.
+ * The Raft monitor reports nothing for clusters of the real core under random faults, and each invariant detects its planted violation.
  *
- *   CHECK_SEED=7 node dist/test/chaos/invariants/raft.test.js    one seed again
+ *   CHECK_SEED=7 node dist/test/chaos/invariants/raft.test.js    replay one seed
  */
 import t from 'tap'
 import { createRandom } from '../../../src/base/random.js'
@@ -13,7 +12,7 @@ const only = process.env['CHECK_SEED']
 const seeds = only === undefined ? Array.from({ length: 25 }, (_, at) => at + 1) : [Number(only)]
 const decoder = new TextDecoder()
 
-/** A member of the tests' cluster as an observer sees it. */
+/** Builds an observation of a member of the test cluster. */
 function observe(member: Member, incarnation: number, timeMs: number): RaftObservation | undefined {
   const state = member.node?.inspect()
   if (!state) return undefined
@@ -42,7 +41,7 @@ function observe(member: Member, incarnation: number, timeMs: number): RaftObser
   }
 }
 
-/** Random moves of a cluster, looked at after each. `tamper` changes what is seen. */
+/** Makes random steps in a cluster and observes it after each. `tamper` alters the observations. */
 function run(seed: number, tamper: (seen: RaftObservation) => RaftObservation = (seen) => seen) {
   const random = createRandom(`raft ${seed}`)
   const ids = [1, 2, 3]
@@ -77,7 +76,7 @@ function run(seed: number, tamper: (seen: RaftObservation) => RaftObservation = 
   return { violations: monitor.violations, commits }
 }
 
-t.test('clusters of the real core break nothing', async (t) => {
+t.test('clusters of the real core violate no invariant', async (t) => {
   let commits = 0
   for (const seed of seeds) {
     const result = run(seed)
@@ -87,12 +86,12 @@ t.test('clusters of the real core break nothing', async (t) => {
   t.ok(commits > seeds.length * 5, `${commits} entries committed`)
 })
 
-t.test('a member that shows something else is seen in every run', async (t) => {
+t.test('a member with a corrupted entry is detected in every run', async (t) => {
   let caught = 0
   for (const seed of seeds) {
     const random = createRandom(`tamper ${seed}`)
     const victim = random.between(1, 3)
-    // One entry of this member has another content. It is a fault where somebody else shows that entry, too.
+    // Corrupt one entry of this member. That is a violation only if another member also shows the entry.
     const shown = { spoiled: new Set<number>(), others: new Set<number>() }
     const { violations } = run(seed, (seen) => {
       const third = seen.entries?.find(({ index }) => index === 3)
@@ -102,7 +101,7 @@ t.test('a member that shows something else is seen in every run', async (t) => {
     })
     if (![...shown.spoiled].some((term) => shown.others.has(term))) continue
     if (violations.some(({ invariant }) => invariant === 'LogMatching')) caught++
-    else t.fail(`seed ${seed}: not seen`)
+    else t.fail(`seed ${seed}: not detected`)
   }
   if (only === undefined) t.ok(caught > seeds.length / 2, `${caught} caught`)
 })
@@ -122,7 +121,7 @@ const member = (id: number, fields: Partial<RaftObservation> = {}): RaftObservat
 const log = [entry(1, 1), entry(2, 1)]
 const synced = { lastIndex: 2, term: 1, vote: 0 }
 
-/** What breaks each invariant, and the same without the fault. */
+/** For each invariant, a valid sequence of observations and a violating one. */
 const planted: Readonly<
   Record<string, { readonly right: readonly RaftObservation[]; readonly wrong: readonly RaftObservation[]; readonly says: RegExp }>
 > = {
@@ -194,16 +193,16 @@ const planted: Readonly<
   },
 }
 
-t.test('each invariant is broken by what is planted for it, and by nothing less', async (t) => {
+t.test('each invariant detects its planted violation and accepts the valid sequence', async (t) => {
   t.same(Object.keys(planted).sort(), raftInvariants.map(({ name }) => name).sort())
   for (const [name, { right, wrong, says }] of Object.entries(planted)) {
-    const judge = (all: readonly RaftObservation[]) => {
+    const check = (all: readonly RaftObservation[]) => {
       const monitor = createRaftMonitor()
       for (const seen of all) monitor.observe(seen)
       return monitor.violations
     }
-    t.same(judge(right), [], `${name}: what is right`)
-    const found = judge(wrong).find(({ invariant }) => invariant === name)
+    t.same(check(right), [], `${name}: the valid sequence`)
+    const found = check(wrong).find(({ invariant }) => invariant === name)
     t.match(found?.message ?? 'nothing', says, name)
   }
   const monitor = createRaftMonitor()

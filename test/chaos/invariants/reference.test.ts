@@ -1,12 +1,12 @@
-/** What docs/reference/invariants.md and the folder's README say is what there is. UPDATE_DOCS=1 writes the tables anew. */
+/** docs/reference/invariants.md and the folder's README match the code. UPDATE_DOCS=1 regenerates the tables. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import t from 'tap'
-import { kubernetesInvariants } from '../../../src/chaos/invariants/kubernetes/catalogue.js'
+import { storeInvariants } from '../../../src/chaos/invariants/check-store.js'
+import { kubernetesInvariants } from '../../../src/chaos/invariants/kubernetes/catalog.js'
 import { sameEndState } from '../../../src/chaos/invariants/kubernetes/same-end-state.js'
 import { objectWatchGuarantees } from '../../../src/chaos/invariants/object-watch.js'
 import { raftInvariants } from '../../../src/chaos/invariants/raft.js'
-import { storeInvariants } from '../../../src/chaos/invariants/store-judge.js'
 import { watchGuarantees } from '../../../src/chaos/invariants/watch-guarantees.js'
 
 const root = resolve(import.meta.dirname, '../../../..')
@@ -34,7 +34,7 @@ function tableOf(rows: readonly Row[]): string {
   ].join('\n')
 }
 
-/** Of each section its title and prose; its table stands at its end. */
+/** Splits the page into sections, each with a title, prose and a final table. */
 function sectionsOf(text: string): { title: string; prose: string; table: string }[] {
   return text
     .split('\n## ')
@@ -53,7 +53,7 @@ function sectionsOf(text: string): { title: string; prose: string; table: string
     })
 }
 
-t.test('the page has the tables of the code', async (t) => {
+t.test("the page's tables match the code", async (t) => {
   if (process.env['UPDATE_DOCS']) {
     const text = readFileSync(page, 'utf8')
     const sections = sectionsOf(text).map(
@@ -69,7 +69,7 @@ t.test('the page has the tables of the code', async (t) => {
   for (const { title, table } of sections) t.equal(table, tableOf(tables[title] ?? []), title)
 })
 
-t.test('names are used once', async (t) => {
+t.test('invariant names are unique', async (t) => {
   const names = Object.values(tables).flatMap((rows) => rows.map(({ name }) => name))
   t.equal(new Set(names).size, names.length)
 })
@@ -81,6 +81,5 @@ t.test('the README names every module', async (t) => {
   const there = (readdirSync(folder, { recursive: true }) as string[])
     .filter((file) => file.endsWith('.ts'))
     .map((file) => file.replace(/^.*\//, ''))
-  // Two models and modules beside them have the same names.
   t.same(listed, there.sort())
 })

@@ -1,7 +1,7 @@
-/** Histories of a cluster that are written by hand, and what the invariants say of them. */
+/** Builds cluster histories by hand, and checks them against invariants. */
 import type { KubeObject } from '../../../src/api/meta/object.js'
 import type { Bounds, Invariant } from '../../../src/chaos/invariants/invariant.js'
-import { kubernetesInvariants } from '../../../src/chaos/invariants/kubernetes/catalogue.js'
+import { kubernetesInvariants } from '../../../src/chaos/invariants/kubernetes/catalog.js'
 import { createMonitor } from '../../../src/chaos/invariants/monitor.js'
 import type { Observed } from '../../../src/chaos/invariants/observed.js'
 import { describeViolation } from '../../../src/chaos/invariants/violation.js'
@@ -14,14 +14,14 @@ export interface Named {
   readonly [field: string]: unknown
 }
 
-/** A cluster that does what it is told: versions, uids and generations are given as an API server gives them. */
+/** A scripted cluster that assigns resourceVersions, uids and generations as an API server does. */
 export class Script {
   readonly events: Observed[] = []
   timeMs = 0
   #version = 100
   readonly #objects = new Map<string, KubeObject>()
 
-  /** Makes or changes an object. Metadata given stays as it is. */
+  /** Creates or updates an object. Explicit metadata overrides the assigned values. */
   put(apiVersion: string, kind: string, metadata: Named, fields: Fields = {}): this {
     const id = `${kind} ${metadata.namespace ?? ''}/${metadata.name}`
     const before = this.#objects.get(id)
@@ -77,13 +77,17 @@ export class Script {
 export const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
 export const running = { ...ready, containerStatuses: [{ state: { running: {} } }] }
 export const ended = { phase: 'Running', containerStatuses: [{ state: { terminated: {} } }] }
-export const going = { deletionTimestamp: 'now' }
+export const terminating = { deletionTimestamp: 'now' }
 export const ownedBy = (kind: string, uid: string, apiVersion = 'apps/v1') => ({
   ownerReferences: [{ apiVersion, kind, name: 'owner', uid, controller: true }],
 })
-export const asking = (cpu: string) => ({ containers: [{ name: 'c', resources: { requests: { cpu } } }] })
+export const requesting = (cpu: string) => ({ containers: [{ name: 'c', resources: { requests: { cpu } } }] })
 
-export function judge(script: Script, invariants: readonly Invariant[] = kubernetesInvariants, bounds: Partial<Bounds> = {}): string[] {
+export function checkScript(
+  script: Script,
+  invariants: readonly Invariant[] = kubernetesInvariants,
+  bounds: Partial<Bounds> = {},
+): string[] {
   const monitor = createMonitor({ invariants, bounds })
   for (const event of script.events) monitor.observe(event)
   monitor.finish()

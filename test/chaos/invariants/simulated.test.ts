@@ -1,8 +1,8 @@
 /**
- * The real cluster in the simulator, with crashes, breaks none of the invariants: each checker is shown to be right about what is right.
+ * A simulated cluster with crashes violates no invariant, which shows that the checkers have no false positives.
  *
- *   CHECK_SEED=7 node dist/test/chaos/invariants/simulated.test.js    one seed again
- *   CHECK_CRASH=kubelet-node-2 ...                                    with another crash in the middle of the rollout
+ *   CHECK_SEED=7 node dist/test/chaos/invariants/simulated.test.js    replay one seed
+ *   CHECK_CRASH=kubelet-node-2 ...                                    crash another actor during the rollout
  */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
@@ -12,7 +12,7 @@ import type { Observed } from '../../../src/chaos/invariants/observed.js'
 import { registryEvents, registryWatch } from '../../../src/chaos/invariants/registry-events.js'
 import { describeViolation } from '../../../src/chaos/invariants/violation.js'
 import { deployments, namespaces, pods } from '../../../src/client/resources.js'
-import { simulate } from '../../../src/sim/world.js'
+import { simulate } from '../../../src/sim/simulation.js'
 import { createStoreClient } from '../../../src/store/client.js'
 
 const only = process.env['CHECK_SEED']
@@ -20,13 +20,13 @@ const seeds = only === undefined ? [1, 2] : [Number(only)]
 
 const alsoCrash = process.env['CHECK_CRASH'] ?? 'kubelet-node-1'
 
-type Stagehand = Parameters<NonNullable<Parameters<typeof simulate>[1]>>[0]
+type ScenarioContext = Parameters<NonNullable<Parameters<typeof simulate>[1]>>[0]
 
 t.setTimeout(300_000)
-// All actors of a world share one thread here, and each may listen to its signals as often as it likes.
+// All simulated actors share this thread, and their signals have many listeners.
 setMaxListeners(0)
 
-/** Short enough that a run need not last long; pods have 30 s to go. */
+/** Short limits keep the run short. Pods have a grace period of 30 s. */
 const bounds = { reactionMs: 10_000, convergenceMs: 40_000 }
 
 const web = (name: string, namespace: string, replicas: number, image: string) => ({
@@ -40,18 +40,18 @@ const web = (name: string, namespace: string, replicas: number, image: string) =
   },
 })
 
-/** Everything that happens in the store, told to `observe` as it happens, until the signal. */
-async function follow({ context }: Stagehand, observe: (event: Observed) => void, signal: AbortSignal): Promise<void> {
+/** Passes every change in the store to `observe`, until the signal aborts. */
+async function follow({ context }: ScenarioContext, observe: (event: Observed) => void, signal: AbortSignal): Promise<void> {
   const store = createStoreClient(context, ['store-1', 'store-2', 'store-3'])
   for await (const item of store.watch({ ...registryWatch, startRevision: 1 }, { signal }))
     for (const event of registryEvents(item, context.clock.monotonic())) observe(event)
 }
 
-/** A rollout, a scaling, a namespace that goes, and a crash in each. */
-async function scenario(stage: Stagehand, observe: (event: Observed) => void): Promise<void> {
-  const { client, context, kill, leader, until } = stage
+/** Rolls out and scales a Deployment and deletes a namespace, with a crash during each. */
+async function scenario(sim: ScenarioContext, observe: (event: Observed) => void): Promise<void> {
+  const { client, context, kill, leader, until } = sim
   const done = new AbortController()
-  context.spawn('observer', () => follow(stage, observe, done.signal))
+  context.spawn('observer', () => follow(sim, observe, done.signal))
   const crash = (actor: string): void => {
     const timeMs = context.clock.monotonic()
     observe({ type: 'FAULT', id: actor, phase: 'begin', timeMs })
@@ -109,8 +109,8 @@ t.test('a cluster with crashes keeps every invariant', { timeout: 300_000 }, asy
     const monitor = createMonitor({ bounds })
     let events = 0
     const turn = (run: () => void) => void setImmediate(run)
-    const result = await simulate({ seed: `invariants ${seed}`, turn }, (stage) =>
-      scenario(stage, (event) => {
+    const result = await simulate({ seed: `invariants ${seed}`, turn }, (sim) =>
+      scenario(sim, (event) => {
         events++
         monitor.observe(event)
       }),
@@ -118,7 +118,7 @@ t.test('a cluster with crashes keeps every invariant', { timeout: 300_000 }, asy
     monitor.finish()
     t.ok(result.ok, `seed ${seed}: ${result.message}`)
     t.same(monitor.violations.map(describeViolation), [], `seed ${seed}`)
-    t.equal(monitor.world.all('Pod').length, 5, `seed ${seed}: the pods of the stream are those that run`)
+    t.equal(monitor.cluster.all('Pod').length, 5, `seed ${seed}: the monitor's state has the running pods`)
     t.ok(events > 300, `seed ${seed}: ${events} events, ${result.virtualMs} ms`)
   }
 })

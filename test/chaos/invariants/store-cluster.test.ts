@@ -1,16 +1,16 @@
 /**
- * Three real replicas in the simulator, killed and cut off from power while clients work: their history is linearizable, their watches
- * keep all guarantees, and they keep Raft's. A store that answers reads from any replica's memory is caught.
+ * Three simulated replicas are killed and lose power while clients work. The history must be linearizable, and the watch guarantees and
+ * Raft's invariants must hold. A store that serves reads from any replica's memory is detected.
  *
- *   CHECK_SEED=7 node dist/test/chaos/invariants/store-cluster.test.js    one seed again
+ *   CHECK_SEED=7 node dist/test/chaos/invariants/store-cluster.test.js    replay one seed
  */
 import t from 'tap'
 import { sleep } from '../../../src/base/clock.js'
 import type { Random } from '../../../src/base/random.js'
 import { createHistoryRecorder } from '../../../src/chaos/history.js'
+import { checkStoreHistory } from '../../../src/chaos/invariants/check-store.js'
 import { createRaftMonitor, observationOf, raftInvariants } from '../../../src/chaos/invariants/raft.js'
 import { recordStore, type StoreRecorder } from '../../../src/chaos/invariants/recorded-store.js'
-import { judgeStore } from '../../../src/chaos/invariants/store-judge.js'
 import type { StoreClient } from '../../../src/store/client.js'
 import type { StoreProtocol } from '../../../src/store/protocol.js'
 import { bytes, type StoreWorld, storeWorld } from '../../support/store-world.js'
@@ -22,7 +22,7 @@ t.setTimeout(300_000)
 
 type Store = Pick<StoreClient, 'range' | 'txn' | 'watch'>
 
-/** Reads, writes, and changes what it has read, if nobody else has. */
+/** Runs random reads, writes and compare-and-swaps. */
 async function work(store: Store, { clock }: StoreWorld, random: Random, until: () => boolean): Promise<void> {
   for (let i = 0; !until(); i++) {
     const key = `k/${random.below(4)}`
@@ -46,13 +46,13 @@ async function work(store: Store, { clock }: StoreWorld, random: Random, until: 
         )
       }
     } catch {
-      // What was asked is in the history, with what is known of it.
+      // The history already has the request and its outcome.
     }
     await sleep(clock, random.float() * 60)
   }
 }
 
-async function ordeal(world: StoreWorld, wrap: (store: StoreClient, client: string, recorder: StoreRecorder) => Store) {
+async function runWithCrashes(world: StoreWorld, wrap: (store: StoreClient, client: string, recorder: StoreRecorder) => Store) {
   const { clock, client, random, names, kill, start, powerCut, running, status, context } = world
   const recorder: StoreRecorder = createHistoryRecorder(() => clock.monotonic())
   const raft = createRaftMonitor()
@@ -76,7 +76,7 @@ async function ordeal(world: StoreWorld, wrap: (store: StoreClient, client: stri
       for (const name of running()) {
         const incarnation = starts.get(name) ?? 0
         const seen = await status(name).catch(() => undefined)
-        // A sample is of the life in which it was asked for, unless it ended meanwhile.
+        // Discard the sample if the replica restarted during the call.
         if (seen && incarnation === starts.get(name)) raft.observe(observationOf(seen, { incarnation, timeMs: clock.monotonic() }))
       }
   })
@@ -106,10 +106,10 @@ async function ordeal(world: StoreWorld, wrap: (store: StoreClient, client: stri
   return { history: recorder.history(), raft: raft.violations }
 }
 
-t.test('replicas that die keep every promise', { timeout: 300_000 }, async (t) => {
+t.test('the store keeps its guarantees when replicas crash', { timeout: 300_000 }, async (t) => {
   for (const seed of seeds) {
-    const { result } = await storeWorld({ seed: `judged ${seed}` }, (world) => ordeal(world, recordStore))
-    const { linearizability, violations } = judgeStore(result.history)
+    const { result } = await storeWorld({ seed: `judged ${seed}` }, (world) => runWithCrashes(world, recordStore))
+    const { linearizability, violations } = checkStoreHistory(result.history)
     const events = result.history.watches.flatMap(({ batches }) => batches.flatMap(({ events }) => events)).length
     t.equal(linearizability.verdict, 'ok', `seed ${seed}: ${result.history.operations.length} operations, ${linearizability.steps} steps`)
     t.same(violations, [], `seed ${seed}: ${events} events watched`)
@@ -118,7 +118,7 @@ t.test('replicas that die keep every promise', { timeout: 300_000 }, async (t) =
   }
 })
 
-/** Mutant: reads are answered by whoever is asked, from what it has applied, and told as if they were the newest. */
+/** A planted bug: a random replica serves each read from its applied state, and the read is recorded as linearizable. */
 function staleReads({ context, names, random }: StoreWorld) {
   const chance = random.fork('stale')
   return (store: StoreClient, client: string, recorder: StoreRecorder): Store =>
@@ -135,13 +135,13 @@ function staleReads({ context, names, random }: StoreWorld) {
     )
 }
 
-t.test('reads that need not be the newest are caught', { timeout: 300_000 }, async (t) => {
+t.test('stale reads are detected', { timeout: 300_000 }, async (t) => {
   const caught: string[] = []
   for (const seed of seeds) {
-    const { result } = await storeWorld({ seed: `stale ${seed}` }, (world) => ordeal(world, staleReads(world)))
-    const { violations } = judgeStore(result.history, { stepsMax: 200_000 })
+    const { result } = await storeWorld({ seed: `stale ${seed}` }, (world) => runWithCrashes(world, staleReads(world)))
+    const { violations } = checkStoreHistory(result.history, { stepsMax: 200_000 })
     if (violations.some(({ invariant }) => invariant === 'Linearizable')) caught.push(`seed ${seed}`)
   }
   t.comment(`caught by ${caught.join(', ')}`)
-  if (only === undefined) t.ok(caught.length > 0, 'some seed shows it')
+  if (only === undefined) t.ok(caught.length > 0, 'at least one seed detects it')
 })

@@ -1,11 +1,12 @@
 /**
- * The judges of the store's histories, on what the real key space answers and sends, and on the same with a planted fault.
+ * Runs the store history checkers on the real key space's responses and watch events, with and without planted faults.
  *
- *   CHECK_SEED=7 node dist/test/chaos/invariants/store.test.js    one seed again
+ *   CHECK_SEED=7 node dist/test/chaos/invariants/store.test.js    replay one seed
  */
 import t from 'tap'
 import { createRandom, type Random } from '../../../src/base/random.js'
 import type { Operation as Recorded } from '../../../src/chaos/history.js'
+import { checkStoreHistory } from '../../../src/chaos/invariants/check-store.js'
 import { compareKeys, isInRange } from '../../../src/chaos/invariants/key-range.js'
 import { checkObjectWatches, type ObjectWatch, type ObjectWatchEvent } from '../../../src/chaos/invariants/object-watch.js'
 import {
@@ -16,7 +17,6 @@ import {
   type StoreInput,
   type StoreOutput,
 } from '../../../src/chaos/invariants/store-history.js'
-import { judgeStore } from '../../../src/chaos/invariants/store-judge.js'
 import { checkWatches, type StoreWatch, type Timeline, watchGuarantees } from '../../../src/chaos/invariants/watch-guarantees.js'
 import { inRange, orderOf, orderRange } from '../../../src/store/mvcc/key-order.js'
 import { Keyspace } from '../../../src/store/mvcc/keyspace.js'
@@ -48,7 +48,7 @@ function drawTxn(random: Random, keyspace: Keyspace): TxnParams {
   return { compare: [{ key, target, is: random.pick(['=', '!=', '<', '>'] as const), value }], success, failure: [{ type: 'range', key }] }
 }
 
-/** Clients of a real key space: each call takes effect at once, somewhere between its call and its return. */
+/** Simulates clients of a real key space. Each call takes effect atomically between its call and its return. */
 function run(random: Random, count = 120): StoreHistory {
   const keyspace = new Keyspace()
   const operations: Recorded<StoreInput, StoreOutput>[] = []
@@ -79,7 +79,7 @@ function run(random: Random, count = 120): StoreHistory {
   return { operations: operations.sort((a, b) => a.call - b.call), watches }
 }
 
-/** A watch over what a key space remembers, from some revision to some other, in answers of any size. */
+/** Builds a watch over the key space's history, from a random revision and with random batch sizes. */
 function watch(random: Random, keyspace: Keyspace, client: string): StoreWatch {
   const { revision, history } = keyspace
   const request = {
@@ -101,22 +101,22 @@ function watch(random: Random, keyspace: Keyspace, client: string): StoreWatch {
   return { client, request, opened: 0, batches }
 }
 
-t.test('what the real key space answers and sends breaks nothing', async (t) => {
+t.test('histories of the real key space have no violations', async (t) => {
   let past = 0
   for (const seed of seeds) {
     const history = run(createRandom(`store ${seed}`))
-    const { linearizability, violations } = judgeStore(JSON.parse(JSON.stringify(history)))
+    const { linearizability, violations } = checkStoreHistory(JSON.parse(JSON.stringify(history)))
     if (linearizability.verdict !== 'ok') t.fail(`seed ${seed}: ${linearizability.verdict} ${violations[0]?.message}`)
     if (violations.length > 0) t.fail(`seed ${seed}: ${JSON.stringify(violations[0])}`)
     past += history.operations.filter(({ input }) => input.type === 'range' && (input.revision || input.serializable)).length
   }
-  t.ok(past > seeds.length, 'reads of the past were judged')
+  t.ok(past > seeds.length, 'past and serializable reads were checked')
 })
 
 type StoreOperation = Recorded<StoreInput, StoreOutput>
 
-/** Faults in answers: each finds one it can spoil, or gives undefined. */
-const spoils: Readonly<Record<string, (output: StoreOutput, input: StoreInput) => StoreOutput | undefined>> = {
+/** Corruptions of a response. Each returns undefined if it does not apply. */
+const corruptions: Readonly<Record<string, (output: StoreOutput, input: StoreInput) => StoreOutput | undefined>> = {
   'a revision that is taken': (output) => (output.type === 'txn' ? { ...output, revision: output.revision - 1 } : undefined),
   'a comparison turned round': (output, input) =>
     output.type === 'txn' && input.type === 'txn' && input.compare.length > 0 ? { ...output, succeeded: !output.succeeded } : undefined,
@@ -132,27 +132,27 @@ const spoils: Readonly<Record<string, (output: StoreOutput, input: StoreInput) =
       : undefined,
 }
 
-t.test('a wrong answer is seen', async (t) => {
-  for (const [name, spoil] of Object.entries(spoils)) {
+t.test('a wrong response is detected', async (t) => {
+  for (const [name, corrupt] of Object.entries(corruptions)) {
     let planted = 0
     for (const seed of seeds) {
       const random = createRandom(`wrong ${name} ${seed}`)
       const history = run(random, 60)
       const found = random.shuffle(history.operations).flatMap((operation: StoreOperation) => {
-        const output = operation.output && spoil(operation.output, operation.input)
+        const output = operation.output && corrupt(operation.output, operation.input)
         return output ? [{ operation, output }] : []
       })[0]
       if (!found) continue
       planted++
       const operations = history.operations.map((one) => (one === found.operation ? { ...one, output: found.output } : one))
-      const { violations } = judgeStore({ ...history, operations })
-      if (violations.length === 0) t.fail(`seed ${seed}: ${name} is not seen`)
+      const { violations } = checkStoreHistory({ ...history, operations })
+      if (violations.length === 0) t.fail(`seed ${seed}: ${name} was not detected`)
     }
     if (only === undefined) t.ok(planted > seeds.length / 2, `${name}: ${planted} planted`)
   }
 })
 
-/** One fault for each guarantee, planted in a watch of many events. */
+/** One planted fault for each watch guarantee. */
 const broken: Readonly<Record<string, (watch: StoreWatch) => StoreWatch>> = {
   WatchFilter: (watch) => ({ ...watch, request: { ...watch.request, key: 'b/', end: 'c/' } }),
   WatchOrdered: (watch) => swapBatches(watch),
@@ -193,7 +193,7 @@ function swapBatches(watch: StoreWatch): StoreWatch {
   return { ...watch, batches: [opening, second, first, ...rest].filter((batch) => batch !== undefined) }
 }
 
-t.test('each of the nine guarantees is broken by one fault, and seen by its own name', async (t) => {
+t.test('each of the nine watch guarantees detects its planted fault', async (t) => {
   const put = (revision: number, key: string, value: string, before?: RecordedEvent): RecordedEvent => ({
     type: 'put',
     item: {
@@ -235,7 +235,7 @@ t.test('each of the nine guarantees is broken by one fault, and seen by its own 
   t.match(strange, [{ invariant: 'WatchReliable', resourceVersion: '2', message: 'event for "a/1" at revision 2 differs from the write' }])
 })
 
-t.test('an event left out of any watch is seen', async (t) => {
+t.test('an event missing from any watch is detected', async (t) => {
   let planted = 0
   for (const seed of seeds) {
     const random = createRandom(`left out ${seed}`)
@@ -246,25 +246,25 @@ t.test('an event left out of any watch is seen', async (t) => {
       planted++
       return change(watch, random.pick(full), (events) => events.slice(1))
     })
-    const { violations } = judgeStore({ ...history, watches })
-    const spoiled = watches.filter((watch) => !history.watches.includes(watch))
-    for (const { client } of spoiled)
+    const { violations } = checkStoreHistory({ ...history, watches })
+    const corrupted = watches.filter((watch) => !history.watches.includes(watch))
+    for (const { client } of corrupted)
       if (!violations.some(({ objects }) => objects[0] === `watch of ${client}`))
-        t.fail(`seed ${seed}: a lost event of ${client} is not seen`)
+        t.fail(`seed ${seed}: a lost event of ${client} was not detected`)
   }
   if (only === undefined) t.ok(planted > seeds.length, `${planted} planted`)
 })
 
-t.test('answers and watches that cannot both be, and reads of the past that are wrong, are told by name', async (t) => {
+t.test('watches that contradict responses, and wrong past reads, are reported under their own names', async (t) => {
   const caught = { AnswersAgreeWithWatches: 0, ReadAtRevision: 0 }
   for (const seed of seeds.slice(0, 20)) {
     const random = createRandom(`torn ${seed}`)
     const history = run(random, 60)
-    const names = (one: StoreHistory) => new Set(judgeStore(one).violations.map(({ invariant }) => invariant))
+    const names = (one: StoreHistory) => new Set(checkStoreHistory(one).violations.map(({ invariant }) => invariant))
     const watches = history.watches.map((watch) =>
       mapEvents(watch, (event) => ({ ...event, item: { ...event.item, value: `${event.item.value}?` } })),
     )
-    // A deletion has no value to spoil.
+    // A deletion has no value to corrupt.
     if (
       watches.some(({ batches }) => batches.some(({ events }) => events.some(({ type, item }) => type === 'put' && item.modRevision < 20)))
     ) {
@@ -291,7 +291,7 @@ t.test('keys are ordered as the store orders them', async (t) => {
   for (let i = 0; i < 500; i++) {
     const [key, low, end] = [draw(), draw(), draw()]
     const [x, y] = [orderOf(key), orderOf(low)]
-    if (Math.sign(compareKeys(key, low)) !== (x < y ? -1 : x > y ? 1 : 0)) t.fail(`${JSON.stringify([key, low])} are in another order`)
+    if (Math.sign(compareKeys(key, low)) !== (x < y ? -1 : x > y ? 1 : 0)) t.fail(`${JSON.stringify([key, low])} are ordered differently`)
     if (isInRange(key, { key: low, end }) !== inRange(x, orderRange({ key: low, end }))) t.fail(`${JSON.stringify([key, low, end])}`)
   }
   t.equal(recordValue(encoder.encode('short')), 'short')
@@ -314,7 +314,7 @@ const objectWatch = (events: readonly ObjectWatchEvent[], list?: { resourceVersi
   batches: events.map((one, at) => ({ instant: at, revision: 0, events: [one] })),
 })
 
-t.test('watches of the API: rising, of what is there, never back, and without a gap', async (t) => {
+t.test('API watches must be ordered, consistent, monotonic and complete', async (t) => {
   const empty = { resourceVersion: '10', items: [] }
   const names = (...args: Parameters<typeof checkObjectWatches>) => checkObjectWatches(...args).map(({ invariant }) => invariant)
   const life = [
@@ -329,7 +329,7 @@ t.test('watches of the API: rising, of what is there, never back, and without a 
   t.same(
     names([objectWatch([event('ADDED', 'b', 9), event('ADDED', 'a', 5), event('MODIFIED', 'a', 12)])]),
     [],
-    'what was there comes in any order',
+    'initial events may come in any order',
   )
   t.same(names([objectWatch(life.toSpliced(1, 1), empty)], changes), ['WatchContinuesList'])
   t.same(names([objectWatch([event('ADDED', 'a', 11), event('DELETED', 'a', 12), event('MODIFIED', 'a', 13)], empty)]), [

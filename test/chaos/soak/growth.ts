@@ -1,8 +1,8 @@
-/** The memory of every actor over a run, and by how much it grows: nothing may grow without bound. */
-import type { MemorySeries } from '../../../src/chaos/report-more.js'
+/** Samples each actor's memory during a run and estimates its growth, to detect leaks. */
+import type { MemorySeries } from '../../../src/chaos/report/extra-sections.js'
 import type { Cluster } from '../../../src/index.js'
 
-/** What an actor holds grows while it warms up: the first part of a run is left out of the slope. */
+/** Memory grows during warm-up, so the slope ignores this share of the run. */
 const warmShare = 0.25
 
 export function watchGrowth(cluster: Cluster, everyMs: number) {
@@ -19,7 +19,7 @@ export function watchGrowth(cluster: Cluster, everyMs: number) {
     for (const { name, heapBytes, externalBytes = 0, incarnation } of await cluster.actors().catch(() => []))
       if (heapBytes !== undefined) add(name, { atMs, bytes: heapBytes + externalBytes, incarnation })
     const { rss, heapTotal, heapUsed, external } = process.memoryUsage()
-    // The judges keep all that they see until the end, in the main thread: that is no growth of the cluster's.
+    // Subtract the main thread's heap growth, because the checkers keep their whole history there.
     add('whole process', { atMs, bytes: rss - (heapTotal - heapAtFirst), incarnation: 0 })
     add('main thread', { atMs, bytes: heapUsed + external, incarnation: 0 })
   }
@@ -32,7 +32,7 @@ export function watchGrowth(cluster: Cluster, everyMs: number) {
   }
 }
 
-/** The least of each stretch of the run, since a heap's height is mostly what was not collected yet; and the slope of these. */
+/** Fits a line to the minimum of each interval, because most of a heap's size is garbage that has not been collected yet. */
 function trendOf(all: readonly { atMs: number; bytes: number }[]): { readonly slopeBytesPerMinute: number; readonly peakBytes: number } {
   const last = all.at(-1)?.atMs ?? 0
   const warm = all.filter(({ atMs }) => atMs >= last * warmShare)
@@ -46,7 +46,7 @@ function trendOf(all: readonly { atMs: number; bytes: number }[]): { readonly sl
   return { slopeBytesPerMinute: slopeOf(lows) * 60_000, peakBytes: Math.max(0, ...all.map(({ bytes }) => bytes)) }
 }
 
-/** Least squares: bytes a millisecond. */
+/** Returns the least-squares slope, in bytes per millisecond. */
 function slopeOf(points: readonly { atMs: number; bytes: number }[]): number {
   const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length)
   const [x, y] = [mean(points.map(({ atMs }) => atMs)), mean(points.map(({ bytes }) => bytes))]

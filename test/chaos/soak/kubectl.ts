@@ -1,6 +1,6 @@
-/** A person who rolls a Deployment out again and again with kubectl, tries again what failed, and notes every command. */
+/** Acts as a user who repeatedly rolls out a Deployment with kubectl. It retries failures and records every command. */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { CommandRun } from '../../../src/chaos/report-more.js'
+import type { CommandRun } from '../../../src/chaos/report/extra-sections.js'
 import { type Ran, run } from '../../support/kubectl.js'
 
 const replicas = 3
@@ -22,12 +22,12 @@ const triesMax = 30
 export interface Roller {
   readonly runs: readonly CommandRun[]
   readonly rollouts: number
-  /** Rejections that no fault explains: refusals in words of their own. */
+  /** Commands that never succeeded, and a wrong final state. */
   readonly surprises: readonly string[]
   stop(): Promise<void>
 }
 
-/** Begins to roll out; `kubeconfig` is a file's path. */
+/** Starts the rollouts. `kubeconfig` is a file path. */
 export function startRoller(kubeconfig: string): Roller {
   const began = performance.now()
   const runs: CommandRun[] = []
@@ -37,10 +37,10 @@ export function startRoller(kubeconfig: string): Roller {
     const atMs = performance.now() - began
     const ran = await run(args, { kubeconfig, ...(input === undefined ? {} : { input }) })
     const ok = ran.code === 0
-    runs.push({ what, atMs, ms: performance.now() - began - atMs, ok, said: ok ? '' : (ran.stderr.trim().split('\n').at(-1) ?? '') })
+    runs.push({ what, atMs, ms: performance.now() - began - atMs, ok, error: ok ? '' : (ran.stderr.trim().split('\n').at(-1) ?? '') })
     return ran
   }
-  /** Until it succeeds. */
+  /** Retries a command until it succeeds, up to `triesMax` times. */
   const insist = async (what: string, args: readonly string[], input?: string): Promise<void> => {
     for (let tries = 1; ; tries++) {
       const { code, stderr } = await once(what, args, input)

@@ -1,6 +1,6 @@
 /**
- * Clients over HTTPS that note what they do and see: of a few ConfigMaps every read and write, for the checker of
- * linearizability; of other kinds every event of two watchers, for the watch guarantees and the invariants of the cluster.
+ * HTTPS clients that record their history. Some read and write a few ConfigMaps, for the linearizability check. Two others watch several
+ * kinds, for the watch guarantees and the cluster invariants.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { KubeObject } from '../../../src/api/meta/object.js'
@@ -17,7 +17,7 @@ import {
 } from '../../../src/chaos/invariants/object-watch.js'
 import type { Observed } from '../../../src/chaos/invariants/observed.js'
 import { describeViolation } from '../../../src/chaos/invariants/violation.js'
-import type { Check } from '../../../src/chaos/report-more.js'
+import type { Check } from '../../../src/chaos/report/extra-sections.js'
 import type { ChaosEvent } from '../../../src/chaos/result.js'
 import { type Client, createClient } from '../../../src/client/client.js'
 import { type ApiObject, type ResourceType, resourceType } from '../../../src/client/resources.js'
@@ -62,7 +62,7 @@ export function startRegisters(transport: Transport, { clients = 3, keys = 3, ev
   const work = async (client: string): Promise<void> => {
     const known = new Set<string>()
     for (let n = 0; !stopped; n++) {
-      // Keys change now and then: a short history of each is judged fast.
+      // Rotate the keys, because short histories are quick to check.
       const key = `register-${Math.floor(count / 400)}-${n % keys}`
       const value = `${client}-${++count}`
       await act(
@@ -88,7 +88,7 @@ export function startRegisters(transport: Transport, { clients = 3, keys = 3, ev
             : []
       for (let epoch = 0; epoch <= Math.floor(count / 400); epoch++)
         for (let n = 0; n < keys; n++) await send('DELETE', `${configMaps}/register-${epoch}-${n}`).catch(() => undefined)
-      return { name: 'Reads and writes are linearizable', lookedAt: `${operations.length} operations of ${clients} clients`, found }
+      return { name: 'Reads and writes are linearizable', scope: `${operations.length} operations of ${clients} clients`, found }
     },
   }
 }
@@ -112,7 +112,7 @@ const versionOf = ({ metadata }: Seen): ObjectVersion => ({
   resourceVersion: metadata.resourceVersion ?? '',
 })
 
-/** Watches everything, twice. */
+/** Watches every listed resource through each transport. */
 export function startWatchers(transports: readonly Transport[]) {
   const began = performance.now()
   const now = (): number => performance.now() - began
@@ -186,7 +186,7 @@ export function startWatchers(transports: readonly Transport[]) {
   })
   const ticking = setInterval(() => observed.push({ type: 'TIME', timeMs: now() }), 250)
   return {
-    /** A plan's events, for those invariants that only count time without faults. */
+    /** Records a plan's event, for the invariants whose time limits pause during faults. */
     told(event: ChaosEvent): void {
       const timeMs = now()
       if (event.type === 'injected') observed.push({ type: 'FAULT', id: event.id, phase: 'begin', timeMs })
@@ -200,7 +200,7 @@ export function startWatchers(transports: readonly Transport[]) {
       clearInterval(ticking)
       over.abort()
       await Promise.all(done)
-      // Its own clients write the same objects over and over.
+      // The soak's own clients write the same objects very often.
       const monitor = createMonitor({ bounds: { writesPerMinuteMax: 3_000 } })
       for (const event of inOrder(observed)) monitor.observe(event)
       monitor.finish()
@@ -209,12 +209,12 @@ export function startWatchers(transports: readonly Transport[]) {
       return [
         {
           name: 'Invariants of the cluster',
-          lookedAt: `${observed.filter(({ type }) => type !== 'TIME' && type !== 'FAULT').length} changes of objects`,
+          scope: `${observed.filter(({ type }) => type !== 'TIME' && type !== 'FAULT').length} changes of objects`,
           found: monitor.violations.map(describeViolation),
         },
         {
           name: 'What watches promise',
-          lookedAt: `${count} events of ${watches.length} watches, ${relists.count} lists`,
+          scope: `${count} events of ${watches.length} watches, ${relists.count} lists`,
           found: broken.map(describeViolation),
         },
       ]
@@ -222,7 +222,7 @@ export function startWatchers(transports: readonly Transport[]) {
   }
 }
 
-/** All that any watch told, by resource, in order. */
+/** Returns the union of all watches' events, by resource and in order. */
 function changesOf(watches: readonly ObjectWatch[]): Map<string, ObjectChange[]> {
   const all = new Map<string, Map<string, ObjectChange>>()
   for (const { request, batches } of watches) {

@@ -1,8 +1,8 @@
 /**
- * A long run of chaos on live threads: every kind of fault that the system promises to bear, under writing clients through
- * both doors, readers, watchers, and a person with kubectl; all judges look on.
+ * A long chaos run on live threads with every safe fault type. Clients write through actor messages and HTTPS, others read and watch,
+ * kubectl rolls out a Deployment, and all checkers verify the result.
  */
-import type { Check, CommandRun, MemorySeries } from '../../../src/chaos/report-more.js'
+import type { Check, CommandRun, MemorySeries } from '../../../src/chaos/report/extra-sections.js'
 import type { ChaosResult } from '../../../src/chaos/result.js'
 import { createHttpTransport } from '../../../src/client/drivers/http.js'
 import { type Cluster, createCluster } from '../../../src/index.js'
@@ -23,7 +23,7 @@ export interface SoakResult {
 export interface SoakOptions {
   readonly seed: string
   readonly ms: number
-  /** A fault begins so often. */
+  /** The interval between the starts of faults. */
   readonly everyMs?: number
   readonly onNews?: (line: string) => void
 }
@@ -33,7 +33,7 @@ interface Kubeconfig {
   users: { user: { 'client-certificate-data': string; 'client-key-data': string } }[]
 }
 
-/** HTTPS to the cluster as its administrator. */
+/** Creates an administrator's HTTPS transport. */
 function httpsTo(cluster: Cluster) {
   const { clusters, users } = JSON.parse(cluster.kubeconfig) as Kubeconfig
   const decode = (text = '') => Buffer.from(text, 'base64').toString()
@@ -45,14 +45,14 @@ function httpsTo(cluster: Cluster) {
   })
 }
 
-/** Plays it on a cluster of its own. */
+/** Runs the soak test on a new cluster. */
 export async function soak({ seed, ms, everyMs, onNews = () => {} }: SoakOptions): Promise<SoakResult> {
   await using cluster = await createCluster({
     name: 'soak',
     nodes: 2,
     runtime: 'sim',
     seed,
-    // The history of two minutes is there before the memory's trend is looked at: what grows then does not end.
+    // Compact often, so that the store's history reaches its steady size before the memory trend is measured.
     kubeApiServer: { 'etcd-compaction-interval': '1m' },
   })
   const others = (await cluster.actors()).filter(({ role }) => role !== 'store-replica' && role !== 'apiserver').map(({ name }) => name)
@@ -63,9 +63,9 @@ export async function soak({ seed, ms, everyMs, onNews = () => {} }: SoakOptions
   const growth = watchGrowth(cluster, Math.max(500, Math.min(5_000, ms / 60)))
   const plan = soakPlan({ seed, ms, others, ...(everyMs === undefined ? {} : { everyMs }) })
   const run = cluster.chaos.run(plan, { mayIdle: true, checks: false, onEvent: (event) => watchers.told(event) })
-  // What clients do ends with the faults, before the run looks whether all came back.
+  // Stop the clients when the faults end, before the run checks for recovery.
   let stopping: Promise<unknown> | undefined
-  let registersSay: Check | undefined
+  let registerCheck: Check | undefined
   for await (const event of run) {
     if (event.type === 'injected') onNews(`${(event.atMs / 1000).toFixed(1)} ${event.step} → ${event.actors.join(', ')}`)
     if (event.type === 'actor') onNews(`${(event.atMs / 1000).toFixed(1)}   ${event.actor} ${event.event} ${event.reason ?? ''}`)
@@ -73,7 +73,7 @@ export async function soak({ seed, ms, everyMs, onNews = () => {} }: SoakOptions
       stopping = Promise.all([
         roller?.stop(),
         registers.stop().then((check) => {
-          registersSay = check
+          registerCheck = check
         }),
       ])
   }
@@ -82,13 +82,13 @@ export async function soak({ seed, ms, everyMs, onNews = () => {} }: SoakOptions
   const lost = result.workload?.lost ?? []
   const memory = growth.stop()
   const checks: Check[] = [
-    { name: 'Acknowledged writes are there', lookedAt: `${result.workload?.acknowledged ?? 0} acknowledged writes`, found: lost },
-    ...(registersSay ? [registersSay] : []),
+    { name: 'Acknowledged writes are there', scope: `${result.workload?.acknowledged ?? 0} acknowledged writes`, found: lost },
+    ...(registerCheck ? [registerCheck] : []),
     ...(await watchers.stop()),
-    ...(roller ? [{ name: 'Every rollout arrives', lookedAt: `${roller.rollouts} rollouts by kubectl`, found: roller.surprises }] : []),
+    ...(roller ? [{ name: 'Every rollout arrives', scope: `${roller.rollouts} rollouts by kubectl`, found: roller.surprises }] : []),
     {
       name: 'The cluster is whole again',
-      lookedAt: `${(await cluster.actors()).length} actors`,
+      scope: `${(await cluster.actors()).length} actors`,
       found: cluster.state === 'running' ? [] : [cluster.state],
     },
   ]

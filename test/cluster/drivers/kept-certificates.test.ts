@@ -3,7 +3,7 @@ import { copyFileSync, readdirSync, readFileSync, rmSync, statSync, writeFileSyn
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { openDataDir } from '../../../src/cluster/drivers/data-dir.js'
-import { keptEtcdPki, keptFrontProxy, keptPki } from '../../../src/cluster/drivers/pki-folders.js'
+import { keptEtcdPki, keptFrontProxy, keptPki } from '../../../src/cluster/pki/drivers/pki-folders.js'
 import { realTime } from '../../../src/kernel/thread/real-time.js'
 
 const request = { clusterName: 'test', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1', '::1'] }

@@ -16,9 +16,9 @@ import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
 import { parseYamlDocuments } from '../../../src/api/codec/yaml.js'
-import { mergeKubeconfig, openKubeconfig, removeFromKubeconfig } from '../../../src/cluster/drivers/kubeconfig-file.js'
-import { createPki } from '../../../src/cluster/drivers/pki.js'
-import { renderKubeconfig } from '../../../src/cluster/kubeconfig.js'
+import { mergeKubeconfig, openKubeconfig, removeFromKubeconfig } from '../../../src/cluster/pki/drivers/kubeconfig-file.js'
+import { createPki } from '../../../src/cluster/pki/drivers/pki.js'
+import { renderKubeconfig } from '../../../src/cluster/pki/kubeconfig.js'
 
 const root = mkdtempSync(join(tmpdir(), 'troupe-kubeconfig-'))
 t.teardown(() => rmSync(root, { recursive: true }))
@@ -158,7 +158,7 @@ t.test('processes that merge at once all get their entries, after kubectl releas
   const [path, link] = [fileWith(work), fileWith()]
   symlinkSync(path, link)
   writeFileSync(`${path}.lock`, '')
-  const script = `const { mergeKubeconfig } = await import('${import.meta.resolve('../../../src/cluster/drivers/kubeconfig-file.js')}')
+  const script = `const { mergeKubeconfig } = await import('${import.meta.resolve('../../../src/cluster/pki/drivers/kubeconfig-file.js')}')
     const merged = Promise.all(process.argv.slice(2).map((one) => mergeKubeconfig(process.argv[1], one)))
     console.log('waiting')
     await merged`

@@ -20,8 +20,8 @@ import { join } from 'node:path'
 import t from 'tap'
 import { openAuditLog } from '../../../src/apiserver/drivers/audit-log.js'
 import { envtest } from '../../../src/cli/commands/envtest.js'
-import { servingPairIn } from '../../../src/cluster/drivers/argument-files.js'
-import { writeNextSnapshot, writeSnapshot } from '../../../src/cluster/drivers/backup-files.js'
+import { servingPairIn } from '../../../src/cluster/config/drivers/argument-files.js'
+import { writeNextSnapshot, writeSnapshot } from '../../../src/cluster/store/drivers/backup-files.js'
 import { writeText } from '../../../src/trace/drivers/save.js'
 
 const root = mkdtempSync(join(tmpdir(), 'troupe-files-'))

@@ -1,4 +1,4 @@
-/** Certificates made by hand are what a library and openssl take them for. */
+/** Tests that an X.509 library, Node and openssl accept the certificates that Troupe encodes. */
 import 'reflect-metadata'
 import { spawnSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as x509 from '@peculiar/x509'
 import t from 'tap'
-import { createPki } from '../../../src/cluster/drivers/pki.js'
+import { createPki } from '../../../src/cluster/pki/drivers/pki.js'
 
 const pki = createPki({
   clusterName: 'test',
@@ -15,7 +15,7 @@ const pki = createPki({
   ipAddresses: ['127.0.0.1', '::1', '2001:db8::5:6'],
 })
 
-t.test('a library reads what was written', async (t) => {
+t.test('an X.509 library parses the certificates', async (t) => {
   const ca = new x509.X509Certificate(pki.caCertificate)
   const server = new x509.X509Certificate(pki.serverCertificate)
   const admin = new x509.X509Certificate(pki.adminCertificate)
@@ -24,7 +24,7 @@ t.test('a library reads what was written', async (t) => {
   t.equal(admin.subject, 'O=system:masters, CN=kubernetes-admin')
   t.equal(server.issuer, ca.subject)
   t.ok(await server.verify({ publicKey: ca.publicKey }), 'signed by the CA')
-  t.notOk(await ca.verify({ publicKey: server.publicKey }), 'and by nobody else')
+  t.notOk(await ca.verify({ publicKey: server.publicKey }), 'verification with another key fails')
   t.same(
     server.getExtension(x509.SubjectAlternativeNameExtension)?.names.items.map(({ value }) => value),
     ['localhost', 'kubernetes.default.svc', '127.0.0.1', '::1', '2001:db8::5:6'],
@@ -32,7 +32,7 @@ t.test('a library reads what was written', async (t) => {
   t.same(admin.getExtension(x509.ExtendedKeyUsageExtension)?.usages, [x509.ExtendedKeyUsage.clientAuth])
 })
 
-t.test('Node takes them, with their keys', async (t) => {
+t.test('Node checks the host names and the issuer', async (t) => {
   const server = new X509Certificate(pki.serverCertificate)
   t.ok(server.checkHost('localhost'))
   t.ok(server.checkIP('127.0.0.1'))
@@ -42,7 +42,7 @@ t.test('Node takes them, with their keys', async (t) => {
 
 const skip = spawnSync('openssl', ['version']).status !== 0 && 'openssl is missing: apt-get install openssl'
 
-t.test('openssl verifies them by the strict rules', { skip }, async (t) => {
+t.test('openssl verifies the certificates with -x509_strict', { skip }, async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'troupe-x509-'))
   t.teardown(() => rmSync(dir, { recursive: true }))
   for (const [name, pem] of [

@@ -63,6 +63,17 @@ await t.test('a pod gets its address, hostPort and volumes', async (t) => {
   t.equal(await (await fetch(`http://${host.address}:8080`)).text(), 'page\n')
 })
 
+await t.test('a log shipper finds the logs, and cAdvisor has measurements', async (t) => {
+  const volumes = [{ name: 'logs', hostPath: { path: '/var/log' } }]
+  await create('shipper', `echo hello; ${idle}`, { volumeMounts: [{ name: 'logs', mountPath: '/var/log', readOnly: true }] }, { volumes })
+  const read = async () => (await sh('shipper', 'cat /var/log/containers/shipper_default_main-*.log')) || undefined
+  t.match(await until('the link leads to the log', read, 60_000), / stdout F hello\n$/)
+  const metrics = await kubectl.ok('get --raw /api/v1/nodes/solo/proxy/metrics/cadvisor')
+  for (const name of ['memory_rss', 'threads', 'network_receive_bytes_total'])
+    t.match(metrics, new RegExp(`^container_${name}\\{.*pod="web"\\} [1-9]`, 'm'))
+  await kubectl.ok('delete pod shipper')
+})
+
 await t.test('a private image needs its pull secret, and an unsupported field is named', async (t) => {
   const image = 'private.test/library/busybox'
   const { username, password } = registryAccount

@@ -1,4 +1,4 @@
-/** The cluster's DNS over real UDP and TCP, asked by Node's resolver and, where bytes matter, by hand. */
+/** Tests the cluster DNS over real UDP and TCP, with Node's resolver and with hand-built packets. */
 import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { connect } from 'node:net'
@@ -7,9 +7,9 @@ import t, { type Test } from 'tap'
 import { createRandom } from '../../../src/base/random.js'
 import { dnsActor } from '../../../src/node/dns/actor.js'
 import { createNameSockets } from '../../../src/node/dns/drivers/sockets.js'
-import type { Answer } from '../../../src/node/dns/message.js'
+import type { DnsResponse } from '../../../src/node/dns/message.js'
 import { createMemoryApi, type Loose, type MemoryApi } from '../../support/memory-api.js'
-import { realContext, until } from '../support/kubelet-world.js'
+import { realContext, until } from '../support/kubelet-harness.js'
 
 const port = 10_053
 const local = 'svc.cluster.local'
@@ -28,7 +28,7 @@ const headless = (name: string, count: number): Loose => ({
   ports: [],
 })
 
-/** The actor at an address of its own, over an API in memory that has the Service default/web. */
+/** Starts the actor at `ip`, on an in-memory API that has the Service default/web. */
 async function start(t: Test, ip: string, upstream: string[] = []): Promise<{ api: MemoryApi; resolver: Resolver }> {
   const { context, stop, crashed } = realContext('dns', `dns-${ip}`)
   const api = createMemoryApi({ clock: context.clock, random: createRandom(1) })
@@ -52,14 +52,16 @@ async function start(t: Test, ip: string, upstream: string[] = []): Promise<{ ap
   return { api, resolver }
 }
 
-/** Sends these bytes by UDP and gives the answer, or 'silence' when a good question after them is answered first. */
+/**
+ * Sends a UDP message followed by a valid query. Returns the response to the message, or 'silence' if the valid query is answered first.
+ */
 function exchange(ip: string, message: Uint8Array): Promise<Buffer | 'silence'> {
   const good = packet.encode({ type: 'query', id: 65_000, questions: [{ type: 'TXT', name: 'dns-version.cluster.local' }] })
   return new Promise((resolve) => {
     const socket = createSocket('udp4')
-    socket.on('message', (answer) => {
+    socket.on('message', (response) => {
       socket.close()
-      resolve(answer.readUInt16BE(0) === 65_000 ? 'silence' : answer)
+      resolve(response.readUInt16BE(0) === 65_000 ? 'silence' : response)
     })
     socket.send(message, port, ip, () => void socket.send(good, port, ip))
   })
@@ -70,7 +72,7 @@ const query = (name: string, more: Partial<packet.Packet> = {}): Buffer =>
 const option = (udpPayloadSize: number): packet.Answer =>
   ({ type: 'OPT', name: '.', udpPayloadSize, extendedRcode: 0, ednsVersion: 0, flags: 0, flag_do: false, options: [] }) as packet.Answer
 
-t.test('it answers out of what the cluster has now', async (t) => {
+t.test('responses follow the current Services', async (t) => {
   const { api, resolver } = await start(t, '127.244.9.53')
   t.same(await resolver.resolve4(`web.default.${local}`), ['10.3.0.1'])
   t.match(await resolver.resolveSrv(`_http._tcp.web.default.${local}`), [{ name: `web.default.${local}`, port: 80 }])
@@ -90,7 +92,7 @@ t.test('it answers out of what the cluster has now', async (t) => {
   )
 })
 
-t.test('what a datagram does not hold is cut, and whole by TCP', async (t) => {
+t.test('large responses are truncated over UDP and complete over TCP', async (t) => {
   const ip = '127.244.9.54'
   const { api, resolver } = await start(t, ip)
   api.put('services', service('many', { clusterIP: 'None', clusterIPs: ['None'] }))
@@ -102,18 +104,18 @@ t.test('what a datagram does not hold is cut, and whole by TCP', async (t) => {
     [512, [option(100)]],
     [1_232, [option(1_232)]],
   ] as const) {
-    const answer = (await exchange(ip, query(name, { additionals: [...additionals] }))) as Buffer
-    const { flag_tc, answers = [] } = packet.decode(answer)
-    t.ok(flag_tc && answer.length <= bytes && answer.length > bytes - 100, `${answer.length} of ${bytes} bytes`)
+    const response = (await exchange(ip, query(name, { additionals: [...additionals] }))) as Buffer
+    const { flag_tc, answers = [] } = packet.decode(response)
+    t.ok(flag_tc && response.length <= bytes && response.length > bytes - 100, `${response.length} of ${bytes} bytes`)
     t.ok(answers.length > 0 && answers.length < 200)
   }
   const whole = (await exchange(ip, query(name, { additionals: [option(65_000)] }))) as Buffer
-  t.ok(whole.length <= 4_096, 'no datagram is longer, whatever the client says')
+  t.ok(whole.length <= 4_096, 'UDP responses are capped, whatever size the client advertises')
   const both = await new Promise<number[]>((resolve) => {
     const socket = connect({ host: ip, port })
     const chunks: Buffer[] = []
     const framed = packet.streamEncode({ type: 'query', id: 8, questions: [{ type: 'A', name }] })
-    // Two questions on one connection, torn apart where it hurts.
+    // Two queries on one connection, split inside the second length prefix.
     const stream = Buffer.concat([framed, framed])
     socket.write(stream.subarray(0, framed.length + 1), () => socket.write(stream.subarray(framed.length + 1)))
     socket.on('data', (chunk) => {
@@ -128,27 +130,27 @@ t.test('what a datagram does not hold is cut, and whole by TCP', async (t) => {
   t.same(both, [200, 200])
 })
 
-t.test('who asks amiss is told so, or nothing', async (t) => {
+t.test('invalid queries get an error code or are ignored', async (t) => {
   const ip = '127.244.9.55'
   await start(t, ip)
   const name = `web.default.${local}`
   const codeOf = async (message: Uint8Array) => {
-    const answer = await exchange(ip, message)
-    return answer === 'silence' ? answer : answer.readUInt16BE(2) & 0xf
+    const response = await exchange(ip, message)
+    return response === 'silence' ? response : response.readUInt16BE(2) & 0xf
   }
   t.equal(await codeOf(query(name)), 0)
-  t.equal(await codeOf(query(name).subarray(0, 20)), 1, 'FORMERR for a question cut short')
-  t.equal(await codeOf(query(name, { questions: [1, 2].map(() => ({ type: 'A' as const, name })) })), 1, 'FORMERR for two')
-  t.equal(await codeOf(query(name, { flags: 2 << 11 })), 4, 'NOTIMP for another operation')
+  t.equal(await codeOf(query(name).subarray(0, 20)), 1, 'FORMERR for a truncated question')
+  t.equal(await codeOf(query(name, { questions: [1, 2].map(() => ({ type: 'A' as const, name })) })), 1, 'FORMERR for two questions')
+  t.equal(await codeOf(query(name, { flags: 2 << 11 })), 4, 'NOTIMP for another opcode')
   t.equal(await codeOf(query(name, { questions: [{ type: 'A', name, class: 'CH' }] })), 5, 'REFUSED for another class')
   t.equal(await codeOf(Buffer.alloc(5)), 'silence')
-  t.equal(await codeOf(query(name, { type: 'response' })), 'silence', 'an answer is not answered')
+  t.equal(await codeOf(query(name, { type: 'response' })), 'silence', 'a response gets no reply')
 })
 
-t.test('other names are asked of the resolvers of the machine', async (t) => {
+t.test('other names are forwarded to the host resolvers', async (t) => {
   const outside = createNameSockets([])
   t.teardown(() => outside.close())
-  const records: Answer['answers'] = [{ name: 'www.example.com', ttl: 60, data: { type: 'A', address: '192.0.2.53' } }]
+  const records: DnsResponse['answers'] = [{ name: 'www.example.com', ttl: 60, data: { type: 'A', address: '192.0.2.53' } }]
   await outside.serve({ ip: '127.244.9.57', port }, async ({ question }) => ({
     code: question.name === 'www.example.com' ? 'NOERROR' : 'NXDOMAIN',
     authoritative: false,
@@ -156,7 +158,7 @@ t.test('other names are asked of the resolvers of the machine', async (t) => {
     authorities: [],
     additionals: [],
   }))
-  // The first of the two is not there.
+  // The first resolver is unreachable.
   const { api, resolver } = await start(t, '127.244.9.56', ['127.244.9.58', '127.244.9.57'])
   t.same(await resolver.resolve4('www.example.com'), ['192.0.2.53'])
   await t.rejects(resolver.resolve4('nowhere.example.com'), { code: 'ENOTFOUND' })
@@ -171,7 +173,7 @@ t.test('other names are asked of the resolvers of the machine', async (t) => {
   await t.rejects(resolver.resolve4(`circle.default.${local}`), { code: 'ESERVFAIL' })
 })
 
-t.test('a successor has the address as soon as it is free', async (t) => {
+t.test('a restarted actor binds the address as soon as it is free', async (t) => {
   const ip = '127.244.9.61'
   const predecessor = createNameSockets([])
   await predecessor.serve({ ip, port }, async () => ({
@@ -183,12 +185,12 @@ t.test('a successor has the address as soon as it is free', async (t) => {
   }))
   const starting = start(t, ip)
   const early = (await exchange(ip, query('x'))) as Buffer
-  t.equal(early.readUInt16BE(2) & 0xf, 5, 'it is not yet the one who answers')
+  t.equal(early.readUInt16BE(2) & 0xf, 5, 'the previous server still responds')
   await predecessor.close()
   t.same(await (await starting).resolver.resolve4(`web.default.${local}`), ['10.3.0.1'])
 })
 
-t.test('without any, other names fail', async (t) => {
+t.test('other names fail without host resolvers', async (t) => {
   const { resolver } = await start(t, '127.244.9.59')
   await t.rejects(resolver.resolve4('www.example.com'), { code: 'ESERVFAIL' })
 })

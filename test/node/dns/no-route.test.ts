@@ -6,7 +6,7 @@ import { dnsActor } from '../../../src/node/dns/actor.js'
 import { createNameSockets } from '../../../src/node/dns/drivers/sockets.js'
 import { createMemoryApi } from '../../support/memory-api.js'
 import { enterOwnNetwork } from '../../support/own-network.js'
-import { realContext, until } from '../support/kubelet-world.js'
+import { realContext, until } from '../support/kubelet-harness.js'
 
 await enterOwnNetwork()
 

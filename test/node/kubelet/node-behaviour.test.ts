@@ -1,7 +1,7 @@
 /** One kubelet in virtual time, on a simulated runtime with single calls replaced: node status, pulls, refusals and eviction. */
 import t, { type Test } from 'tap'
 import { CodedError } from '../../../src/base/errors.js'
-import { kubeletSettings } from '../../../src/cluster/arguments/kubelet-settings.js'
+import { kubeletSettings } from '../../../src/cluster/config/kubelet-settings.js'
 import { kubeletActor } from '../../../src/node/kubelet/actor.js'
 import { envFileValue } from '../../../src/node/kubelet/env-file.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../../../src/node/kubelet/simulated.js'
@@ -10,7 +10,7 @@ import { featuresOf } from '../../../src/node/runtime/drivers/process/features.j
 import { createSimulatedRuntime } from '../../../src/node/runtime/simulated.js'
 import { createWorld } from '../../support/controller-world.js'
 import type { Loose } from '../../support/memory-api.js'
-import { nodeTransport } from '../support/kubelet-world.js'
+import { nodeTransport } from '../support/kubelet-harness.js'
 
 async function startNode(t: Test, config: Loose = {}, info: Loose = {}) {
   const world = createWorld(1)

@@ -1,4 +1,4 @@
-/** A pod's life as a state machine: what follows from which event, and that no order of events breaks its invariants. */
+/** Tests the pod state machine: the actions for each event, and that no order of events breaks its invariants. */
 import t from 'tap'
 import { createRandom, type Random } from '../../../src/base/random.js'
 import { backoff } from '../../../src/node/kubelet/container-lifecycle.js'
@@ -9,8 +9,8 @@ import type { Loose } from '../../support/memory-api.js'
 
 const epoch = Date.UTC(2026, 0, 1)
 
-/** A pod played by hand: events in, actions out, time as told. */
-function play(spec: Loose, metadata: Loose = {}) {
+/** Drives one pod's state machine with explicit events and times. */
+function drive(spec: Loose, metadata: Loose = {}) {
   const pod: Loose = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p', namespace: 'ns', uid: 'u', generation: 1, ...metadata }, spec }
   const state = newPodState(pod as never, epoch)
   let now = epoch
@@ -23,8 +23,8 @@ function play(spec: Loose, metadata: Loose = {}) {
     get now() {
       return now
     },
-    /** Volumes and sandbox; returns what follows. */
-    ground(): PodAction[] {
+    /** Makes the volumes and the sandbox ready, and returns the next actions. */
+    prepare(): PodAction[] {
       step({ type: 'spec', pod: state.pod })
       step({ type: 'volumes-ready' })
       return step({ type: 'sandbox-ready', id: 'box', ip: '127.244.1.10' })
@@ -63,14 +63,14 @@ const wakes = (actions: readonly PodAction[]) => actions.flatMap((action) => (ac
 const container = (name: string, more: Loose = {}) => ({ name, image: 'busybox', ...more })
 const conditionOf = (status: Loose, type: string) => status.conditions.find((each: Loose) => each.type === type)
 
-t.test('a pod is brought up in order', async (t) => {
-  const pod = play({ containers: [container('a'), container('b')] })
+t.test('a pod gets volumes, a sandbox and containers, in that order', async (t) => {
+  const pod = drive({ containers: [container('a'), container('b')] })
   t.same(names(pod.step({ type: 'spec', pod: pod.state.pod })), ['set-up-volumes'])
   t.same(names(pod.step({ type: 'volumes-ready' })), ['run-sandbox'])
   t.match(pod.status(), { phase: 'Pending', containerStatuses: [{ state: { waiting: { reason: 'ContainerCreating' } } }, {}] })
   t.same(names(pod.step({ type: 'sandbox-ready', id: 'box', ip: '127.244.1.10' })), ['start-container a', 'start-container b'])
   t.same(names(pod.run('a')), [])
-  t.match(pod.status(), { phase: 'Pending' }, 'one of two')
+  t.match(pod.status(), { phase: 'Pending' }, 'only one of two containers runs')
   t.match(conditionOf(pod.status(), 'Ready'), {
     status: 'False',
     reason: 'ContainersNotReady',
@@ -81,8 +81,8 @@ t.test('a pod is brought up in order', async (t) => {
   t.equal(conditionOf(pod.status(), 'Ready').status, 'True')
 })
 
-t.test('volumes and sandboxes that fail are tried again', async (t) => {
-  const pod = play({ containers: [container('a')] })
+t.test('failed volume and sandbox setup is retried', async (t) => {
+  const pod = drive({ containers: [container('a')] })
   pod.step({ type: 'spec', pod: pod.state.pod })
   t.same(wakes(pod.step({ type: 'volumes-failed', message: 'no' })), [backoff.syncMs])
   pod.at(backoff.syncMs)
@@ -103,8 +103,8 @@ t.test('restart policies', async (t) => {
     ['Never', 1, 'exited', 'Failed'],
   ]
   for (const [restartPolicy, code, phase, podPhase] of table) {
-    const pod = play({ restartPolicy, containers: [container('a')] })
-    pod.ground()
+    const pod = drive({ restartPolicy, containers: [container('a')] })
+    pod.prepare()
     pod.run('a')
     pod.exit('a', code)
     if (podPhase !== 'Running') pod.step({ type: 'cleaned' })
@@ -112,9 +112,9 @@ t.test('restart policies', async (t) => {
   }
 })
 
-t.test('back-off: at once, 10 s, 20 s, … 300 s, and forgotten after ten good minutes', async (t) => {
-  const pod = play({ containers: [container('a')] })
-  pod.ground()
+t.test('the restart back-off is 0, 10 s, 20 s, … 300 s, and resets after ten minutes of running', async (t) => {
+  const pod = drive({ containers: [container('a')] })
+  pod.prepare()
   let ms = 0
   const delays: number[] = []
   for (let i = 0; i < 8; i++) {
@@ -126,11 +126,11 @@ t.test('back-off: at once, 10 s, 20 s, … 300 s, and forgotten after ten good m
     t.match(pod.status().containerStatuses[0].state, {
       waiting: { reason: 'CrashLoopBackOff', message: /^back-off (\d+m)?\d+s restarting failed container=a pod=p_ns\(u\)$/ },
     })
-    t.same(wakes(pod.exit('a', 1)), [wake], 'told again it is no news')
+    t.same(wakes(pod.exit('a', 1)), [wake], 'a repeated exit event changes nothing')
     t.equal(pod.status().containerStatuses[0].restartCount, i, 'a restart counts once it has happened')
     pod.at((ms = wake))
     t.same(names(pod.step({ type: 'timer' })), ['start-container a'])
-    t.same(names(pod.exit('a', 1)), [], 'nor while the next one starts')
+    t.same(names(pod.exit('a', 1)), [], 'a repeated exit event is also ignored while the next run starts')
   }
   t.same(delays, [0, 10_000, 20_000, 40_000, 80_000, 160_000, 300_000, 300_000])
   pod.run('a')
@@ -140,44 +140,44 @@ t.test('back-off: at once, 10 s, 20 s, … 300 s, and forgotten after ten good m
   t.equal(pod.status().containerStatuses[0].restartCount, 9)
 })
 
-t.test('init containers one by one, a sidecar before what follows it and after what it serves', async (t) => {
-  const pod = play({
+t.test('init containers run one by one, and a sidecar starts before later containers and stops last', async (t) => {
+  const pod = drive({
     restartPolicy: 'Never',
     initContainers: [container('i1'), container('s', { restartPolicy: 'Always', startupProbe: {} }), container('i2')],
     containers: [container('m')],
   })
-  t.same(names(pod.ground()), ['start-container i1'])
+  t.same(names(pod.prepare()), ['start-container i1'])
   t.match(pod.status(), { phase: 'Pending', containerStatuses: [{ state: { waiting: { reason: 'PodInitializing' } } }] })
   pod.run('i1')
   t.same(names(pod.exit('i1', 0)), ['start-container s'])
-  t.same(names(pod.run('s')), [], 'it has not started yet')
+  t.same(names(pod.run('s')), [], 'the sidecar has not passed its startup probe')
   t.same(names(pod.step({ type: 'probe', name: 's', id: 's-2', probe: 'startup', healthy: true })), ['start-container i2'])
   t.match(conditionOf(pod.status(), 'Initialized'), { status: 'False', message: 'containers with incomplete status: [i2]' })
   pod.run('i2')
   t.same(names(pod.exit('i2', 0)), ['start-container m'])
   pod.run('m')
-  t.same(names(pod.exit('s', 1)), ['start-container s'], 'a sidecar is kept up')
+  t.same(names(pod.exit('s', 1)), ['start-container s'], 'a sidecar is restarted')
   pod.run('s')
   t.same(names(pod.exit('m', 0)), ['stop-container s'])
-  t.same(names(pod.exit('s', 137)), ['clean-up'], 'and is not restarted when its pod is done')
+  t.same(names(pod.exit('s', 137)), ['clean-up'], 'the sidecar is not restarted once the pod is done')
   t.match(pod.status(), { phase: 'Succeeded' })
 })
 
-t.test('a failing init container fails a pod that never restarts, and is retried elsewhere', async (t) => {
-  const never = play({ restartPolicy: 'Never', initContainers: [container('i')], containers: [container('m')] })
-  never.ground()
+t.test('a failing init container fails the pod under restartPolicy Never, and is retried otherwise', async (t) => {
+  const never = drive({ restartPolicy: 'Never', initContainers: [container('i')], containers: [container('m')] })
+  never.prepare()
   never.run('i')
   t.same(names(never.exit('i', 1)), ['clean-up'])
   t.match(never.status(), { phase: 'Failed' })
-  const always = play({ initContainers: [container('i')], containers: [container('m')] })
-  always.ground()
+  const always = drive({ initContainers: [container('i')], containers: [container('m')] })
+  always.prepare()
   always.run('i')
   t.same(names(always.exit('i', 1)), ['start-container i'])
 })
 
 t.test('images that cannot be pulled back off', async (t) => {
-  const pod = play({ containers: [container('a')] })
-  pod.ground()
+  const pod = drive({ containers: [container('a')] })
+  pod.prepare()
   const fail = () => pod.step({ type: 'container-failed', name: 'a', reason: 'ErrImagePull', message: 'why' })
   fail()
   t.match(pod.status().containerStatuses[0].state, { waiting: { reason: 'ErrImagePull', message: 'why' } })
@@ -193,21 +193,21 @@ t.test('images that cannot be pulled back off', async (t) => {
 })
 
 t.test('deletion stops, cleans up, and then deletes the object', async (t) => {
-  const pod = play({ containers: [container('a')] })
-  pod.ground()
+  const pod = drive({ containers: [container('a')] })
+  pod.prepare()
   pod.run('a')
   const actions = pod.remove(7)
   t.match(
     actions.filter(({ type }) => type === 'stop-container'),
     [{ graceMs: 7000, runPreStop: true }],
   )
-  t.equal(conditionOf(pod.status(), 'Ready').status, 'True', 'a pod that ends is ready until it is gone')
-  t.same(names(pod.remove(7)), [], 'its own status coming back changes nothing')
+  t.equal(conditionOf(pod.status(), 'Ready').status, 'True', 'a terminating pod stays ready until it is gone')
+  t.same(names(pod.remove(7)), [], 'seeing the same deletion again changes nothing')
   pod.at(1000)
   t.match(
     pod.remove(2).filter(({ type }) => type === 'stop-container'),
     [{ graceMs: 2000 }],
-    'less grace: stopped again',
+    'a shorter grace period repeats the stop',
   )
   t.same(names(pod.exit('a', 0)), ['clean-up'])
   t.same(names(pod.step({ type: 'cleaned' })), ['delete-object'])
@@ -215,18 +215,18 @@ t.test('deletion stops, cleans up, and then deletes the object', async (t) => {
   t.same(names(pod.step({ type: 'gone' })), ['forget'])
 })
 
-t.test('deletion while a container starts waits for it to have started', async (t) => {
-  const pod = play({ containers: [container('a')] })
-  pod.ground()
+t.test('deletion waits for a container start in progress', async (t) => {
+  const pod = drive({ containers: [container('a')] })
+  pod.prepare()
   t.same(names(pod.remove()), [])
   t.same(names(pod.run('a')), ['stop-container a'])
 })
 
 t.test('probes', async (t) => {
-  const pod = play({
+  const pod = drive({
     containers: [container('a', { startupProbe: {}, readinessProbe: {}, livenessProbe: { terminationGracePeriodSeconds: 3 } })],
   })
-  pod.ground()
+  pod.prepare()
   pod.run('a')
   const probe = (kind: 'startup' | 'liveness' | 'readiness', healthy: boolean) =>
     pod.step({ type: 'probe', name: 'a', id: 'a-1', probe: kind, healthy })
@@ -244,9 +244,9 @@ t.test('probes', async (t) => {
   t.same(names(pod.exit('a', 0)), ['start-container a'])
 })
 
-t.test('readiness gates hold a pod back until others open them', async (t) => {
-  const pod = play({ readinessGates: [{ conditionType: 'example.com/gate' }], containers: [container('a')] })
-  pod.ground()
+t.test('readiness gates keep a pod unready until their conditions are true', async (t) => {
+  const pod = drive({ readinessGates: [{ conditionType: 'example.com/gate' }], containers: [container('a')] })
+  pod.prepare()
   pod.run('a')
   t.match(conditionOf(pod.status(), 'Ready'), {
     status: 'False',
@@ -259,8 +259,8 @@ t.test('readiness gates hold a pod back until others open them', async (t) => {
 })
 
 t.test('a deadline fails the pod', async (t) => {
-  const pod = play({ activeDeadlineSeconds: 5, terminationGracePeriodSeconds: 2, containers: [container('a')] })
-  t.same(wakes(pod.ground()), [5000])
+  const pod = drive({ activeDeadlineSeconds: 5, terminationGracePeriodSeconds: 2, containers: [container('a')] })
+  t.same(wakes(pod.prepare()), [5000])
   pod.run('a')
   pod.at(5000)
   t.match(pod.step({ type: 'timer' }), [{ reason: 'DeadlineExceeded' }, { reason: 'Killing' }, { type: 'stop-container', graceMs: 2000 }])
@@ -268,9 +268,9 @@ t.test('a deadline fails the pod', async (t) => {
   t.match(pod.status(), { phase: 'Failed', reason: 'DeadlineExceeded' })
 })
 
-t.test('a lost sandbox is made again, with the init containers, unless the pod never restarts', async (t) => {
-  const pod = play({ initContainers: [container('i')], containers: [container('m')] })
-  pod.ground()
+t.test('a lost sandbox is recreated and init containers run again, unless restartPolicy is Never', async (t) => {
+  const pod = drive({ initContainers: [container('i')], containers: [container('m')] })
+  pod.prepare()
   pod.run('i')
   pod.exit('i', 0)
   pod.run('m')
@@ -278,8 +278,8 @@ t.test('a lost sandbox is made again, with the init containers, unless the pod n
   t.same(names(actions), ['run-sandbox'])
   t.match(actions[0], { reason: 'SandboxChanged' })
   t.same(names(pod.step({ type: 'sandbox-ready', id: 'box2', ip: '127.244.1.10' })), ['start-container i'])
-  const never = play({ restartPolicy: 'Never', containers: [container('m')] })
-  never.ground()
+  const never = drive({ restartPolicy: 'Never', containers: [container('m')] })
+  never.prepare()
   never.run('m')
   t.same(names(never.step({ type: 'sandbox-lost' })), ['clean-up'])
   t.match(never.status(), {
@@ -289,15 +289,15 @@ t.test('a lost sandbox is made again, with the init containers, unless the pod n
 })
 
 t.test('a changed image restarts its container, whatever the exit code', async (t) => {
-  const pod = play({ restartPolicy: 'OnFailure', containers: [container('a')] })
-  pod.ground()
+  const pod = drive({ restartPolicy: 'OnFailure', containers: [container('a')] })
+  pod.prepare()
   pod.run('a')
   t.match(
     pod.step({ type: 'spec', pod: { ...pod.state.pod, spec: { ...pod.state.pod.spec, containers: [{ name: 'a', image: 'node' }] } } }),
     [{ message: 'Container a definition changed, will be restarted' }, { type: 'stop-container' }],
   )
   const seen = () => pod.status().conditions?.find(({ type }: Loose) => type === 'Ready')?.status
-  t.equal(seen(), 'True', 'nobody hears of the moment between the runs')
+  t.equal(seen(), 'True', 'the pod stays ready between the runs')
   t.same(names(pod.exit('a', 0)), ['start-container a'])
   t.equal(seen(), 'True')
   t.match(pod.status().containerStatuses, [{ restartCount: 0, state: { running: {} } }])
@@ -305,11 +305,11 @@ t.test('a changed image restarts its container, whatever the exit code', async (
   t.match(pod.status().containerStatuses, [{ restartCount: 1, ready: true, lastState: { terminated: { exitCode: 0 } } }])
 })
 
-t.test('a resize is judged, allocated and given to what runs, by a restart where that is asked for', async (t) => {
-  const asking = (cpu: string, memory: string) => ({ requests: { cpu, memory } })
+t.test('a resize is admitted, then applied in place or by a restart, as resizePolicy says', async (t) => {
+  const requesting = (cpu: string, memory: string) => ({ requests: { cpu, memory } })
   const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }]
-  const pod = play({ containers: [container('a', { resizePolicy, resources: asking('1', '1Gi') })] })
-  pod.ground()
+  const pod = drive({ containers: [container('a', { resizePolicy, resources: requesting('1', '1Gi') })] })
+  pod.prepare()
   pod.run('a')
   let generation = 1
   const resize = (resources: Loose) => {
@@ -317,23 +317,23 @@ t.test('a resize is judged, allocated and given to what runs, by a restart where
     const containers = [container('a', { resizePolicy, resources })]
     return pod.step({ type: 'spec', pod: { ...pod.state.pod, metadata, spec: { containers } } as never })
   }
-  const judged = (refusal?: Loose) => pod.step({ type: 'resize-judged', generation, refusal } as never)
+  const decide = (refusal?: Loose) => pod.step({ type: 'resize-decided', generation, refusal } as never)
   const given = () => pod.status().containerStatuses[0].resources.requests
 
-  t.same(names(resize(asking('1000m', '1024Mi'))), [], 'the same, written otherwise')
-  t.same(names(resize(asking('2', '1Gi'))), ['judge-resize'])
+  t.same(names(resize(requesting('1000m', '1024Mi'))), [], 'equal amounts in another notation are no resize')
+  t.same(names(resize(requesting('2', '1Gi'))), ['admit-resize'])
   const seen = () => podStatus(pod.state, '', pod.now, { observedGeneration: 2 }).observedGeneration
-  t.equal(seen(), 2, 'nobody takes it for done before it is judged')
-  t.same(wakes(judged({ reason: 'Deferred', message: 'no room' })), [backoff.syncMs])
+  t.equal(seen(), 2, 'observedGeneration waits for the admission result')
+  t.same(wakes(decide({ reason: 'Deferred', message: 'no room' })), [backoff.syncMs])
   t.match(conditionOf(pod.status(), 'PodResizePending'), { status: 'True', reason: 'Deferred', message: 'no room' })
   t.equal(seen(), 3)
   t.match(given(), { cpu: '1000m' })
   pod.at(backoff.syncMs)
-  t.same(names(pod.step({ type: 'timer' })), ['judge-resize'], 'again after a while')
-  t.same(names(judged()), ['resize-container a'])
+  t.same(names(pod.step({ type: 'timer' })), ['admit-resize'], 'a deferred resize is retried')
+  t.same(names(decide()), ['resize-container a'])
   t.notOk(conditionOf(pod.status(), 'PodResizePending'))
   t.ok(conditionOf(pod.status(), 'PodResizeInProgress'))
-  const done = { type: 'container-resized', name: 'a', id: 'a-1', resources: asking('2', '1Gi') } as const
+  const done = { type: 'container-resized', name: 'a', id: 'a-1', resources: requesting('2', '1Gi') } as const
   pod.step({ ...done, message: 'busy' })
   t.match(conditionOf(pod.status(), 'PodResizeInProgress'), { reason: 'Error', message: 'busy' })
   pod.at(2 * backoff.syncMs)
@@ -342,8 +342,8 @@ t.test('a resize is judged, allocated and given to what runs, by a restart where
   t.notOk(conditionOf(pod.status(), 'PodResizeInProgress'))
   t.match(given(), { cpu: '2', memory: '1Gi' })
 
-  resize(asking('2', '2Gi'))
-  t.same(names(judged()), ['stop-container a'])
+  resize(requesting('2', '2Gi'))
+  t.same(names(decide()), ['stop-container a'])
   t.same(names(pod.exit('a', 0)), ['start-container a'])
   pod.run('a')
   t.match(given(), { cpu: '2', memory: '2Gi' })
@@ -365,8 +365,8 @@ t.test("a container's restart policy and rules override the pod's", async (t) =>
     ['Never', onExit('Restart', 'NotIn', 5), 5, 'Failed'],
   ]
   for (const [restartPolicy, own, code, phase] of table) {
-    const pod = play({ restartPolicy, containers: [container('a', own)] })
-    pod.ground()
+    const pod = drive({ restartPolicy, containers: [container('a', own)] })
+    pod.prepare()
     pod.run('a')
     pod.exit('a', code)
     t.equal(pod.status().phase, phase, `${restartPolicy}, ${JSON.stringify(own)}, exit ${code}`)
@@ -374,12 +374,12 @@ t.test("a container's restart policy and rules override the pod's", async (t) =>
 })
 
 t.test('RestartAllContainers starts over from the first init container', async (t) => {
-  const pod = play({
+  const pod = drive({
     restartPolicy: 'Never',
     initContainers: [container('i')],
     containers: [container('a', onExit('RestartAllContainers', 'In', 42)), container('b')],
   })
-  pod.ground()
+  pod.prepare()
   pod.run('i')
   pod.exit('i', 0)
   pod.run('a')
@@ -396,15 +396,15 @@ t.test('RestartAllContainers starts over from the first init container', async (
 })
 
 t.test('a postStart hook holds back the next container', async (t) => {
-  const pod = play({ containers: [container('proxy', { lifecycle: { postStart: {} } }), container('app')] })
-  t.same(names(pod.ground()), ['start-container proxy'])
+  const pod = drive({ containers: [container('proxy', { lifecycle: { postStart: {} } }), container('app')] })
+  t.same(names(pod.prepare()), ['start-container proxy'])
   t.same(names(pod.run('proxy', true)), [])
   t.same(names(pod.step({ type: 'hook-done', name: 'proxy', id: 'proxy-1' })), ['start-container app'])
 })
 
 t.test('a new image resets the crash back-off', async (t) => {
-  const pod = play({ containers: [container('a')] })
-  pod.ground()
+  const pod = drive({ containers: [container('a')] })
+  pod.prepare()
   pod.run('a')
   pod.exit('a', 1)
   pod.run('a')
@@ -421,19 +421,19 @@ t.test('QoS classes', async (t) => {
   t.equal(of({ limits: { cpu: '1', memory: '1Gi' } }, {}), 'Burstable')
 })
 
-t.test('no order of events breaks an invariant, and a deleted pod always goes', async (t) => {
+t.test('no order of events breaks an invariant, and a deleted pod is always removed', async (t) => {
   const seed = Number(process.env['SEED'] ?? 1)
   t.comment(`SEED=${seed}`)
   for (let run = 0; run < 400; run++) {
     const random = createRandom(`${seed}/${run}`)
-    const forgotten = wander(random)
-    if (!forgotten) t.fail(`a pod did not go: SEED=${seed}, run ${run}`)
+    const forgotten = runRandomPod(random)
+    if (!forgotten) t.fail(`a pod was not removed: SEED=${seed}, run ${run}`)
   }
   t.pass()
 })
 
-/** Plays a random pod with random luck, then deletes it; true when it went. */
-function wander(random: Random): boolean {
+/** Runs a random pod with random events and failures, and deletes it. Returns whether it was removed. */
+function runRandomPod(random: Random): boolean {
   const spec = {
     restartPolicy: random.pick(['Always', 'OnFailure', 'Never']),
     ...(random.chance(0.3) ? { activeDeadlineSeconds: random.between(1, 50) } : {}),
@@ -447,7 +447,7 @@ function wander(random: Random): boolean {
       ),
     ),
   }
-  const pod = play(spec)
+  const pod = drive(spec)
   let ms = 0
   let ids = 0
   let deletedAt = random.between(20, 80)
@@ -456,7 +456,7 @@ function wander(random: Random): boolean {
     const event: PodEvent =
       random.chance(0.7) && pending.length
         ? (pending.splice(random.below(pending.length), 1)[0] as PodEvent)
-        : chanceEvent(pod.state, random)
+        : randomEvent(pod.state, random)
     if (--deletedAt <= 0 && !pod.state.pod.metadata.deletionTimestamp) react(pod.remove(random.below(30)))
     pod.at((ms += random.below(3000)))
     if (react(pod.step(event))) return true
@@ -499,7 +499,7 @@ function wander(random: Random): boolean {
   }
 }
 
-function chanceEvent(state: PodState, random: Random): PodEvent {
+function randomEvent(state: PodState, random: Random): PodEvent {
   const record = random.pick(state.containers)
   const id = record.id ?? ''
   switch (random.below(6)) {

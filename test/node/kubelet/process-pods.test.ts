@@ -1,4 +1,4 @@
-/** A kubelet with the process runtime on an API in memory: pods as real processes, from creation to the last trace. */
+/** Tests a kubelet with the process runtime on an in-memory API. Pods run as real processes, from creation to cleanup. */
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ import { startRuntimeServer } from '../../../src/node/runtime/drivers/process/la
 import { probeLevel } from '../../../src/node/runtime/drivers/process/level.js'
 import { findMarked } from '../../../src/node/runtime/drivers/stragglers.js'
 import { createMemoryApi, type Loose } from '../../support/memory-api.js'
-import { nodeTransport, openStream, realContext, until } from '../support/kubelet-world.js'
+import { nodeTransport, openStream, realContext, until } from '../support/kubelet-harness.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'troupe-kl-'))
 const cluster = `kubelet-${process.pid}`
@@ -89,7 +89,7 @@ t.test('the node registers itself with its CSINode and renews its lease', async 
   })
 })
 
-t.test('a pod runs as a process, is ready, logs, and goes without a trace', async (t) => {
+t.test('a pod runs as a process, becomes ready, logs, and is cleaned up on deletion', async (t) => {
   api.put(
     'pods',
     pod('web', {
@@ -110,13 +110,13 @@ t.test('a pod runs as a process, is ready, logs, and goes without a trace', asyn
     ],
   })
   t.equal(condition(found, 'PodReadyToStartContainers')?.status, 'True')
-  t.notOk(condition(found, 'Ready').reason, 'why it was not ready is taken back')
+  t.notOk(condition(found, 'Ready').reason, 'the reason of the unready condition is removed')
   t.equal(await until('a log', () => logs('web')), `up on ${found.status.podIP} as web\n`)
   t.match(await logs('web', { timestamps: true }), /^\d{4}-\d\d-\d\dT\S+Z up on/)
   await remove('web')
   await until('the pod is gone', () => read('web') === undefined)
   const last = api.writes.filter((write) => write.includes('default/web')).slice(-2)
-  t.same(last, ['PATCH pods/status default/web', 'DELETE pods default/web'], 'its end was told before it went')
+  t.same(last, ['PATCH pods/status default/web', 'DELETE pods default/web'], 'the final status is written before the deletion')
   await until(
     'no directory is left',
     () =>
@@ -286,7 +286,7 @@ t.test('configuration, secrets, tokens and the downward API reach the container'
   ])
 })
 
-t.test('what cannot be configured or pulled waits with a reason and recovers', async (t) => {
+t.test('a container with a configuration or pull error waits with a reason, and recovers', async (t) => {
   api.put(
     'pods',
     pod('unconfigured', {
@@ -403,24 +403,24 @@ t.test('a pod that does not fit is rejected', async (t) => {
   })
 })
 
-t.test('sysctls are safe ones, and none of the network that pods share', async (t) => {
-  const asking = (name: string, sysctl: string) => {
+t.test('unsafe sysctls and network sysctls are rejected', async (t) => {
+  const createWithSysctl = (name: string, sysctl: string) => {
     const securityContext = { sysctls: [{ name: sysctl, value: '1' }] }
     api.put('pods', pod(name, { restartPolicy: 'Never', containers: [shell('true')], securityContext }))
   }
-  asking('unsafe', 'kernel/msgmax')
+  createWithSysctl('unsafe', 'kernel/msgmax')
   t.match((await phase('unsafe', 'Failed')).status, {
     reason: 'SysctlForbidden',
     message: 'Pod was rejected: forbidden sysctl: "kernel.msgmax" not allowlisted',
   })
-  asking('shared', 'net.ipv4.tcp_syncookies')
+  createWithSysctl('shared', 'net.ipv4.tcp_syncookies')
   const why = /FailedCreatePodSandBox: .*cannot set sysctl "net.ipv4.tcp_syncookies"/
   t.ok(await until('it is told of', () => eventsOf('shared').some((event) => why.test(event))))
   t.equal(read('shared')?.status.phase, 'Pending')
   await remove('shared', 0)
 })
 
-t.test('a kubelet that crashes finds its pods running', async (t) => {
+t.test('a restarted kubelet adopts its running pods', async (t) => {
   const script = 'stat -f -c %T /v; trap "exit 0" TERM; while :; do sleep 0.05; done'
   const containers = [shell(script, { volumeMounts: [{ name: 'v', mountPath: '/v' }] })]
   api.put('pods', pod('survivor', { containers, volumes: [{ name: 'v', emptyDir: { medium: 'Memory' } }] }))
@@ -449,7 +449,7 @@ t.test('containers that died with their runtime are started again', async (t) =>
   )
   t.not(after.status.containerStatuses[0].containerID, before.status.containerStatuses[0].containerID)
   t.match(after.status.containerStatuses[0].lastState, { terminated: { exitCode: 137, reason: 'ContainerStatusUnknown' } })
-  t.equal(await until('its volume is told of again', () => logs('survivor')), medium, 'what was in memory is there again')
+  t.equal(await until('its volume is told of again', () => logs('survivor')), medium, 'the memory-backed volume is mounted again')
   if (process.getuid?.() === 0 && probeLevel(directory).name === 'ns') t.equal(medium, 'tmpfs\n')
   await remove('survivor')
   await until('gone', () => !read('survivor'))

@@ -1,41 +1,41 @@
-/** Kubelets with simulated containers in virtual time: a seed decides everything, and a crash of the kubelet loses nothing. */
+/** Tests kubelets with simulated containers in virtual time: runs are deterministic for a seed, and a kubelet crash loses nothing. */
 import t from 'tap'
 import { type KubeletPorts, kubeletActor } from '../../../src/node/kubelet/actor.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../../../src/node/kubelet/simulated.js'
 import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js'
 import { createSimulatedMachine, createSimulatedRuntime, type SimulatedMachine } from '../../../src/node/runtime/simulated.js'
-import { planCommand } from '../../../src/node/runtime/stages.js'
+import { planCommand } from '../../../src/node/runtime/simulated-plan.js'
 import { createWorld } from '../../support/controller-world.js'
 import type { Loose } from '../../support/memory-api.js'
-import { nodeTransport } from '../support/kubelet-world.js'
+import { nodeTransport } from '../support/kubelet-harness.js'
 
 async function simulate(
   seed: number,
-  scenario: (world: ReturnType<typeof createWorld>, start: () => Promise<() => void>, machine: SimulatedMachine) => Promise<void>,
+  scenario: (harness: ReturnType<typeof createWorld>, start: () => Promise<() => void>, machine: SimulatedMachine) => Promise<void>,
 ): Promise<string[]> {
-  const world = createWorld(seed)
+  const harness = createWorld(seed)
   const machine = createSimulatedMachine()
-  const random = world.random.fork('runtime')
+  const random = harness.random.fork('runtime')
   const history: string[] = []
-  world.api.onChange(({ type, collection, object }) =>
+  harness.api.onChange(({ type, collection, object }) =>
     history.push(
-      `${world.clock.now()} ${type} ${collection} ${object.metadata.name} ${JSON.stringify((object as Loose).status?.phase ?? '')}`,
+      `${harness.clock.now()} ${type} ${collection} ${object.metadata.name} ${JSON.stringify((object as Loose).status?.phase ?? '')}`,
     ),
   )
   const start = async () => {
-    const actor = world.actor('kubelet-n1')
+    const actor = harness.actor('kubelet-n1')
     const ports: KubeletPorts = {
-      runtime: () => createSimulatedRuntime({ clock: world.clock, random, node: 'n1', machine }),
+      runtime: () => createSimulatedRuntime({ clock: harness.clock, random, node: 'n1', machine }),
       volumes: createSimulatedVolumes,
       prober: createSimulatedProber,
       forwarder: createSimulatedForwarder,
-      transport: () => nodeTransport(world.api),
+      transport: () => nodeTransport(harness.api),
     }
     await kubeletActor.init(actor.context, { node: 'n1', runtime: 'sim', directory: '/sim', podCidr: '127.244.1.0/24' }, ports)
     return () => actor.kill()
   }
-  await scenario(world, start, machine)
-  world.stop()
+  await scenario(harness, start, machine)
+  harness.stop()
   return history
 }
 const pod = (name: string, spec: Loose, annotations: Loose = {}): Loose => ({
@@ -45,60 +45,60 @@ const pod = (name: string, spec: Loose, annotations: Loose = {}): Loose => ({
   spec: { nodeName: 'n1', restartPolicy: 'Always', containers: [{ name: 'c', image: 'nginx' }], ...spec },
 })
 
-const phases = (world: ReturnType<typeof createWorld>, wanted: string) =>
-  world.api.all('pods').filter(({ status }) => status?.phase === wanted)
+const phases = (harness: ReturnType<typeof createWorld>, wanted: string) =>
+  harness.api.all('pods').filter(({ status }) => status?.phase === wanted)
 
-/** Fifteen pods, three of them jobs, brought up and deleted again. */
+/** Starts fifteen pods, three of which run to completion, and deletes them. */
 function manyPods(seed: number, check: (running: Loose[]) => void = () => {}): Promise<string[]> {
-  return simulate(seed, async (world, start) => {
+  return simulate(seed, async (harness, start) => {
     await start()
     const job = { restartPolicy: 'Never', containers: [{ name: 'c', image: 'busybox', command: ['sh', '-c', 'sleep 3; exit 0'] }] }
-    for (let i = 0; i < 15; i++) world.api.put('pods', pod(`p${i}`, i % 5 === 0 ? job : {}))
-    await world.until('all are up or done', () => phases(world, 'Running').length === 12 && phases(world, 'Succeeded').length === 3)
-    check(phases(world, 'Running'))
-    for (let i = 0; i < 15; i++) void world.api.transport.request({ method: 'DELETE', path: `/api/v1/namespaces/default/pods/p${i}` })
-    await world.until('all are gone', () => world.api.all('pods').length === 0)
+    for (let i = 0; i < 15; i++) harness.api.put('pods', pod(`p${i}`, i % 5 === 0 ? job : {}))
+    await harness.until('all are up or done', () => phases(harness, 'Running').length === 12 && phases(harness, 'Succeeded').length === 3)
+    check(phases(harness, 'Running'))
+    for (let i = 0; i < 15; i++) void harness.api.transport.request({ method: 'DELETE', path: `/api/v1/namespaces/default/pods/p${i}` })
+    await harness.until('all are gone', () => harness.api.all('pods').length === 0)
   })
 }
 
-t.test('pods come up, some finish, all go, the same way for the same seed', async (t) => {
+t.test('pods start, finish and are deleted identically for the same seed', async (t) => {
   const first = await manyPods(3, (running) =>
-    t.equal(new Set(running.map(({ status }) => status.podIP)).size, 12, 'each has an address of its own'),
+    t.equal(new Set(running.map(({ status }) => status.podIP)).size, 12, 'each pod has its own IP'),
   )
   t.same(await manyPods(3), first)
   t.notSame(await manyPods(4), first)
 })
 
-t.test('what somebody else says of a pod that runs is set right', async (t) => {
-  await simulate(5, async (world, start) => {
+t.test('the kubelet restores a status that another writer has changed', async (t) => {
+  await simulate(5, async (harness, start) => {
     await start()
-    world.api.put('pods', pod('a', {}))
+    harness.api.put('pods', pod('a', {}))
     const readiness: string[] = []
-    world.api.onChange(({ object }) => {
+    harness.api.onChange(({ object }) => {
       if (object.kind !== 'Pod') return
       const ready = ((object as Loose).status?.conditions as Loose[] | undefined)?.find(({ type }) => type === 'Ready')?.status
       if (ready !== undefined && ready !== readiness.at(-1)) readiness.push(ready)
     })
-    await world.until('it is ready', () => readiness.at(-1) === 'True')
-    const seen = structuredClone(world.api.all('pods')[0]) as Loose
+    await harness.until('it is ready', () => readiness.at(-1) === 'True')
+    const seen = structuredClone(harness.api.all('pods')[0]) as Loose
     for (const condition of seen.status?.conditions ?? []) if (condition.type === 'Ready') condition.status = 'False'
-    world.api.putStatus('pods', seen)
-    await world.until('it is ready again', () => readiness.at(-1) === 'True' && readiness.includes('False'))
+    harness.api.putStatus('pods', seen)
+    await harness.until('it is ready again', () => readiness.at(-1) === 'True' && readiness.includes('False'))
     t.same(readiness.slice(-2), ['False', 'True'])
   })
 })
 
 t.test('annotations decide how a simulated pod runs', async (t) => {
-  await simulate(5, async (world, start) => {
+  await simulate(5, async (harness, start) => {
     await start()
-    world.api.put('pods', pod('fails', { restartPolicy: 'Never' }, { 'troupe.dev/run-seconds': '2', 'troupe.dev/exit-code': '7' }))
-    await world.until('it fails', () => phases(world, 'Failed').length === 1)
-    t.match(world.api.get('pods', 'default/fails').status.containerStatuses[0].state, { terminated: { exitCode: 7, reason: 'Error' } })
+    harness.api.put('pods', pod('fails', { restartPolicy: 'Never' }, { 'troupe.dev/run-seconds': '2', 'troupe.dev/exit-code': '7' }))
+    await harness.until('it fails', () => phases(harness, 'Failed').length === 1)
+    t.match(harness.api.get('pods', 'default/fails').status.containerStatuses[0].state, { terminated: { exitCode: 7, reason: 'Error' } })
   })
 })
 
 t.test('pods follow a normal life without annotations', async (t) => {
-  await simulate(5, async (world, start) => {
+  await simulate(5, async (harness, start) => {
     await start()
     const app = { name: 'c', image: 'example.test/kubectl:1', args: ['--verbose'] }
     const once = { restartPolicy: 'Never', containers: [app] }
@@ -124,37 +124,42 @@ t.test('pods follow a normal life without annotations', async (t) => {
       [job('idles', ['sleep', 'infinity']), 'Running'],
       [job('sleeps', ['sh', '-c', 'sleep 1h; /migrate']), 'Running'],
     ]
-    for (const [each] of cases) world.api.put('pods', each)
-    await world.run(10_000)
-    for (const [{ metadata }, phase] of cases) t.equal(world.api.get('pods', `default/${metadata.name}`).status.phase, phase, metadata.name)
+    for (const [each] of cases) harness.api.put('pods', each)
+    await harness.run(10_000)
+    for (const [{ metadata }, phase] of cases)
+      t.equal(harness.api.get('pods', `default/${metadata.name}`).status.phase, phase, metadata.name)
   })
 })
 
 t.test('a kubelet that crashes at any moment loses no pod and starts no container twice', async (t) => {
   for (let seed = 1; seed <= 5; seed++) {
-    await simulate(seed, async (world, start, machine) => {
+    await simulate(seed, async (harness, start, machine) => {
       let kill = await start()
-      for (let i = 0; i < 4; i++) world.api.put('pods', pod(`p${i}`, {}))
+      for (let i = 0; i < 4; i++) harness.api.put('pods', pod(`p${i}`, {}))
       for (let crash = 0; crash < 4; crash++) {
-        await world.run(world.random.fork(`crash ${crash}`).between(10, 400))
+        await harness.run(harness.random.fork(`crash ${crash}`).between(10, 400))
         kill()
-        await world.run(50)
+        await harness.run(50)
         kill = await start()
       }
-      await world.until(`all run (seed ${seed})`, () => phases(world, 'Running').length === 4)
-      const restarts = world.api.all('pods').map(({ status }) => status.containerStatuses[0].restartCount)
-      if (restarts.some((count) => count !== 0)) t.fail(`restarted without need: ${restarts} (seed ${seed})`)
-      await world.run(6_000)
-      t.equal(phases(world, 'Running').length, 4)
+      await harness.until(`all run (seed ${seed})`, () => phases(harness, 'Running').length === 4)
+      const restarts = harness.api.all('pods').map(({ status }) => status.containerStatuses[0].restartCount)
+      if (restarts.some((count) => count !== 0)) t.fail(`containers were restarted needlessly: ${restarts} (seed ${seed})`)
+      await harness.run(6_000)
+      t.equal(phases(harness, 'Running').length, 4)
       t.equal([...machine.runs.values()].filter(({ state }) => state.type === 'running').length, 4, 'one container per pod')
     })
   }
 })
 
-t.test('what a command says of itself', async (t) => {
+t.test('planCommand derives the run time and exit code from the command', async (t) => {
   t.same(planCommand(['sleep', '5']), { runMs: 5001, code: 0 })
   t.same(planCommand(['sh', '-c', 'echo x; sleep 2 && exit 3']), { runMs: 2001, code: 3 })
   t.same(planCommand(['false']), { runMs: 1, code: 1 })
   t.same(planCommand(['nginx', '-g', 'daemon off;']), { runMs: undefined, code: 0 })
   t.same(planCommand([]), { runMs: undefined, code: 0 })
+  t.same(planCommand(['/usr/bin/bash', '-ec', 'echo "a; exit 1"; /bin/sleep "2"\n']), { runMs: 2001, code: 0 })
+  const servers = [['--events-addr=http://events.example./'], ['--flag=/etc/hostname'], ['/app/echo'], ['/data/'], [''], ['echo server']]
+  for (const argv of servers) t.equal(planCommand(argv).runMs, undefined, JSON.stringify(argv))
+  t.same(planCommand(['echo', 'a;', 'exit', '1']), { runMs: 1, code: 0 }, 'arguments are not a script')
 })

@@ -1,10 +1,10 @@
-/** What a projected volume has of ClusterTrustBundles. */
+/** Tests the clusterTrustBundle volume projection. */
 import t from 'tap'
 import type { Pod } from '../../../src/api/types/core-v1.js'
 import { type VolumeSources, volumeContent } from '../../../src/node/kubelet/volumes.js'
 import { trustAnchors } from '../../support/certificates.js'
 
-t.test('every certificate of a signer is there once, or those of one bundle', async (t) => {
+t.test('a projection has the deduplicated certificates of a signer or of one bundle', async (t) => {
   const { anchor, other } = await trustAnchors()
   const bundle = (name: string, trustBundle: string, labels = {}, signerName?: string) => ({
     apiVersion: 'certificates.k8s.io/v1beta1',
@@ -36,6 +36,6 @@ t.test('every certificate of a signer is there once, or those of one bundle', as
     message: 'while getting ClusterTrustBundle: clustertrustbundle.certificates.k8s.io "none" not found',
   })
   const zero = 'combination of signerName and labelSelector matched zero ClusterTrustBundles'
-  await t.rejects(read({ signerName }), { message: zero }, 'no selector selects nothing')
+  await t.rejects(read({ signerName }), { message: zero }, 'an absent selector selects nothing')
   await t.rejects(read({ name: 'free' }, false), { message: /not supported/ })
 })

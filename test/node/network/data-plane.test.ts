@@ -1,13 +1,14 @@
 /** The pod network with the real kernel, ip and nft, in a user namespace. A pod here is a bare network namespace. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, symlinkSync } from 'node:fs'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { createAgents } from '../../../src/apiserver/drivers/agents.js'
 import { createOutbound } from '../../../src/apiserver/drivers/outbound.js'
+import { routerAddresses } from '../../../src/base/cluster-names.js'
 import { createProber } from '../../../src/node/kubelet/drivers/prober.js'
 import { connectNetwork } from '../../../src/node/network/drivers/client.js'
 import { controlPlaneDialer, nodeDialer } from '../../../src/node/network/drivers/dial.js'
@@ -45,6 +46,7 @@ const config = {
   apiServers: [{ host: '127.0.0.1', port: 6443 }],
   dns: { ip: '10.244.0.10', server: { host: '127.0.0.1', port: 5353 } },
   hasProxies: true,
+  hostLoopbackPorts: [7001, 7002],
 }
 const network = await openPodNetwork({ runDirectory: directory, config })
 const client = connectNetwork(config.socket)
@@ -143,6 +145,79 @@ t.test('pods reach each other without NAT, the API server and DNS', async (t) =>
   t.equal(await get(a, '10.244.9.9'), 'EHOSTUNREACH')
   t.notMatch(String(execFileSync('ip', ['route'])), /10\.244|172\.30/, 'the host has no new route')
   t.equal(String(execFileSync('nft', ['list', 'ruleset'])), '', 'and no rule')
+})
+
+t.test("pods reach the host's servers, and of its loopback only the named ports", async (t) => {
+  const { host: address } = routerAddresses
+  for (const port of [7000, 7001]) await serve(host, 'private', port, '127.0.0.1')
+  await serve(host, 'six', 7002, '::1').catch(() => {})
+  for (const port of [1, 255, 256, 65_535]) await serve(host, `port-${port}`, port)
+  const send = await udpClient(c)
+  for (const port of [1, 255, 256, 65_535]) {
+    t.equal(await get(a, address, port), `port-${port} ${outside}`)
+    t.equal(await send(address, port), `port-${port} ${outside}`)
+  }
+  t.match(await get(router, address, 9000), /^outside/, 'so do webhook calls and Ingresses with such an endpoint')
+  t.equal(await get(a, address, 7001), 'private 127.0.0.1')
+  t.equal(await send(address, 7001), 'private 127.0.0.1')
+  t.match(await get(a, address, 7002), /^six/)
+
+  const isClosed = async (ip, port) => t.match(await get(a, ip, port), /^(ECONN|EHOSTUNREACH|ENETUNREACH|$)/, `${ip}:${port}`)
+  const closed = [address, config.gateway, routerAddresses.ingress, '255.0.27.88', '127.254.0.1', '169.254.2.2']
+  for (const ip of closed) await isClosed(ip, 7000)
+  for (const port of [5353, 6443]) await isClosed(address, port)
+  await isClosed(config.gateway, 9000)
+  const socket = (await a.bindUdp({ host: '0.0.0.0', port: 0 })).unref()
+  for (const port of [7000, 9000]) socket.send('?', port, address)
+  t.match(String((await once(socket, 'message'))[0]), /^outside/, 'the datagram for the loopback got no reply')
+
+  execFileSync('ip', ['link', 'set', 'lan', 'down'])
+  t.equal(await get(a, address, 9000), 'outside 127.0.251.1', 'while the host is offline')
+  await isClosed(address, 7000)
+  execFileSync('ip', ['-batch', '-'], { input: 'link set lan up\nroute replace default via 198.51.100.2\n' })
+})
+
+t.test("in a container, host.docker.internal leads to the engine's host", async (t) => {
+  execFileSync('ip', ['addr', 'add', '169.254.1.2/32', 'dev', 'lo'])
+  await serve(host, 'engine', 9001, '169.254.1.2')
+  writeFileSync(`${directory}/hosts`, '127.0.0.1 localhost\n169.254.1.2 host.docker.internal\n')
+  execFileSync('mount', ['--bind', `${directory}/hosts`, '/etc/hosts'])
+  writeFileSync('/run/.containerenv', '')
+  t.match(await get(a, routerAddresses.engineHost, 9001), /^engine/)
+  t.notMatch(await get(a, routerAddresses.host, 9001), /^engine/, 'host.troupe.internal is where Troupe was started')
+  process.env.TROUPE_CONTAINER = '1'
+  t.match(await get(a, routerAddresses.host, 9001), /^engine/, 'which is outside the container of `up --in`')
+  delete process.env.TROUPE_CONTAINER
+})
+
+t.test('pods reach a load balancer on the loopback, on its own port and on the port of the host', async (t) => {
+  const balancer = service('10.96.0.2', [c], { status: { loadBalancer: { ingress: [{ ip: '127.254.3.4' }] } } })
+  balancer.metadata.annotations = { 'cloud.troupe.dev/host-ports': '8:20008' }
+  await sync({ services: [balancer] })
+  for (const from of [a, c]) for (const port of [8, 20_008]) t.match(await get(from, '127.254.3.4', port), /^c /)
+  t.match(await get(a, '127.254.3.4', 10_256), 'ECONNREFUSED', "the address does not lead to the node's own ports")
+  await sync()
+})
+
+t.test('pods reach the ingress at its address and at every node, which learns who they are', async (t) => {
+  const listener = (await host.listen({ host: '127.0.0.1', port: 18_080 })).unref()
+  listener.on('connection', (socket) =>
+    socket.once('data', async () => socket.end(await client.query('ingressClient', { sourcePort: socket.remotePort }))),
+  )
+  const ask = (from, ip) => from.connect({ host: ip, port: 88 }).then((socket) => socket.write('?') && text(socket), String)
+  await client.request('ingressPorts', { ports: [{ port: 88, hostPort: 18_080 }] })
+  for (const ip of [routerAddresses.ingress, nodes[0].ip, nodes[1].ip]) t.equal(await ask(a, ip), a.ip, ip)
+  t.match(await ask(router, nodes[0].ip), /ECONNREFUSED/, 'the ingress cannot call itself')
+
+  const node = network.nodes()[0]
+  await network.attach('agent', { node: 'node-1', uid: 'agent', hostNetwork: true }, process.pid)
+  t.equal(await ask(c, nodes[0].ip), c.ip)
+  await serve(node.sockets, 'agent', 88)
+  t.match(await get(c, nodes[0].ip, 88), /^agent/, 'a hostNetwork pod keeps its port')
+  await network.detach('agent')
+
+  await client.request('ingressPorts', { ports: [] })
+  for (const ip of [routerAddresses.ingress, nodes[1].ip]) t.match(await ask(a, ip), /ECONNREFUSED/)
 })
 
 t.test('cluster IPs', async (t) => {
@@ -296,11 +371,15 @@ t.test(
 
 t.test('egress through pasta', { skip: which('pasta') ? network.warnings[0] : 'pasta is missing: apt-get install passt' }, async (t) => {
   mkdirSync(`${directory}/bin`)
-  for (const tool of ['pasta', 'ip', 'nft', 'nsenter', 'unshare', 'sh', 'cat']) symlinkSync(which(tool), `${directory}/bin/${tool}`)
+  const recorder = `#!/bin/sh\necho "$@" >${directory}/arguments; exec ${which('pasta')} "$@"`
+  writeFileSync(`${directory}/bin/pasta`, recorder, { mode: 0o755 })
+  for (const tool of ['ip', 'nft', 'setpriv', 'nsenter', 'unshare', 'sh', 'cat']) symlinkSync(which(tool), `${directory}/bin/${tool}`)
   process.env.PATH = `${directory}/bin`
   const second = await openRouter(`${directory}/second`, config)
   t.teardown(second.close)
   t.equal(second.egressProblem, undefined)
+  t.match(readFileSync(`${directory}/arguments`, 'utf8'), / \/proc\/\d+\/ns\/net$/m, 'a path that its AppArmor profile allows')
+  t.match(await get(second.sockets, routerAddresses.host, 9000), /^outside/)
   execFileSync('ip', ['addr', 'add', '198.51.100.3/24', 'dev', 'lan'])
   t.match(await get(second.sockets, '198.51.100.3', 9000), /^outside/)
 })

@@ -1,7 +1,7 @@
-/** What a Pod's resolv.conf says, by its dnsPolicy and dnsConfig and by what the host's own says. */
+/** Tests a pod's resolv.conf for each dnsPolicy and dnsConfig. */
 import t from 'tap'
 import type { Pod } from '../../../src/api/types/core-v1.js'
-import { formatResolvConf, parseResolvConf, podResolving } from '../../../src/node/network/resolv-conf.js'
+import { formatResolvConf, parseResolvConf, podResolvConf } from '../../../src/node/network/resolv-conf.js'
 
 const host = parseResolvConf(
   '# by hand\ndomain old\nsearch corp.example .\nnameserver 192.0.2.1 ; first\nnameserver 192.0.2.2\noptions edns0 timeout:1\n',
@@ -13,20 +13,24 @@ const pod = (spec: object): Pod => ({
   spec: { containers: [], ...spec },
 })
 const fileOf = (spec: object, clusterDns: string | undefined = '10.96.0.10'): string =>
-  formatResolvConf(podResolving(pod(spec), host, { clusterDns, clusterDomain: 'cluster.local' }))
+  formatResolvConf(podResolvConf(pod(spec), host, { clusterDns, clusterDomain: 'cluster.local' }))
 
 const ofHost = 'search corp.example\nnameserver 192.0.2.1\nnameserver 192.0.2.2\noptions edns0 timeout:1\n'
 const ofCluster = 'search ns.svc.cluster.local svc.cluster.local cluster.local corp.example\nnameserver 10.96.0.10\noptions ndots:5\n'
 
-t.test('the policy decides whose names a Pod finds', async (t) => {
+t.test('dnsPolicy selects the cluster or host resolvers', async (t) => {
   t.equal(fileOf({}), ofCluster)
   t.equal(fileOf({ dnsPolicy: 'Default' }), ofHost)
   t.equal(fileOf({ dnsPolicy: 'ClusterFirst', hostNetwork: true }), ofHost)
   t.equal(fileOf({ dnsPolicy: 'ClusterFirstWithHostNet', hostNetwork: true }), ofCluster)
-  t.equal(formatResolvConf(podResolving(pod({}), host, { clusterDns: undefined, clusterDomain: 'cluster.local' })), ofHost, 'without a DNS')
+  t.equal(
+    formatResolvConf(podResolvConf(pod({}), host, { clusterDns: undefined, clusterDomain: 'cluster.local' })),
+    ofHost,
+    'without cluster DNS',
+  )
 })
 
-t.test('dnsConfig adds to it, replaces options, and says each thing once', async (t) => {
+t.test('dnsConfig adds servers and search domains without duplicates, and overrides options', async (t) => {
   const dnsConfig = {
     nameservers: ['1.1.1.1', '10.96.0.10'],
     searches: ['my.search', 'svc.cluster.local'],
@@ -40,5 +44,5 @@ t.test('dnsConfig adds to it, replaces options, and says each thing once', async
     fileOf({ dnsConfig }),
     'search ns.svc.cluster.local svc.cluster.local cluster.local corp.example my.search\nnameserver 10.96.0.10\nnameserver 1.1.1.1\noptions ndots:2 edns0\n',
   )
-  t.match(fileOf({ dnsPolicy: 'Default', dnsConfig }), /^nameserver 1\.1\.1\.1\noptions/m, 'three at most')
+  t.match(fileOf({ dnsPolicy: 'Default', dnsConfig }), /^nameserver 1\.1\.1\.1\noptions/m, 'at most three name servers')
 })

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { removeTree } from '../../../src/kernel/drivers/user-namespace.js'
+import { programFile } from '../../../src/node/runtime/drivers/oci/programs.js'
 import { until } from '../../support/cluster.js'
 import { familyOf, survivors } from '../../support/troupe.js'
 import {
@@ -22,6 +23,7 @@ import {
   start,
   volume,
 } from './runtime-fixture.js'
+import { userNamespaceCases } from './user-namespace-cases.js'
 
 const identity = process.env.IDENTITY
 const app = { image: 'app', security: { runAsUser: 0 } }
@@ -38,6 +40,14 @@ t.test('exit codes, messages and start errors', async (t) => {
   t.has(await run('test ! -e /new'), { code: 0, reason: 'Completed' }, 'writes do not reach the image')
   await t.rejects(start('', { command: ['absent'] }), { code: 'StartContainer', message: /absent.*not found/ })
   await t.rejects(start('', { command: [] }), { code: 'CreateContainer', message: 'no command specified' })
+})
+
+t.test('images share layers, and containers cannot change them', async (t) => {
+  const mounts = [{ image: 'layered', hostPath: '', containerPath: '/i', readOnly: true }]
+  const script = `stat -c %h /data/seed; ls /data | wc -l; ls /i/data | wc -l; echo own >/data/seed
+    { mount -o remount,bind,rw /i; echo own >/i/data/seed; } 2>/dev/null; cat /data/seed /i/data/seed`
+  t.equal(await output(script, { image: 'layered', mounts, security: { privileged: true } }), '1\n100\n100\nown\nseed')
+  t.equal(await output('cat /data/seed', app), 'seed')
 })
 
 t.test("the image's configuration", async (t) => {
@@ -98,6 +108,55 @@ t.test('seccomp', async (t) => {
   writeFileSync(localhostRef, JSON.stringify({ defaultAction: 'SCMP_ACT_ALLOW', syscalls }))
   t.match(await output('mkdir /x', { security }), /Operation not permitted/)
 })
+
+/** A 32-bit x86 program that exits with the result of getuid32(2). */
+function getuid32() {
+  const code = Buffer.from('b8c7000000 cd80 89c3 b801000000 cd80'.replaceAll(' ', ''), 'hex')
+  const words = [0x464c457f, 0x10101, 0, 0, 0x30002, 1, 0x8048054, 52, 0, 0, 0x200034, 1, 0, 1, 0, 0x8048000, 0, 100, 100, 5, 4096]
+  return Buffer.concat([Buffer.from(new Uint32Array(words).buffer), code])
+}
+
+/** A 64-bit program that exits with the errno of socket(family, SOCK_SEQPACKET, 0). */
+function openSocket(family) {
+  const file = programFile('pause')
+  Buffer.from(`6a${family.toString(16).padStart(2, '0')}5f 6a055e 31d2 6a2958 0f05 f7d8 89c7 6a3c58 0f05`.replaceAll(' ', ''), 'hex').copy(
+    file,
+    120,
+  )
+  return file
+}
+
+t.test('RuntimeDefault runs 32-bit programs, and denies AF_ALG and AF_VSOCK', { skip: process.arch !== 'x64' }, async (t) => {
+  const mount = volume()
+  const programs = { getuid32: getuid32(), alg: openSocket(38), vsock: openSocket(40), unix: openSocket(1) }
+  for (const [name, content] of Object.entries(programs)) writeFileSync(join(mount.hostPath, name), content, { mode: 0o755 })
+  const options = { mounts: [mount], security: { seccomp: { type: 'RuntimeDefault' } } }
+  // 253 is the negated descriptor 3.
+  t.equal(await output('for name in alg vsock unix; do /v/$name; echo $?; done', options), '1\n1\n253')
+  const unconfined = await run('/v/getuid32', { mounts: [mount] })
+  t.equal((await run('/v/getuid32', options)).code, unconfined.code, 'a kernel without 32-bit support refuses both')
+})
+
+t.test('hostUsers: false', { timeout: 100_000 }, userNamespaceCases)
+
+if (identity !== 'root')
+  t.test("containers take nothing from the user's quota of keys", async (t) => {
+    const id = await start('sleep 999')
+    const keys = await output('cat /proc/keys', { security: { privileged: true } })
+    t.notMatch(keys, id, 'engines name a keyring after its container')
+    t.match(keys, /keyring +_ses:/, 'the server has a session keyring')
+    await runtime.removeContainer(id)
+  })
+
+if (identity === 'root')
+  t.test("the pids limit covers all of a pod's containers", async (t) => {
+    const sandbox = await pod({ pidsLimit: 60 })
+    const spawn = 'for i in $(seq 35); do sleep 999 & done; echo started'
+    await logged(await start(`${spawn}; wait`, { sandbox }), 'started')
+    t.match(await output(spawn, { sandbox }), /can't fork/)
+    t.equal(await output(spawn, { sandbox: await pod({ pidsLimit: 60 }) }), 'started')
+    await runtime.removeSandbox(sandbox)
+  })
 
 t.test('AppArmor is enforced or refused', async (t) => {
   const security = { appArmor: { type: 'RuntimeDefault' }, addCapabilities: ['SYS_ADMIN'] }
@@ -193,6 +252,19 @@ t.test('exec, attach, terminals and port-forward', async (t) => {
   const attached = await runtime.attach(id, { stdin: true, tty: false })
   await attached.write(Buffer.from('this\n'))
   t.has(await drain(attached), { code: 0, stdout: 'got this\n' })
+})
+
+t.test('a terminal keeps the output of a command that exits at once', { timeout: 100_000 }, async (t) => {
+  const id = await start('sleep 999')
+  const exec = () => runtime.exec(id, { command: ['echo', 'out'], stdin: true, tty: true }).then(drain)
+  const results = []
+  while (results.length < (probe.setup.engine === 'crun' ? 48 : 8)) results.push(...(await Promise.all(Array.from({ length: 8 }, exec))))
+  t.same(
+    results.filter(({ code, stdout }) => code !== 0 || stdout !== 'out\r\n'),
+    [],
+  )
+  t.has(await run('echo out; exit 3', { tty: true }), { code: 3, log: 'out' })
+  t.match(await runtime.exec(id, { command: ['absent'], stdin: true, tty: true }).then(drain), { code: 127, message: /absent.*not found/ })
 })
 
 t.test('commands that exit at once', { timeout: 100_000 }, async (t) => {

@@ -1,11 +1,11 @@
-/** A runtime server with two small images, and shorthands for pods and containers on it. */
+/** A runtime server with three small images, and shorthands for pods and containers on it. */
 import { randomUUID } from 'node:crypto'
 import { chmodSync, mkdtempSync, readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { resolveOptions } from '../../../src/cluster/options.js'
-import { podNetworkConfig, withPodNetwork } from '../../../src/cluster/pod-network.js'
+import { resolveOptions } from '../../../src/cluster/config/options.js'
+import { podNetworkConfig, withPodNetwork } from '../../../src/cluster/topology/pod-network.js'
 import { openImageStore } from '../../../src/images/drivers/store.js'
 import { connectOciRuntime } from '../../../src/node/runtime/drivers/oci/client.js'
 import { startOciServer } from '../../../src/node/runtime/drivers/oci/launch.js'
@@ -32,6 +32,9 @@ const appConfig = {
 const store = openImageStore()
 await store.import(Readable.from([await ociArchiveOf(await buildImage([baseLayer()]), ['busybox:latest'])]))
 await store.import(Readable.from([await ociArchiveOf(await buildImage([baseLayer(), appFiles], { config: appConfig }), ['app:latest'])]))
+// So many layers that their names exceed the 256 bytes of a mount option. The last one removes a file.
+const manyLayers = [baseLayer(), appFiles, ...Array.from({ length: 100 }, (_, n) => [{ name: `data/${n}` }]), [{ name: 'data/.wh.0' }]]
+await store.import(Readable.from([await ociArchiveOf(await buildImage(manyLayers), ['layered:latest'])]))
 await store.close()
 
 // The name has the characters that shells and mount options give a meaning to.
@@ -78,7 +81,7 @@ export async function start(script, { sandbox = defaultPod, security = {}, ...mo
   return id
 }
 
-export async function inspect(id) {
+async function inspect(id) {
   const { state, logPath, user } = (await runtime.list()).containers.find((container) => container.id === id)
   return {
     ...state,

@@ -1,4 +1,4 @@
-/** The proxy: the table it makes of Services and EndpointSlices, and what its sockets do with it. */
+/** Tests the proxy: the forwarding table that it builds from Services and EndpointSlices, and the userspace forwarder that applies it. */
 import { createSocket } from 'node:dgram'
 import { connect, createServer, type Server } from 'node:net'
 import t from 'tap'
@@ -10,7 +10,7 @@ import { type Forward, forwardKey } from '../../../src/node/network/forward.js'
 import { proxyActor } from '../../../src/node/proxy/actor.js'
 import { forwardingTable } from '../../../src/node/proxy/rules.js'
 import { createMemoryApi, type Loose } from '../../support/memory-api.js'
-import { realContext, until } from '../support/kubelet-world.js'
+import { realContext, until } from '../support/kubelet-harness.js'
 
 const service = (name: string, spec: Loose, more: Loose = {}): Loose => ({
   apiVersion: 'v1',
@@ -65,14 +65,14 @@ t.test('the forwarding table', async (t) => {
     t.same(table([service('a', { type: 'ExternalName', clusterIP: '' })], slices), [])
     t.same(table([service('a', {})], [slice('s', 'a', [endpoint('127.244.1.10', 'n1', { ready: false })])]), [])
   })
-  t.test('terminating endpoints serve when there is nobody else', async (t) => {
+  t.test('terminating endpoints are used when no endpoint is ready', async (t) => {
     const going = endpoint('127.244.1.10', 'n1', { ready: false, serving: true, terminating: true })
     t.same(show(table([service('a', {})], [slice('s', 'a', [going])])), ['TCP/127.96.3.1:80 -> 127.244.1.10:8080'])
     t.same(show(table([service('a', {})], [slice('s', 'a', [going, endpoint('127.244.1.12')])])), [
       'TCP/127.96.3.1:80 -> 127.244.1.12:8080',
     ])
   })
-  t.test('a NodePort is on the own address of each node, and shared on 127.0.0.1', async (t) => {
+  t.test('a NodePort listens on the address of each node, and once on 127.0.0.1', async (t) => {
     const of = service('a', { type: 'NodePort', ports: [{ port: 80, nodePort: 30080 }] })
     const slices = [slice('s', 'a', [endpoint('127.244.1.10'), endpoint('127.244.2.10', 'n2')])]
     t.same(table([of], slices).map(forwardKey), ['TCP/127.96.3.1:80', 'TCP/127.0.0.1:30080', 'TCP/127.244.1.1:30080'])
@@ -96,7 +96,7 @@ t.test('the forwarding table', async (t) => {
     t.equal(balancer.pick(forward as Forward, '127.244.2.77', 0)?.ip, '127.244.2.10')
     t.equal(balancer.pick(forward as Forward, '127.244.3.77', 0), undefined, 'no endpoint on the node of the client')
   })
-  t.test('an affine client stays until its time is over', async (t) => {
+  t.test('session affinity keeps a client on one endpoint until the timeout', async (t) => {
     const slices = [
       slice(
         's',
@@ -112,11 +112,11 @@ t.test('the forwarding table', async (t) => {
     const first = balancer.pick(forward, '127.0.0.9', 0)
     for (let now = 0; now < 60_000; now += 9_000) t.equal(balancer.pick(forward, '127.0.0.9', now), first)
     const later = Array.from({ length: 10 }, (_, i) => balancer.pick(forward, '127.0.0.9', 100_000 + i * 20_000)?.ip)
-    t.ok(new Set(later).size > 1, 'after a pause it may go elsewhere')
+    t.ok(new Set(later).size > 1, 'after the timeout the client may reach another endpoint')
   })
 })
 
-/** A TCP server that greets with its name and who asks, then echoes. */
+/** Starts a TCP server that sends its own address and the client's, then echoes its input. */
 function greeter(ip: string, port: number): Promise<Server> {
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.write(`${ip} hears ${socket.remoteAddress}\n`)
@@ -160,18 +160,18 @@ t.test('sockets', async (t) => {
     { ip: '127.244.9.11', port: 18080, node: 'n1' },
   ]
 
-  t.test('TCP goes to all endpoints, both ways, half-closed, and keeps the client address', async (t) => {
+  t.test('TCP reaches all endpoints, supports half-close and keeps the client address', async (t) => {
     t.same(await forwarder.apply([forward({ targets })], balancer), [])
     const answers = new Set<string>()
     for (let i = 0; i < 30; i++) answers.add(await ask('127.96.9.1', 18081, 'x'.repeat(100_000), '127.244.9.77'))
     const body = 'x'.repeat(100_000)
     t.same([...answers].sort(), [`127.244.9.10 hears 127.244.9.77\n${body}`, `127.244.9.11 hears 127.244.9.77\n${body}`])
   })
-  t.test('an endpoint that refuses is passed over', async (t) => {
+  t.test('an endpoint that refuses the connection is skipped', async (t) => {
     await forwarder.apply([forward({ targets: [...targets, { ip: '127.244.9.12', port: 1, node: 'n1' }] })], balancer)
     for (let i = 0; i < 20; i++) t.match(await ask('127.96.9.1', 18081, ''), /hears/)
   })
-  t.test('what leaves the table is refused, and connections that exist go on', async (t) => {
+  t.test('a removed forward refuses new connections and keeps existing ones', async (t) => {
     const socket = connect({ host: '127.96.9.1', port: 18081 })
     const lines: string[] = []
     socket.on('data', (chunk) => lines.push(String(chunk)))
@@ -182,7 +182,7 @@ t.test('sockets', async (t) => {
     await until('an echo', () => lines.join('').endsWith('still here'))
     socket.destroy()
   })
-  t.test('UDP answers its client, and follows the endpoints', async (t) => {
+  t.test('UDP responses reach the client, and traffic follows a change of endpoints', async (t) => {
     const backends = await Promise.all(
       ['127.244.9.20', '127.244.9.21'].map(async (ip) => {
         const socket = createSocket('udp4')
@@ -204,7 +204,7 @@ t.test('sockets', async (t) => {
     t.equal(answers.length, 2)
     for (const socket of [...backends, client]) socket.close()
   })
-  t.test('a taken address is reported and served once it is free', async (t) => {
+  t.test('an address in use is reported, and served once it is free', async (t) => {
     const squatter = await greeter('127.96.9.2', 18081)
     const wanted = [forward({ ip: '127.96.9.2', targets })]
     t.match(await forwarder.apply(wanted, balancer), [{ code: 'EADDRINUSE' }])
@@ -264,7 +264,7 @@ t.test('proxies of two nodes share a machine', async (t) => {
   await stopFirst()
   await until('the second takes over', () => reach('127.96.9.9', 18082))
   await until('127.0.0.1 too', () => reach('127.0.0.1', 30182))
-  t.equal(await reach('127.244.9.1', 30182), '', 'the address of the first node has nobody')
+  t.equal(await reach('127.244.9.1', 30182), '', 'nothing listens on the address of the stopped node')
   const again = await start('n1', '127.244.9.1')
   await until('the first has its address again', () => reach('127.244.9.1', 30182))
   await until('and the shared one is served', () => reach('127.96.9.9', 18082))

@@ -1,4 +1,4 @@
-/** The program that stands for the image agnhost, as its clients see it: each command a process with an address of its own. */
+/** Tests the built-in replacement for agnhost, the image that upstream's end-to-end tests run. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { request } from 'node:https'
@@ -11,7 +11,7 @@ const program = fileURLToPath(new URL('../../../src/node/runtime/drivers/process
 const { grpc, http } = createProber()
 let pods = 0
 
-/** Starts a command; resolves to its address when it answers HTTP there. */
+/** Starts an agnhost command and returns its address once the port is open. */
 async function start(port: number, args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<string> {
   const host = `127.77.${process.pid % 250}.${++pods}`
   const child = spawn(process.execPath, [program, '/agnhost', ...args], {
@@ -30,7 +30,7 @@ async function start(port: number, args: readonly string[], env: Readonly<Record
 
 const text = async (url: string, init?: RequestInit) => (await fetch(url, init)).text()
 
-t.test('netexec says who and where it is, and asks others', async (t) => {
+t.test('netexec reports its host name and dials other servers', async (t) => {
   const [one, two] = await Promise.all([start(8080, ['netexec']), start(80, ['netexec', '--http-port', '80', '--udp-port=90'])])
   const dial = async (query: string) => JSON.parse(await text(`http://${one}:8080/dial?${query}`)) as object
   t.same(await dial(`host=${two}&port=80&request=hostname&tries=2`), { responses: ['pod-2', 'pod-2'] })
@@ -44,7 +44,7 @@ t.test('netexec says who and where it is, and asks others', async (t) => {
   t.match(connect(81), { status: 1, stderr: 'REFUSED\n' })
 })
 
-t.test('grpc-health-checking is what a probe asks for', async (t) => {
+t.test('grpc-health-checking responds to gRPC probes', async (t) => {
   const host = await start(8080, ['grpc-health-checking', '--service=mine'])
   const probe = (service: string) => grpc({ host, port: 5000, service, timeoutMs: 5000 })
   t.match(await probe('mine'), { ok: true })
@@ -53,7 +53,7 @@ t.test('grpc-health-checking is what a probe asks for', async (t) => {
   t.match(await probe('mine'), { ok: false })
 })
 
-t.test('webhook and crd-conversion-webhook answer reviews', async (t) => {
+t.test('webhook and crd-conversion-webhook respond to reviews', async (t) => {
   const [hooks, converter] = await Promise.all([start(443, ['webhook']), start(443, ['crd-conversion-webhook'])])
   const ask = async (url: string, request: object) =>
     JSON.parse(await text(url, { method: 'POST', body: JSON.stringify({ apiVersion: 'v1', request: { uid: 'u', ...request } }) })).response
@@ -79,7 +79,7 @@ t.test('webhook and crd-conversion-webhook answer reviews', async (t) => {
   t.match(await convert('v1', old), { result: { status: 'Failure', message: /to itself/ } })
 })
 
-t.test('porter serves what the environment holds, with TLS where it is asked for', async (t) => {
+t.test('porter serves the values of its environment variables, over TLS for SERVE_TLS_PORT', async (t) => {
   const host = await start(81, ['porter', '--json-response'], { SERVE_PORT_81: 'plain', SERVE_TLS_PORT_443: 'secret' })
   t.equal(await text(`http://${host}:81/`, { method: 'PUT' }), '{"Method":"PUT","Body":"plain"}')
   const asked = request({ host, port: 443, rejectUnauthorized: false }).end()
@@ -87,5 +87,5 @@ t.test('porter serves what the environment holds, with TLS where it is asked for
   let body = ''
   for await (const part of response) body += String(part)
   t.match(JSON.parse(body), { Body: 'secret' })
-  t.ok((asked.socket as TLSSocket).getPeerX509Certificate()?.checkHost('localhost'), 'a certificate of its own')
+  t.ok((asked.socket as TLSSocket).getPeerX509Certificate()?.checkHost('localhost'), 'it serves a certificate for localhost')
 })

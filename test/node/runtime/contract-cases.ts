@@ -3,6 +3,7 @@ import { existsSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
+import { rotatedFiles } from '../../../src/node/runtime/drivers/log-file.js'
 import { until } from '../../support/cluster.js'
 import { busyboxImage } from '../../support/containerd.js'
 import {
@@ -85,13 +86,15 @@ t.test('logs are tailed, rotated, followed and removed', async (t) => {
     return exitOf(id) !== undefined
   }
   const followed = logOf(id, { follow: true, finished })
-  await until('the log is rotated', () => existsSync(`${logPath}.1`) && existsSync(logPath))
+  const rotated = await until('the log is rotated', () => rotatedFiles(logPath)[0])
+  t.match(rotated, /\.log\.\d{8}-\d{6}$/)
+  await until('the log is reopened', () => existsSync(logPath))
   writeFileSync(join(gate.hostPath, 'b'), '')
   const lines = (await followed).split('\n')
   t.same([lines[0], lines.length, lines.at(-1)], ['first', 1102, 'last'])
   t.ok(statSync(logPath).size < 2 ** 20)
   await runtime.removeLogs(logPath)
-  t.same([logPath, `${logPath}.1`].filter(existsSync), [])
+  t.same([logPath, rotated].filter(existsSync), [])
 })
 
 t.test('exec and attach', async (t) => {

@@ -5,8 +5,8 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
-import { resolveOptions } from '../../../src/cluster/options.js'
-import { podNetworkConfig, withPodNetwork } from '../../../src/cluster/pod-network.js'
+import { resolveOptions } from '../../../src/cluster/config/options.js'
+import { podNetworkConfig, withPodNetwork } from '../../../src/cluster/topology/pod-network.js'
 import { connectWebSocket } from '../../../src/http/drivers/websocket.js'
 import { openImageStore } from '../../../src/images/drivers/store.js'
 import { openRuntime } from '../../../src/node/runtime/drivers/catalog.js'
@@ -37,7 +37,7 @@ const servers = {
 export const server = await servers[name]?.()
 export const connect = (node = ownNode) => openRuntime({ runtime: name, node, socket, directory }, {})
 export const runtime = await connect()
-export const events = []
+const events = []
 runtime.watch(({ container }) => container && events.push(container))
 
 let count = 1

@@ -1,6 +1,7 @@
-import { appendFileSync, renameSync, utimesSync } from 'node:fs'
+import { appendFileSync, readdirSync, renameSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { removeLogs, rotateLogFile } from '../../../src/node/runtime/drivers/log-file.js'
 import { readLogFile } from '../../../src/node/runtime/drivers/log-reader.js'
 
 t.test('a tail leaves out lines written while it is read', async (t) => {
@@ -47,4 +48,23 @@ t.test('rotated files are read only back to `since`', async (t) => {
     for await (const chunk of readLogFile(path, { ...options, since })) text += Buffer.from(chunk)
     t.equal(text, expected)
   }
+})
+
+t.test("rotation uses upstream's names, keeps five files in order, and continues from numbered ones", async (t) => {
+  const directory = t.testdir({ '1.log.2': 'a', '1.log.1': 'b', '1.log': 'c', '11.log': '' })
+  const path = join(directory, '1.log')
+  const rotateAndRead = async (letters) => {
+    for (const letter of letters) {
+      rotateLogFile(path)
+      appendFileSync(path, letter)
+    }
+    let text = ''
+    for await (const chunk of readLogFile(path, { ...options, since: 0 })) text += Buffer.from(chunk)
+    return text
+  }
+  t.equal(await rotateAndRead('d'), 'abcd')
+  t.equal(await rotateAndRead('efgh'), 'defgh')
+  t.match(readdirSync(directory).sort().join(), /^1\.log(,1\.log\.\d{8}-\d{6}){4},11\.log$/)
+  await removeLogs(path)
+  t.strictSame(readdirSync(directory), ['11.log'])
 })

@@ -1,6 +1,6 @@
 /**
- * The process runtime against real processes, at every level this machine allows: exit codes, signals, grace, logs, exec,
- * volumes, and above all that nothing is left when a part of it dies.
+ * Tests the process runtime with real processes, at each isolation level that this machine supports: exit codes, signals, grace periods,
+ * logs, exec and volumes. It also checks that no process is left behind when the server or the cluster dies.
  */
 import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
@@ -113,13 +113,13 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
       t.match(await exitOf(runtime, bad), { code: 42, reason: 'Error' })
       const killed = await run(runtime, sandbox, containerConfig(directory, { command: ['sh', '-c', 'kill -9 $$; sleep 1; exit 137'] }))
       t.match(await exitOf(runtime, killed), { code: 137 })
-      // As the kernel does it when memory runs out.
+      // Kill the process as the OOM killer would.
       const logPath = join(directory, 'logs', 'shot', '0.log')
       const shot = await run(runtime, sandbox, containerConfig(directory, { command: ['sleep', '604'], logPath }))
       const innermost = await until('it runs', () => findMarked(`${cluster}/${shot}`).sort((a, b) => b - a)[0])
       process.kill(innermost, 'SIGKILL')
       t.match(await exitOf(runtime, shot), { code: 137 })
-      t.same(logLines(logPath), [], 'nobody else speaks in its log')
+      t.same(logLines(logPath), [], 'the wrapper processes write nothing to the log')
     })
 
     t.test('a missing program fails the start with code 128', async (t) => {
@@ -131,14 +131,14 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
       t.match(await exitOf(runtime, id), { code: 128, reason: 'StartError' })
     })
 
-    t.test('an image nobody knows is not pulled unless its command is here', async (t) => {
+    t.test('pulling an unknown image fails unless its command exists on the host', async (t) => {
       await t.rejects(runtime.pullImage('example.com/app:1', []), { code: 'ImagePull' })
       await t.rejects(runtime.pullImage('example.com/app:1', ['no-such-program']), { code: 'ImagePull' })
       t.match(await runtime.pullImage('example.com/app:1', ['sh']), { id: 'example.com/app:1' })
       t.match(await runtime.pullImage('nginx', []), { id: 'docker.io/library/nginx:latest' })
     })
 
-    t.test('the log has both streams, partial lines and what had no newline', async (t) => {
+    t.test('the log records stdout, stderr and a last line without a newline', async (t) => {
       const logPath = join(directory, 'logs', 'log', '0.log')
       const id = await run(
         runtime,
@@ -150,7 +150,7 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
       t.match(readFileSync(logPath, 'utf8'), /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z stdout/m)
     })
 
-    t.test('a follower sees lines as they come and ends with the container', async (t) => {
+    t.test('following a log yields lines as they are written and ends when the container exits', async (t) => {
       const logPath = join(directory, 'logs', 'follow', '0.log')
       const id = await run(
         runtime,
@@ -179,7 +179,7 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
       t.match(tail.join(''), /^\S+ stdout F two\n$/)
     })
 
-    t.test('stop sends TERM, and KILL when the grace is over', async (t) => {
+    t.test('stop sends TERM, then KILL after the grace period', async (t) => {
       const logPath = join(directory, 'logs', 'polite', '0.log')
       const polite = await run(
         runtime,
@@ -200,7 +200,7 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
       t.match(await exitOf(runtime, deaf), { code: 137, signal: 9 })
     })
 
-    t.test('a container takes everything it started with it', async (t) => {
+    t.test('stopping a container kills all of its descendants', async (t) => {
       const id = await run(
         runtime,
         sandbox,
@@ -238,7 +238,7 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
       t.equal((await runtime.list()).containers.find((one) => one.id === id).state.type, 'running')
     })
 
-    t.test('a terminal is one, has a size and passes the exit code', async (t) => {
+    t.test('exec with a tty provides a terminal, resizes it and reports the exit code', async (t) => {
       const id = await run(runtime, sandbox, containerConfig(directory, { command: ['sleep', '600'] }))
       const session = await runtime.exec(id, {
         command: ['sh', '-c', 'test -t 0 && echo tty; read x; until [ "$(stty size)" = "37 101" ]; do sleep 0.1; done; stty size; exit 5'],
@@ -260,7 +260,7 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
       t.match(text, /tty\r\n[\s\S]*37 101/)
     })
 
-    t.test('an interactive shell is a container: attached, in control of its terminal, with an exit code', async (t) => {
+    t.test('an attached interactive shell has job control and reports its exit code', async (t) => {
       const id = await run(runtime, sandbox, containerConfig(directory, { command: ['sh'], stdin: true, tty: true }))
       const session = await runtime.attach(id, { stdin: true, tty: true })
       await session.write(new TextEncoder().encode('echo in$((40 + 2)); sleep 0.01 & wait; exit 6\n'))
@@ -276,7 +276,7 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
 
     if (level !== 'plain')
       t.test(
-        'a termination message is read from its file, or from the log when that is asked for',
+        'the termination message comes from its file, or from the log with FallbackToLogsOnError',
 
         async (t) => {
           const written = await run(
@@ -294,7 +294,7 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
         },
       )
 
-    t.test('Node programs find names that no resolv.conf leads to', async (t) => {
+    t.test('Node programs resolve cluster names without resolv.conf', async (t) => {
       const names = createNameSockets([])
       t.teardown(() => names.close())
       const server = { ip: '127.244.9.60', port: 10_053 }
@@ -350,7 +350,7 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
 
     if (level !== 'plain')
       t.test(
-        'busybox has its own shell, and control groups of one version',
+        'a busybox container has the busybox shell and mounts at most one cgroup version',
         { skip: probeLevel(directory).root !== 'overlay' && 'needs overlayfs: run as root' },
         async (t) => {
           const logPath = join(directory, 'logs', 'busybox', '0.log')
@@ -363,14 +363,15 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
           )
           const [shell, versions] = logLines(logPath).map((line) => line.split(' ')[2])
           t.equal(shell, findApplet('sh') ? 'busybox' : basename(realpathSync('/bin/sh')))
-          t.ok(Number(versions) <= 1, 'who finds the newer version looks for no other')
+          t.ok(Number(versions) <= 1, 'cgroup v1 and v2 are not both mounted')
         },
       )
 
-    t.test('a volume in memory is shared by containers, bounded, and unseen by the machine', async (t) => {
+    t.test('a memory volume is shared by containers, limited in size and invisible to the host', async (t) => {
       const volume = join(directory, 'volumes', 'memory')
       mkdirSync(volume, { recursive: true })
-      if (level === 'plain' || !isRoot) return void t.equal(await runtime.mountMemory(volume, {}), false, 'not at this level')
+      if (level === 'plain' || !isRoot)
+        return void t.equal(await runtime.mountMemory(volume, {}), false, 'memory volumes need root and namespaces')
       for (const time of ['made', 'there already'])
         t.equal(await runtime.mountMemory(volume, { sizeBytes: 2 ** 20, group: 1234 }), true, time)
       const logPath = join(directory, 'logs', 'memory', '0.log')
@@ -411,7 +412,7 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
       }
     })
 
-    t.test('a kubelet that comes back finds its containers', async (t) => {
+    t.test('a reconnecting kubelet finds its own containers', async (t) => {
       const id = await run(runtime, sandbox, containerConfig(directory, { command: ['sleep', '600'], attempt: 3, labels: { a: 'b' } }))
       const second = connectRuntime({ socket: server.socket, node: 'n1' })
       t.teardown(() => second.close())
@@ -421,14 +422,14 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
       t.same(await other.list(), { sandboxes: [], containers: [] })
     })
 
-    t.test('removing the sandbox removes all of it', async (t) => {
+    t.test('removing a sandbox removes its containers', async (t) => {
       await runtime.removeSandbox(sandbox)
       const left = await runtime.list()
       t.notOk(left.sandboxes.some(({ id }) => id === sandbox))
       t.notOk(left.containers.some(({ sandboxId }) => sandboxId === sandbox))
     })
 
-    t.test('a server that is killed leaves nothing and is started again', async (t) => {
+    t.test('a killed server leaves no process behind and is restarted', async (t) => {
       const pod = await runtime.runSandbox(sandboxConfig({ uid: 'uid-9' }))
       await run(runtime, pod, containerConfig(directory, { command: ['sh', '-c', 'setsid sleep 700 & sleep 701'] }))
       await until('all run', () => findMarked(`${cluster}/`).length >= 3)
@@ -447,9 +448,9 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
   })
 }
 
-t.test('a command that enters a container as it starts sees its files', { skip: best === 'plain' && 'needs namespaces' }, async (t) => {
+t.test('exec right after the start sees the files of the container', { skip: best === 'plain' && 'needs namespaces' }, async (t) => {
   const directory = scratch()
-  // On a busy machine a container may take its time to change its root; here it always does.
+  // Delay chroot, as a busy machine might.
   const tools = join(directory, 'tools')
   mkdirSync(tools)
   writeFileSync(join(tools, 'chroot'), `#!/bin/sh\nsleep 0.5\nPATH=${process.env['PATH']}\nexec chroot "$@"\n`, { mode: 0o755 })

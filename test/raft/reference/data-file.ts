@@ -1,34 +1,32 @@
 /**
- * The format of the published data files: comments, a command with its input, a line of dashes, and the expected outcome up to an
- * empty line. Read from the reference data beside the repository; TROUPE_REFERENCE names another place.
+ * Parses etcd's data-driven test files. A case consists of comments, a command with its input, a line of dashes, and the expected output up
+ * to an empty line. The files are in the reference data beside the repository, or in TROUPE_REFERENCE.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 const reference = join(process.env['TROUPE_REFERENCE'] ?? join(process.cwd(), '..', 'shared'), 'raft-scripts')
 
-/** False, or why there is nothing to compare with. */
+/** The reason to skip the tests, or false. */
 export const skip = existsSync(reference) ? false : 'reference data is missing: set TROUPE_REFERENCE (see docs/contributing.md)'
 
 export interface Case {
   readonly file: string
-  /** File and line of the end of the outcome. */
+  /** The file, and the line where the expected output ends. */
   readonly name: string
   readonly command: string
-  /** What follows the command: words, and values by name, where (1,2) is one value. */
+  /** The command's arguments, as words and by name. A list such as (1,2) is one value. */
   readonly words: readonly string[]
   readonly args: ReadonlyMap<string, string>
-  /** Lines between the command and the dashes, joined. */
+  /** The lines between the command and the dashes, joined with spaces. */
   readonly input: string
   readonly expected: string
 }
 
-/** The files of a folder. */
 export function dataFiles(folder: string): string[] {
   return readdirSync(join(reference, folder)).sort()
 }
 
-/** The cases of one file. */
 export function casesOf(folder: string, file: string): Case[] {
   const found: Case[] = []
   let head: string[] = []
@@ -54,7 +52,7 @@ function parseCase(file: string, line: number, head: readonly string[], body: re
   return { file, name: `${file}:${line}`, command, words, args, input: rest.join(' '), expected: body.join('\n') }
 }
 
-/** The words in "(1,2)" or "1". */
+/** Splits a list such as "(1,2)" or "1". */
 export function listOf(text = ''): string[] {
   return text
     .replace(/[()]/g, '')

@@ -1,6 +1,6 @@
 /**
- * What a member says, in the words of the published data files: messages, entries, Readys, progress. Fields that those files do not show
- * (what a vote tells of commits, the sequence of a heartbeat's read) are left out.
+ * Formats messages, entries, Readys and progress as etcd's test files do. Omits the fields that etcd lacks: the commit index in votes and
+ * the read sequence number in heartbeats.
  */
 import { decodeConfigChange } from '../../../src/raft/membership.js'
 import type { Progress } from '../../../src/raft/progress.js'
@@ -21,7 +21,9 @@ import {
 
 export type AnyMessage = Message | StorageAppend | StorageApply | StorageResponse
 
-/** The files know two encodings of a change of membership and name them; here there is one, and `simple` tells which were the first. */
+/**
+ * etcd has two encodings for a membership change, and Troupe has one. Returns whether the script proposed an entry in etcd's V1 encoding.
+ */
 export type IsSimple = (entry: Entry) => boolean
 
 const names: Record<AnyMessage['type'], string> = {
@@ -49,11 +51,11 @@ export function typeName(message: AnyMessage): string {
   return names[message.type]
 }
 
-function who(id: NodeId): string {
+function nodeName(id: NodeId): string {
   return id === appendThread ? 'AppendThread' : id === applyThread ? 'ApplyThread' : String(id)
 }
 
-/** The term and the pair that the files call the log. */
+/** The values that etcd prints as `Term:term Log:logTerm/index`. */
 function head(message: AnyMessage): { term: number; logTerm: number; index: number } {
   const { term } = message
   switch (message.type) {
@@ -75,10 +77,10 @@ function head(message: AnyMessage): { term: number; logTerm: number; index: numb
   }
 }
 
-/** A message, of several lines if it has several entries, a snapshot or responses. */
+/** The result has several lines if the message has several entries, a snapshot or responses. */
 export function describeMessage(message: AnyMessage, simple: IsSimple, indent = ''): string {
   const { term, logTerm, index } = head(message)
-  let text = `${indent}${who(message.from)}->${who(message.to)} ${typeName(message)} Term:${term} Log:${logTerm}/${index}`
+  let text = `${indent}${nodeName(message.from)}->${nodeName(message.to)} ${typeName(message)} Term:${term} Log:${logTerm}/${index}`
   if ('reject' in message && message.reject) text += ` Rejected (Hint: ${message.type === 'appendResponse' ? message.hintIndex : 0})`
   const commit = message.type === 'storageAppend' ? message.hardState?.commit : commitOf(message)
   if (commit) text += ` Commit:${commit}`
@@ -110,7 +112,7 @@ export function describeEntry(entry: Entry, simple: IsSimple): string {
   return `${id} ${simple(entry) ? 'EntryConfChange' : 'EntryConfChangeV2'} ${changes.join(' ')}`.trimEnd()
 }
 
-export function describeSnapshot({ index, term, members }: Snapshot): string {
+function describeSnapshot({ index, term, members }: Snapshot): string {
   return `Index:${index} Term:${term} ConfState:${describeConfState(members)}`
 }
 
@@ -126,11 +128,11 @@ export function roleName(role: string): string {
   return `State${role === 'preCandidate' ? 'PreCandidate' : role.charAt(0).toUpperCase() + role.slice(1)}`
 }
 
-export function describeHardState({ term, vote, commit }: HardState): string {
+function describeHardState({ term, vote, commit }: HardState): string {
   return `HardState Term:${term}${vote === 0 ? '' : ` Vote:${vote}`} Commit:${commit}`
 }
 
-/** A Ready; `mustSync` as the files mean it (see environment.ts). */
+/** `mustSync` is etcd's value for the flag (see environment.ts). */
 export function describeReady(ready: Ready, mustSync: boolean, simple: IsSimple): string {
   const lines: string[] = []
   if (ready.softState) lines.push(`Lead:${ready.softState.leader} State:${roleName(ready.softState.role)}`)
@@ -142,13 +144,12 @@ export function describeReady(ready: Ready, mustSync: boolean, simple: IsSimple)
   list('Entries', ready.entries)
   if (ready.snapshot) lines.push(`Snapshot ${describeSnapshot(ready.snapshot)}`)
   list('CommittedEntries', ready.committedEntries)
-  const orders = [ready.append, ready.apply].filter((order) => order !== undefined)
-  const messages: AnyMessage[] = [...ready.messages, ...ready.messagesAfterPersist, ...orders]
+  const requests = [ready.append, ready.apply].filter((request) => request !== undefined)
+  const messages: AnyMessage[] = [...ready.messages, ...ready.messagesAfterPersist, ...requests]
   if (messages.length > 0) lines.push('Messages:', ...messages.map((message) => describeMessage(message, simple)))
   return lines.length === 0 ? '<empty Ready>' : `Ready MustSync=${mustSync}:\n${lines.join('\n')}`
 }
 
-/** A follower as its leader sees it. */
 export function describeProgress(progress: Progress): string {
   const { state, match, next, learner, pendingSnapshot, recentActive, inflights } = progress
   let text = `${roleName(state)} match=${match} next=${next}`

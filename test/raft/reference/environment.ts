@@ -1,6 +1,6 @@
 /**
- * Carries out the commands of the published scripts on members of our own, and tells the outcome in the scripts' words. A cluster
- * without time: messages wait in one queue until a command delivers them, and disks are written when a command says so.
+ * Runs the commands of etcd's interaction scripts on Troupe's Raft core, and prints the output in etcd's format. Nothing happens by itself:
+ * messages wait in one queue and writes stay pending until a command processes them.
  */
 import { createRandom } from '../../../src/base/random.js'
 import { type ConfigChange, decodeConfigChange, encodeConfigChange, isVoter } from '../../../src/raft/membership.js'
@@ -25,7 +25,7 @@ interface Member {
   readonly node: RaftNode
   readonly disk: MemoryStorage
   readonly async: boolean
-  /** The state machine after every applied entry; a snapshot is always the last one. */
+  /** The state machine after each applied entry. The last one serves as the member's snapshot. */
   readonly history: Snapshot[]
   readonly appends: StorageAppend[]
   readonly applies: StorageApply[]
@@ -36,21 +36,21 @@ const electionTicks = 3
 export class Environment {
   readonly #members: Member[] = []
   #network: (Message | StorageResponse)[] = []
-  /** Encoded changes that were proposed in the older of two forms. */
+  /** The encoded changes that were proposed in etcd's V1 form. */
   readonly #simple = new Set<string>()
   #quiet = false
   #lines: string[] = []
 
-  /** The outcome of one command. */
+  /** Runs one command and returns its output. */
   run(step: Case): string {
     this.#lines = []
     const error = this.#command(step)
-    if (error !== undefined) this.#say(error)
+    if (error !== undefined) this.#print(error)
     if (this.#quiet || step.args.get('log-level') === 'none') return error ?? 'ok'
     return this.#lines.length === 0 ? 'ok' : this.#lines.join('\n')
   }
 
-  #say(text: string, indent = ''): void {
+  #print(text: string, indent = ''): void {
     for (const line of text.split('\n')) this.#lines.push(indent + line)
   }
 
@@ -60,7 +60,7 @@ export class Environment {
     return member
   }
 
-  /** Returns what went wrong, in the scripts' words. */
+  /** Returns etcd's error message if the command failed. */
   #command(step: Case): string | undefined {
     const { command, words, args } = step
     const id = Number(words[0])
@@ -105,7 +105,7 @@ export class Environment {
       case 'raft-state':
         return this.#state()
       case 'status':
-        for (const [peer, progress] of this.#member(id).node.inspect().progress) this.#say(`${peer}: ${describeProgress(progress)}`)
+        for (const [peer, progress] of this.#member(id).node.inspect().progress) this.#print(`${peer}: ${describeProgress(progress)}`)
         return
       case 'stabilize':
         return this.#stabilize(ids.length === 0 ? this.#members : ids.map((one) => this.#member(one)))
@@ -118,14 +118,14 @@ export class Environment {
       case 'process-apply-thread':
         return this.#each(ids, 'processing apply thread', (member, indent) => this.#apply(member, indent))
       default:
-        throw new Error(`no command "${command}"`)
+        throw new Error(`unknown command "${command}"`)
     }
   }
 
-  /** With several members each has a heading. */
+  /** Runs an action on each member. Prints a heading for each if there are several. */
   #each(ids: readonly NodeId[], what: string, action: (member: Member, indent: string) => void): undefined {
     for (const id of ids) {
-      if (ids.length > 1) this.#say(`> ${id} ${what}`)
+      if (ids.length > 1) this.#print(`> ${id} ${what}`)
       action(this.#member(id), ids.length > 1 ? '  ' : '')
     }
   }
@@ -182,10 +182,10 @@ export class Environment {
   #sendSnapshot(from: NodeId, to: NodeId): undefined {
     const { node, history } = this.#member(from)
     const snapshot = history.at(-1)
-    if (!snapshot) throw new Error(`member ${from} has a snapshot`)
+    if (!snapshot) throw new Error(`member ${from} has no snapshot`)
     const message: Message = { type: 'snapshot', from, to, term: node.status().term, snapshot }
     this.#network.push(message)
-    this.#say(describeMessage(message, this.#isSimple))
+    this.#print(describeMessage(message, this.#isSimple))
   }
 
   #compact({ disk, history }: Member, index: number): void {
@@ -197,25 +197,25 @@ export class Environment {
   #log(id: NodeId): undefined {
     const { disk } = this.#member(id)
     const [first, last] = [disk.firstIndex(), disk.lastIndex()]
-    if (last < first) this.#say(`log is empty: first index=${first}, last index=${last}`)
-    else for (const entry of disk.entries(first, last + 1, Number.POSITIVE_INFINITY)) this.#say(describeEntry(entry, this.#isSimple))
+    if (last < first) this.#print(`log is empty: first index=${first}, last index=${last}`)
+    else for (const entry of disk.entries(first, last + 1, Number.POSITIVE_INFINITY)) this.#print(describeEntry(entry, this.#isSimple))
   }
 
   #state(): undefined {
     for (const { id, node } of this.#members) {
       const { role, term, leader, members } = node.status()
-      this.#say(`${id}: ${roleName(role)} (${isVoter(members, id) ? 'Voter' : 'Non-Voter'}) Term:${term} Lead:${leader}`)
+      this.#print(`${id}: ${roleName(role)} (${isVoter(members, id) ? 'Voter' : 'Non-Voter'}) Term:${term} Lead:${leader}`)
     }
   }
 
   #stabilize(members: readonly Member[]): undefined {
-    for (let did = true; did; ) {
-      did = false
+    for (let progressed = true; progressed; ) {
+      progressed = false
       const each = (what: string, due: (member: Member) => boolean, action: (member: Member) => void): void => {
         for (const member of members) {
           if (!due(member)) continue
-          did = true
-          this.#say(`> ${member.id} ${what}`)
+          progressed = true
+          this.#print(`> ${member.id} ${what}`)
           action(member)
         }
       }
@@ -254,10 +254,10 @@ export class Environment {
       const ids = drop ? listOf(word.slice('drop='.length)) : [word]
       for (const id of ids) count += this.#deliver({ id: Number(id), drop, type: args.get('type'), indent: '' })
     }
-    if (count === 0) this.#say('no messages')
+    if (count === 0) this.#print('no messages')
   }
 
-  /** Delivers what waits for a member, or loses it; a member's messages to itself are not lost. Returns how many. */
+  /** Delivers or drops the messages queued for a member, and returns their number. A member's messages to itself are never dropped. */
   #deliver({ id, drop, type, indent }: { id: NodeId; drop: boolean; type: string | undefined; indent: string }): number {
     const local = (message: Message | StorageResponse): boolean => message.from === message.to || message.from < 0
     const due = this.#network.filter(
@@ -265,12 +265,12 @@ export class Environment {
     )
     this.#network = this.#network.filter((message) => !due.includes(message))
     for (const message of due) {
-      this.#say(`${drop ? 'dropped: ' : ''}${describeMessage(message, this.#isSimple)}`, indent)
+      this.#print(`${drop ? 'dropped: ' : ''}${describeMessage(message, this.#isSimple)}`, indent)
       if (drop) continue
       const { node } = this.#member(id)
       const unknown = message.from > 0 && message.type.endsWith('Response') && !node.inspect().progress.has(message.from)
       node.step(message)
-      if (unknown) this.#say('raft: cannot step as peer not found', indent)
+      if (unknown) this.#print('raft: cannot step as peer not found', indent)
     }
     return due.length
   }
@@ -278,12 +278,12 @@ export class Environment {
   #ready(member: Member, indent: string): void {
     const { node, disk, async } = member
     if (!node.hasReady()) {
-      this.#say('<empty Ready>', indent)
+      this.#print('<empty Ready>', indent)
       return
     }
     const before = disk.initialState().hardState
     const ready = node.ready()
-    this.#say(describeReady(ready, mustSync(ready, before), this.#isSimple), indent)
+    this.#print(describeReady(ready, mustSync(ready, before), this.#isSimple), indent)
     this.#network.push(...ready.messages, ...ready.messagesAfterPersist)
     if (ready.append) member.appends.push(ready.append)
     if (ready.apply) member.applies.push(ready.apply)
@@ -294,25 +294,25 @@ export class Environment {
   }
 
   #append(member: Member, indent: string): void {
-    const order = member.appends.shift()
-    if (!order) return this.#say('no append work to perform', indent)
-    this.#carryOut(order, indent)
-    this.#write(member, order)
+    const request = member.appends.shift()
+    if (!request) return this.#print('no append work to perform', indent)
+    this.#processRequest(request, indent)
+    this.#write(member, request)
   }
 
   #apply(member: Member, indent: string): void {
-    const order = member.applies.shift()
-    if (!order) return this.#say('no apply work to perform', indent)
-    this.#carryOut(order, indent)
-    this.#applyEntries(member, order.entries)
+    const request = member.applies.shift()
+    if (!request) return this.#print('no apply work to perform', indent)
+    this.#processRequest(request, indent)
+    this.#applyEntries(member, request.entries)
   }
 
-  #carryOut(order: StorageAppend | StorageApply, indent: string): void {
-    this.#say('Processing:', indent)
-    this.#say(describeMessage({ ...order, responses: [] }, this.#isSimple), indent)
-    this.#say('Responses:', indent)
-    for (const response of order.responses) this.#say(describeMessage(response, this.#isSimple), indent)
-    this.#network.push(...order.responses)
+  #processRequest(request: StorageAppend | StorageApply, indent: string): void {
+    this.#print('Processing:', indent)
+    this.#print(describeMessage({ ...request, responses: [] }, this.#isSimple), indent)
+    this.#print('Responses:', indent)
+    for (const response of request.responses) this.#print(describeMessage(response, this.#isSimple), indent)
+    this.#network.push(...request.responses)
   }
 
   #write({ disk, history }: Member, { snapshot, entries, hardState }: Pick<Ready, 'snapshot' | 'entries' | 'hardState'>): void {
@@ -327,7 +327,7 @@ export class Environment {
   #applyEntries({ node, history }: Member, entries: readonly Entry[]): void {
     for (const entry of entries) {
       const last = history.at(-1)
-      if (!last) throw new Error('a history has a beginning')
+      if (!last) throw new Error('the history is empty')
       const members = entry.type === 'config' ? node.applyConfigChange(decodeConfigChange(entry.data)) : last.members
       history.push({ index: entry.index, term: entry.term, members, data: last.data })
     }
@@ -335,8 +335,8 @@ export class Environment {
 }
 
 /**
- * The files leave it to the caller that a snapshot must be synced, and say so of entries, terms and votes only; Ready.mustSync counts
- * snapshots too.
+ * Returns etcd's MustSync, which covers only entries, terms and votes, and leaves syncing a snapshot to the caller. Troupe's Ready.mustSync
+ * also covers snapshots.
  */
 function mustSync({ entries, hardState, snapshot, mustSync: ours }: Ready, before: { term: number; vote: number }): boolean {
   const theirs = entries.length > 0 || (hardState !== undefined && (hardState.term !== before.term || hardState.vote !== before.vote))

@@ -1,11 +1,11 @@
 /**
- * What a store must do that speaks etcd's API, whoever it is: each scenario begins with a store that is empty, and asks nothing that only
- * ours, or only etcd, answers. It is played on the simulated stage, on threads over gRPC, and against a real etcd.
+ * The contract of a store that serves etcd's API. Each scenario starts with an empty store, and checks only behaviour that Troupe and etcd
+ * share. It runs in the simulator, on threads over gRPC, and against a real etcd.
  */
 import type t from 'tap'
 import type { EtcdClient, EtcdStream, Refusal, RequestOf } from '../../support/etcd-api.js'
 
-export type Checks = Pick<typeof t, 'same' | 'match' | 'equal' | 'ok'>
+type Checks = Pick<typeof t, 'same' | 'match' | 'equal' | 'ok'>
 
 export type Scenario = (t: Checks, client: EtcdClient) => Promise<void>
 
@@ -32,7 +32,7 @@ async function openWatch(client: EtcdClient, create: NonNullable<RequestOf<'etcd
   return { stream, created }
 }
 
-/** Events until `count` have come. */
+/** Reads events until there are `count`. */
 async function events(stream: EtcdStream<'etcdserverpb.Watch/Watch'>, count: number): Promise<string[]> {
   const all: string[] = []
   while (all.length < count) {
@@ -70,14 +70,14 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     t.same(keys(await range(client, 'a', 'z', { sort_order: 2, sort_target: 3 })), ['b', 'a'])
     t.same(keys(await range(client, 'a', 'z', { min_mod_revision: base + 2 })), ['b'])
     t.same(keys(await range(client, 'a', 'z', { max_create_revision: base })), ['b'])
-    t.same(keys(await range(client, '\0', '\0')), ['a', 'b'], 'all there is')
+    t.same(keys(await range(client, '\0', '\0')), ['a', 'b'], 'the whole keyspace')
     const gone = await client.call(`${kv}/DeleteRange`, { key: bytes('a'), range_end: bytes('b'), prev_kv: true })
     t.match(gone, { deleted: 1, header: { revision: base + 3 } })
     t.equal(text(gone.prev_kvs[0]?.value), '1')
     t.match(await client.call(`${kv}/DeleteRange`, { key: bytes('a') }), { deleted: 0, header: { revision: base + 3 } })
   },
 
-  async 'keys are bytes, and no text at all'(t, client) {
+  async 'keys may be any bytes'(t, client) {
     const odd = [Uint8Array.of(0xff), Uint8Array.of(0xc3, 0x28), Uint8Array.of(0x61, 0x80), Uint8Array.of(0xed, 0xa0, 0x80), bytes('é')]
     for (const key of odd) await client.call(`${kv}/Put`, { key, value: key })
     const { kvs } = await client.call(`${kv}/Range`, { key: Uint8Array.of(0x61), range_end: Uint8Array.of(0) })
@@ -86,12 +86,12 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       [...odd].sort(Buffer.compare).map((key) => [...key]),
     )
     t.same([...(kvs[0]?.value ?? [])], [0x61, 0x80])
-    // The end of the prefix "¿" (C2 BF) is no text.
+    // The range end of the prefix "¿" (C2 BF) is not valid UTF-8.
     await put(client, '¿x', '1')
     t.match(await client.call(`${kv}/Range`, { key: bytes('¿'), range_end: Uint8Array.of(0xc2, 0xc0) }), { count: 1 })
   },
 
-  async 'an API server keeps its objects: made once, changed and deleted as they were seen, listed in pages, watched'(t, client) {
+  async 'an API server can create, update, delete, page through and watch its objects'(t, client) {
     const object = (name: string): string => `/registry/pods/default/${name}`
     const change = (name: string, seen: number, value: string | undefined, lease = 0) => {
       const key = bytes(object(name))
@@ -117,10 +117,10 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     t.equal((await change('d', base + 3, '2')).succeeded, true)
     const late = await change('d', base + 3, '3')
     t.equal(late.succeeded, false)
-    t.equal(text(late.responses[0]?.response_range?.kvs[0]?.value), '2', 'who comes too late is told what there is')
+    t.equal(text(late.responses[0]?.response_range?.kvs[0]?.value), '2', 'a failed update returns the current value')
     t.equal((await change('c', base + 2, undefined)).succeeded, true)
 
-    // The next page is of the first one's revision.
+    // The next page is read at the first page's revision.
     const from = { key: bytes(`${object('b')}\0`), range_end: prefix.range_end, limit: 2, revision: base + 4 }
     const next = await client.call(`${kv}/Range`, from)
     t.same(keys(next), [object('c'), object('d')])
@@ -130,7 +130,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     t.same(await events(watched, 2), seen)
     watched.close()
 
-    // Of several API servers, one a round has the past forgotten.
+    // API servers use this key to agree on which of them compacts in each round.
     const key = bytes('compact_rev_key')
     const compact = (version: number) =>
       client.call(`${kv}/Txn`, {
@@ -144,7 +144,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     t.equal(await refusal(client.call(`${kv}/Range`, from)), '11 etcdserver: mvcc: required revision has been compacted')
   },
 
-  async 'a transaction is decided by what was, and is one revision'(t, client) {
+  async 'a transaction compares against the prior state and is one revision'(t, client) {
     const base = (await put(client, 'k', '1')).header?.revision ?? 0
     const key = bytes('k')
     const done = await client.call(`${kv}/Txn`, {
@@ -172,17 +172,17 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     t.match(before?.response_range, { header: { revision: base }, kvs: [{ mod_revision: base }] })
     t.equal(text(written?.response_put?.prev_kv?.value), '1')
     t.match(after?.response_range, { kvs: [{ mod_revision: base + 1, version: 2 }] })
-    t.match(inner?.response_txn, { succeeded: true }, 'the inner compare saw what was before')
+    t.match(inner?.response_txn, { succeeded: true }, 'the nested comparison sees the state before the transaction')
     t.match(deleted?.response_delete_range, { deleted: 0, header: { revision: base + 1 } })
     t.match(await range(client, 'l'), { kvs: [{ mod_revision: base + 1 }] })
     const failed = await client.call(`${kv}/Txn`, {
       compare: [{ key: bytes('none'), target: 3, result: 3, value: bytes('x') }],
       failure: [{ request_range: { key } }],
     })
-    t.match(failed, { succeeded: false, header: { revision: base + 1 } }, 'what is absent has no value to be unequal')
+    t.match(failed, { succeeded: false, header: { revision: base + 1 } }, 'comparing the value of an absent key fails')
   },
 
-  async 'what is malformed or impossible is refused in the words of etcd'(t, client) {
+  async 'invalid requests are rejected with the messages of etcd'(t, client) {
     const base = (await put(client, 'k', '1')).header?.revision ?? 0
     const ops = Array.from({ length: 129 }, (_, i) => ({ request_put: { key: bytes(`k${i}`) } }))
     const twice = [{ request_put: { key: bytes('k') } }, { request_put: { key: bytes('k') } }]
@@ -210,7 +210,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     t.match(await range(client, 'k'), { header: { revision: base } }, 'nothing was written')
   },
 
-  async 'compaction forgets what was, and watches from there are told so'(t, client) {
+  async 'compaction discards history and cancels watches that start in it'(t, client) {
     let last = 0
     for (let i = 0; i < 5; i++) last = (await put(client, 'k', String(i))).header?.revision ?? 0
     await client.call(`${kv}/Compact`, { revision: last - 1, physical: true })
@@ -227,10 +227,10 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     stream.close()
   },
 
-  async 'many watches share a stream, and each is sent what it asked for'(t, client) {
+  async 'many watches share a stream, and each gets only its own events'(t, client) {
     const base = (await put(client, 'a1', 'x')).header?.revision ?? 0
     const { stream } = await openWatch(client, { key: bytes('a'), range_end: bytes('b'), start_revision: base, prev_kv: true })
-    t.same(await events(stream, 1), [`put a1=x@${base}`], 'what had been')
+    t.same(await events(stream, 1), [`put a1=x@${base}`], 'past events are replayed')
     stream.send({ create_request: { key: bytes('b'), filters: [0] } })
     t.match(await stream.next(), { created: true, watch_id: 1 })
     stream.send({ create_request: { key: bytes('b'), watch_id: 1 } })
@@ -243,7 +243,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     })
     t.same(await events(stream, 2), [`put a2=n@${base + 3}`, `delete a1=@${base + 3} was y`])
     await client.call(`${kv}/DeleteRange`, { key: bytes('b') })
-    t.same(await events(stream, 1), [`delete b=@${base + 4}`], 'no puts were wanted of b')
+    t.same(await events(stream, 1), [`delete b=@${base + 4}`], 'puts of b are filtered out')
     stream.send({ progress_request: {} })
     t.match(await stream.next(), { watch_id: -1, header: { revision: base + 4 }, events: { length: 0 } })
     stream.send({ cancel_request: { watch_id: 0 } })
@@ -251,7 +251,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     stream.close()
   },
 
-  async 'a lease ends, and takes its keys with it'(t, client) {
+  async 'revoking or expiring a lease deletes its keys'(t, client) {
     const lease = 'etcdserverpb.Lease'
     t.match(await client.call(`${lease}/LeaseGrant`, { ID: 77, TTL: 100 }), { ID: 77, TTL: 100 })
     t.equal(await refusal(client.call(`${lease}/LeaseGrant`, { ID: 77, TTL: 100 })), '9 etcdserver: lease already exists')
@@ -266,7 +266,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     const alive = client.stream(`${lease}/LeaseKeepAlive`, { ID: 77 })
     t.match(await alive.next(), { ID: 77, TTL: 100 })
     alive.send({ ID: 78 })
-    t.match(await alive.next(), { ID: 78, TTL: 0 }, 'there is none')
+    t.match(await alive.next(), { ID: 78, TTL: 0 }, 'an unknown lease has TTL 0')
     alive.close()
     t.same((await client.call(`${lease}/LeaseLeases`, {})).leases, [{ ID: 77 }])
     const { revision = 0 } = (await range(client, 'l1')).header ?? {}
@@ -287,7 +287,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     stream.close()
   },
 
-  async 'users may do what their roles may'(t, client) {
+  async 'users have the permissions of their roles'(t, client) {
     const auth = 'etcdserverpb.Auth'
     t.equal(await refusal(client.call(`${auth}/AuthEnable`, {})), '9 etcdserver: root user does not exist')
     t.equal(
@@ -325,11 +325,15 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     const asked = <R>(request: Promise<R>) => refusal(request)
     t.equal(await asked(client.call(`${kv}/Put`, { key: bytes('a1') }, as)), 'ok')
     t.equal(await asked(client.call(`${kv}/Put`, { key: bytes('b1') }, as)), denied)
-    t.equal(await asked(client.call(`${kv}/Range`, { key: bytes('a'), range_end: bytes('c') }, as)), 'ok', 'two permissions together')
+    t.equal(
+      await asked(client.call(`${kv}/Range`, { key: bytes('a'), range_end: bytes('c') }, as)),
+      'ok',
+      'a range may span two permissions',
+    )
     t.equal(await asked(client.call(`${kv}/Range`, { key: bytes('a'), range_end: bytes('d') }, as)), denied)
     t.equal(await asked(client.call(`${kv}/Txn`, { success: [{ request_put: { key: bytes('b1') } }] }, as)), denied)
     t.equal(await asked(client.call(`${auth}/UserList`, {}, as)), denied)
-    t.equal(await asked(client.call(`${auth}/UserGet`, { name: 'u' }, as)), 'ok', 'oneself')
+    t.equal(await asked(client.call(`${auth}/UserGet`, { name: 'u' }, as)), 'ok', 'users may read their own record')
     t.equal(await asked(client.call(`${kv}/Range`, { key: bytes('a') }, { token: 'nobody.1' })), '16 etcdserver: invalid auth token')
     const watch = client.stream('etcdserverpb.Watch/Watch', { create_request: { key: bytes('c') } }, as)
     t.match(await watch.next(), { created: true, canceled: true, cancel_reason: /permission denied/ })
@@ -341,8 +345,8 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     t.equal(await asked(put(client, 'z', 'x')), 'ok')
   },
 
-  async 'locks are had one after the other'(t, client) {
-    // Chosen, as those that etcd chooses are larger than numbers are exact.
+  async 'a lock has one holder at a time'(t, client) {
+    // Fixed ids, because etcd's own are too large for a JavaScript number.
     const [first, second] = [0x101, 0x102]
     for (const ID of [first, second]) await client.call('etcdserverpb.Lease/LeaseGrant', { ID, TTL: 60 })
     const name = bytes('lock')

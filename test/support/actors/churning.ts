@@ -1,4 +1,4 @@
-/** An actor that keeps a little, replaces it all the time, and tells how often its heap was collected as a whole. */
+/** A test actor that keeps replacing a small set of live objects and reports the number of major garbage collections. */
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import type { Behaviour } from '../../../src/kernel/behaviour.js'
 import type { Protocol } from '../../../src/kernel/protocol.js'
@@ -19,7 +19,7 @@ const churning: Behaviour<Protocol, unknown, unknown> = {
     const held: object[][] = []
     for (let i = 0; i < rounds; i++) {
       held[i % kept] = Array.from({ length: 10_000 }, (_, n) => ({ n, i }))
-      // Collections are told between turns.
+      // GC entries are delivered between event loop iterations.
       await new Promise(setImmediate)
     }
     return { inspect: () => ({ collections }) }

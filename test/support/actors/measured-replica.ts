@@ -1,6 +1,6 @@
 /**
- * A store replica that watches its own thread. Whoever says anything on the channel `measured-replica` is told what the thread went through since it was
- * asked last.
+ * A store replica that measures its own thread. It responds to any message on the `measured-replica` broadcast channel with the statistics
+ * collected since the previous message.
  */
 import { openSync, readSync } from 'node:fs'
 import { PerformanceObserver } from 'node:perf_hooks'
@@ -11,15 +11,15 @@ import { ownThreadId } from '../../../src/kernel/thread/thread-time.js'
 import { storeActor } from '../../../src/store/actor.js'
 import { openDisk } from '../../../src/store/drivers/disk.js'
 
-/** Times are milliseconds. */
+/** Times are in milliseconds. */
 export interface Vitals {
-  /** The longest time in which the event loop did not turn. */
+  /** The longest event loop stall. */
   readonly stood: number
-  /** The longest for which the thread had a core in such a time. */
+  /** The most CPU time that the thread used during one stall. */
   readonly ran: number
-  /** How often it ran for more than 10, 20 and 50 ms. */
+  /** The number of stalls that used more than 10, 20 and 50 ms of CPU time. */
   readonly over: readonly number[]
-  /** Collections of garbage by kind: how many, and the longest. */
+  /** The count and longest duration of garbage collections, by kind. */
   readonly collections: Readonly<Record<string, readonly [count: number, longest: number]>>
   readonly heapUsed: number
 }
@@ -30,7 +30,10 @@ const kinds: Readonly<Record<number, string>> = { 1: 'young', 4: 'whole', 8: 'st
 const schedule = openSync(`/proc/${ownThreadId()}/schedstat`, 'r')
 const scheduled = Buffer.alloc(100)
 
-/** Milliseconds on a core since the thread began. Into the same buffer each time: new ones would have memory collected that the store has no part in. */
+/**
+ * Returns the thread's total CPU time in milliseconds. Reuses one buffer, because new buffers would cause garbage collections unrelated to
+ * the store.
+ */
 const readRanMs = (): number =>
   Number(scheduled.toString('latin1', 0, readSync(schedule, scheduled, 0, scheduled.length, 0)).split(' ')[0]) / 1e6
 

@@ -5,8 +5,10 @@ import { createServer, IncomingMessage, type Server, ServerResponse } from 'node
 import { createServer as createSecureServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import { createSecureContext, DEFAULT_CIPHERS, type SecureContext } from 'node:tls'
-import { sniPreferences } from '../../../base/sni.js'
+import { ingressRelaySource } from '../../../base/cluster-names.js'
 import { destroyIfEndedByReset } from '../../../base/tcp-reset.js'
+import type { NetworkClient } from '../../../node/network/protocol.js'
+import { sniPreferences } from '../../../pki/sni.js'
 import { listenAddress } from '../class.js'
 import type { Forward, IngressServer, KeyPair, Reply, RequestTarget, Router, Scheme } from '../server.js'
 import { type Dial, ReverseProxy } from './proxy.js'
@@ -42,8 +44,11 @@ export class HttpIngressServer implements IngressServer {
   readonly #servers = new Map<number, Server<typeof IngressRequest>>()
   readonly #connections = new Set<Socket>()
   readonly #contexts = new WeakMap<KeyPair, SecureContext>()
+  readonly #network: NetworkClient | undefined
+  readonly #podAddresses = new WeakMap<Socket, Promise<string>>()
 
-  constructor(router: Router, dial: Dial, defaultKeyPair: KeyPair) {
+  constructor(router: Router, dial: Dial, defaultKeyPair: KeyPair, network?: NetworkClient) {
+    this.#network = network
     this.#router = router
     this.#defaultKeyPair = defaultKeyPair
     this.#proxy = new ReverseProxy(async (address, signal) => {
@@ -99,8 +104,16 @@ export class HttpIngressServer implements IngressServer {
     return context
   }
 
-  #route(scheme: Scheme, request: IncomingMessage): Forward | Reply {
-    const target = targetOf(scheme, request)
+  /** A pod's connection comes through a relay on the host's loopback, and must not pass an allow list as the host's. */
+  #clientOf(socket: Socket): string | Promise<string> {
+    if (socket.remoteAddress !== ingressRelaySource || !this.#network) return socket.remoteAddress ?? ''
+    const found = this.#podAddresses.get(socket) ?? this.#network.query('ingressClient', { sourcePort: socket.remotePort ?? 0 })
+    this.#podAddresses.set(socket, found)
+    return found
+  }
+
+  async #route(scheme: Scheme, request: IncomingMessage): Promise<Forward | Reply> {
+    const target = targetOf(scheme, request, await this.#clientOf(request.socket))
     if (!target) return { status: 400, message: 'Invalid host or path' }
     // The ingress is the first proxy, so a client's own values are not trusted.
     const { headers, socket } = request
@@ -113,7 +126,7 @@ export class HttpIngressServer implements IngressServer {
   }
 
   async #request(scheme: Scheme, request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const decision = this.#route(scheme, request)
+    const decision = await this.#route(scheme, request)
     const reply = 'status' in decision ? decision : await this.#proxy.request(request, response, decision)
     if (!reply) return
     request.resume()
@@ -122,7 +135,7 @@ export class HttpIngressServer implements IngressServer {
 
   async #upgrade(scheme: Scheme, request: IncomingMessage, socket: Socket, head: Buffer): Promise<void> {
     socket.on('error', () => {})
-    const decision = this.#route(scheme, request)
+    const decision = await this.#route(scheme, request)
     const reply = 'status' in decision ? decision : await this.#proxy.webSocket(request, socket, head, decision)
     if (!reply) return
     const response = new ServerResponse(request).once('finish', () => socket.destroySoon())
@@ -132,7 +145,7 @@ export class HttpIngressServer implements IngressServer {
   }
 }
 
-function targetOf(scheme: Scheme, { url = '', headers, socket }: IncomingMessage): RequestTarget | undefined {
+function targetOf(scheme: Scheme, { url = '', headers }: IncomingMessage, clientIp: string): RequestTarget | undefined {
   const parts = /^(?:https?:\/\/([^/?#]+)|(?=\/))(\/[^?#]*)?(\?.*)?$/.exec(url)
   if (!parts) return undefined
   const [, authority, rawPath = '/', query = ''] = parts
@@ -141,7 +154,7 @@ function targetOf(scheme: Scheme, { url = '', headers, socket }: IncomingMessage
   if (host === undefined) return undefined
   // The backend gets the path that was matched, so /public/../admin cannot pass as /public.
   const path = /[/\\](\.|%2e)/i.test(rawPath) ? new URL(`http://host${rawPath}`).pathname : rawPath
-  return { scheme, host, path, query, clientIp: socket.remoteAddress ?? '' }
+  return { scheme, host, path, query, clientIp }
 }
 
 function send(response: ServerResponse, { status, message, location }: Reply): void {

@@ -37,7 +37,10 @@ function loadClient(name: string): new (options: object) => Client {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'MODULE_NOT_FOUND') throw error
     }
-  throw new Error(`the client is not installed. Run "npm install ${name}" and start the cluster again`)
+  // An Elasticsearch server refuses a client of a later major version.
+  const install =
+    name === packages.elasticsearch ? `"npm install ${name}@MAJOR" with your server's major version, such as @8,` : `"npm install ${name}"`
+  throw new Error(`the client is not installed. Run ${install} and start the cluster again`)
 }
 
 function connect({ type, url, caFile, authorizationFile }: SinkConfig): Client {

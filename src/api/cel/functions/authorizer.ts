@@ -1,18 +1,20 @@
-/** `authorizer.group('apps').resource('deployments').check('create').allowed()` (pkg/cel/library/authz.go). */
+/**
+ * The authorizer library, as in `authorizer.group('apps').resource('deployments').check('create').allowed()` (pkg/cel/library/authz.go).
+ */
 import { nameRules } from '../../validation/names.js'
 import { noOverload } from '../compare.js'
 import { boolType, stringType, structType, type Type } from '../types.js'
-import { Fault, Opaque, type Value } from '../values.js'
+import { CelError, Opaque, type Value } from '../values.js'
 import { type Library, member, type Overload } from './declare.js'
 
-/** Who asks: the request's user, or an account by its namespace and name. */
-export type Asker = 'user' | { readonly namespace: string; readonly name: string }
+/** The subject of a check: the request's user, or a service account. */
+type Principal = 'user' | { readonly namespace: string; readonly name: string }
 
-/** What an expression asks of the authorizer. */
+/** An authorization check that an expression requests. */
 export interface AccessCheck {
-  readonly asker: Asker
+  readonly asker: Principal
   readonly verb: string
-  /** For what is no resource. */
+  /** The URL path, for a non-resource check. */
   readonly path?: string
   readonly group?: string
   readonly resource?: string
@@ -22,7 +24,7 @@ export interface AccessCheck {
   readonly fieldSelector?: string
   readonly labelSelector?: string
 }
-export interface Decision {
+interface Decision {
   readonly allowed: boolean
   readonly reason?: string
   readonly error?: string
@@ -36,8 +38,8 @@ const groupType = name('GroupCheck')
 export const resourceCheckType = name('ResourceCheck')
 const decisionType = name('Decision')
 
-/** A step on the way to a decision. */
-class Step extends Opaque {
+/** A partly built check: an Authorizer, PathCheck, GroupCheck or ResourceCheck. */
+class CheckBuilder extends Opaque {
   readonly typeName: string
   readonly decide: Decide
   readonly check: Omit<AccessCheck, 'verb'>
@@ -47,8 +49,8 @@ class Step extends Opaque {
     this.decide = decide
     this.check = check
   }
-  equals(other: Value): boolean | Fault {
-    return other instanceof Step ? other === this : noOverload()
+  equals(other: Value): boolean | CelError {
+    return other instanceof CheckBuilder ? other === this : noOverload()
   }
 }
 
@@ -59,60 +61,62 @@ class DecisionValue extends Opaque {
     super()
     this.decision = decision
   }
-  equals(other: Value): boolean | Fault {
+  equals(other: Value): boolean | CelError {
     return other instanceof DecisionValue ? other === this : noOverload()
   }
 }
 
-export const authorizer = (decide: Decide): Value => new Step(authorizerType, decide, { asker: 'user' })
+export const authorizer = (decide: Decide): Value => new CheckBuilder(authorizerType, decide, { asker: 'user' })
 
-/** The check of the very resource that a request is for. */
+/** Returns the value of `authorizer.requestResource`: a check on the requested resource. */
 export const resourceCheck = (decide: Decide, check: Omit<AccessCheck, 'verb' | 'asker'>): Value =>
-  new Step(resourceCheckType, decide, { asker: 'user', ...check })
+  new CheckBuilder(resourceCheckType, decide, { asker: 'user', ...check })
 
 const isBlank = (text: string): boolean => text.trim() === ''
-const narrowed =
+const withField =
   (type: Type, field: Exclude<keyof AccessCheck, 'verb' | 'asker'>, blank?: string) =>
-  (step: Step, value: string): Value =>
-    blank !== undefined && isBlank(value) ? new Fault(blank) : new Step(type, step.decide, { ...step.check, [field]: value })
+  (builder: CheckBuilder, value: string): Value =>
+    blank !== undefined && isBlank(value)
+      ? new CelError(blank)
+      : new CheckBuilder(type, builder.decide, { ...builder.check, [field]: value })
 
-function serviceAccount(step: Step, namespace: string, account: string): Value {
-  if (nameRules['dns-subdomain'](account, false).length > 0) return new Fault('Invalid service account name')
-  if (nameRules['dns-label'](namespace, false).length > 0) return new Fault('Invalid service account namespace')
-  return new Step(authorizerType, step.decide, { asker: { namespace, name: account } })
+function serviceAccount(builder: CheckBuilder, namespace: string, account: string): Value {
+  if (nameRules['dns-subdomain'](account, false).length > 0) return new CelError('Invalid service account name')
+  if (nameRules['dns-label'](namespace, false).length > 0) return new CelError('Invalid service account namespace')
+  return new CheckBuilder(authorizerType, builder.decide, { asker: { namespace, name: account } })
 }
 
-const decided = ({ decide, check }: Step, verb: string): Value => new DecisionValue(decide({ ...check, verb }))
-const narrowing = (id: string, field: 'subresource' | 'namespace' | 'name' | 'fieldSelector' | 'labelSelector'): readonly Overload[] => [
-  member(id, [resourceCheckType, stringType], resourceCheckType, narrowed(resourceCheckType, field)),
+const runCheck = ({ decide, check }: CheckBuilder, verb: string): Value => new DecisionValue(decide({ ...check, verb }))
+const fieldSetter = (id: string, field: 'subresource' | 'namespace' | 'name' | 'fieldSelector' | 'labelSelector'): readonly Overload[] => [
+  member(id, [resourceCheckType, stringType], resourceCheckType, withField(resourceCheckType, field)),
 ]
-const told = (id: string, type: Type, tell: (decision: Decision) => Value): readonly Overload[] => [
-  member(id, [decisionType], type, ({ decision }: DecisionValue) => tell(decision)),
+const decisionGetter = (id: string, type: Type, read: (decision: Decision) => Value): readonly Overload[] => [
+  member(id, [decisionType], type, ({ decision }: DecisionValue) => read(decision)),
 ]
 
 export const authorizerFunctions: Library = {
-  path: [member('authorizer_path', [authorizerType, stringType], pathType, narrowed(pathType, 'path', 'path must not be empty'))],
-  group: [member('authorizer_group', [authorizerType, stringType], groupType, narrowed(groupType, 'group'))],
+  path: [member('authorizer_path', [authorizerType, stringType], pathType, withField(pathType, 'path', 'path must not be empty'))],
+  group: [member('authorizer_group', [authorizerType, stringType], groupType, withField(groupType, 'group'))],
   serviceAccount: [member('authorizer_serviceaccount', [authorizerType, stringType, stringType], authorizerType, serviceAccount)],
   resource: [
     member(
       'groupcheck_resource',
       [groupType, stringType],
       resourceCheckType,
-      narrowed(resourceCheckType, 'resource', 'resource must not be empty'),
+      withField(resourceCheckType, 'resource', 'resource must not be empty'),
     ),
   ],
-  subresource: narrowing('resourcecheck_subresource', 'subresource'),
-  namespace: narrowing('resourcecheck_namespace', 'namespace'),
-  name: narrowing('resourcecheck_name', 'name'),
-  fieldSelector: narrowing('authorizer_fieldselector', 'fieldSelector'),
-  labelSelector: narrowing('authorizer_labelselector', 'labelSelector'),
+  subresource: fieldSetter('resourcecheck_subresource', 'subresource'),
+  namespace: fieldSetter('resourcecheck_namespace', 'namespace'),
+  name: fieldSetter('resourcecheck_name', 'name'),
+  fieldSelector: fieldSetter('authorizer_fieldselector', 'fieldSelector'),
+  labelSelector: fieldSetter('authorizer_labelselector', 'labelSelector'),
   check: [
-    member('pathcheck_check', [pathType, stringType], decisionType, decided),
-    member('resourcecheck_check', [resourceCheckType, stringType], decisionType, decided),
+    member('pathcheck_check', [pathType, stringType], decisionType, runCheck),
+    member('resourcecheck_check', [resourceCheckType, stringType], decisionType, runCheck),
   ],
-  errored: told('decision_errored', boolType, ({ error }) => error !== undefined),
-  error: told('decision_error', stringType, ({ error = '' }) => error),
-  allowed: told('decision_allowed', boolType, ({ allowed }) => allowed),
-  reason: told('decision_reason', stringType, ({ reason = '' }) => reason),
+  errored: decisionGetter('decision_errored', boolType, ({ error }) => error !== undefined),
+  error: decisionGetter('decision_error', stringType, ({ error = '' }) => error),
+  allowed: decisionGetter('decision_allowed', boolType, ({ allowed }) => allowed),
+  reason: decisionGetter('decision_reason', stringType, ({ reason = '' }) => reason),
 }

@@ -1,21 +1,21 @@
-/** How functions are declared: by overloads, each with the types it takes and gives. */
+/** Helpers for declaring CEL functions. A function is a list of overloads, each with argument and result types. */
 import { dynType, type Type } from '../types.js'
 import { List, Mapping, TypeValue, typeNameOf, type Value } from '../values.js'
 
 export interface Overload {
-  /** cel-go's name of it, by which costs are known. */
+  /** cel-go's overload id, which is the key for cost tables. */
   readonly id: string
-  /** Called on its first argument, `a.f(b)`. */
+  /** True if the first argument is the receiver, as in `a.f(b)`. */
   readonly isMember: boolean
   readonly args: readonly Type[]
   readonly result: Type
-  /** Gets values of the types it takes. */
+  /** The implementation. Its arguments have the declared types. */
   readonly call: (...args: Value[]) => Value
-  /** Takes at run time more than its types say: lists that are flat already. */
+  /** Skips the runtime type check of the arguments, so that flatten() also accepts a list that is already flat. */
   readonly isLoose?: true
 }
 
-/** Functions by name. */
+/** Overloads by function name. */
 export type Library = Readonly<Record<string, readonly Overload[]>>
 export type Functions = ReadonlyMap<string, readonly Overload[]>
 
@@ -27,21 +27,21 @@ const overload =
     isMember,
     args,
     result,
-    // The arguments' types are looked at before every call.
+    // The cast is safe because argument types are checked before every call.
     call: call as unknown as Overload['call'],
   })
 
 export const global = overload(false)
 export const member = overload(true)
 
-export function joined(...libraries: readonly Library[]): Functions {
+export function mergeLibraries(...libraries: readonly Library[]): Functions {
   const functions = new Map<string, readonly Overload[]>()
   for (const library of libraries)
     for (const [name, overloads] of Object.entries(library)) functions.set(name, [...(functions.get(name) ?? []), ...overloads])
   return functions
 }
 
-/** Whether the value is of the type; of a list or map the first element tells. */
+/** Reports whether a value has the type. For a list, only the first element is checked. */
 export function isOfType(value: Value, { kind, name, parameters }: Type): boolean {
   switch (kind) {
     case 'dyn':

@@ -1,22 +1,28 @@
-/** `"%s is %d".format([a, b])` (cel-go's ext/formatting.go). What reads the clauses serves the checker as well. */
-import { Duration, Fault, type List, List as ListClass, Mapping, Timestamp, TypeValue, typeNameOf, Uint, type Value } from '../values.js'
-import { longest, tooCostly } from './arithmetic.js'
+/** Implements `"%s is %d".format([a, b])` (cel-go's ext/formatting.go). Compile-time validation uses the same format string parser. */
+import { CelError, Duration, type List, List as ListClass, Mapping, Timestamp, TypeValue, typeNameOf, Uint, type Value } from '../values.js'
+import { costLimitError, lengthMax } from './arithmetic.js'
 import { formatDouble } from './conversions.js'
 import { formatDuration, formatTimestamp } from './time.js'
 
-/** One place in the text where an argument goes. */
+/** A formatting clause such as `%d` or `%.2f`. */
 export interface Clause {
   readonly letter: string
-  /** Decimals, where they are said. */
+  /** The precision, if the clause has one. */
   readonly precision: number | undefined
 }
 
-/** The text's parts: as they are, or clauses. `fault` is what is wrong with the one where reading ended. */
-export function clausesOf(text: string, count: number): { readonly parts: readonly (string | Clause)[]; readonly fault?: string } {
+/**
+ * Splits a format string into literal text and clauses, for `count` arguments. Stops at the first error and returns it with the parts
+ * before it.
+ */
+export function parseFormatString(
+  text: string,
+  count: number,
+): { readonly parts: readonly (string | Clause)[]; readonly parseError?: string } {
   const parts: (string | Clause)[] = []
   let used = 0
   let at = 0
-  const stop = (fault: string) => ({ parts, fault })
+  const stop = (parseError: string) => ({ parts, parseError })
   while (at < text.length) {
     const sign = text.indexOf('%', at)
     parts.push(text.slice(at, sign < 0 ? undefined : sign))
@@ -29,13 +35,13 @@ export function clausesOf(text: string, count: number): { readonly parts: readon
     if (used >= count) return stop(`index ${used} out of range`)
     if (sign + 1 >= text.length) return stop('unexpected end of string')
     const [all, digits, letter] = /^(?:\.(\d*))?(.)?/su.exec(text.slice(sign + 1)) ?? ['']
-    const wrong = 'could not parse formatting clause: '
-    if (letter === undefined) return stop(`${wrong}error while parsing precision: could not find end of precision specifier`)
+    const prefix = 'could not parse formatting clause: '
+    if (letter === undefined) return stop(`${prefix}error while parsing precision: could not find end of precision specifier`)
     if (digits === '')
       return stop(
-        `${wrong}error while parsing precision: error while converting precision to integer: strconv.Atoi: parsing "": invalid syntax`,
+        `${prefix}error while parsing precision: error while converting precision to integer: strconv.Atoi: parsing "": invalid syntax`,
       )
-    if (!'sdfebxXo'.includes(letter)) return stop(`${wrong}unrecognized formatting clause "${letter}"`)
+    if (!'sdfebxXo'.includes(letter)) return stop(`${prefix}unrecognized formatting clause "${letter}"`)
     parts.push({ letter, precision: digits === undefined ? undefined : Number(digits) })
     used++
     at = sign + 1 + all.length
@@ -43,8 +49,8 @@ export function clausesOf(text: string, count: number): { readonly parts: readon
   return { parts }
 }
 
-/** What a clause says of a value it does not take, without the type's name. */
-export const refusals: Readonly<Record<string, string>> = {
+/** Each clause's error message for an unsupported value. The caller appends the type name. */
+export const typeErrors: Readonly<Record<string, string>> = {
   s: 'string clause can only be used on strings, bools, bytes, ints, doubles, maps, lists, types, durations, and timestamps, was given ',
   d: 'decimal clause can only be used on integers, was given ',
   f: 'fixed-point clause can only be used on doubles, was given ',
@@ -55,8 +61,8 @@ export const refusals: Readonly<Record<string, string>> = {
   o: 'octal clause can only be used on integers, was given ',
 }
 
-export function formatText(text: string, args: List): Value {
-  const { parts, fault } = clausesOf(text, args.size)
+export function formatString(text: string, args: List): Value {
+  const { parts, parseError } = parseFormatString(text, args.size)
   let result = ''
   let next = 0
   for (const part of parts) {
@@ -65,53 +71,53 @@ export function formatText(text: string, args: List): Value {
       continue
     }
     const value = args.at(next++)
-    const formatted = one(part, value)
-    if (formatted instanceof Fault) return formatted
-    if (formatted === undefined) return new Fault(`error during formatting: ${refusals[part.letter]}${typeNameOf(value)}`)
+    const formatted = formatClause(part, value)
+    if (formatted instanceof CelError) return formatted
+    if (formatted === undefined) return new CelError(`error during formatting: ${typeErrors[part.letter]}${typeNameOf(value)}`)
     result += formatted
-    if (result.length > longest) return tooCostly()
+    if (result.length > lengthMax) return costLimitError()
   }
-  return fault === undefined ? result : new Fault(fault)
+  return parseError === undefined ? result : new CelError(parseError)
 }
 
-function one({ letter, precision }: Clause, value: Value): string | undefined | Fault {
+function formatClause({ letter, precision }: Clause, value: Value): string | undefined | CelError {
   switch (letter) {
     case 's':
-      return plain(value)
+      return stringOf(value)
     case 'd':
       return typeof value === 'bigint' ? String(value) : value instanceof Uint ? String(value.value) : undefined
     case 'f':
     case 'e':
       return decimal(value, letter, precision ?? 6)
     case 'b':
-      return typeof value === 'boolean' ? String(Number(value)) : based(value, 2)
+      return typeof value === 'boolean' ? String(Number(value)) : inRadix(value, 2)
     case 'o':
-      return based(value, 8)
+      return inRadix(value, 8)
     default: {
       const bytes = typeof value === 'string' ? new TextEncoder().encode(value) : value
-      const hex = bytes instanceof Uint8Array ? [...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('') : based(value, 16)
+      const hex = bytes instanceof Uint8Array ? [...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('') : inRadix(value, 16)
       return letter === 'X' ? hex?.toUpperCase() : hex
     }
   }
 }
 
-const based = (value: Value, base: number): string | undefined =>
+const inRadix = (value: Value, base: number): string | undefined =>
   typeof value === 'bigint' ? value.toString(base) : value instanceof Uint ? value.value.toString(base) : undefined
 
 const special: Readonly<Record<string, number>> = { NaN: Number.NaN, Infinity, '-Infinity': -Infinity }
 
-/** In English's way: thousands apart, `×10⁰³` for exponents. */
-function decimal(given: Value, letter: 'f' | 'e', precision: number): string | undefined | Fault {
+/** Formats for the English locale, with thousands separators and exponents such as `×10⁰³`. */
+function decimal(given: Value, letter: 'f' | 'e', precision: number): string | undefined | CelError {
   const value = typeof given === 'string' ? special[given] : given
   if (typeof value !== 'number') return undefined
-  if (precision > 1000) return tooCostly()
+  if (precision > 1000) return costLimitError()
   if (Number.isNaN(value)) return 'NaN'
   if (!Number.isFinite(value)) return value > 0 ? '∞' : '-∞'
   if (letter === 'f') return grouped(fixed(value, precision))
   const [digits = '', exponent = '0'] = value.toExponential(6).split('e')
   const power = Number(exponent)
   const superscript = `${power < 0 ? '⁻' : ''}${[...String(Math.abs(power)).padStart(2, '0')].map((digit) => '⁰¹²³⁴⁵⁶⁷⁸⁹'[Number(digit)]).join('')}`
-  // What is said of decimals upstream takes for the width.
+  // Upstream uses the precision as the field width here.
   return `${digits}×10${superscript}`.padStart(precision)
 }
 
@@ -120,7 +126,7 @@ function fixed(value: number, precision: number): string {
   return String(BigInt(value)) + (precision > 0 ? `.${'0'.repeat(precision)}` : '')
 }
 
-/** Half-way goes to the even digit, as Go rounds. */
+/** Rounds half to even, as Go does. */
 function rounded(value: number, precision: number): string {
   const text = value.toFixed(precision)
   const exact = value.toFixed(100)
@@ -136,14 +142,14 @@ const grouped = (text: string): string => {
   return whole.replace(/\B(?=(?:\d{3})+$)/g, ',') + (fraction === undefined ? '' : `.${fraction}`)
 }
 
-/** As `%s` shows it; undefined for what it does not take. */
-function plain(value: Value): string | undefined {
+/** Formats a value for `%s`. Returns undefined for unsupported types. */
+function stringOf(value: Value): string | undefined {
   if (typeof value === 'string') return value
   if (typeof value === 'boolean' || typeof value === 'bigint') return String(value)
   if (typeof value === 'number') return formatDouble(value)
   if (value === null) return 'null'
-  if (value instanceof ListClass) return listed(value)
-  if (value instanceof Mapping) return mapped(value)
+  if (value instanceof ListClass) return formatList(value)
+  if (value instanceof Mapping) return formatMap(value)
   if (value instanceof Uint) return String(value.value)
   if (value instanceof Uint8Array) return new TextDecoder().decode(value)
   if (value instanceof Timestamp) return formatTimestamp(value)
@@ -151,23 +157,23 @@ function plain(value: Value): string | undefined {
   return value instanceof TypeValue ? value.name : undefined
 }
 
-/** As an element of a list shows: the way it would be written in an expression. */
+/** Formats a list element or map entry as a CEL literal. */
 function literal(value: Value): string | undefined {
   if (typeof value === 'string') return JSON.stringify(value)
   if (typeof value === 'number')
     return Number.isFinite(value) ? value.toFixed(6) : JSON.stringify(Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf')
-  const text = plain(value)
+  const text = stringOf(value)
   if (value instanceof Uint8Array) return `b${JSON.stringify(text)}`
   if (value instanceof Timestamp) return `timestamp(${JSON.stringify(text)})`
   return value instanceof Duration ? `duration(${JSON.stringify(text)})` : text
 }
 
-function listed(list: List): string | undefined {
+function formatList(list: List): string | undefined {
   const texts = [...list].map(literal)
   return texts.includes(undefined) ? undefined : `[${texts.join(', ')}]`
 }
 
-function mapped(map: Mapping): string | undefined {
+function formatMap(map: Mapping): string | undefined {
   const texts: string[] = []
   for (const key of map.keys()) {
     const value = literal(map.find(key) as Value)

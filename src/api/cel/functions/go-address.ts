@@ -1,53 +1,53 @@
-/** IP addresses and networks as Go's net/netip reads them, with its words for what it does not. */
+/** Parses IP addresses and prefixes like Go's net/netip, with the same error messages. */
 import { quoted } from '../../validation/go-text.js'
 import { type IpAddress, parseIp } from '../../validation/ip.js'
 
 export interface Address extends IpAddress {
-  /** What follows the `%` of an address that holds on one link only. */
+  /** The IPv6 zone, which follows `%`. */
   readonly zone: string
 }
 
-const wrong = (text: string, why: string, at = ''): string => `ParseAddr(${quoted(text)}): ${why}${at && ` (at ${quoted(at)})`}`
+const parseError = (text: string, reason: string, at = ''): string => `ParseAddr(${quoted(text)}): ${reason}${at && ` (at ${quoted(at)})`}`
 
-/** The address, or why there is none. */
+/** Returns the address or an error message. */
 export function parseAddress(text: string): Address | string {
   const kind = /[.:%]/.exec(text)?.[0]
   if (kind === '.') return parseV4(text)
-  if (kind === '%') return wrong(text, 'missing IPv6 address')
-  return kind === ':' ? parseV6(text) : wrong(text, 'unable to parse IP')
+  if (kind === '%') return parseError(text, 'missing IPv6 address')
+  return kind === ':' ? parseV6(text) : parseError(text, 'unable to parse IP')
 }
 
 function parseV4(text: string): Address | string {
   const bytes: number[] = []
   let digits = ''
-  for (const [i, letter] of [...text, '.'].entries()) {
+  for (const [i, char] of [...text, '.'].entries()) {
     const isEnd = i === text.length
-    if (/[0-9]/.test(letter)) {
-      if (digits === '0') return wrong(text, 'IPv4 field has octet with leading zero')
-      digits += letter
-      if (Number(digits) > 255) return wrong(text, 'IPv4 field has value >255')
-    } else if (letter === '.') {
-      if (digits === '') return wrong(text, 'IPv4 field must have at least one digit', text.slice(isEnd ? i - 1 : i))
-      if (!isEnd && bytes.length === 3) return wrong(text, 'IPv4 address too long')
+    if (/[0-9]/.test(char)) {
+      if (digits === '0') return parseError(text, 'IPv4 field has octet with leading zero')
+      digits += char
+      if (Number(digits) > 255) return parseError(text, 'IPv4 field has value >255')
+    } else if (char === '.') {
+      if (digits === '') return parseError(text, 'IPv4 field must have at least one digit', text.slice(isEnd ? i - 1 : i))
+      if (!isEnd && bytes.length === 3) return parseError(text, 'IPv4 address too long')
       bytes.push(Number(digits))
       digits = ''
-    } else return wrong(text, 'unexpected character', text.slice(i))
+    } else return parseError(text, 'unexpected character', text.slice(i))
   }
-  return bytes.length < 4 ? wrong(text, 'IPv4 address too short') : { family: 4, bytes, mapped: false, zone: '' }
+  return bytes.length < 4 ? parseError(text, 'IPv4 address too short') : { family: 4, bytes, mapped: false, zone: '' }
 }
 
 function parseV6(text: string): Address | string {
   const sign = text.indexOf('%')
   const body = sign < 0 ? text : text.slice(0, sign)
   const zone = sign < 0 ? '' : text.slice(sign + 1)
-  if (sign >= 0 && zone === '') return wrong(text, 'zone must be a non-empty string')
+  if (sign >= 0 && zone === '') return parseError(text, 'zone must be a non-empty string')
   const address = parseIp(body)
   if (address && !/(^|[:.])0[0-9]+\./.test(body)) return { ...address, zone }
-  return wrong(text, ...whyNot(body))
+  return parseError(text, ...firstV6Error(body))
 }
 
-/** The first mistake, found as Go's parser goes through the groups. */
-function whyNot(body: string): readonly [string, string?] {
+/** Returns the first error that Go's parser would report for an IPv6 address, and the text at which it occurs. */
+function firstV6Error(body: string): readonly [string, string?] {
   let rest = body
   let groups = 0
   let hasGap = rest.startsWith('::')
@@ -81,9 +81,9 @@ export interface Network {
   readonly bits: number
 }
 
-/** The network with its address as written, or why there is none. */
+/** Parses a CIDR without masking its address. Returns the network or an error message. */
 export function parseNetwork(text: string): Network | string {
-  const fail = (why: string): string => `netip.ParsePrefix(${quoted(text)}): ${why}`
+  const fail = (reason: string): string => `netip.ParsePrefix(${quoted(text)}): ${reason}`
   const slash = text.lastIndexOf('/')
   if (slash < 0) return fail("no '/'")
   const address = parseAddress(text.slice(0, slash))

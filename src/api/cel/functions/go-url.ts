@@ -1,47 +1,47 @@
-/** URLs as Go's net/url reads them, as far as expressions can ask for their parts. */
+/** Parses URLs like Go's net/url, for the parts that expressions can access. */
 import { quoted } from '../../validation/go-text.js'
 import { parseAddress } from './go-address.js'
 
 export interface GoUrl {
   readonly text: string
   readonly scheme: string
-  /** With the port. */
+  /** Includes the port. */
   readonly host: string
   readonly path: string
   readonly query: string
 }
 
-/** What is wrong with a URL, without the URL. */
-class Wrong {
+/** A parse error. Its text does not include the URL. */
+class UrlError {
   readonly why: string
   constructor(why: string) {
     this.why = why
   }
 }
 
-/** The URL of a request: with a scheme or a path from the root. Or Go's words for why it is none. */
+/** Like url.ParseRequestURI: accepts an absolute URL or an absolute path. Returns the URL or Go's error message. */
 export function parseRequestUrl(text: string): GoUrl | string {
   try {
     return parse(text)
   } catch (error) {
-    if (error instanceof Wrong) return `parse ${quoted(text)}: ${error.why}`
+    if (error instanceof UrlError) return `parse ${quoted(text)}: ${error.why}`
     throw error
   }
 }
 
 function parse(text: string): GoUrl {
-  if (/\p{Cc}/u.test(text.replace(/[\u0080-\u009f]/g, ''))) throw new Wrong('net/url: invalid control character in URL')
-  if (text === '') throw new Wrong('empty url')
+  if (/\p{Cc}/u.test(text.replace(/[\u0080-\u009f]/g, ''))) throw new UrlError('net/url: invalid control character in URL')
+  if (text === '') throw new UrlError('empty url')
   const nothing = { text, scheme: '', host: '', path: '', query: '' }
   if (text === '*') return { ...nothing, path: '*' }
-  if (text.startsWith(':')) throw new Wrong('missing protocol scheme')
+  if (text.startsWith(':')) throw new UrlError('missing protocol scheme')
   const scheme = /^([a-zA-Z][a-zA-Z0-9+.-]*):/.exec(text)?.[1] ?? ''
   const [beforeFragment = ''] = text.slice(scheme === '' ? 0 : scheme.length + 1).split('#')
   const mark = beforeFragment.indexOf('?')
   const rest = mark < 0 ? beforeFragment : beforeFragment.slice(0, mark)
   const found = { ...nothing, scheme: scheme.toLowerCase(), query: mark < 0 ? '' : beforeFragment.slice(mark + 1) }
   if (!rest.startsWith('/')) {
-    if (scheme === '') throw new Wrong('invalid URI for request')
+    if (scheme === '') throw new UrlError('invalid URI for request')
     return found
   }
   if (scheme === '' || !rest.startsWith('//')) return { ...found, path: escapedPath(rest) }
@@ -52,10 +52,10 @@ function parse(text: string): GoUrl {
 
 function hostOf(authority: string, scheme: string): string {
   const at = authority.lastIndexOf('@')
-  if (at >= 0 && !/^[A-Za-z0-9\-._:~!$&'()*+,;=%@]*$/.test(authority.slice(0, at))) throw new Wrong('net/url: invalid userinfo')
+  if (at >= 0 && !/^[A-Za-z0-9\-._:~!$&'()*+,;=%@]*$/.test(authority.slice(0, at))) throw new UrlError('net/url: invalid userinfo')
   const host = authority.slice(at + 1)
   const bracket = host.lastIndexOf('[')
-  if (bracket > 0) throw new Wrong('invalid IP-literal')
+  if (bracket > 0) throw new UrlError('invalid IP-literal')
   if (bracket === 0) return literalHost(host)
   const colon = scheme === 'http' || scheme === 'https' ? host.indexOf(':') : host.lastIndexOf(':')
   if (colon >= 0) checkPort(host.slice(colon))
@@ -64,28 +64,28 @@ function hostOf(authority: string, scheme: string): string {
 
 function literalHost(host: string): string {
   const end = host.lastIndexOf(']')
-  if (end < 0) throw new Wrong("missing ']' in host")
+  if (end < 0) throw new UrlError("missing ']' in host")
   checkPort(host.slice(end + 1))
   const name = unescaped(host.slice(1, end), 'host')
   const address = parseAddress(name)
-  if (typeof address === 'string') throw new Wrong(`invalid host: ${address}`)
-  if (address.family === 4 && !address.mapped) throw new Wrong('invalid IP-literal')
+  if (typeof address === 'string') throw new UrlError(`invalid host: ${address}`)
+  if (address.family === 4 && !address.mapped) throw new UrlError('invalid IP-literal')
   return `[${name}]${host.slice(end + 1)}`
 }
 
 function checkPort(text: string): void {
-  if (!/^(?::[0-9]*)?$/.test(text)) throw new Wrong(`invalid port ${quoted(text)} after host`)
+  if (!/^(?::[0-9]*)?$/.test(text)) throw new UrlError(`invalid port ${quoted(text)} after host`)
 }
 
-/** Resolves `%41`; in hosts only what is no ASCII may be written so. */
+/** Decodes percent escapes. A host may escape only non-ASCII bytes and `%`. */
 function unescaped(text: string, where: 'host' | 'path'): string {
   const bad = /%(?![0-9a-fA-F]{2}).{0,2}/.exec(text)?.[0]
-  if (bad !== undefined) throw new Wrong(`invalid URL escape ${quoted(bad)}`)
+  if (bad !== undefined) throw new UrlError(`invalid URL escape ${quoted(bad)}`)
   if (where === 'host') {
     const ascii = /%(?!25)[0-7][0-9a-fA-F]/.exec(text)?.[0]
-    if (ascii !== undefined) throw new Wrong(`invalid URL escape ${quoted(ascii)}`)
-    const letter = /[ "<>\\^`{|}]/.exec(text)?.[0]
-    if (letter !== undefined && !'"<>'.includes(letter)) throw new Wrong(`invalid character ${quoted(letter)} in host name`)
+    if (ascii !== undefined) throw new UrlError(`invalid URL escape ${quoted(ascii)}`)
+    const char = /[ "<>\\^`{|}]/.exec(text)?.[0]
+    if (char !== undefined && !'"<>'.includes(char)) throw new UrlError(`invalid character ${quoted(char)} in host name`)
   }
   return decoded(text)
 }
@@ -98,19 +98,19 @@ function decoded(text: string): string {
   return new TextDecoder().decode(Uint8Array.from(bytes))
 }
 
-/** The path as it was written where that is a way to write it; else written anew. */
+/** Returns the path unchanged if it is a valid encoding, and re-encodes it otherwise. */
 function escapedPath(path: string): string {
   const plain = unescaped(path, 'path')
   if (/^[A-Za-z0-9\-._~!$&'()*+,;=:@/[\]%]*$/.test(path)) return path
   return [...new TextEncoder().encode(plain)]
     .map((byte) => {
-      const letter = String.fromCharCode(byte)
-      return /[A-Za-z0-9\-._~$&+,/:;=@]/.test(letter) ? letter : `%${byte.toString(16).toUpperCase().padStart(2, '0')}`
+      const char = String.fromCharCode(byte)
+      return /[A-Za-z0-9\-._~$&+,/:;=@]/.test(char) ? char : `%${byte.toString(16).toUpperCase().padStart(2, '0')}`
     })
     .join('')
 }
 
-/** The query's values by name; what cannot be read is left out. */
+/** Returns the query values by name, skipping malformed pairs. */
 export function queryOf({ query }: GoUrl): Map<string, string[]> {
   const values = new Map<string, string[]>()
   for (const pair of query.split('&')) {

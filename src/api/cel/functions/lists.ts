@@ -1,4 +1,4 @@
-/** Lists: Kubernetes' own functions and those of cel-go's ext/lists.go and ext/sets.go. */
+/** List functions: Kubernetes' list library, and cel-go's ext/lists.go and ext/sets.go. */
 import { compare, equal, noOverload } from '../compare.js'
 import {
   boolType,
@@ -15,8 +15,8 @@ import {
   timestampType,
   uintType,
 } from '../types.js'
-import { ArrayList, Duration, EntryMap, Fault, keyOf, List, type Mapping, sizeOf, typeNameOf, Uint, type Value } from '../values.js'
-import { int, longest, tooCostly, uint } from './arithmetic.js'
+import { ArrayList, CelError, Duration, EntryMap, keyOf, List, type Mapping, sizeOf, typeNameOf, Uint, type Value } from '../values.js'
+import { costLimitError, int, lengthMax, uint } from './arithmetic.js'
 import { global, type Library, member, type Overload } from './declare.js'
 
 const any = parameter('A')
@@ -36,7 +36,7 @@ function isSorted(list: List): Value {
   let before: Value | undefined
   for (const element of list) {
     const order = before === undefined ? 0 : compare(before, element)
-    if (order instanceof Fault) return order
+    if (order instanceof CelError) return order
     if (order > 0) return false
     before = element
   }
@@ -49,10 +49,10 @@ const extreme =
     let best: Value | undefined
     for (const element of list) {
       const order = best === undefined ? wanted : compare(element, best)
-      if (order instanceof Fault) return order
+      if (order instanceof CelError) return order
       if (order === wanted) best = element
     }
-    return best ?? new Fault(`${name} called on empty list`)
+    return best ?? new CelError(`${name} called on empty list`)
   }
 
 const addition: Readonly<Record<string, readonly [Value, (a: never, b: never) => Value]>> = {
@@ -63,7 +63,7 @@ const addition: Readonly<Record<string, readonly [Value, (a: never, b: never) =>
     new Duration(0n),
     (a: Duration, b: Duration) => {
       const sum = int(a.nanoseconds + b.nanoseconds)
-      return sum instanceof Fault ? sum : new Duration(sum)
+      return sum instanceof CelError ? sum : new Duration(sum)
     },
   ],
 }
@@ -75,12 +75,12 @@ const sum =
     for (const element of list) {
       if (typeNameOf(element) !== typeNameOf(zero)) return noOverload()
       total = add(total as never, element as never)
-      if (total instanceof Fault) return total
+      if (total instanceof CelError) return total
     }
     return total
   }
 
-const place = (indexes: Iterable<number>, list: List, wanted: Value): bigint => {
+const findIndex = (indexes: Iterable<number>, list: List, wanted: Value): bigint => {
   for (const i of indexes) if (equal(list.at(i), wanted) === true) return BigInt(i)
   return -1n
 }
@@ -91,29 +91,29 @@ const downwards = function* (size: number): Generator<number> {
   for (let i = size - 1; i >= 0; i--) yield i
 }
 
-/** Whether the list has the value; a fault where that cannot be told. */
-export function contains(list: List, wanted: Value): boolean | Fault {
-  let unclear: Fault | undefined
+/** Reports whether the list contains the value. Returns an error if no element matches and some comparison failed. */
+export function contains(list: List, wanted: Value): boolean | CelError {
+  let firstError: CelError | undefined
   for (const element of list) {
     const same = equal(element, wanted)
     if (same === true) return true
-    if (same instanceof Fault) unclear ??= same
+    if (same instanceof CelError) firstError ??= same
   }
-  return unclear ?? false
+  return firstError ?? false
 }
 
 function slice(list: List, start: bigint, end: bigint): Value {
-  const wrong = (why: string): Fault => new Fault(`cannot slice(${start}, ${end}), ${why}`)
-  if (start < 0n || end < 0n) return wrong('negative indexes not supported')
-  if (start > end) return wrong('start index must be less than or equal to end index')
-  if (end > list.size) return wrong(`list is length ${list.size}`)
+  const sliceError = (why: string): CelError => new CelError(`cannot slice(${start}, ${end}), ${why}`)
+  if (start < 0n || end < 0n) return sliceError('negative indexes not supported')
+  if (start > end) return sliceError('start index must be less than or equal to end index')
+  if (end > list.size) return sliceError(`list is length ${list.size}`)
   const elements: Value[] = []
   for (let i = Number(start); i < end; i++) elements.push(list.at(i))
   return new ArrayList(elements)
 }
 
 function flatten(list: List, depth = 1n): Value {
-  if (depth < 0n) return new Fault('level must be non-negative')
+  if (depth < 0n) return new CelError('level must be non-negative')
   const elements: Value[] = []
   const add = (from: List, left: bigint): void => {
     for (const element of from) {
@@ -128,16 +128,16 @@ function flatten(list: List, depth = 1n): Value {
 function sortedBy(list: List, keys: List): Value {
   if (list.size !== keys.size) {
     const why = `expected a list of the same size as the associated keys list, but got ${list.size} and ${keys.size} elements respectively`
-    return new Fault(`@sortByAssociatedKeys() ${why}`)
+    return new CelError(`@sortByAssociatedKeys() ${why}`)
   }
   const type = keys.size > 0 ? typeNameOf(keys.at(0)) : ''
   const pairs: (readonly [Value, Value])[] = []
   for (let i = 0; i < list.size; i++) {
     const key = keys.at(i)
-    if (typeNameOf(key) !== type) return new Fault('list elements must have the same type')
+    if (typeNameOf(key) !== type) return new CelError('list elements must have the same type')
     pairs.push([key, list.at(i)])
   }
-  if (pairs[0] && compare(pairs[0][0], pairs[0][0]) instanceof Fault) return new Fault('list elements must be comparable')
+  if (pairs[0] && compare(pairs[0][0], pairs[0][0]) instanceof CelError) return new CelError('list elements must be comparable')
   pairs.sort(([a], [b]) => Number(compare(a, b)))
   return new ArrayList(pairs.map(([, element]) => element))
 }
@@ -155,31 +155,31 @@ function distinct(list: List): Value {
 }
 
 const range = (count: bigint): Value =>
-  count > longest ? tooCostly() : new ArrayList(Array.from({ length: Math.max(0, Number(count)) }, (_, i) => BigInt(i)))
+  count > lengthMax ? costLimitError() : new ArrayList(Array.from({ length: Math.max(0, Number(count)) }, (_, i) => BigInt(i)))
 
-const holdsAll = (list: List, wanted: List): boolean | Fault => {
+const containsAll = (list: List, wanted: List): boolean | CelError => {
   for (const element of wanted) {
     const has = contains(list, element)
     if (has !== true) return has
   }
   return true
 }
-const both = (a: List, b: List): boolean | Fault => {
-  const first = holdsAll(a, b)
-  return first === true ? holdsAll(b, a) : first
+const equivalent = (a: List, b: List): boolean | CelError => {
+  const first = containsAll(a, b)
+  return first === true ? containsAll(b, a) : first
 }
 
 const perType = (make: (name: string, type: Type) => Overload): readonly Overload[] => comparable.map(([name, type]) => make(name, type))
 const pair = [anyList, anyList]
 const keyed = mapOf(parameter('K'), parameter('V'))
 
-/** A map that grows while a loop gathers in it. */
+/** A comprehension's accumulator, which is inserted into in place. */
 export class GrowingMap extends EntryMap {}
 
 function inserted(map: EntryMap, key: Value, value: Value): Value {
   const name = keyOf(key)
-  if (name === undefined) return new Fault(`unsupported key type: ${typeNameOf(key)}`)
-  if (map.entries.has(name)) return new Fault(`insert failed: key ${String(key)} already exists`)
+  if (name === undefined) return new CelError(`unsupported key type: ${typeNameOf(key)}`)
+  if (map.entries.has(name)) return new CelError(`insert failed: key ${String(key)} already exists`)
   const target = map instanceof GrowingMap ? map : new EntryMap(map.entries.values())
   target.entries.set(name, [key, value])
   return target
@@ -189,7 +189,7 @@ function insertedAll(map: EntryMap, more: Mapping): Value {
   let target: Value = map
   for (const key of more.keys()) {
     target = inserted(target as EntryMap, key, more.find(key) as Value)
-    if (target instanceof Fault) return target
+    if (target instanceof CelError) return target
   }
   return target
 }
@@ -206,9 +206,9 @@ export const listFunctions: Library = {
     .map(([name, type]) => member(`list_${name}_sum_${name}`, [listOf(type)], type, sum(name))),
   max: perType((name, type) => member(`list_${name}_max_${name}`, [listOf(type)], type, extreme('max', 1))),
   min: perType((name, type) => member(`list_${name}_min_${name}`, [listOf(type)], type, extreme('min', -1))),
-  indexOf: [member('list_a_index_of_int', [anyList, any], intType, (list: List, one: Value) => place(upwards(list.size), list, one))],
+  indexOf: [member('list_a_index_of_int', [anyList, any], intType, (list: List, one: Value) => findIndex(upwards(list.size), list, one))],
   lastIndexOf: [
-    member('list_a_last_index_of_int', [anyList, any], intType, (list: List, one: Value) => place(downwards(list.size), list, one)),
+    member('list_a_last_index_of_int', [anyList, any], intType, (list: List, one: Value) => findIndex(downwards(list.size), list, one)),
   ],
   slice: [member('list_slice', [anyList, intType, intType], anyList, slice)],
   flatten: [
@@ -220,8 +220,8 @@ export const listFunctions: Library = {
   'lists.range': [global('lists_range', [intType], listOf(intType), range)],
   reverse: [member('list_reverse', [anyList], anyList, (list: List) => new ArrayList([...list].reverse()))],
   distinct: [member('list_distinct', [anyList], anyList, distinct)],
-  'sets.contains': [global('list_sets_contains_list', pair, boolType, holdsAll)],
-  'sets.equivalent': [global('list_sets_equivalent_list', pair, boolType, both)],
+  'sets.contains': [global('list_sets_contains_list', pair, boolType, containsAll)],
+  'sets.equivalent': [global('list_sets_equivalent_list', pair, boolType, equivalent)],
   'sets.intersects': [
     global('list_sets_intersects_list', pair, boolType, (a: List, b: List) => [...a].some((one) => contains(b, one) === true)),
   ],

@@ -1,33 +1,33 @@
-/** `format.dns1123Label().validate(x)`: the forms that names and other texts of the API have (pkg/cel/library/format.go). */
+/** The format library, as in `format.dns1123Label().validate(x)`. It validates names and other API strings (pkg/cel/library/format.go). */
 import { hasFormat } from '../../validation/apiextensions/formats.js'
 import { isLabelValue, isQualifiedName, nameRules } from '../../validation/names.js'
 import { noOverload } from '../compare.js'
 import { listOf, optionalOf, stringType, structType } from '../types.js'
-import { ArrayList, type Fault, none, Opaque, Optional, type Value } from '../values.js'
+import { ArrayList, type CelError, none, Opaque, Optional, type Value } from '../values.js'
 import { global, type Library, member } from './declare.js'
 import { parseRequestUrl } from './go-url.js'
 
-export const formatType = structType('kubernetes.NamedFormat')
+const formatType = structType('kubernetes.NamedFormat')
 
 export class Format extends Opaque {
   readonly typeName = formatType.name
   readonly name: string
-  /** What is wrong with the text. */
-  readonly judge: (text: string) => readonly string[]
-  /** Of the regular expression that does it, or one like it; its cost is told by that. */
+  /** Returns the validation errors for a string. */
+  readonly check: (text: string) => readonly string[]
+  /** The length of the format's regular expression, or of an equivalent one. The runtime cost depends on it. */
   readonly regexLength: number
-  constructor(name: string, regexLength: number, judge: (text: string) => readonly string[]) {
+  constructor(name: string, regexLength: number, check: (text: string) => readonly string[]) {
     super()
     this.name = name
     this.regexLength = regexLength
-    this.judge = judge
+    this.check = check
   }
-  equals(other: Value): boolean | Fault {
+  equals(other: Value): boolean | CelError {
     return other instanceof Format ? other.name === this.name : noOverload()
   }
 }
 
-const inForm = (format: string, why: string) => (text: string) => (hasFormat(text, format) ? [] : [why])
+const openApiFormat = (format: string, why: string) => (text: string) => (hasFormat(text, format) ? [] : [why])
 const uri = (text: string): readonly string[] => {
   const url = parseRequestUrl(text)
   return typeof url === 'string' ? [url] : []
@@ -44,10 +44,10 @@ const formats: Readonly<Record<string, Format>> = {
   dns1035LabelPrefix: new Format('DNS1035LabelPrefix', 30, (text) => nameRules['dns-1035-label'](text, true)),
   labelValue: new Format('LabelValue', 40, isLabelValue),
   uri: new Format('URI', 1103, uri),
-  uuid: new Format('uuid', 70, inForm('uuid', 'does not match the UUID format')),
-  byte: new Format('byte', 84, inForm('byte', 'invalid base64')),
-  date: new Format('date', dateTimeLength, inForm('date', 'invalid date')),
-  datetime: new Format('datetime', dateTimeLength, inForm('datetime', 'invalid datetime')),
+  uuid: new Format('uuid', 70, openApiFormat('uuid', 'does not match the UUID format')),
+  byte: new Format('byte', 84, openApiFormat('byte', 'invalid base64')),
+  date: new Format('date', dateTimeLength, openApiFormat('date', 'invalid date')),
+  datetime: new Format('datetime', dateTimeLength, openApiFormat('datetime', 'invalid datetime')),
 }
 
 export const formatFunctions: Library = {
@@ -61,13 +61,13 @@ export const formatFunctions: Library = {
   ],
   validate: [
     member('format-validate', [formatType, stringType], optionalOf(listOf(stringType)), (format: Format, text: string) => {
-      const wrong = format.judge(text)
-      return wrong.length === 0 ? none : new Optional(new ArrayList([...wrong]))
+      const errors = format.check(text)
+      return errors.length === 0 ? none : new Optional(new ArrayList([...errors]))
     }),
   ],
 }
 
-/** For those who write JSON patches. */
+/** Functions for expressions that build JSON patches. */
 export const patchFunctions: Library = {
   'jsonpatch.escapeKey': [
     global('string_jsonpatch_escapeKey_string', [stringType], stringType, (key: string) => key.replaceAll('~', '~0').replaceAll('/', '~1')),

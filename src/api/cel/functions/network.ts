@@ -1,16 +1,16 @@
-/** Addresses, networks and URLs (apiserver's pkg/cel/library/{ip,cidr,urls}.go). */
+/** The IP, CIDR and URL libraries (apiserver's pkg/cel/library/{ip,cidr,urls}.go). */
 import { quoted } from '../../validation/go-text.js'
 import { formatIp, maskIp } from '../../validation/ip.js'
 import { noOverload } from '../compare.js'
 import { boolType, intType, listOf, mapOf, opaqueType, stringType, structType } from '../types.js'
-import { ArrayList, EntryMap, Fault, Opaque, type Value } from '../values.js'
+import { ArrayList, CelError, EntryMap, Opaque, type Value } from '../values.js'
 import { global, type Library, member, type Overload } from './declare.js'
 import { type Address, type Network, parseAddress, parseNetwork } from './go-address.js'
 import { type GoUrl, parseRequestUrl, queryOf } from './go-url.js'
 
-export const ipType = opaqueType('net.IP')
-export const cidrType = opaqueType('net.CIDR')
-export const urlType = structType('kubernetes.URL')
+const ipType = opaqueType('net.IP')
+const cidrType = opaqueType('net.CIDR')
+const urlType = structType('kubernetes.URL')
 
 class Ip extends Opaque {
   readonly typeName = ipType.name
@@ -22,7 +22,7 @@ class Ip extends Opaque {
   override get length(): number {
     return this.address.bytes.length
   }
-  equals(other: Value): boolean | Fault {
+  equals(other: Value): boolean | CelError {
     return other instanceof Ip ? formatIp(other.address) === formatIp(this.address) : noOverload()
   }
 }
@@ -37,7 +37,7 @@ class CidrValue extends Opaque {
   override get length(): number {
     return Math.ceil(this.network.bits / 8)
   }
-  equals(other: Value): boolean | Fault {
+  equals(other: Value): boolean | CelError {
     return other instanceof CidrValue ? printed(other) === printed(this) : noOverload()
   }
 }
@@ -50,39 +50,39 @@ class Url extends Opaque {
     super()
     this.url = url
   }
-  equals(other: Value): boolean | Fault {
+  equals(other: Value): boolean | CelError {
     return other instanceof Url ? other.url.text === this.url.text : noOverload()
   }
 }
 
-function ip(text: string): Ip | Fault {
+function ip(text: string): Ip | CelError {
   const address = parseAddress(text)
-  if (typeof address === 'string') return new Fault(`IP Address ${quoted(text)} parse error during conversion from string: ${address}`)
-  if (address.zone !== '') return new Fault(`IP address ${quoted(text)} with zone value is not allowed`)
-  return address.mapped ? new Fault(`IPv4-mapped IPv6 address ${quoted(text)} is not allowed`) : new Ip(address)
+  if (typeof address === 'string') return new CelError(`IP Address ${quoted(text)} parse error during conversion from string: ${address}`)
+  if (address.zone !== '') return new CelError(`IP address ${quoted(text)} with zone value is not allowed`)
+  return address.mapped ? new CelError(`IPv4-mapped IPv6 address ${quoted(text)} is not allowed`) : new Ip(address)
 }
 
-function cidr(text: string): CidrValue | Fault {
+function cidr(text: string): CidrValue | CelError {
   const network = parseNetwork(text)
   const why = 'network address parse error during conversion from string: '
-  if (typeof network === 'string') return new Fault(why + why + network)
-  return network.address.mapped ? new Fault(`${why}IPv4-mapped IPv6 address ${quoted(text)} is not allowed`) : new CidrValue(network)
+  if (typeof network === 'string') return new CelError(why + why + network)
+  return network.address.mapped ? new CelError(`${why}IPv4-mapped IPv6 address ${quoted(text)} is not allowed`) : new CidrValue(network)
 }
 
 const within = ({ address, bits }: Network, inner: Address): boolean =>
   address.family === inner.family && formatIp(maskIp(address, bits)) === formatIp(maskIp(inner, bits))
 const containsIp = ({ network }: CidrValue, one: Ip | string): Value => {
   const inner = typeof one === 'string' ? ip(one) : one
-  return inner instanceof Fault ? inner : within(network, inner.address)
+  return inner instanceof CelError ? inner : within(network, inner.address)
 }
 const containsCidr = ({ network }: CidrValue, one: CidrValue | string): Value => {
   const inner = typeof one === 'string' ? cidr(one) : one
-  return inner instanceof Fault ? inner : network.bits <= inner.network.bits && within(network, inner.network.address)
+  return inner instanceof CelError ? inner : network.bits <= inner.network.bits && within(network, inner.network.address)
 }
 
 function url(text: string): Value {
   const parsed = parseRequestUrl(text)
-  return typeof parsed === 'string' ? new Fault(`URL parse error during conversion from string: ${parsed}`) : new Url(parsed)
+  return typeof parsed === 'string' ? new CelError(`URL parse error during conversion from string: ${parsed}`) : new Url(parsed)
 }
 const hostName = ({ url: { host } }: Url): string => host.replace(/:[0-9]*$/, '').replace(/^\[(.*)\]$/, '$1')
 const port = ({ url: { host } }: Url): string => /:([0-9]*)$/.exec(host.replace(/^\[.*\]/, ''))?.[1] ?? ''
@@ -108,7 +108,7 @@ const isGlobal = (bytes: readonly number[], family: 4 | 6): boolean =>
   )
 
 const isText = (id: string, read: (text: string) => Value | string): readonly Overload[] => [
-  global(id, [stringType], boolType, (text: string) => !(read(text) instanceof Fault)),
+  global(id, [stringType], boolType, (text: string) => !(read(text) instanceof CelError)),
 ]
 const ofUrl = (id: string, read: (one: Url) => Value): readonly Overload[] => [member(id, [urlType], stringType, read)]
 
@@ -121,7 +121,7 @@ export const networkFunctions: Library = {
   'ip.isCanonical': [
     global('ip_is_canonical', [stringType], boolType, (text: string) => {
       const address = ip(text)
-      return address instanceof Fault ? address : formatIp(address.address) === text
+      return address instanceof CelError ? address : formatIp(address.address) === text
     }),
   ],
   isUnspecified: ofIp('ip_is_unspecified', isZero),

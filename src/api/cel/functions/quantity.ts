@@ -1,13 +1,13 @@
-/** Quantities and versions, which have an order of their own (apiserver's pkg/cel/library/{quantity,semverlib}.go). */
+/** The quantity and semver libraries (apiserver's pkg/cel/library/{quantity,semverlib}.go). */
 import { Quantity } from '../../meta/quantity.js'
 import { compareSemver, parseSemver, type Version } from '../../validation/semver.js'
 import { noOverload } from '../compare.js'
 import { boolType, doubleType, intType, stringType, structType, type Type } from '../types.js'
-import { Fault, Opaque, type Value } from '../values.js'
+import { CelError, Opaque, type Value } from '../values.js'
 import { global, type Library, member, type Overload } from './declare.js'
 
 export const quantityType = structType('kubernetes.Quantity')
-export const semverType = structType('kubernetes.Semver')
+const semverType = structType('kubernetes.Semver')
 
 class QuantityValue extends Opaque {
   readonly typeName = quantityType.name
@@ -16,7 +16,7 @@ class QuantityValue extends Opaque {
     super()
     this.quantity = quantity
   }
-  equals(other: Value): boolean | Fault {
+  equals(other: Value): boolean | CelError {
     return other instanceof QuantityValue ? other.quantity.equals(this.quantity) : noOverload()
   }
 }
@@ -28,27 +28,27 @@ class Semver extends Opaque {
     super()
     this.version = version
   }
-  equals(other: Value): boolean | Fault {
+  equals(other: Value): boolean | CelError {
     return other instanceof Semver ? compareSemver(other.version, this.version) === 0 : noOverload()
   }
 }
 
-/** The value of such a text; a fault when it is none. */
+/** Parses a quantity, or returns an error. */
 export function quantity(text: string): Value {
   try {
     return new QuantityValue(Quantity.parse(text))
   } catch (error) {
-    return new Fault(error instanceof Error ? error.message : String(error))
+    return new CelError(error instanceof Error ? error.message : String(error))
   }
 }
 
-/** A whole number of 64 bits; undefined for anything else. */
-function whole({ quantity: one }: QuantityValue): bigint | undefined {
+/** Returns the quantity as an int64, or undefined if it is fractional or out of range. */
+function asInt64({ quantity: one }: QuantityValue): bigint | undefined {
   const value = one.value()
   return one.equals(Quantity.of(value)) && BigInt.asIntN(64, value) === value ? value : undefined
 }
 
-/** `v1.2` as `1.2.0`, without leading zeros. */
+/** Turns `v1.2` into `1.2.0` and removes leading zeros. */
 function normalized(text: string): string | { readonly error: string } {
   const [, first = '', second, third] = /^([^.]*)(?:\.([^.]*)(?:\.(.*))?)?$/s.exec(text.replace(/^v/, '')) ?? []
   const parts = [first, second, third]
@@ -58,11 +58,11 @@ function normalized(text: string): string | { readonly error: string } {
   return [...parts, '0', '0'].slice(0, 3).join('.')
 }
 
-/** The value of such a text; a fault when it is none. `isLoose`: short versions and those with a `v` are fine. */
-export function semver(text: string, isLoose = false): Value {
-  const plain = isLoose ? normalized(text) : text
+/** Parses a semantic version, or returns an error. The second argument also allows short versions and a `v` prefix. */
+export function semver(text: string, normalize = false): Value {
+  const plain = normalize ? normalized(text) : text
   const version = typeof plain === 'string' ? parseSemver(plain) : plain.error
-  return typeof version === 'string' ? new Fault(version) : new Semver(version)
+  return typeof version === 'string' ? new CelError(version) : new Semver(version)
 }
 
 const ordered = (prefix: string, type: Type, compare: (a: never, b: never) => number): Readonly<Record<string, Overload>> => ({
@@ -82,22 +82,27 @@ const sums = (name: string, sign: 1 | -1): readonly Overload[] => [
   member(`quantity_${name}`, [quantityType, quantityType], quantityType, sum(sign)),
   member(`quantity_${name}_int`, [quantityType, intType], quantityType, sum(sign)),
 ]
-const number = (name: string, place: number): readonly Overload[] => [
-  member(`semver_${name}`, [semverType], intType, ({ version }: Semver) => version.numbers[place] ?? 0n),
+const number = (name: string, index: number): readonly Overload[] => [
+  member(`semver_${name}`, [semverType], intType, ({ version }: Semver) => version.numbers[index] ?? 0n),
 ]
 
 export const quantityFunctions: Library = {
   quantity: [global('string_to_quantity', [stringType], quantityType, quantity)],
-  isQuantity: [global('is_quantity_string', [stringType], boolType, (text: string) => !(quantity(text) instanceof Fault))],
+  isQuantity: [global('is_quantity_string', [stringType], boolType, (text: string) => !(quantity(text) instanceof CelError))],
   sign: [global('quantity_sign', [quantityType], intType, (one: QuantityValue) => BigInt(one.quantity.sign()))],
   isGreaterThan: both('isGreaterThan'),
   isLessThan: both('isLessThan'),
   compareTo: both('compareTo'),
   asApproximateFloat: [member('quantity_get_float', [quantityType], doubleType, (one: QuantityValue) => one.quantity.toNumber())],
   asInteger: [
-    member('quantity_get_int', [quantityType], intType, (one: QuantityValue) => whole(one) ?? new Fault('cannot convert value to integer')),
+    member(
+      'quantity_get_int',
+      [quantityType],
+      intType,
+      (one: QuantityValue) => asInt64(one) ?? new CelError('cannot convert value to integer'),
+    ),
   ],
-  isInteger: [member('quantity_is_integer', [quantityType], boolType, (one: QuantityValue) => whole(one) !== undefined)],
+  isInteger: [member('quantity_is_integer', [quantityType], boolType, (one: QuantityValue) => asInt64(one) !== undefined)],
   add: sums('add', 1),
   sub: sums('sub', -1),
   semver: [
@@ -105,12 +110,12 @@ export const quantityFunctions: Library = {
     global('string_bool_to_semver', [stringType, boolType], semverType, semver),
   ],
   isSemver: [
-    global('is_semver_string', [stringType], boolType, (text: string) => !(semver(text) instanceof Fault)),
+    global('is_semver_string', [stringType], boolType, (text: string) => !(semver(text) instanceof CelError)),
     global(
       'is_semver_string_bool',
       [stringType, boolType],
       boolType,
-      (text: string, isLoose: boolean) => !(semver(text, isLoose) instanceof Fault),
+      (text: string, normalize: boolean) => !(semver(text, normalize) instanceof CelError),
     ),
   ],
   major: number('major', 0),

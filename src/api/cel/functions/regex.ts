@@ -1,14 +1,14 @@
-/** Regular expressions, RE2's: they take time in proportion to the text, whatever the pattern. */
+/** Regular expression functions. They use RE2, so matching takes linear time for any pattern. */
 import { type Regex, regexOf } from '../../regex.js'
 import { boolType, intType, listOf, stringType } from '../types.js'
-import { ArrayList, Fault, type Value } from '../values.js'
+import { ArrayList, CelError, type Value } from '../values.js'
 import { global, type Library, member } from './declare.js'
 
 const withRegex =
-  (wrong: string, use: (text: string, regex: Regex, count: bigint) => Value) =>
+  (errorPrefix: string, use: (text: string, regex: Regex, count: bigint) => Value) =>
   (text: string, pattern: string, count = -1n): Value => {
     const regex = regexOf(pattern)
-    return typeof regex === 'string' ? new Fault(wrong + regex) : use(text, regex, count)
+    return typeof regex === 'string' ? new CelError(errorPrefix + regex) : use(text, regex, count)
   }
 
 const matches = withRegex('', (text, regex) => regex.matcher(text).find())

@@ -1,51 +1,53 @@
-/** What can be done with texts (cel-go's ext/strings.go, version 2). Places are counted in code points. */
+/** String functions (cel-go's ext/strings.go, version 2). Indexes count code points. */
 import { boolType, dynType, intType, listOf, stringType } from '../types.js'
-import { ArrayList, Fault, type List, lengthOf, type Value } from '../values.js'
-import { longest, tooCostly } from './arithmetic.js'
+import { ArrayList, CelError, type List, lengthOf, type Value } from '../values.js'
+import { costLimitError, lengthMax } from './arithmetic.js'
 import { global, type Library, member } from './declare.js'
-import { formatText } from './format-text.js'
+import { formatString } from './format-text.js'
 
-const outOfRange = (index: bigint): Fault => new Fault(`index out of range: ${index}`)
+const outOfRange = (index: bigint): CelError => new CelError(`index out of range: ${index}`)
 const strings = listOf(stringType)
-const oneLetterEach = (text: string): boolean => lengthOf(text) === text.length
+const hasNoSurrogates = (text: string): boolean => lengthOf(text) === text.length
 
 function charAt(text: string, index: bigint): Value {
-  const letters = [...text]
-  if (index < 0n || index > letters.length) return outOfRange(index)
-  return letters[Number(index)] ?? ''
+  const chars = [...text]
+  if (index < 0n || index > chars.length) return outOfRange(index)
+  return chars[Number(index)] ?? ''
 }
 
-/** A place of the text's own units as one in code points. */
-const inLetters = (text: string, at: number): bigint => BigInt(at < 0 ? -1 : oneLetterEach(text) ? at : lengthOf(text.slice(0, at)))
-const inUnits = (text: string, at: bigint): number => (oneLetterEach(text) ? Number(at) : [...text].slice(0, Number(at)).join('').length)
+/** Converts a UTF-16 index to a code point index. */
+const toCodePointIndex = (text: string, at: number): bigint =>
+  BigInt(at < 0 ? -1 : hasNoSurrogates(text) ? at : lengthOf(text.slice(0, at)))
+const toUtf16Index = (text: string, at: bigint): number =>
+  hasNoSurrogates(text) ? Number(at) : [...text].slice(0, Number(at)).join('').length
 
 function indexOf(text: string, part: string, from = 0n): Value {
   if (part === '') return from
   if (from < 0n) return outOfRange(from)
-  return from >= lengthOf(text) ? -1n : inLetters(text, text.indexOf(part, inUnits(text, from)))
+  return from >= lengthOf(text) ? -1n : toCodePointIndex(text, text.indexOf(part, toUtf16Index(text, from)))
 }
 
 function lastIndexOf(text: string, part: string, from?: bigint): Value {
   if (part === '') return from ?? BigInt(lengthOf(text))
-  if (from === undefined) return inLetters(text, text.lastIndexOf(part))
+  if (from === undefined) return toCodePointIndex(text, text.lastIndexOf(part))
   if (from < 0n) return outOfRange(from)
-  return from >= lengthOf(text) ? -1n : inLetters(text, text.lastIndexOf(part, inUnits(text, from)))
+  return from >= lengthOf(text) ? -1n : toCodePointIndex(text, text.lastIndexOf(part, toUtf16Index(text, from)))
 }
 
 function substring(text: string, start: bigint, end?: bigint): Value {
-  const letters = oneLetterEach(text) ? text : [...text]
-  const last = end ?? BigInt(letters.length)
-  if (end !== undefined && start > end) return new Fault(`invalid substring range. start: ${start}, end: ${end}`)
-  if (start < 0n || start > letters.length) return outOfRange(start)
-  if (last < 0n || last > letters.length) return outOfRange(last)
-  const part = letters.slice(Number(start), Number(last))
+  const chars = hasNoSurrogates(text) ? text : [...text]
+  const last = end ?? BigInt(chars.length)
+  if (end !== undefined && start > end) return new CelError(`invalid substring range. start: ${start}, end: ${end}`)
+  if (start < 0n || start > chars.length) return outOfRange(start)
+  if (last < 0n || last > chars.length) return outOfRange(last)
+  const part = chars.slice(Number(start), Number(last))
   return typeof part === 'string' ? part : part.join('')
 }
 
 function replace(text: string, old: string, by: string, times = -1n): Value {
   const parts = old === '' ? ['', ...text, ''] : text.split(old)
   const count = times < 0n || times > parts.length - 1 ? parts.length - 1 : Number(times)
-  if (text.length + count * by.length > longest) return tooCostly()
+  if (text.length + count * by.length > lengthMax) return costLimitError()
   return (
     parts.slice(0, count + 1).join(by) +
     parts
@@ -67,10 +69,10 @@ function join(list: List, separator = ''): Value {
   const texts: string[] = []
   let length = 0
   for (const element of list) {
-    if (typeof element !== 'string') return new Fault(`join: invalid input: ${String(element)}`)
+    if (typeof element !== 'string') return new CelError(`join: invalid input: ${String(element)}`)
     texts.push(element)
     length += element.length + separator.length
-    if (length > longest) return tooCostly()
+    if (length > lengthMax) return costLimitError()
   }
   return texts.join(separator)
 }
@@ -86,9 +88,9 @@ const escapes: Readonly<Record<string, string>> = {
   '\\': '\\\\',
   '"': '\\"',
 }
-const quote = (text: string): string => `"${text.replace(/[\p{Cc}\\"]/gu, (letter) => escapes[letter] ?? letter)}"`
+const quote = (text: string): string => `"${text.replace(/[\p{Cc}\\"]/gu, (char) => escapes[char] ?? char)}"`
 
-/** What Unicode calls white space; JavaScript's own idea of it has one more. */
+/** Unicode white space. JavaScript's `\s` differs: it includes U+FEFF and omits U+0085. */
 const spaces = '[\\t-\\r \\x85\\xa0\\u1680\\u2000-\\u200a\\u2028\\u2029\\u202f\\u205f\\u3000]+'
 
 const text = stringType
@@ -120,7 +122,7 @@ export const stringFunctions: Library = {
     member('string_substring_int_int', [text, intType, intType], text, substring),
   ],
   trim: [member('string_trim', [text], text, (a: string) => a.replace(new RegExp(`^${spaces}|${spaces}$`, 'g'), ''))],
-  format: [member('string_format', [text, listOf(dynType)], text, formatText)],
+  format: [member('string_format', [text, listOf(dynType)], text, formatString)],
   'strings.quote': [global('strings_quote', [text], text, quote)],
   join: [member('list_join', [strings], text, join), member('list_join_string', [strings, text], text, join)],
 }

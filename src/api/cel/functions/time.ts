@@ -1,40 +1,22 @@
-/** Times and durations: how they are read, written and taken apart, in UTC or in a time zone that is named. */
+/** Parses and formats timestamps and durations, and extracts their components in UTC or a given time zone. */
+import { parseNanoseconds } from '../../meta/duration.js'
 import { durationType, intType, stringType, timestampType } from '../types.js'
-import { Duration, Fault, type Timestamp, type Value } from '../values.js'
-import { moment } from './arithmetic.js'
+import { CelError, Duration, type Timestamp, type Value } from '../values.js'
+import { checkedTimestamp } from './arithmetic.js'
 import { type Library, member, type Overload } from './declare.js'
 
 const second = 1_000_000_000n
-const units: Readonly<Record<string, bigint>> = {
-  ns: 1n,
-  us: 1_000n,
-  µs: 1_000n,
-  μs: 1_000n,
-  ms: 1_000_000n,
-  s: second,
-  m: 60n * second,
-  h: 3600n * second,
-}
 
-/** As Go's time.ParseDuration, to the nanosecond; undefined for what is no duration. */
+/** Returns undefined for invalid input. */
 export function parseDuration(text: string): Duration | undefined {
-  const [, sign, rest = ''] = /^([+-]?)(.*)$/s.exec(text) ?? []
-  if (rest === '0') return new Duration(0n)
-  if (!/^(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/.test(rest)) return undefined
-  let total = 0n
-  for (const [, whole = '', fraction = '', unit = ''] of rest.matchAll(/(\d*)(?:\.(\d*))?(ns|us|µs|μs|ms|s|m|h)/g)) {
-    const scale = units[unit] ?? 0n
-    const digits = fraction.slice(0, 18)
-    total += BigInt(whole || '0') * scale + (BigInt(digits || '0') * scale) / 10n ** BigInt(digits.length)
-  }
-  const value = sign === '-' ? -total : total
-  return BigInt.asIntN(64, value) === value ? new Duration(value) : undefined
+  const nanoseconds = parseNanoseconds(text)
+  return nanoseconds === undefined ? undefined : new Duration(nanoseconds)
 }
 
 const rfc3339 = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:[.,](\d+))?(?:Z|([+-])(\d\d):(\d\d))$/
 
-/** An RFC 3339 time; a fault when it is beyond the years 1 to 9999, undefined for what is no time. */
-export function parseTimestamp(text: string): Timestamp | Fault | undefined {
+/** Parses an RFC 3339 time. Returns undefined for invalid input, and an error outside the years 1 to 9999. */
+export function parseTimestamp(text: string): Timestamp | CelError | undefined {
   const found = rfc3339.exec(text)
   if (!found) return undefined
   const [year, month, day, hour, minute, seconds] = found.slice(1, 7).map(Number) as [number, number, number, number, number, number]
@@ -44,7 +26,7 @@ export function parseTimestamp(text: string): Timestamp | Fault | undefined {
   if (date.getUTCMonth() !== month - 1 || date.getUTCDate() !== day || hour > 23 || minute > 59 || seconds > 59) return undefined
   const ahead = (Number(aheadHours ?? 0) * 60 + Number(aheadRest ?? 0)) * (sign === '-' ? -1 : 1)
   const whole = date.getTime() / 1000 + hour * 3600 + (minute - ahead) * 60 + seconds
-  return moment(BigInt(whole) * second + BigInt(fraction.slice(0, 9).padEnd(9, '0')), ahead)
+  return checkedTimestamp(BigInt(whole) * second + BigInt(fraction.slice(0, 9).padEnd(9, '0')), ahead)
 }
 
 export function formatTimestamp({ nanoseconds, aheadMinutes }: Timestamp): string {
@@ -57,7 +39,7 @@ export function formatTimestamp({ nanoseconds, aheadMinutes }: Timestamp): strin
   return new Date(local).toISOString().slice(0, 19) + fraction + zone
 }
 
-/** Seconds with as many decimals as it takes, `90s`, `0.5s`. */
+/** Formats as seconds without trailing zeros, such as `90s` or `0.5s`. */
 export function formatDuration({ nanoseconds }: Duration): string {
   const size = nanoseconds < 0n ? -nanoseconds : nanoseconds
   const fraction = String(size % second)
@@ -66,8 +48,8 @@ export function formatDuration({ nanoseconds }: Duration): string {
   return `${nanoseconds < 0n ? '-' : ''}${size / second}${fraction && `.${fraction}`}s`
 }
 
-/** The moment as a clock in the time zone shows it, told by a Date's UTC fields; a fault for zones there are not. */
-function inZone({ nanoseconds }: Timestamp, zone: string): Date | Fault {
+/** Returns a Date whose UTC fields show the local time in `zone`, or an error for an unknown zone. */
+function inZone({ nanoseconds }: Timestamp, zone: string): Date | CelError {
   const ms = Number((nanoseconds - (((nanoseconds % 1_000_000n) + 1_000_000n) % 1_000_000n)) / 1_000_000n)
   const offset = /^([+-]?\d+):(\d+)$/.exec(zone)
   if (offset) {
@@ -94,7 +76,7 @@ function inZone({ nanoseconds }: Timestamp, zone: string): Date | Fault {
     local.setUTCHours(at('hour'), at('minute'), at('second'), ((ms % 1000) + 1000) % 1000)
     return local
   } catch {
-    return new Fault(`unknown time zone ${zone}`)
+    return new CelError(`unknown time zone ${zone}`)
   }
 }
 
@@ -104,7 +86,7 @@ const dayOfYear = (date: Date): number => Math.floor((date.getTime() - new Date(
 const part = (name: string, read: (date: Date) => number): readonly Overload[] => {
   const call = (time: Timestamp, zone = ''): Value => {
     const date = inZone(time, zone)
-    return date instanceof Fault ? date : BigInt(read(date))
+    return date instanceof CelError ? date : BigInt(read(date))
   }
   const withZone = name === 'seconds' ? 'timestamp_to_seconds_tz' : `timestamp_to_${name}_with_tz`
   return [member(`timestamp_to_${name}`, [timestampType], intType, call), member(withZone, [timestampType, stringType], intType, call)]

@@ -1,8 +1,10 @@
-/** ValidatingAdmissionPolicy and MutatingAdmissionPolicy with their bindings: pkg/registry/admissionregistration and the v1 defaults. */
+/**
+ * Strategies for ValidatingAdmissionPolicy, MutatingAdmissionPolicy and their bindings (pkg/registry/admissionregistration and the v1
+ * defaults).
+ */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
 import { mutatingPolicyRow, policyBindingRow, validatingPolicyRow } from '../../printers/access.js'
-import { printedAs } from '../../printers/cells.js'
+import { tablePrinterWithColumns } from '../../printers/cells.js'
 import type {
   MutatingAdmissionPolicy,
   MutatingAdmissionPolicyBinding,
@@ -20,7 +22,7 @@ import { keepMetadata } from '../carry-over.js'
 import { defaultMatchResources } from './match-resources.js'
 import { staticNameWarnings } from './static-names.js'
 
-export const validatingAdmissionPolicyStrategy: Strategy = {
+export const validatingAdmissionPolicyStrategy: Strategy<ValidatingAdmissionPolicy> = {
   validate: validateValidatingAdmissionPolicy,
   validateUpdate: validateValidatingAdmissionPolicy,
   validateStatusUpdate: validateValidatingAdmissionPolicyStatusUpdate,
@@ -31,10 +33,10 @@ export const validatingAdmissionPolicyStrategy: Strategy = {
   },
   hasGeneration: true,
   allowUnconditionalUpdate: false,
-  rejudgesMetadata: 'all',
+  revalidatesMetadata: 'all',
   warnings: staticNameWarnings,
   resetFields: { main: ['status'], status: ['metadata', 'spec'] },
-  ...printedAs(
+  ...tablePrinterWithColumns(
     [
       ['Validations', 'integer'],
       ['ParamKind', 'string'],
@@ -44,15 +46,15 @@ export const validatingAdmissionPolicyStrategy: Strategy = {
   ),
 }
 
-export const mutatingAdmissionPolicyStrategy: Strategy = {
+export const mutatingAdmissionPolicyStrategy: Strategy<MutatingAdmissionPolicy> = {
   validate: validateMutatingAdmissionPolicy,
   validateUpdate: validateMutatingAdmissionPolicy,
   applyDefaults: defaultPolicy,
   hasGeneration: true,
   allowUnconditionalUpdate: false,
-  rejudgesMetadata: 'all',
+  revalidatesMetadata: 'all',
   warnings: staticNameWarnings,
-  ...printedAs(
+  ...tablePrinterWithColumns(
     [
       ['Mutations', 'integer'],
       ['ParamKind', 'string'],
@@ -62,16 +64,15 @@ export const mutatingAdmissionPolicyStrategy: Strategy = {
   ),
 }
 
-const bindingStrategy: Strategy = {
-  applyDefaults: (object) => {
-    const { spec } = object as unknown as Partial<ValidatingAdmissionPolicyBinding | MutatingAdmissionPolicyBinding>
+const bindingStrategy: Strategy<ValidatingAdmissionPolicyBinding | MutatingAdmissionPolicyBinding> = {
+  applyDefaults: ({ spec }) => {
     defaultMatchResources(spec?.matchResources)
   },
   hasGeneration: true,
   allowUnconditionalUpdate: false,
-  rejudgesMetadata: 'all',
+  revalidatesMetadata: 'all',
   warnings: staticNameWarnings,
-  ...printedAs(
+  ...tablePrinterWithColumns(
     [
       ['PolicyName', 'string'],
       ['ParamRef', 'string'],
@@ -81,20 +82,19 @@ const bindingStrategy: Strategy = {
   ),
 }
 
-export const validatingAdmissionPolicyBindingStrategy: Strategy = {
+export const validatingAdmissionPolicyBindingStrategy: Strategy<ValidatingAdmissionPolicyBinding> = {
   ...bindingStrategy,
   validate: validateValidatingAdmissionPolicyBinding,
   validateUpdate: validateValidatingAdmissionPolicyBinding,
 }
 
-export const mutatingAdmissionPolicyBindingStrategy: Strategy = {
+export const mutatingAdmissionPolicyBindingStrategy: Strategy<MutatingAdmissionPolicyBinding> = {
   ...bindingStrategy,
   validate: validateMutatingAdmissionPolicyBinding,
   validateUpdate: validateMutatingAdmissionPolicyBinding,
 }
 
-function defaultPolicy(object: KubeObject): void {
-  const { spec } = object as ValidatingAdmissionPolicy | MutatingAdmissionPolicy
+function defaultPolicy({ spec }: ValidatingAdmissionPolicy | MutatingAdmissionPolicy): void {
   if (!spec) return
   spec.failurePolicy ??= 'Fail'
   defaultMatchResources(spec.matchConstraints)

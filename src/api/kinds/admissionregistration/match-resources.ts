@@ -1,14 +1,14 @@
-/** What webhooks and policies say alike of the requests they are about, and its defaults (admissionregistration/v1). */
+/** Defaults for the request-matching fields that webhooks and admission policies share (admissionregistration/v1). */
 import type { MatchResources, RuleWithOperations } from '../../types/admissionregistration-v1.js'
 
-/** Which objects are meant: all unless said otherwise, in whatever version they come. */
+/** By default, all objects match, in any equivalent version. */
 export function defaultMatch(match: Pick<MatchResources, 'matchPolicy' | 'namespaceSelector' | 'objectSelector'>): void {
   match.matchPolicy ??= 'Equivalent'
   match.namespaceSelector ??= {}
   match.objectSelector ??= {}
 }
 
-/** defaultMatch(), with the rules of a policy. */
+/** Defaults a policy's or binding's MatchResources, including its rules. */
 export function defaultMatchResources(match: MatchResources | undefined): void {
   if (!match) return
   defaultMatch(match)
@@ -16,7 +16,7 @@ export function defaultMatchResources(match: MatchResources | undefined): void {
   defaultRules(match.excludeResourceRules)
 }
 
-/** Rules are about namespaced and other resources alike. */
+/** By default, a rule matches both namespaced and cluster-scoped resources. */
 export function defaultRules(rules: readonly Pick<RuleWithOperations, 'scope'>[] | undefined): void {
   for (const rule of rules ?? []) (rule as { scope?: string | undefined }).scope ??= '*'
 }

@@ -1,7 +1,10 @@
-/** The two kinds of webhook configurations: pkg/registry/admissionregistration and SetDefaults_ValidatingWebhook, _MutatingWebhook. */
+/**
+ * Strategies for the two webhook configuration kinds (pkg/registry/admissionregistration, SetDefaults_ValidatingWebhook and
+ * SetDefaults_MutatingWebhook).
+ */
 import type { Strategy } from '../../kind.js'
 import { webhookConfigurationRow } from '../../printers/access.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import type {
   MutatingWebhook,
   MutatingWebhookConfiguration,
@@ -18,33 +21,33 @@ import { staticNameWarnings } from './static-names.js'
 const timeoutSeconds = 10
 const httpsPort = 443
 
-export const validatingWebhookConfigurationStrategy: Strategy = {
+export const validatingWebhookConfigurationStrategy: Strategy<ValidatingWebhookConfiguration> = {
   validate: validateWebhookConfiguration,
   validateUpdate: validateWebhookConfigurationUpdate,
   applyDefaults: (object) => {
-    for (const webhook of (object as ValidatingWebhookConfiguration).webhooks ?? []) defaultWebhook(webhook)
+    for (const webhook of object.webhooks ?? []) defaultWebhook(webhook)
   },
   hasGeneration: true,
   allowUnconditionalUpdate: false,
-  rejudgesMetadata: 'all',
+  revalidatesMetadata: 'all',
   warnings: staticNameWarnings,
-  ...printed('ValidatingWebhook', webhookConfigurationRow),
+  ...tablePrinter('ValidatingWebhook', webhookConfigurationRow),
 }
 
-export const mutatingWebhookConfigurationStrategy: Strategy = {
+export const mutatingWebhookConfigurationStrategy: Strategy<MutatingWebhookConfiguration> = {
   validate: validateWebhookConfiguration,
   validateUpdate: validateWebhookConfigurationUpdate,
   applyDefaults: (object) => {
-    for (const webhook of (object as MutatingWebhookConfiguration).webhooks ?? []) {
+    for (const webhook of object.webhooks ?? []) {
       defaultWebhook(webhook)
       webhook.reinvocationPolicy ??= 'Never'
     }
   },
   hasGeneration: true,
   allowUnconditionalUpdate: false,
-  rejudgesMetadata: 'all',
+  revalidatesMetadata: 'all',
   warnings: staticNameWarnings,
-  ...printed('MutatingWebhook', webhookConfigurationRow),
+  ...tablePrinter('MutatingWebhook', webhookConfigurationRow),
 }
 
 function defaultWebhook(webhook: ValidatingWebhook | MutatingWebhook): void {

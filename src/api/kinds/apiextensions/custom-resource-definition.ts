@@ -1,7 +1,6 @@
 /** CustomResourceDefinition: apiextensions-apiserver's pkg/registry/customresourcedefinition and its v1 defaults. */
 import type { Strategy, StrategyContext } from '../../kind.js'
 import { setCondition } from '../../meta/conditions.js'
-import type { KubeObject } from '../../meta/object.js'
 import { formatTime } from '../../meta/time.js'
 import type { CustomResourceDefinition } from '../../types/apiextensions-v1.js'
 import {
@@ -15,7 +14,7 @@ import { keepStatus } from '../carry-over.js'
 
 const httpsPort = 443
 
-export const customResourceDefinitionStrategy: Strategy = {
+export const customResourceDefinitionStrategy: Strategy<CustomResourceDefinition> = {
   applyDefaults,
   validate: validateCustomResourceDefinition,
   validateUpdate: validateCustomResourceDefinitionUpdate,
@@ -34,15 +33,15 @@ export const customResourceDefinitionStrategy: Strategy = {
   allowUnconditionalUpdate: false,
 }
 
-/** Formats that are not known are ignored; that is said once, to whoever brings them. */
-function unknownFormats(object: KubeObject, old?: KubeObject): string[] {
+/** Validation ignores unknown formats. Warns about those that this write introduces. */
+function unknownFormats(object: CustomResourceDefinition, old?: CustomResourceDefinition): string[] {
   const known = new Set(old ? formatsIn(old) : [])
   return formatsIn(object).flatMap((format) => (known.has(format) ? [] : [`unrecognized format ${JSON.stringify(format)}`]))
 }
 
-function formatsIn(object: KubeObject): string[] {
+function formatsIn(object: CustomResourceDefinition): string[] {
   const found: string[] = []
-  for (const { schema } of (object as unknown as CustomResourceDefinition).spec?.versions ?? [])
+  for (const { schema } of object.spec?.versions ?? [])
     someSchema(schema?.openAPIV3Schema, ({ format, type }) => {
       if (format && !knownFormat(format, type)) found.push(format)
       return false
@@ -52,13 +51,13 @@ function formatsIn(object: KubeObject): string[] {
 
 const cleanup = 'customresourcecleanup.apiextensions.k8s.io'
 
-/** The objects of a definition go first; the finalizer holds it until then (customresourcedefinition/etcd.go). */
-function beginDelete(object: KubeObject, { now }: StrategyContext): boolean {
+/** Adds the finalizer that keeps the CRD until its custom resources have been deleted (customresourcedefinition/etcd.go). */
+function beginDelete(object: CustomResourceDefinition, { now }: StrategyContext): boolean {
   const { metadata } = object
   const time = formatTime(now)
   metadata.deletionTimestamp = time
   if (!metadata.finalizers?.includes(cleanup)) metadata.finalizers = [...(metadata.finalizers ?? []), cleanup]
-  const status = ((object as unknown as CustomResourceDefinition).status ??= {})
+  const status = (object.status ??= {})
   const terminating = {
     type: 'Terminating',
     status: 'True',
@@ -69,8 +68,8 @@ function beginDelete(object: KubeObject, { now }: StrategyContext): boolean {
   return true
 }
 
-function applyDefaults(object: KubeObject): void {
-  const { spec } = object as unknown as Partial<CustomResourceDefinition>
+function applyDefaults(object: CustomResourceDefinition): void {
+  const { spec } = object
   if (!spec) return
   const { names } = spec
   if (names) {
@@ -80,14 +79,13 @@ function applyDefaults(object: KubeObject): void {
   spec.conversion ??= { strategy: 'None' }
   const service = spec.conversion.webhook?.clientConfig?.service
   if (service) service.port ??= httpsPort
-  const { status } = object as unknown as CustomResourceDefinition
-  // What is stored in no version at all is so in the one that is written.
+  const { status } = object
+  // An empty storedVersions defaults to the storage version.
   if (status && !status.storedVersions?.length) recordStorageVersion(object)
 }
 
-/** Objects may from now on be stored in this version, until somebody has rewritten them all. */
-function recordStorageVersion(object: KubeObject): void {
-  const definition = object as unknown as CustomResourceDefinition
+/** Adds the storage version to status.storedVersions. It has to stay listed until all objects have been migrated. */
+function recordStorageVersion(definition: CustomResourceDefinition): void {
   const stored = definition.spec?.versions?.find(({ storage }) => storage)?.name
   const status = (definition.status ??= {})
   if (stored !== undefined && !status.storedVersions?.includes(stored)) status.storedVersions = [...(status.storedVersions ?? []), stored]

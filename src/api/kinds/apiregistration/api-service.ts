@@ -1,8 +1,7 @@
 /** APIService: kube-aggregator's pkg/registry/apiservice and its v1 defaults. */
 import type { Strategy, StrategyContext } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
 import { formatTime } from '../../meta/time.js'
-import { printedAs } from '../../printers/cells.js'
+import { tablePrinterWithColumns } from '../../printers/cells.js'
 import { apiServiceRow } from '../../printers/cluster.js'
 import type { APIService } from '../../types/apiregistration-v1.js'
 import {
@@ -14,9 +13,8 @@ import { keepAllButStatus } from '../carry-over.js'
 
 const httpsPort = 443
 
-export const apiServiceStrategy: Strategy = {
-  applyDefaults: (object) => {
-    const { spec } = object as APIService
+export const apiServiceStrategy: Strategy<APIService> = {
+  applyDefaults: ({ spec }) => {
     if (spec?.service) spec.service.port ??= httpsPort
   },
   prepareForCreate,
@@ -27,7 +25,7 @@ export const apiServiceStrategy: Strategy = {
   nameRule: 'path-segment',
   allowUnconditionalUpdate: false,
   resetFields: { main: ['status'], status: ['spec', 'metadata'] },
-  ...printedAs(
+  ...tablePrinterWithColumns(
     [
       ['Service', 'string'],
       ['Available', 'string'],
@@ -37,9 +35,8 @@ export const apiServiceStrategy: Strategy = {
   ),
 }
 
-/** What this server serves itself is there at once. */
-function prepareForCreate(object: KubeObject, { now }: StrategyContext): void {
-  const service = object as APIService
+/** A local APIService (one without spec.service) is available immediately. */
+function prepareForCreate(service: APIService, { now }: StrategyContext): void {
   service.status = {}
   if (service.spec?.service) return
   service.status.conditions = [

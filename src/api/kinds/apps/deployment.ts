@@ -1,16 +1,16 @@
 /** Deployment: pkg/registry/apps/deployment/strategy.go and SetDefaults_Deployment. */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import { printed } from '../../printers/cells.js'
+import type { ApiObject } from '../../meta/object.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { deploymentRow } from '../../printers/workloads.js'
 import type { Deployment } from '../../types/apps-v1.js'
 import { validateDeployment, validateDeploymentStatusUpdate, validateDeploymentUpdate } from '../../validation/apps/deployment.js'
+import { same } from '../../validation/checks.js'
 import { keepStatus } from '../carry-over.js'
 import { defaultPodTemplate } from '../core/pod-spec.js'
 import { podNameWarnings, templateWarnings } from '../core/pod-warnings.js'
-import { saysTheSame } from '../equality.js'
 
-export const deploymentStrategy: Strategy = {
+export const deploymentStrategy: Strategy<Deployment> = {
   applyDefaults,
   prepareForUpdate,
   validate: validateDeployment,
@@ -24,11 +24,10 @@ export const deploymentStrategy: Strategy = {
   warnings: (object, old) => [...podNameWarnings(object, 'Pod names and hostnames'), ...templateWarnings(object, old)],
   hasGeneration: true,
   resetFields: { main: ['status'], status: ['spec', 'metadata.labels'] },
-  ...printed('Deployment', deploymentRow),
+  ...tablePrinter('Deployment', deploymentRow),
 }
 
-function applyDefaults(object: KubeObject): void {
-  const { spec } = object as Deployment
+function applyDefaults({ spec }: Deployment): void {
   if (!spec) return
   spec.replicas ??= 1
   const strategy = (spec.strategy ??= {})
@@ -43,8 +42,8 @@ function applyDefaults(object: KubeObject): void {
   defaultPodTemplate(spec.template)
 }
 
-function prepareForUpdate(object: KubeObject, old: KubeObject): void {
+function prepareForUpdate(object: ApiObject, old: ApiObject): void {
   keepStatus(object, old)
-  // The controller copies annotations to ReplicaSets, so that they are as good as spec; a changed spec counts anyway.
-  if (!saysTheSame(object.metadata.annotations, old.metadata.annotations)) object.metadata.generation = (old.metadata.generation ?? 0) + 1
+  // The controller copies annotations to ReplicaSets, so changing them increments the generation, as changing the spec does.
+  if (!same(object.metadata.annotations, old.metadata.annotations)) object.metadata.generation = (old.metadata.generation ?? 0) + 1
 }

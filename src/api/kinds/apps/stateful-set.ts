@@ -1,20 +1,19 @@
 /** StatefulSet: pkg/registry/apps/statefulset/strategy.go and SetDefaults_StatefulSet. */
 import type { Strategy, StrategyContext } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { statefulSetRow } from '../../printers/workloads.js'
 import type { StatefulSet, StatefulSetSpec } from '../../types/apps-v1.js'
 import { validateStatefulSet, validateStatefulSetStatusUpdate, validateStatefulSetUpdate } from '../../validation/apps/stateful-set.js'
 import { field } from '../../validation/field-path.js'
-import { keepStatus } from '../carry-over.js'
+import { clearStatus, keepStatus } from '../carry-over.js'
 import { claimSizeWarnings, defaultClaim } from '../core/persistent-volume-claim.js'
 import { defaultPodTemplate } from '../core/pod-spec.js'
 import { templateWarnings } from '../core/pod-warnings.js'
 
-export const statefulSetStrategy: Strategy = {
+export const statefulSetStrategy: Strategy<StatefulSet> = {
   applyDefaults,
   prepareForCreate: (object, context) => {
-    object.status = {}
+    clearStatus(object)
     dropMaxUnavailable(object, undefined, context)
   },
   prepareForUpdate: (object, old, context) => {
@@ -25,14 +24,14 @@ export const statefulSetStrategy: Strategy = {
   validateUpdate: validateStatefulSetUpdate,
   validateStatusUpdate: validateStatefulSetStatusUpdate,
   warnings,
-  // Its Pods' host names begin with it.
+  // The name is the prefix of the Pods' hostnames.
   nameRule: 'dns-label',
   hasGeneration: true,
-  ...printed('StatefulSet', statefulSetRow),
+  ...tablePrinter('StatefulSet', statefulSetRow),
 }
 
-function warnings(object: KubeObject, old: KubeObject | undefined): string[] {
-  const { volumeClaimTemplates: claims = [], revisionHistoryLimit = 0 } = (object as StatefulSet).spec ?? {}
+function warnings(object: StatefulSet, old: StatefulSet | undefined): string[] {
+  const { volumeClaimTemplates: claims = [], revisionHistoryLimit = 0 } = object.spec ?? {}
   const path = field('spec', 'volumeClaimTemplates')
   return [
     ...templateWarnings(object, old),
@@ -43,14 +42,13 @@ function warnings(object: KubeObject, old: KubeObject | undefined): string[] {
   ]
 }
 
-/** How many Pods may be missing is a feature of its own, off by default; who has it set keeps it. */
-function dropMaxUnavailable(object: KubeObject, old: KubeObject | undefined, { gatesOn }: StrategyContext): void {
-  const [is, was] = [object, old].map((one) => (one as StatefulSet | undefined)?.spec?.updateStrategy?.rollingUpdate)
-  if (is && was?.maxUnavailable === undefined && !gatesOn?.includes('MaxUnavailableStatefulSet')) delete is.maxUnavailable
+/** Drops maxUnavailable while its feature gate is off (the default), unless the old object already had it. */
+function dropMaxUnavailable(object: StatefulSet, old: StatefulSet | undefined, { gatesOn }: StrategyContext): void {
+  const [current, previous] = [object, old].map((item) => item?.spec?.updateStrategy?.rollingUpdate)
+  if (current && previous?.maxUnavailable === undefined && !gatesOn?.includes('MaxUnavailableStatefulSet')) delete current.maxUnavailable
 }
 
-function applyDefaults(object: KubeObject): void {
-  const { spec } = object as StatefulSet
+function applyDefaults({ spec }: StatefulSet): void {
   if (!spec) return
   spec.podManagementPolicy ||= 'OrderedReady'
   defaultUpdateStrategy(spec)
@@ -67,7 +65,7 @@ function applyDefaults(object: KubeObject): void {
   }
 }
 
-/** A rolling update that is asked for by name alone has no parameters. */
+/** If the type is given as RollingUpdate without parameters, the parameters stay unset. */
 function defaultUpdateStrategy(spec: StatefulSetSpec): void {
   const strategy = (spec.updateStrategy ??= {})
   if (!strategy.type) {

@@ -1,8 +1,9 @@
 /**
- * HorizontalPodAutoscaler between autoscaling/v1 and autoscaling/v2, after pkg/apis/autoscaling/v1/conversion.go: what v1
- * has no field for travels as JSON in annotations, so that nothing is lost on the way there and back.
+ * Converts HorizontalPodAutoscaler between autoscaling/v1 and autoscaling/v2, like pkg/apis/autoscaling/v1/conversion.go. Fields that v1
+ * lacks are stored as JSON in annotations, so a round trip loses nothing.
  */
 import type { KubeObject } from '../../meta/object.js'
+import type { HorizontalPodAutoscaler } from '../../types/autoscaling-v2.js'
 
 const metricsAnnotation = 'autoscaling.alpha.kubernetes.io/metrics'
 const currentMetricsAnnotation = 'autoscaling.alpha.kubernetes.io/current-metrics'
@@ -16,20 +17,20 @@ const annotationNames = [
   'autoscaling.alpha.kubernetes.io/scale-down-tolerance',
   'autoscaling.alpha.kubernetes.io/scale-up-tolerance',
 ]
-/** What an autoscaler without metrics aims at. */
-export const cpuPercent = 80
+/** The target CPU utilization of an autoscaler that specifies no metrics. */
+export const defaultCpuUtilization = 80
 
 type Fields = Record<string, unknown>
 
-/** v2 → v1; the object is used up. */
-export function scalerToV1(object: KubeObject): KubeObject {
+/** Converts v2 to v1. The result shares data with the argument. */
+export function autoscalerToV1(object: KubeObject): KubeObject {
   const { metrics = [], behavior, ...spec } = { ...(object.spec as Fields) } as Fields & { metrics?: Fields[] }
   const {
     currentMetrics = [],
     conditions = [],
     ...status
   } = { ...(object.status as Fields) } as Fields & { currentMetrics?: Fields[]; conditions?: Fields[] }
-  const annotations = withoutFields(object.metadata.annotations)
+  const annotations = withoutFieldAnnotations(object.metadata.annotations)
   const cpu = metrics.find(isCpuUtilization)
   if (cpu) spec.targetCPUUtilizationPercentage = dig(cpu, 'resource', 'target', 'averageUtilization')
   const others = metrics.filter((metric) => !isCpuUtilization(metric))
@@ -45,35 +46,38 @@ export function scalerToV1(object: KubeObject): KubeObject {
     annotations[currentMetricsAnnotation] = JSON.stringify(currentMetrics.map((metric) => metricToV1(metric, 'current', 'current')))
   if (conditions.length > 0) annotations[conditionsAnnotation] = JSON.stringify(conditions)
   if (behavior !== undefined) annotations[behaviorAnnotation] = JSON.stringify(behaviorToV1(behavior as Fields))
-  return rebuilt(object, 'autoscaling/v1', annotations, spec, status)
+  return buildVersion(object, 'autoscaling/v1', annotations, spec, status)
 }
 
-/** v1 → v2; the object is used up. */
-export function scalerFromV1(object: KubeObject): KubeObject {
+/** Converts v1 to v2. The result shares data with the argument. */
+export function autoscalerFromV1(object: KubeObject): KubeObject & HorizontalPodAutoscaler {
   const { targetCPUUtilizationPercentage, ...spec } = { ...(object.spec as Fields) }
   const { currentCPUUtilizationPercentage, ...status } = { ...(object.status as Fields) }
   const held = object.metadata.annotations ?? {}
-  const metrics = (parsed(held[metricsAnnotation]) ?? []).map((metric) => metricFromV1(metric, 'target', 'target'))
+  const metrics = (parseAnnotation(held[metricsAnnotation]) ?? []).map((metric) => metricFromV1(metric, 'target', 'target'))
   if (metrics.length === 0 || (targetCPUUtilizationPercentage !== undefined && targetCPUUtilizationPercentage !== null))
     metrics.push({
       type: 'Resource',
-      resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: targetCPUUtilizationPercentage ?? cpuPercent } },
+      resource: {
+        name: 'cpu',
+        target: { type: 'Utilization', averageUtilization: targetCPUUtilizationPercentage ?? defaultCpuUtilization },
+      },
     })
   spec.metrics = metrics
-  const behavior = behaviorFromV1(parsed(held[behaviorAnnotation]))
+  const behavior = behaviorFromV1(parseAnnotation(held[behaviorAnnotation]))
   if (behavior) spec.behavior = behavior
-  const currentMetrics = parsed(held[currentMetricsAnnotation])?.map((metric) => metricFromV1(metric, 'current', 'current'))
+  const currentMetrics = parseAnnotation(held[currentMetricsAnnotation])?.map((metric) => metricFromV1(metric, 'current', 'current'))
   if (currentMetrics) status.currentMetrics = currentMetrics
   else if (currentCPUUtilizationPercentage !== undefined)
     status.currentMetrics = [
       { type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: currentCPUUtilizationPercentage } } },
     ]
-  const conditions = parsed(held[conditionsAnnotation])
+  const conditions = parseAnnotation(held[conditionsAnnotation])
   if (conditions) status.conditions = conditions
-  return rebuilt(object, 'autoscaling/v2', withoutFields(held), spec, status)
+  return buildVersion(object, 'autoscaling/v2', withoutFieldAnnotations(held), spec, status) as KubeObject & HorizontalPodAutoscaler
 }
 
-/** Upstream writes its own structs there, whose fields are named as in Go, and all of them. */
+/** Upstream serializes its internal structs into the behavior annotation, so all fields appear, under their Go names. */
 const ruleNames = ['StabilizationWindowSeconds', 'SelectPolicy', 'Policies', 'Tolerance']
 const policyNames = ['Type', 'Value', 'PeriodSeconds']
 const lower = (name: string): string => name.slice(0, 1).toLowerCase() + name.slice(1)
@@ -90,7 +94,7 @@ function behaviorToV1({ scaleUp, scaleDown }: Fields): Fields {
   return { ScaleUp: rules(scaleUp), ScaleDown: rules(scaleDown) }
 }
 
-/** Undefined for a behavior that says nothing. */
+/** Returns undefined if the behavior has neither scaleUp nor scaleDown. */
 function behaviorFromV1(text: unknown): Fields | undefined {
   const read = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(read)
@@ -102,7 +106,13 @@ function behaviorFromV1(text: unknown): Fields | undefined {
   return behavior?.scaleUp || behavior?.scaleDown ? behavior : undefined
 }
 
-function rebuilt(object: KubeObject, apiVersion: string, annotations: Record<string, string>, spec: Fields, status: Fields): KubeObject {
+function buildVersion(
+  object: KubeObject,
+  apiVersion: string,
+  annotations: Record<string, string>,
+  spec: Fields,
+  status: Fields,
+): KubeObject {
   const { annotations: _old, ...metadata } = object.metadata
   return {
     ...object,
@@ -113,8 +123,8 @@ function rebuilt(object: KubeObject, apiVersion: string, annotations: Record<str
   }
 }
 
-/** The annotations but for those that stand for fields. */
-export function withoutFields(annotations: Readonly<Record<string, string>> | undefined): Record<string, string> {
+/** Returns the annotations without those that hold v2 fields. */
+export function withoutFieldAnnotations(annotations: Readonly<Record<string, string>> | undefined): Record<string, string> {
   return Object.fromEntries(Object.entries(annotations ?? {}).filter(([name]) => !annotationNames.includes(name)))
 }
 
@@ -126,13 +136,16 @@ function isCpuUtilization(metric: Fields): boolean {
   )
 }
 
-/** One metric (or metric status) of v2 with v1's flat names; `from` is v2's member, `prefix` that of v1's names. */
+/**
+ * Converts a v2 metric or metric status to v1's flat fields. `from` is the v2 field to read, and `prefix` is the prefix of the v1 field
+ * names.
+ */
 function metricToV1(metric: Fields, from: 'target' | 'current', prefix: 'target' | 'current'): Fields {
   const { type } = metric
   const source = memberOf(metric)
   const amount = (source[from] ?? {}) as Fields
   const named = source.metric as Fields | undefined
-  const flat = defined({
+  const flat = omitUndefined({
     name: source.name,
     container: source.container,
     target: source.describedObject,
@@ -145,7 +158,7 @@ function metricToV1(metric: Fields, from: 'target' | 'current', prefix: 'target'
   return { type, [memberName(type)]: flat }
 }
 
-/** Amounts that v1 has no pointer for: they are there, be it as nothing. */
+/** Returns '0' for the quantities that are not pointers in v1, and so are always present. */
 function zeroOf(type: unknown, prefix: 'target' | 'current', amount: 'value' | 'averageValue'): '0' | undefined {
   const [value, average] =
     prefix === 'target'
@@ -168,12 +181,12 @@ function metricFromV1(metric: Fields, to: 'target' | 'current', prefix: 'target'
   const selector = flat.metricSelector ?? flat.selector
   return {
     type,
-    [memberName(type)]: defined({
+    [memberName(type)]: omitUndefined({
       name: flat.name,
       container: flat.container,
       describedObject: flat.target,
-      metric: flat.metricName === undefined ? undefined : defined({ name: flat.metricName, selector }),
-      [to]: defined({ type: to === 'target' ? kindOfTarget : undefined, value, averageValue, averageUtilization }),
+      metric: flat.metricName === undefined ? undefined : omitUndefined({ name: flat.metricName, selector }),
+      [to]: omitUndefined({ type: to === 'target' ? kindOfTarget : undefined, value, averageValue, averageUtilization }),
     }),
   }
 }
@@ -185,15 +198,15 @@ function memberName(type: unknown): string {
 function memberOf(metric: Fields): Fields {
   return (metric[memberName(metric.type)] ?? {}) as Fields
 }
-function defined(fields: Fields): Fields {
+function omitUndefined(fields: Fields): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
 }
 function dig(value: unknown, ...path: readonly string[]): unknown {
   return path.reduce<unknown>((at, name) => (typeof at === 'object' && at !== null ? (at as Fields)[name] : undefined), value)
 }
 
-/** JSON of an annotation; what cannot be parsed is as good as absent. */
-function parsed(text: string | undefined): Fields[] | undefined {
+/** Parses an annotation. Invalid JSON is treated as absent. */
+function parseAnnotation(text: string | undefined): Fields[] | undefined {
   if (text === undefined) return undefined
   try {
     return JSON.parse(text) as Fields[]

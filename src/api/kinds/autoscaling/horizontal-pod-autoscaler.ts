@@ -1,70 +1,72 @@
 /** HorizontalPodAutoscaler: pkg/registry/autoscaling/horizontalpodautoscaler/strategy.go and the defaults of autoscaling/v1 and v2. */
 import type { Strategy } from '../../kind.js'
 import type { KubeObject } from '../../meta/object.js'
-import { scalerRow } from '../../printers/autoscaling.js'
-import { printed } from '../../printers/cells.js'
-import type { HorizontalPodAutoscaler, HorizontalPodAutoscalerSpec, HPAScalingRules } from '../../types/autoscaling-v2.js'
+import { autoscalerRow } from '../../printers/autoscaling.js'
+import { tablePrinter } from '../../printers/cells.js'
+import type { HorizontalPodAutoscaler as HorizontalPodAutoscalerV1 } from '../../types/autoscaling-v1.js'
+import type { HorizontalPodAutoscaler, HPAScalingRules } from '../../types/autoscaling-v2.js'
 import {
   validateHorizontalPodAutoscaler,
   validateHorizontalPodAutoscalerStatusUpdate,
   validateHorizontalPodAutoscalerUpdate,
 } from '../../validation/autoscaling/horizontal-pod-autoscaler.js'
-import { cpuPercent, scalerFromV1, scalerToV1, withoutFields } from './conversion.js'
+import { autoscalerFromV1, autoscalerToV1, defaultCpuUtilization, withoutFieldAnnotations } from './conversion.js'
 
 const periodSeconds = 15
 
-export const horizontalPodAutoscalerStrategy: Strategy = {
+export const horizontalPodAutoscalerStrategy: Strategy<HorizontalPodAutoscaler> = {
   applyDefaults: defaultAutoscaler,
   validate: validateHorizontalPodAutoscaler,
   validateUpdate: validateHorizontalPodAutoscalerUpdate,
   validateStatusUpdate: validateHorizontalPodAutoscalerStatusUpdate,
-  ...printed('HorizontalPodAutoscaler', scalerRow),
+  ...tablePrinter('HorizontalPodAutoscaler', autoscalerRow),
 }
 
-/** autoscaling/v1, which has fields for one CPU target and no behavior: what it says is completed and judged as what it means in v2. */
-export const horizontalPodAutoscalerV1Strategy: Strategy = {
-  validate: (object) => validateHorizontalPodAutoscaler(inV2(object)),
-  validateUpdate: (object, old) => validateHorizontalPodAutoscalerUpdate(inV2(object), inV2(old)),
+/** autoscaling/v1 has only a CPU target and no behavior. Its objects are converted to v2 for defaulting and validation. */
+export const horizontalPodAutoscalerV1Strategy: Strategy<HorizontalPodAutoscalerV1> = {
+  validate: (object) => validateHorizontalPodAutoscaler(toV2(object)),
+  validateUpdate: (object, old) => validateHorizontalPodAutoscalerUpdate(toV2(object), toV2(old)),
   validateStatusUpdate: validateHorizontalPodAutoscalerStatusUpdate,
   applyDefaults: (object) => {
-    const scaler = inV2(object)
-    if (object.spec) (scaler.spec as HorizontalPodAutoscalerSpec).minReplicas ??= 1
-    become(object, scaler)
+    const autoscaler = toV2(object)
+    if (object.spec) autoscaler.spec.minReplicas ??= 1
+    assignFromV2(object, { ...autoscaler })
   },
-  prepareForCreate: (object) => become(object, { ...inV2(object), status: {} }),
-  prepareForUpdate: (object, old) => become(object, { ...inV2(object), status: inV2(old).status }),
-  prepareForStatusUpdate: (object, old) => become(object, { ...inV2(object), spec: inV2(old).spec }),
-  ...printed('HorizontalPodAutoscaler', (object, now) => scalerRow(inV2(object), now)),
+  prepareForCreate: (object) => assignFromV2(object, { ...toV2(object), status: {} }),
+  prepareForUpdate: (object, old) => assignFromV2(object, { ...toV2(object), status: toV2(old).status }),
+  prepareForStatusUpdate: (object, old) => assignFromV2(object, { ...toV2(object), spec: toV2(old).spec }),
+  ...tablePrinter('HorizontalPodAutoscaler', (object, now) => autoscalerRow(toV2(object), now)),
 }
 
-const inV2 = (object: KubeObject): KubeObject => scalerFromV1({ ...object })
+const toV2 = (object: HorizontalPodAutoscalerV1): HorizontalPodAutoscaler => autoscalerFromV1({ ...object })
 
-/** Makes the object of v1 say what this one of v2 says. */
-function become(object: KubeObject, scaler: KubeObject): void {
-  const { metadata, spec, status } = scalerToV1(structuredClone(scaler))
+/** Overwrites a v1 object with the conversion of a v2 object. */
+function assignFromV2(object: HorizontalPodAutoscalerV1, autoscaler: KubeObject): void {
+  const { metadata, spec, status } = autoscalerToV1(structuredClone(autoscaler))
   Object.assign(object, { metadata, spec, status })
 }
 
-/** What autoscaling/v2 says when it says nothing; version 1 is read back with it from the store. */
-export function defaultAutoscaler(object: KubeObject): void {
-  const { metadata, spec } = object as unknown as Partial<HorizontalPodAutoscaler>
-  if (metadata?.annotations) metadata.annotations = withoutFields(metadata.annotations)
+/** Applies the defaults of autoscaling/v2. Conversion from v1 applies them too. */
+export function defaultAutoscaler({ metadata, spec }: HorizontalPodAutoscaler): void {
+  if (metadata?.annotations) metadata.annotations = withoutFieldAnnotations(metadata.annotations)
   if (!spec) return
   spec.minReplicas ??= 1
   if (!spec.metrics?.length)
-    spec.metrics = [{ type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: cpuPercent } } }]
+    spec.metrics = [
+      { type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: defaultCpuUtilization } } },
+    ]
   if (!spec.behavior) return
   const percent = { type: 'Percent', value: 100, periodSeconds }
-  spec.behavior.scaleUp = filled(spec.behavior.scaleUp, {
+  spec.behavior.scaleUp = withDefaults(spec.behavior.scaleUp, {
     stabilizationWindowSeconds: 0,
     selectPolicy: 'Max',
     policies: [{ type: 'Pods', value: 4, periodSeconds }, { ...percent }],
   })
-  // How long a scale-down waits is an option of the controller.
-  spec.behavior.scaleDown = filled(spec.behavior.scaleDown, { selectPolicy: 'Max', policies: [percent] })
+  // The default scale-down stabilization window is a controller option, so it stays unset here.
+  spec.behavior.scaleDown = withDefaults(spec.behavior.scaleDown, { selectPolicy: 'Max', policies: [percent] })
 }
 
-function filled(rules: HPAScalingRules | undefined, defaults: HPAScalingRules): HPAScalingRules {
+function withDefaults(rules: HPAScalingRules | undefined, defaults: HPAScalingRules): HPAScalingRules {
   const given = Object.entries(rules ?? {}).filter(([, value]) => value !== undefined)
   return { ...defaults, ...Object.fromEntries(given) }
 }

@@ -1,7 +1,6 @@
 /** Job: pkg/registry/batch/job/strategy.go and SetDefaults_Job. */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { jobRow } from '../../printers/workloads.js'
 import type { Job, JobSpec } from '../../types/batch-v1.js'
 import { validateJob, validateJobUpdate } from '../../validation/batch/job.js'
@@ -13,33 +12,36 @@ const int32Max = 2 ** 31 - 1
 const uidLabels = ['controller-uid', 'batch.kubernetes.io/controller-uid'] as const
 const nameLabels = ['job-name', 'batch.kubernetes.io/job-name'] as const
 
-export const jobStrategy: Strategy = {
+export const jobStrategy: Strategy<Job> = {
   applyDefaults,
   validateStatusUpdate: validateJobStatusUpdate,
   validate: validateJob,
   validateUpdate: validateJobUpdate,
   prepareForCreate: (object) => {
     object.status = {}
-    const { spec } = object as Job
-    if (spec && !spec.manualSelector) generateSelector(object as Job)
-    takeLabels(object as Job)
+    const { spec } = object
+    if (spec && !spec.manualSelector) generateSelector(object)
+    defaultLabels(object)
   },
   warnings: (object, old) => [...podNameWarnings(object, 'Pod names and hostnames'), ...templateWarnings(object, old)],
   hasGeneration: true,
-  selectableFields: { 'status.successful': (object) => String((object as Job).status?.succeeded ?? 0) },
-  ...printed('Job', jobRow),
+  selectableFields: { 'status.successful': (object) => String(object.status?.succeeded ?? 0) },
+  ...tablePrinter('Job', jobRow),
 }
 
-function applyDefaults(object: KubeObject): void {
-  const { spec } = object as Job
+function applyDefaults(object: Job): void {
+  const { spec } = object
   if (!spec) return
-  takeLabels(object as Job)
+  defaultLabels(object)
   defaultJobSpec(spec)
   defaultPodTemplate(spec.template)
 }
 
-/** A Job without labels has those of its Pods: the very same, so that what is generated for these later shows on the Job as well. */
-function takeLabels({ metadata, spec }: Job): void {
+/**
+ * A Job without labels gets those of its Pod template. The map is shared, so labels generated for the template later also appear on the
+ * Job.
+ */
+function defaultLabels({ metadata, spec }: Job): void {
   const labels = spec?.template?.metadata?.labels
   if (labels && Object.keys(metadata.labels ?? {}).length === 0) metadata.labels = labels
 }
@@ -59,7 +61,10 @@ function defaultFailurePolicy({ podFailurePolicy }: JobSpec): void {
   for (const { onPodConditions } of podFailurePolicy?.rules ?? []) for (const pattern of onPodConditions ?? []) pattern.status ||= 'True'
 }
 
-/** Gives the Job's Pods labels by which it alone selects them, unless they are taken, which is for validation to refuse. */
+/**
+ * Generates the template labels and the selector that make the Job's Pods unique. It keeps existing values, and validation rejects wrong
+ * ones.
+ */
 function generateSelector({ metadata, spec }: Job): void {
   if (!spec) return
   const uid = metadata.uid ?? ''
@@ -72,7 +77,10 @@ function generateSelector({ metadata, spec }: Job): void {
   matched['batch.kubernetes.io/controller-uid'] ??= uid
 }
 
-/** The defaults of a CronJob's template of Jobs: only what the Pods in it need; the rest waits for the Job. */
+/**
+ * Defaults a CronJob's jobTemplate. Only the Pod template and Pod failure policy are defaulted. The rest is defaulted when the Job is
+ * created.
+ */
 export function defaultJobTemplate(spec: JobSpec | undefined): void {
   if (!spec) return
   defaultFailurePolicy(spec)

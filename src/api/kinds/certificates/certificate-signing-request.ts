@@ -1,9 +1,8 @@
-/** CertificateSigningRequest: pkg/registry/certificates/certificates/strategy.go. Who asks is told by admission of the request. */
+/** CertificateSigningRequest: pkg/registry/certificates/certificates/strategy.go. Admission fills in the requester's identity. */
 import type { Strategy, StrategyContext } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
 import { formatTime } from '../../meta/time.js'
 import { certificateSigningRequestRow } from '../../printers/access.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import type { CertificateSigningRequest, CertificateSigningRequestCondition } from '../../types/certificates-v1.js'
 import {
   validateCertificateSigningRequest,
@@ -12,10 +11,10 @@ import {
 } from '../../validation/certificates/certificate-signing-request.js'
 import { keepStatus } from '../carry-over.js'
 
-export const certificateSigningRequestStrategy: Strategy = {
+export const certificateSigningRequestStrategy: Strategy<CertificateSigningRequest> = {
   nameRule: 'path-segment',
   applyDefaults: (object) => {
-    for (const condition of (object as unknown as CertificateSigningRequest).status?.conditions ?? []) condition.status ||= 'True'
+    for (const condition of object.status?.conditions ?? []) condition.status ||= 'True'
   },
   prepareForUpdate: (object, old) => {
     object.spec = structuredClone(old.spec)
@@ -25,29 +24,29 @@ export const certificateSigningRequestStrategy: Strategy = {
   validate: validateCertificateSigningRequest,
   validateUpdate: validateCertificateSigningRequestUpdate,
   validateStatusUpdate: validateCertificateSigningRequestStatusUpdate,
-  selectableFields: { 'spec.signerName': (object) => (object as unknown as CertificateSigningRequest).spec.signerName },
+  selectableFields: { 'spec.signerName': (object) => object.spec.signerName },
   resetFields: { main: ['spec', 'status'], status: ['spec', 'status.conditions'] },
-  ...printed('CertificateSigningRequest', certificateSigningRequestRow),
+  ...tablePrinter('CertificateSigningRequest', certificateSigningRequestRow),
 }
 
-/** Whether it is approved or denied is said through the subresource approval; the rest is the signer's. */
-function prepareForStatusUpdate(object: KubeObject, old: KubeObject, { now }: StrategyContext): void {
+/** Keeps the Approved and Denied conditions, which only the approval subresource may change. The signer writes the rest of the status. */
+function prepareForStatusUpdate(object: CertificateSigningRequest, old: CertificateSigningRequest, { now }: StrategyContext): void {
   object.spec = structuredClone(old.spec)
-  const status = ((object as unknown as CertificateSigningRequest).status ??= {})
-  const before = (old as unknown as CertificateSigningRequest).status?.conditions ?? []
+  const status = (object.status ??= {})
+  const before = old.status?.conditions ?? []
   let conditions = status.conditions ?? []
-  for (const verdict of ['Approved', 'Denied']) {
-    const kept = before.filter(({ type }) => type === verdict)
-    // One more or less is for validation to refuse.
-    if (kept.length !== conditions.filter(({ type }) => type === verdict).length) continue
-    conditions = conditions.map((one) => (one.type === verdict ? structuredClone(kept.shift() ?? one) : one))
+  for (const decision of ['Approved', 'Denied']) {
+    const kept = before.filter(({ type }) => type === decision)
+    // Validation rejects an added or removed condition.
+    if (kept.length !== conditions.filter(({ type }) => type === decision).length) continue
+    conditions = conditions.map((item) => (item.type === decision ? structuredClone(kept.shift() ?? item) : item))
   }
-  if (conditions.length > 0) status.conditions = conditions.map((condition) => timed(condition, before, formatTime(now)))
+  if (conditions.length > 0) status.conditions = conditions.map((condition) => withTimestamps(condition, before, formatTime(now)))
   else delete status.conditions
 }
 
-/** A condition's times: when it was written, and when its status last became what it is (populateConditionTimestamps). */
-function timed(
+/** Fills in a condition's lastUpdateTime and lastTransitionTime (populateConditionTimestamps). */
+function withTimestamps(
   condition: CertificateSigningRequestCondition,
   before: readonly CertificateSigningRequestCondition[],
   now: string,

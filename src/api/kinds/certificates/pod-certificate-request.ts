@@ -1,8 +1,7 @@
-/** PodCertificateRequest: pkg/registry/certificates/podcertificaterequest. Who may sign is admission's to say. */
+/** PodCertificateRequest: pkg/registry/certificates/podcertificaterequest. Admission checks that the user may sign. */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
 import { podCertificateRequestRow } from '../../printers/access.js'
-import { printedAs } from '../../printers/cells.js'
+import { tablePrinterWithColumns } from '../../printers/cells.js'
 import type { PodCertificateRequest } from '../../types/certificates-v1beta1.js'
 import {
   validatePodCertificateRequest,
@@ -11,15 +10,12 @@ import {
 import { validatePodCertificateStatus } from '../../validation/certificates/pod-certificate-status.js'
 import { keepAllButStatus } from '../carry-over.js'
 
-const specOf = (object: KubeObject): PodCertificateRequest['spec'] => (object as unknown as PodCertificateRequest).spec
+/** One day. */
+const defaultMaxExpirationSeconds = 86_400
 
-/** A day. */
-const secondsUsual = 86_400
-
-export const podCertificateRequestStrategy: Strategy = {
-  applyDefaults: (object) => {
-    const spec = specOf(object)
-    if (spec) spec.maxExpirationSeconds ??= secondsUsual
+export const podCertificateRequestStrategy: Strategy<PodCertificateRequest> = {
+  applyDefaults: ({ spec }) => {
+    if (spec) spec.maxExpirationSeconds ??= defaultMaxExpirationSeconds
   },
   validate: validatePodCertificateRequest,
   validateUpdate: validatePodCertificateRequestUpdate,
@@ -27,12 +23,12 @@ export const podCertificateRequestStrategy: Strategy = {
   validateStatusUpdate: (object, before, _warn, context) => validatePodCertificateStatus(object, before, context),
   allowUnconditionalUpdate: false,
   selectableFields: {
-    'spec.signerName': (object) => specOf(object).signerName,
-    'spec.podName': (object) => specOf(object).podName,
-    'spec.nodeName': (object) => specOf(object).nodeName,
+    'spec.signerName': (object) => object.spec.signerName,
+    'spec.podName': (object) => object.spec.podName,
+    'spec.nodeName': (object) => object.spec.nodeName,
   },
   resetFields: { status: ['spec'] },
-  ...printedAs(
+  ...tablePrinterWithColumns(
     [
       ['PodName', 'string'],
       ['ServiceAccountName', 'string'],

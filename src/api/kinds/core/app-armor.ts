@@ -1,11 +1,14 @@
-/** AppArmor profiles, which were annotations before they were fields (KEP-24): a new Pod's annotations become fields. */
+/** Converts the legacy AppArmor annotations of a new Pod to fields (KEP-24). */
 import type { AppArmorProfile, Pod, PodSpec } from '../../types/core-v1.js'
 import { allContainers } from './containers.js'
 
-/** The annotation that names a container's profile. */
+/** Returns the key of the annotation that holds a container's profile. */
 export const appArmorAnnotation = (container: string): string => `container.apparmor.security.beta.kubernetes.io/${container}`
 
-/** Gives containers the profile that an annotation names, unless they or the Pod have it (applyAppArmorVersionSkew). */
+/**
+ * Copies each annotated profile to its container, unless the container has a profile or the Pod has the same one
+ * (applyAppArmorVersionSkew).
+ */
 export function adoptAppArmorAnnotations({ metadata, spec }: Pod): void {
   if (!spec || spec.os?.name === 'windows') return
   for (const container of allContainers(spec)) {
@@ -16,7 +19,10 @@ export function adoptAppArmorAnnotations({ metadata, spec }: Pod): void {
   }
 }
 
-/** Containers whose profile an annotation gives; of templates only those that have no field for it. */
+/**
+ * Returns the names of the containers with an AppArmor annotation. In a template, containers that also get a profile from a field are left
+ * out.
+ */
 export function annotatedProfiles(spec: PodSpec, annotations: Readonly<Record<string, string>>, isPod: boolean): string[] {
   const named = allContainers(spec).filter(({ name }) => annotations[appArmorAnnotation(name)] !== undefined)
   const bare = named.filter(({ securityContext }) => isPod || !(spec.securityContext?.appArmorProfile || securityContext?.appArmorProfile))

@@ -1,52 +1,52 @@
-/** Event, in both its forms: pkg/registry/core/event/strategy.go. */
+/** Event, in core/v1 and events.k8s.io/v1: pkg/registry/core/event/strategy.go. */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import { printed, type Row } from '../../printers/cells.js'
-import { eventRow, newEventRow } from '../../printers/cluster.js'
+import { type Printer, type Row, tablePrinter } from '../../printers/cells.js'
+import { eventRow, eventsV1Row } from '../../printers/cluster.js'
 import type { Event, ObjectReference } from '../../types/core-v1.js'
-import type { Event as NewEvent } from '../../types/events-v1.js'
-import { validateEvent, validateNewEvent, validateNewEventUpdate } from '../../validation/core/event.js'
+import type { Event as EventsV1Event } from '../../types/events-v1.js'
+import { validateEvent, validateEventsV1, validateEventsV1Update } from '../../validation/core/event.js'
 
-type Read = (object: KubeObject) => string
-
-/** The fields of the object that an event is about, as selectors name them. */
-function referenceFields(prefix: string, referenceOf: (object: KubeObject) => ObjectReference | undefined): Record<string, Read> {
+/** Returns the field selectors for the reference to the Event's subject. */
+function referenceFields<T>(
+  prefix: string,
+  referenceOf: (object: T) => ObjectReference | undefined,
+): Record<string, (object: T) => string> {
   const names = ['kind', 'namespace', 'name', 'uid', 'apiVersion', 'resourceVersion', 'fieldPath'] as const
-  return Object.fromEntries(names.map((name) => [`${prefix}.${name}`, (object: KubeObject) => referenceOf(object)?.[name] ?? '']))
+  return Object.fromEntries(names.map((name) => [`${prefix}.${name}`, (object: T) => referenceOf(object)?.[name] ?? '']))
 }
 
-/** The name stands last, and is one all the same. */
-function eventTable(row: Row): Pick<Strategy, 'columns' | 'row'> {
-  const { columns } = printed('Event', row)
+/** Marks the Name column with the 'name' format, although it comes last. */
+function eventTable<T>(row: Row<T>): Printer<T> {
+  const { columns } = tablePrinter('Event', row)
   return { columns: columns.map((column) => (column.name === 'Name' ? { ...column, format: 'name' } : column)), row }
 }
 
-export const eventStrategy: Strategy = {
+export const eventStrategy: Strategy<Event> = {
   validate: validateEvent,
-  // Old clients name Events after objects whose names are longer.
+  // Old clients derive an Event's name from its subject's name, so it may be too long for a DNS subdomain.
   nameRule: 'path-segment',
   allowCreateOnUpdate: true,
   selectableFields: {
-    ...referenceFields('involvedObject', (object) => (object as unknown as Event).involvedObject),
-    reason: (object) => (object as unknown as Event).reason ?? '',
-    reportingComponent: (object) => (object as unknown as Event).reportingComponent ?? '',
-    source: (object) => (object as unknown as Event).source?.component || ((object as unknown as Event).reportingComponent ?? ''),
-    type: (object) => (object as unknown as Event).type ?? '',
+    ...referenceFields('involvedObject', (object: Event) => object.involvedObject),
+    reason: (object) => object.reason ?? '',
+    reportingComponent: (object) => object.reportingComponent ?? '',
+    source: (object) => object.source?.component || (object.reportingComponent ?? ''),
+    type: (object) => object.type ?? '',
   },
-  rejudgesMetadata: 'never',
-  judgesMetadataLast: true,
+  revalidatesMetadata: 'never',
+  validatesMetadataLast: true,
   ...eventTable(eventRow),
 }
 
-export const newEventStrategy: Strategy = {
-  validate: validateNewEvent,
-  validateUpdate: validateNewEventUpdate,
+export const eventsV1Strategy: Strategy<EventsV1Event> = {
+  validate: validateEventsV1,
+  validateUpdate: validateEventsV1Update,
   allowCreateOnUpdate: true,
   selectableFields: {
-    ...referenceFields('regarding', (object) => (object as unknown as NewEvent).regarding),
-    reason: (object) => (object as unknown as NewEvent).reason ?? '',
-    reportingController: (object) => (object as unknown as NewEvent).reportingController ?? '',
-    type: (object) => (object as unknown as NewEvent).type ?? '',
+    ...referenceFields('regarding', (object: EventsV1Event) => object.regarding),
+    reason: (object) => object.reason ?? '',
+    reportingController: (object) => object.reportingController ?? '',
+    type: (object) => object.type ?? '',
   },
-  ...eventTable(newEventRow),
+  ...eventTable(eventsV1Row),
 }

@@ -1,4 +1,4 @@
-/** The tag of an image reference, after which imagePullPolicy is chosen (pkg/util/parsers ParseImageName). */
+/** Extracts the tag of an image reference, which determines the default imagePullPolicy (ParseImageName in pkg/util/parsers). */
 
 const component = '[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*'
 const label = '(?:[a-zA-Z0-9]|[a-zA-Z0-9][a-zA-Z0-9-]*[a-zA-Z0-9])'
@@ -6,7 +6,7 @@ const domain = `(?:${label}(?:\\.${label})*|\\[(?:[a-fA-F0-9:]+)\\])(?::[0-9]+)?
 const digest = '[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,}'
 const reference = new RegExp(`^${domain}/${component}(?:/${component})*(?::(\\w[\\w.-]{0,127}))?(@${digest})?$`)
 
-/** The tag: `latest` for a reference with neither tag nor digest, '' for one with a digest alone and for what is no reference. */
+/** Returns the tag: `latest` if there is neither tag nor digest, and '' if there is only a digest or the reference is invalid. */
 export function imageTag(image: string): string {
   if (/^[a-f0-9]{64}$/.test(image)) return ''
   const match = reference.exec(normalized(image))
@@ -15,7 +15,7 @@ export function imageTag(image: string): string {
   return tag ?? (pinned === undefined ? 'latest' : '')
 }
 
-/** The reference with the registry that Docker would take. */
+/** Adds Docker's default registry if the reference names none. */
 function normalized(image: string): string {
   const slash = image.indexOf('/')
   const first = image.slice(0, Math.max(slash, 0))
@@ -23,7 +23,7 @@ function normalized(image: string): string {
   return named ? image : `docker.io/${slash < 0 ? 'library/' : ''}${image}`
 }
 
-/** Always for the moving tag, IfNotPresent for what names one image. */
+/** Returns the default imagePullPolicy: Always for `latest`, otherwise IfNotPresent. */
 export function pullPolicyOf(image: string | undefined): 'Always' | 'IfNotPresent' {
   return imageTag(image ?? '') === 'latest' ? 'Always' : 'IfNotPresent'
 }

@@ -1,6 +1,6 @@
-/** What a client is warned of in a Secret of a key and its certificate: the words of Go's crypto/tls, as far as PEM goes. */
+/** Warnings for kubernetes.io/tls Secrets, with the messages of Go's crypto/tls. Only the PEM structure is checked. */
 import { bytesOfBase64 } from '../../../base/bytes.js'
-import { type PemBlock, pemBlocks } from '../../../base/pem.js'
+import { type PemBlock, pemBlocks } from '../../../pki/pem.js'
 import type { Secret } from '../../types/core-v1.js'
 
 export function keyPairWarnings({ type, data }: Secret): string[] {

@@ -1,4 +1,4 @@
-/** Labels of nodes that have a new name: what a client is told who selects nodes by the old one (pkg/api/node/util.go). */
+/** Warnings for selectors that use deprecated node labels (pkg/api/node/util.go). */
 
 import { getOwn } from '../../../base/records.js'
 import type { NodeSelectorTerm } from '../../types/core-v1.js'
@@ -13,7 +13,7 @@ const deprecatedLabels: Readonly<Record<string, string>> = {
   'beta.kubernetes.io/instance-type': 'deprecated since v1.17; use "node.kubernetes.io/instance-type" instead',
 }
 
-/** `at`: where the label is said to stand; `named` when the text has to say which one it is. */
+/** `at` is the path that the warning reports. With `named`, the message also includes the label. */
 export function labelWarnings(label: string, at: FieldPath, named = false): string[] {
   const text = getOwn(deprecatedLabels, label)
   return text === undefined ? [] : [`${at}: ${named ? `${label} is ` : ''}${text}`]

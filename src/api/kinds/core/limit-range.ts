@@ -4,20 +4,20 @@ import type { LimitRange, LimitRangeItem } from '../../types/core-v1.js'
 import { validateLimitRange } from '../../validation/core/limit-range.js'
 import { fillResources, roundResources } from './resource-list.js'
 
-export const limitRangeStrategy: Strategy = {
+export const limitRangeStrategy: Strategy<LimitRange> = {
   applyDefaults: (object) => {
-    for (const item of (object as LimitRange).spec?.limits ?? []) defaultItem(item)
+    for (const item of object.spec?.limits ?? []) defaultItem(item)
   },
-  // A LimitRange needs no name of its own.
+  // A LimitRange without a name gets a generated one.
   prepareForCreate: ({ metadata }, { uid }) => {
     metadata.name ||= uid()
   },
   validate: validateLimitRange,
-  rejudgesMetadata: 'all',
+  revalidatesMetadata: 'all',
   allowCreateOnUpdate: true,
 }
 
-/** A container's limit defaults to the largest, its request to its limit, else to the least. */
+/** For containers, the default limit falls back to max. The default request falls back to the default limit, then to min. */
 function defaultItem(item: LimitRangeItem): void {
   if (item.type === 'Container') {
     item.default = fillResources(item.default, item.max) ?? {}

@@ -1,7 +1,6 @@
 /** Node: pkg/registry/core/node/strategy.go and SetDefaults_NodeStatus. A node may be created with its status. */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { nodeRow } from '../../printers/cluster.js'
 import type { Node, NodeSpec } from '../../types/core-v1.js'
 import { validateNode, validateNodeStatusUpdate, validateNodeUpdate } from '../../validation/core/node.js'
@@ -10,27 +9,26 @@ import { warningsForCidr } from '../../validation/ip.js'
 import { keepStatus } from '../carry-over.js'
 import { roundResources } from './resource-list.js'
 
-export const nodeStrategy: Strategy = {
+export const nodeStrategy: Strategy<Node> = {
   applyDefaults,
   validate: validateNode,
   validateUpdate: validateNodeUpdate,
   validateStatusUpdate: validateNodeStatusUpdate,
-  prepareForCreate: (object) => {
-    const { spec, status } = object as Node
+  prepareForCreate: ({ spec, status }) => {
     delete spec?.configSource
     delete status?.config
   },
   prepareForUpdate: (object, old) => {
     keepStatus(object, old)
-    if (!(old as Node).spec?.configSource) delete (object as Node).spec?.configSource
+    if (!old.spec?.configSource) delete object.spec?.configSource
   },
   prepareForStatusUpdate: (object, old) => {
     object.spec = structuredClone(old.spec)
-    if (!(old as Node).status?.config) delete (object as Node).status?.config
+    if (!old.status?.config) delete object.status?.config
   },
-  warnings: (object) => nodeWarnings((object as Node).spec ?? {}),
-  selectableFields: { 'spec.unschedulable': (object) => String((object as Node).spec?.unschedulable ?? false) },
-  ...printed('Node', nodeRow),
+  warnings: (object) => nodeWarnings(object.spec ?? {}),
+  selectableFields: { 'spec.unschedulable': (object) => String(object.spec?.unschedulable ?? false) },
+  ...tablePrinter('Node', nodeRow),
 }
 
 function nodeWarnings({ configSource, externalID, podCIDRs = [] }: NodeSpec): string[] {
@@ -41,8 +39,7 @@ function nodeWarnings({ configSource, externalID, podCIDRs = [] }: NodeSpec): st
   ]
 }
 
-function applyDefaults(object: KubeObject): void {
-  const { spec, status } = object as Node
+function applyDefaults({ spec, status }: Node): void {
   if (spec) normalizePodCidrs(spec)
   if (!status) return
   if (!status.allocatable && status.capacity) status.allocatable = { ...status.capacity }
@@ -50,7 +47,7 @@ function applyDefaults(object: KubeObject): void {
   roundResources(status.allocatable)
 }
 
-/** podCIDR is the first of podCIDRs (Convert_v1_NodeSpec_To_core_NodeSpec). */
+/** Keeps podCIDR equal to the first entry of podCIDRs (Convert_v1_NodeSpec_To_core_NodeSpec). */
 function normalizePodCidrs(spec: NodeSpec): void {
   if (spec.podCIDR && spec.podCIDRs?.[0] !== spec.podCIDR) spec.podCIDRs = [spec.podCIDR]
   else if (!spec.podCIDR && spec.podCIDRs?.[0]) spec.podCIDR = spec.podCIDRs[0]

@@ -1,7 +1,6 @@
 /** PersistentVolumeClaim: pkg/registry/core/persistentvolumeclaim/strategy.go and SetDefaults_PersistentVolumeClaim. */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { persistentVolumeClaimRow } from '../../printers/storage.js'
 import type { PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../../types/core-v1.js'
 import {
@@ -15,10 +14,9 @@ import { fractionWarnings } from './pod-warnings.js'
 import { roundResources } from './resource-list.js'
 import { defaultClaimSpec } from './volumes.js'
 
-export const persistentVolumeClaimStrategy: Strategy = {
-  applyDefaults: (object) => defaultClaim(object as PersistentVolumeClaim),
-  prepareForCreate: (object) => {
-    const claim = object as PersistentVolumeClaim
+export const persistentVolumeClaimStrategy: Strategy<PersistentVolumeClaim> = {
+  applyDefaults: defaultClaim,
+  prepareForCreate: (claim) => {
     claim.status = { phase: 'Pending' }
     if (!claim.spec) return
     dropDataSources(claim.spec, undefined)
@@ -28,8 +26,8 @@ export const persistentVolumeClaimStrategy: Strategy = {
   validate: validatePersistentVolumeClaim,
   validateUpdate: validatePersistentVolumeClaimUpdate,
   validateStatusUpdate: validatePersistentVolumeClaimStatusUpdate,
-  warnings: (object) => claimWarnings(object as PersistentVolumeClaim),
-  ...printed('PersistentVolumeClaim', persistentVolumeClaimRow),
+  warnings: claimWarnings,
+  ...tablePrinter('PersistentVolumeClaim', persistentVolumeClaimRow),
 }
 
 const oldClass = 'volume.beta.kubernetes.io/storage-class'
@@ -43,11 +41,11 @@ function claimWarnings({ metadata, spec }: PersistentVolumeClaim): string[] {
   ]
 }
 
-/** For the spec of a claim, or of a template of claims. */
+/** Warns about fractional storage sizes in the spec of a claim or claim template. */
 export const claimSizeWarnings = (spec: PersistentVolumeClaimSpec | undefined, path: FieldPath): string[] =>
   (['requests', 'limits'] as const).flatMap((part) => fractionWarnings(spec?.resources?.[part], path.child('resources', part), ['storage']))
 
-/** Completes a claim, or a StatefulSet's template of one. */
+/** Defaults a claim or a StatefulSet's volumeClaimTemplate. */
 export function defaultClaim(claim: PersistentVolumeClaim): void {
   const status = (claim.status ??= {})
   status.phase ||= 'Pending'
@@ -56,16 +54,18 @@ export function defaultClaim(claim: PersistentVolumeClaim): void {
   roundResources(status.allocatedResources)
 }
 
-function prepareForUpdate(object: KubeObject, old: KubeObject): void {
-  const claim = object as PersistentVolumeClaim
-  keepStatus(object, old)
+function prepareForUpdate(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): void {
+  keepStatus(claim, old)
   if (!claim.spec) return
-  dropDataSources(claim.spec, (old as PersistentVolumeClaim).spec)
-  // Clients that know dataSource alone send back what was completed for them.
+  dropDataSources(claim.spec, old.spec)
+  // Clients that know only dataSource omit dataSourceRef, so it is filled in again.
   normalizeDataSources(claim.spec)
 }
 
-/** A claim that had no source gets none of another namespace, for that feature is off, and by dataSource only what that has always meant. */
+/**
+ * Unless the old claim had a data source, drops a cross-namespace dataSourceRef (that feature is off) and a dataSource that is neither a
+ * claim nor a VolumeSnapshot.
+ */
 function dropDataSources(spec: PersistentVolumeClaimSpec, old: PersistentVolumeClaimSpec | undefined): void {
   if (old?.dataSource || old?.dataSourceRef) return
   if (spec.dataSourceRef?.namespace) delete spec.dataSourceRef
@@ -76,7 +76,7 @@ function dropDataSources(spec: PersistentVolumeClaimSpec, old: PersistentVolumeC
 
 const legacySources = ['/PersistentVolumeClaim', 'snapshot.storage.k8s.io/VolumeSnapshot']
 
-/** dataSource is dataSourceRef within the namespace; each completes the other (NormalizeDataSources). */
+/** Fills in dataSource or dataSourceRef from the other. dataSource cannot refer to another namespace (NormalizeDataSources). */
 function normalizeDataSources(spec: PersistentVolumeClaimSpec): void {
   const { dataSource, dataSourceRef } = spec
   if (dataSource && !dataSourceRef) spec.dataSourceRef = { ...dataSource }

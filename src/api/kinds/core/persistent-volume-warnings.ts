@@ -1,8 +1,8 @@
-/** What a client is warned of in a PersistentVolume (pkg/api/persistentvolume/util.go). */
+/** Warnings for PersistentVolumes (pkg/api/persistentvolume/util.go). */
 import type { PersistentVolume } from '../../types/core-v1.js'
 import { field } from '../../validation/field-path.js'
 import { termWarnings } from './label-warnings.js'
-import { retirementWarnings } from './retired-volumes.js'
+import { deprecatedVolumeWarnings } from './retired-volumes.js'
 
 const annotations: readonly (readonly [string, string])[] = [
   ['volume.beta.kubernetes.io/storage-class', 'deprecated since v1.8; use "storageClassName" attribute instead'],
@@ -24,6 +24,6 @@ export function persistentVolumeWarnings({ metadata, spec = {} }: PersistentVolu
         ]
       : []),
     ...(spec.nodeAffinity?.required?.nodeSelectorTerms ?? []).flatMap((term, i) => termWarnings(term, terms.index(i))),
-    ...retirementWarnings(spec, retired, path),
+    ...deprecatedVolumeWarnings(spec, retired, path),
   ]
 }

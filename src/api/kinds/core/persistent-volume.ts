@@ -1,8 +1,7 @@
 /** PersistentVolume: pkg/registry/core/persistentvolume/strategy.go and SetDefaults_PersistentVolume. */
 import type { Strategy, StrategyContext } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
 import { formatTime } from '../../meta/time.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { persistentVolumeRow } from '../../printers/storage.js'
 import type { PersistentVolume, PersistentVolumeSpec } from '../../types/core-v1.js'
 import {
@@ -15,9 +14,8 @@ import { persistentVolumeWarnings } from './persistent-volume-warnings.js'
 import { roundResources } from './resource-list.js'
 import { defaultAzureDisk, defaultRbd, defaultScaleIo } from './volumes.js'
 
-export const persistentVolumeStrategy: Strategy = {
-  applyDefaults: (object) => {
-    const volume = object as PersistentVolume
+export const persistentVolumeStrategy: Strategy<PersistentVolume> = {
+  applyDefaults: (volume) => {
     const status = (volume.status ??= {})
     status.phase ||= 'Pending'
     defaultVolumeSpec((volume.spec ??= {}))
@@ -30,12 +28,12 @@ export const persistentVolumeStrategy: Strategy = {
   validate: validatePersistentVolume,
   validateUpdate: validatePersistentVolumeUpdate,
   validateStatusUpdate: validatePersistentVolumeStatusUpdate,
-  warnings: (object) => persistentVolumeWarnings(object as PersistentVolume),
-  rejudgesMetadata: 'never',
-  ...printed('PersistentVolume', persistentVolumeRow),
+  warnings: persistentVolumeWarnings,
+  revalidatesMetadata: 'never',
+  ...tablePrinter('PersistentVolume', persistentVolumeRow),
 }
 
-/** Completes a volume's spec: in a PersistentVolume, and inline in a VolumeAttachment. */
+/** Defaults the spec of a PersistentVolume, or a VolumeAttachment's inlineVolumeSpec. */
 export function defaultVolumeSpec(spec: PersistentVolumeSpec): void {
   spec.persistentVolumeReclaimPolicy ||= 'Retain'
   spec.volumeMode ??= 'Filesystem'
@@ -47,11 +45,11 @@ export function defaultVolumeSpec(spec: PersistentVolumeSpec): void {
   if (spec.scaleIO) defaultScaleIo(spec.scaleIO)
 }
 
-/** The time of the last change of phase is the server's, unless the client sets another. */
-function prepareForStatusUpdate(object: KubeObject, old: KubeObject, { now }: StrategyContext): void {
+/** Maintains lastPhaseTransitionTime, unless the client sets a new value. */
+function prepareForStatusUpdate(object: PersistentVolume, old: PersistentVolume, { now }: StrategyContext): void {
   object.spec = structuredClone(old.spec)
-  const before = (old as PersistentVolume).status
-  const status = ((object as PersistentVolume).status ??= {})
+  const before = old.status
+  const status = (object.status ??= {})
   const same = status.lastPhaseTransitionTime === before?.lastPhaseTransitionTime
   if (status.phase !== before?.phase && (same || status.lastPhaseTransitionTime === undefined))
     status.lastPhaseTransitionTime = formatTime(now)

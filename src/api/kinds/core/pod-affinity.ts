@@ -1,12 +1,12 @@
 /**
- * matchLabelKeys and mismatchLabelKeys become selectors with the Pod's own labels when it is created, so that the
- * scheduler need not look at the Pod again (mutatePodAffinity, mutateTopologySpreadConstraints).
+ * Expands matchLabelKeys and mismatchLabelKeys into selector requirements when a Pod is created, using the Pod's labels. The scheduler then
+ * needs only the selectors (mutatePodAffinity, mutateTopologySpreadConstraints).
  */
 import { getOwn } from '../../../base/records.js'
 import type { LabelSelector } from '../../meta/object.js'
 import type { Pod, PodAffinityTerm } from '../../types/core-v1.js'
 
-/** Completes the affinity terms and spread constraints of a new Pod. */
+/** Expands the keys in the affinity terms and topology spread constraints of a new Pod. */
 export function mergeLabelKeys({ metadata, spec }: Pod): void {
   const labels = metadata.labels ?? {}
   const { podAffinity, podAntiAffinity } = spec?.affinity ?? {}
@@ -14,16 +14,17 @@ export function mergeLabelKeys({ metadata, spec }: Pod): void {
     for (const { podAffinityTerm } of affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []) mergeTerm(podAffinityTerm, labels)
     for (const term of affinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []) mergeTerm(term, labels)
   }
-  for (const { labelSelector, matchLabelKeys } of spec?.topologySpreadConstraints ?? []) demand(labelSelector, matchLabelKeys, 'In', labels)
+  for (const { labelSelector, matchLabelKeys } of spec?.topologySpreadConstraints ?? [])
+    addRequirements(labelSelector, matchLabelKeys, 'In', labels)
 }
 
 function mergeTerm({ labelSelector, matchLabelKeys, mismatchLabelKeys }: PodAffinityTerm, labels: Readonly<Record<string, string>>): void {
-  demand(labelSelector, matchLabelKeys, 'In', labels)
-  demand(labelSelector, mismatchLabelKeys, 'NotIn', labels)
+  addRequirements(labelSelector, matchLabelKeys, 'In', labels)
+  addRequirements(labelSelector, mismatchLabelKeys, 'NotIn', labels)
 }
 
-/** A selector that is absent selects nothing and stays absent. */
-function demand(
+/** Adds a requirement for each key that the Pod has a label for. An absent selector matches nothing and stays absent. */
+function addRequirements(
   selector: LabelSelector | undefined,
   keys: readonly string[] | undefined,
   operator: 'In' | 'NotIn',

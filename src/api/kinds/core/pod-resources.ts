@@ -1,6 +1,6 @@
 /**
- * Resources that a Pod states as a whole (KEP-2837), defaulted from its containers, and the quality of service that
- * follows from all of them. Upstream: pkg/apis/core/v1/defaults.go, component-helpers/resource, apis/core/helper/qos.
+ * Defaults Pod-level resources (KEP-2837) from the containers, and computes the QoS class. Upstream: pkg/apis/core/v1/defaults.go,
+ * component-helpers/resource and apis/core/helper/qos.
  */
 import type { Container, PodSpec } from '../../types/core-v1.js'
 import { addResources, maxResources, quantityOf, type ResourceList } from './resource-list.js'
@@ -8,7 +8,7 @@ import { addResources, maxResources, quantityOf, type ResourceList } from './res
 const isHugePages = (name: string): boolean => name.startsWith('hugepages-')
 const isPodLevel = (name: string): boolean => name === 'cpu' || name === 'memory' || isHugePages(name)
 
-/** Completes spec.resources when it is there; the containers' own defaults come first. */
+/** Defaults spec.resources if it is present. The containers must already be defaulted. */
 export function defaultPodResources(spec: PodSpec): void {
   const { resources } = spec
   if (!resources) return
@@ -29,8 +29,8 @@ function size(list: object | undefined): number {
 }
 
 /**
- * What the containers need at once: all that run together, or the largest init container with the sidecars that are up
- * by then (AggregateContainerRequests).
+ * Returns the containers' peak requirement: the larger of the sum of all long-running containers, and the largest init container plus the
+ * sidecars started before it (AggregateContainerRequests).
  */
 function aggregate({ containers, initContainers = [] }: PodSpec, which: 'requests' | 'limits'): ResourceList {
   const total: ResourceList = {}
@@ -52,7 +52,7 @@ function aggregate({ containers, initContainers = [] }: PodSpec, which: 'request
 
 type QosClass = 'Guaranteed' | 'Burstable' | 'BestEffort'
 
-/** The class of a Pod: Guaranteed when every container's limits are its requests, BestEffort when none has either. */
+/** Returns Guaranteed if every container's limits equal its requests, BestEffort if no container has either, and otherwise Burstable. */
 export function qosClassOf(spec: PodSpec): QosClass {
   const { requests, limits, everyLimited } = computeResources(spec)
   if (size(requests) === 0 && size(limits) === 0) return 'BestEffort'
@@ -65,7 +65,7 @@ export function qosClassOf(spec: PodSpec): QosClass {
 interface ComputeResources {
   readonly requests: ResourceList
   readonly limits: ResourceList
-  /** Each container (or the Pod itself) limits both cpu and memory. */
+  /** Whether every container (or the Pod itself) limits both cpu and memory. */
   readonly everyLimited: boolean
 }
 

@@ -1,6 +1,6 @@
 /**
- * Defaults of a Pod's spec, wherever it stands: in a Pod or in a template (pkg/apis/core/v1/defaults.go and the calls
- * of zz_generated.defaults.go). What only Pods get is in pod.ts.
+ * Defaults for a PodSpec in a Pod or a template (pkg/apis/core/v1/defaults.go and zz_generated.defaults.go). The defaults that apply only
+ * to Pods are in pod.ts.
  */
 import type { LifecycleHandler, PodSpec, PodTemplateSpec, Probe } from '../../types/core-v1.js'
 import { type AnyContainer, allContainers } from './containers.js'
@@ -10,7 +10,7 @@ import { defaultVolume } from './volumes.js'
 
 const graceSeconds = 30
 
-/** Completes a template's spec and drops what upstream's conversion drops of it. */
+/** Defaults a template's spec, and drops the annotations that upstream's conversion drops. */
 export function defaultPodTemplate(template: PodTemplateSpec | undefined): void {
   if (!template) return
   dropInitAnnotations(template)
@@ -30,7 +30,7 @@ export function defaultPodSpec(spec: PodSpec): void {
   roundRequirements(spec.resources)
 }
 
-/** serviceAccount is the old name of serviceAccountName: both say the same, the new one wins. */
+/** Keeps serviceAccountName and its deprecated alias serviceAccount equal. serviceAccountName takes precedence. */
 export function mirrorServiceAccount(spec: PodSpec): void {
   spec.serviceAccountName ||= spec.serviceAccount
   if (spec.serviceAccountName) spec.serviceAccount = spec.serviceAccountName
@@ -77,7 +77,7 @@ const initAnnotations = [
   'pod.alpha.kubernetes.io/init-container-statuses',
 ]
 
-/** Annotations that once stood for init containers are not kept (dropInitContainerAnnotations). */
+/** Drops the annotations that preceded the initContainers field (dropInitContainerAnnotations). */
 export function dropInitAnnotations({
   metadata,
 }: {

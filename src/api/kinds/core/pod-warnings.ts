@@ -1,8 +1,8 @@
 /**
- * What a client is warned of in a Pod, or in a template of Pods, that is legal and most likely not meant
- * (pkg/api/pod/warnings.go). Volumes and ports are in volume-warnings.ts and port-warnings.ts.
+ * Warnings for values in a Pod or Pod template that are valid but probably unintended (pkg/api/pod/warnings.go). See also
+ * volume-warnings.ts and port-warnings.ts.
  */
-import type { KubeObject, ObjectMeta } from '../../meta/object.js'
+import type { ApiObject, ObjectMeta } from '../../meta/object.js'
 import type { Affinity, EnvVar, PodAffinityTerm, PodSpec, PodTemplateSpec, ResourceRequirements } from '../../types/core-v1.js'
 import { FieldPath } from '../../validation/field-path.js'
 import { isDns1123Label } from '../../validation/names.js'
@@ -13,14 +13,14 @@ import { portWarnings } from './port-warnings.js'
 import { quantityOf, type ResourceList } from './resource-list.js'
 import { volumeWarnings } from './volume-warnings.js'
 
-/** Texts for a new Pod (`at` is then empty) or a template at this path. */
+/** Returns the warnings for a new Pod (`at` is empty) or for the template at path `at`. */
 export function podWarnings(spec: PodSpec, metadata: Readonly<Partial<ObjectMeta>>, at = new FieldPath('')): string[] {
   const path = at.child('spec')
   return [
     ...placementWarnings(spec, path),
     ...annotationWarnings(spec, metadata.annotations ?? {}, at),
     ...volumeWarnings(spec.volumes ?? [], path.child('volumes')),
-    ...repeated(spec.hostAliases ?? [], 'ip', path.child('hostAliases')),
+    ...duplicateWarnings(spec.hostAliases ?? [], 'ip', path.child('hostAliases')),
     ...pullSecretWarnings(spec.imagePullSecrets ?? [], path.child('imagePullSecrets')),
     ...fractionWarnings(spec.overhead, path.child('overhead')),
     ...containersOf(spec, path).flatMap(({ container, path: here }) => containerWarnings(container, here)),
@@ -32,16 +32,16 @@ export function podWarnings(spec: PodSpec, metadata: Readonly<Partial<ObjectMeta
   ]
 }
 
-/** As podWarnings(), for an object with a template at this path; updates that the generation does not count go without. */
-export function templateWarnings(object: KubeObject, old: KubeObject | undefined, at: readonly string[] = ['spec', 'template']): string[] {
+/** Returns the warnings for the object's Pod template at path `at`. An update that leaves the generation unchanged gets none. */
+export function templateWarnings(object: ApiObject, old: ApiObject | undefined, at: readonly string[] = ['spec', 'template']): string[] {
   if (old && old.metadata.generation === object.metadata.generation) return []
   const found = at.reduce<unknown>((value, name) => (value as Record<string, unknown> | undefined)?.[name], object)
   const template = found as PodTemplateSpec | undefined
   return template?.spec ? podWarnings(template.spec, template.metadata ?? {}, new FieldPath(at.join('.'))) : []
 }
 
-/** Names of what makes Pods end up in the Pods' names. */
-export function podNameWarnings({ metadata }: KubeObject, where: string): string[] {
+/** Warns on create if the name is not a DNS label, because Pod names and hostnames are derived from it. */
+export function podNameWarnings({ metadata }: ApiObject, where: string): string[] {
   const wrong = metadata.name && !metadata.resourceVersion ? isDns1123Label(metadata.name) : []
   if (wrong.length === 0) return []
   return [
@@ -106,14 +106,18 @@ function annotationWarnings(spec: PodSpec, annotations: Readonly<Record<string, 
   for (const { container } of containersOf(spec, at))
     if (!container.securityContext?.seccompProfile)
       texts.push(...warn(`container.seccomp.security.alpha.kubernetes.io/${container.name}`, useSeccomp))
-  // A new Pod's annotations have become fields by now; in templates they wait for the Pod.
+  // A new Pod's AppArmor annotations have already been copied to fields. A template's have not.
   const isPod = at.text === ''
   for (const name of annotatedProfiles(spec, annotations, isPod))
     texts.push(...warn(appArmorAnnotation(name), 'deprecated since v1.30; use the "appArmorProfile" field instead'))
   return texts
 }
 
-function repeated<K extends string>(items: readonly { readonly [name in K]?: string | undefined }[], name: K, path: FieldPath): string[] {
+function duplicateWarnings<K extends string>(
+  items: readonly { readonly [name in K]?: string | undefined }[],
+  name: K,
+  path: FieldPath,
+): string[] {
   const seen = new Set<string>()
   return items.flatMap((item, i) => {
     const value = item[name] ?? ''
@@ -125,7 +129,7 @@ function repeated<K extends string>(items: readonly { readonly [name in K]?: str
 
 function pullSecretWarnings(secrets: readonly { readonly name?: string | undefined }[], path: FieldPath): string[] {
   const nameless = secrets.flatMap(({ name }, i) => (name ? [] : [`${path.index(i).child('name')}: invalid empty name ""`]))
-  return [...repeated(secrets, 'name', path), ...nameless]
+  return [...duplicateWarnings(secrets, 'name', path), ...nameless]
 }
 
 function containerWarnings({ resources, env }: AnyContainer, path: FieldPath): string[] {
@@ -138,7 +142,7 @@ function requirementWarnings(resources: ResourceRequirements | undefined, path: 
   )
 }
 
-/** There is no half a byte. */
+/** Warns about byte quantities that are not whole numbers. */
 export function fractionWarnings(
   list: ResourceList | undefined,
   path: FieldPath,
@@ -151,7 +155,7 @@ export function fractionWarnings(
   })
 }
 
-/** A variable may be defined again if the new value builds on the old one. */
+/** Warns about a redefined variable, unless the new value extends the previous one. */
 function envWarnings(env: readonly EnvVar[], path: FieldPath): string[] {
   const seen = new Set<string>()
   return env.flatMap(({ name, value = '', valueFrom }, i) => {

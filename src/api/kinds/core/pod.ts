@@ -1,8 +1,7 @@
 /** Pod: pkg/registry/core/pod/strategy.go and SetDefaults_Pod. The defaults that templates share are in pod-spec.ts. */
 import type { Strategy, StrategyContext } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
 import { formatTime } from '../../meta/time.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { podRow } from '../../printers/pod.js'
 import type { Container, Pod, PodCondition, PodSpec, PodStatus } from '../../types/core-v1.js'
 import { validatePod, validatePodUpdate } from '../../validation/core/pod.js'
@@ -15,7 +14,7 @@ import { defaultPodSpec, dropInitAnnotations, mirrorServiceAccount } from './pod
 import { podNameWarnings, podWarnings } from './pod-warnings.js'
 import { fillResources } from './resource-list.js'
 
-export const podStrategy: Strategy = {
+export const podStrategy: Strategy<Pod> = {
   applyDefaults,
   prepareForCreate,
   prepareForUpdate: keepStatus,
@@ -33,76 +32,73 @@ export const podStrategy: Strategy = {
     'spec.serviceAccountName': (pod) => specOf(pod).serviceAccountName ?? '',
     'spec.hostNetwork': (pod) => String(specOf(pod).hostNetwork ?? false),
     'spec.host': (pod) => specOf(pod).nodeName ?? '',
-    'status.phase': (pod) => (pod as Pod).status?.phase ?? '',
-    'status.podIP': (pod) => (pod as Pod).status?.podIPs?.[0]?.ip ?? '',
-    'status.podIPs': (pod) => (pod as Pod).status?.podIPs?.[0]?.ip ?? '',
-    'status.nominatedNodeName': (pod) => (pod as Pod).status?.nominatedNodeName ?? '',
+    'status.phase': (pod) => pod.status?.phase ?? '',
+    'status.podIP': (pod) => pod.status?.podIPs?.[0]?.ip ?? '',
+    'status.podIPs': (pod) => pod.status?.podIPs?.[0]?.ip ?? '',
+    'status.nominatedNodeName': (pod) => pod.status?.nominatedNodeName ?? '',
   },
   resetFields: { main: ['status'], status: ['spec', 'metadata.deletionTimestamp', 'metadata.ownerReferences'] },
-  ...printed('Pod', podRow),
+  ...tablePrinter('Pod', podRow),
 }
 
-function specOf(object: KubeObject): PodSpec {
-  return ((object as Pod).spec ??= { containers: [] })
+function specOf(object: Pod): PodSpec {
+  return (object.spec ??= { containers: [] })
 }
 
-function applyDefaults(object: KubeObject): void {
+function applyDefaults(object: Pod): void {
   const spec = specOf(object)
   dropInitAnnotations(object)
   defaultPodSpec(spec)
-  // Upstream does this when it converts a Pod, so templates keep their value.
+  // Upstream does this during Pod conversion, so templates keep a negative value.
   if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1
-  for (const container of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) requestLimits(container)
+  for (const container of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) defaultRequestsFromLimits(container)
   defaultPodResources(spec)
   spec.enableServiceLinks ??= true
-  if (spec.hostNetwork) for (const container of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) openOnHost(container)
-  normalizeAddresses((object as Pod).status)
+  if (spec.hostNetwork) for (const container of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) defaultHostPorts(container)
+  normalizeAddresses(object.status)
 }
 
-/** What is limited and not requested is requested up to its limit; in templates this is left to the Pods they make. */
-function requestLimits({ resources }: Container): void {
+/** A resource with a limit but no request gets its limit as the request. This does not apply to templates. */
+function defaultRequestsFromLimits({ resources }: Container): void {
   const requests = fillResources(resources?.requests, resources?.limits)
   if (resources && requests) resources.requests = requests
 }
 
-function openOnHost({ ports }: Container): void {
+function defaultHostPorts({ ports }: Container): void {
   for (const port of ports ?? []) port.hostPort ||= port.containerPort
 }
 
-/** podIP is the first of podIPs (Convert_v1_PodStatus_To_core_PodStatus). */
+/** Keeps podIP equal to the first entry of podIPs (Convert_v1_PodStatus_To_core_PodStatus). */
 function normalizeAddresses(status: PodStatus | undefined): void {
   if (!status) return
   if (status.podIP && status.podIPs?.[0]?.ip !== status.podIP) status.podIPs = [{ ip: status.podIP }]
   else if (!status.podIP && status.podIPs?.[0]?.ip) status.podIP = status.podIPs[0].ip
 }
 
-function prepareForCreate(object: KubeObject, { now }: StrategyContext): void {
-  const pod = object as Pod
-  const spec = specOf(object)
+function prepareForCreate(pod: Pod, { now }: StrategyContext): void {
+  const spec = specOf(pod)
   mirrorServiceAccount(spec)
   pod.status = { phase: 'Pending', qosClass: qosClassOf(spec) }
-  if (spec.schedulingGates?.length) pod.status.conditions = [{ ...gated, lastTransitionTime: formatTime(now) }]
+  if (spec.schedulingGates?.length) pod.status.conditions = [{ ...schedulingGatedCondition, lastTransitionTime: formatTime(now) }]
   mergeLabelKeys(pod)
   adoptAppArmorAnnotations(pod)
 }
 
-const gated: PodCondition = {
+const schedulingGatedCondition: PodCondition = {
   type: 'PodScheduled',
   status: 'False',
   reason: 'SchedulingGated',
   message: 'Scheduling is blocked due to non-empty scheduling gates',
 }
 
-/** Pods are changed by machines mostly, which read no warnings: only new ones are looked at. */
-function warnings(object: KubeObject): string[] {
+/** Only creates get warnings, because most Pod updates come from controllers, which ignore them. */
+function warnings(object: Pod): string[] {
   if (object.metadata.resourceVersion) return []
   return [...podNameWarnings(object, "the Pod's hostname"), ...podWarnings(specOf(object), object.metadata)]
 }
 
-function prepareForStatusUpdate(object: KubeObject, old: KubeObject): void {
-  const pod = object as Pod
-  const before = old as Pod
-  object.spec = structuredClone(old.spec)
+function prepareForStatusUpdate(pod: Pod, before: Pod): void {
+  pod.spec = structuredClone(before.spec)
   delete pod.metadata.deletionTimestamp
   // Old kubelets corrupted owner references here, which broke garbage collection.
   if (before.metadata.ownerReferences) pod.metadata.ownerReferences = structuredClone(before.metadata.ownerReferences)
@@ -112,7 +108,7 @@ function prepareForStatusUpdate(object: KubeObject, old: KubeObject): void {
   keepObservedGenerations(status, before.status)
 }
 
-/** A client that does not know observedGeneration does not take it away. */
+/** Preserves observedGeneration when a client that does not know the field writes the status. */
 function keepObservedGenerations(status: PodStatus, before: PodStatus | undefined): void {
   if (before?.observedGeneration) status.observedGeneration ||= before.observedGeneration
   const known = new Map<string, (number | bigint)[]>()
@@ -124,9 +120,8 @@ function keepObservedGenerations(status: PodStatus, before: PodStatus | undefine
   }
 }
 
-/** CheckGracefulDelete: nothing waits for a Pod that never was on a node or has ended. */
-function gracePeriodSeconds(object: KubeObject, requested: number | bigint | undefined): number | bigint {
-  const { spec, status } = object as Pod
+/** A Pod that is unscheduled or has terminated is deleted without a grace period (CheckGracefulDelete). */
+function gracePeriodSeconds({ spec, status }: Pod, requested: number | bigint | undefined): number | bigint {
   if (!spec?.nodeName || status?.phase === 'Failed' || status?.phase === 'Succeeded') return 0
   const seconds = requested ?? spec.terminationGracePeriodSeconds ?? 0
   return seconds < 0 ? 1 : seconds

@@ -1,4 +1,4 @@
-/** Ports of a Pod's containers that say the same thing twice or contradict each other (pkg/api/pod/warnings.go). */
+/** Warnings for duplicate or conflicting container ports (pkg/api/pod/warnings.go). */
 import type { ContainerPort, PodSpec } from '../../types/core-v1.js'
 import type { FieldPath } from '../../validation/field-path.js'
 import { containersOf } from './containers.js'
@@ -32,7 +32,7 @@ function relationOf(a: ContainerPort, b: ContainerPort): string | undefined {
   return portA === portB && (ipA === '') !== (ipB === '') ? 'dangerously ambiguous' : undefined
 }
 
-/** The port as Go prints a struct. */
+/** Formats the port as Go's %+v does. */
 function goText({ name = '', hostPort = 0, containerPort, protocol = '', hostIP = '' }: ContainerPort): string {
   return `{Name:${name} HostPort:${hostPort} ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`
 }

@@ -1,7 +1,6 @@
 /** ReplicationController: pkg/registry/core/replicationcontroller/strategy.go and SetDefaults_ReplicationController. */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { replicationControllerRow } from '../../printers/workloads.js'
 import type { ReplicationController } from '../../types/core-v1.js'
 import {
@@ -12,20 +11,19 @@ import {
 import { defaultPodTemplate } from './pod-spec.js'
 import { podNameWarnings, templateWarnings } from './pod-warnings.js'
 
-export const replicationControllerStrategy: Strategy = {
+export const replicationControllerStrategy: Strategy<ReplicationController> = {
   applyDefaults,
   validate: validateReplicationController,
   validateUpdate: validateReplicationControllerUpdate,
   validateStatusUpdate: validateReplicationControllerStatusUpdate,
   warnings: (object, old) => [...podNameWarnings(object, 'Pod names and hostnames'), ...templateWarnings(object, old)],
   hasGeneration: true,
-  selectableFields: { 'status.replicas': (object) => String((object as ReplicationController).status?.replicas ?? 0) },
-  ...printed('ReplicationController', replicationControllerRow),
+  selectableFields: { 'status.replicas': (object) => String(object.status?.replicas ?? 0) },
+  ...tablePrinter('ReplicationController', replicationControllerRow),
 }
 
-/** Selector and labels follow the template where they are left out. */
-function applyDefaults(object: KubeObject): void {
-  const { metadata, spec } = object as ReplicationController
+/** The selector and labels default to the template's labels. */
+function applyDefaults({ metadata, spec }: ReplicationController): void {
   if (!spec) return
   const labels = spec.template?.metadata?.labels
   if (labels && Object.keys(spec.selector ?? {}).length === 0) spec.selector = { ...labels }

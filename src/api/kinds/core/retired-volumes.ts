@@ -1,7 +1,7 @@
-/** Kinds of volumes that no longer work: what a client is told who uses one, in a Pod or a PersistentVolume. */
+/** Warnings for deprecated volume types in Pods and PersistentVolumes. */
 import type { FieldPath } from '../../validation/field-path.js'
 
-const since = {
+const deprecations = {
   cephfs: 'deprecated in v1.28, non-functional in v1.31+',
   flocker: 'deprecated in v1.22, non-functional in v1.25+',
   gitRepo: 'deprecated in v1.11, and disabled by default in v1.33+',
@@ -13,13 +13,13 @@ const since = {
   storageos: 'deprecated in v1.22, non-functional in v1.25+',
 } as const
 
-/** Of these kinds those that `source` has, in their order. */
-export const retirementWarnings = <K extends keyof typeof since>(
+/** Returns a warning for each of `kinds` that `source` uses, in the order of `kinds`. */
+export const deprecatedVolumeWarnings = <K extends keyof typeof deprecations>(
   source: { readonly [name in K]?: unknown },
   kinds: readonly K[],
   path: FieldPath,
 ): string[] =>
   kinds
     .filter((name) => source[name] !== undefined)
-    // Upstream spells one name otherwise.
-    .map((name) => `${path.child(name === 'storageos' ? 'storageOS' : name)}: ${since[name]}`)
+    // Upstream's warning capitalizes this field name differently.
+    .map((name) => `${path.child(name === 'storageos' ? 'storageOS' : name)}: ${deprecations[name]}`)

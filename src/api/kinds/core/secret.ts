@@ -1,29 +1,30 @@
-/** Secret: pkg/registry/core/secret/strategy.go and SetDefaults_Secret. stringData is for writing only. */
+/** Secret: pkg/registry/core/secret/strategy.go and SetDefaults_Secret. stringData is write-only. */
+
+import { latin1 } from '../../../base/bytes.js'
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { secretRow } from '../../printers/cluster.js'
 import type { Secret } from '../../types/core-v1.js'
 import { validateSecret, validateSecretUpdate } from '../../validation/core/data.js'
-import { encodeBase64 } from './base64.js'
 import { keyPairWarnings } from './key-pair-warnings.js'
 
-export const secretStrategy: Strategy = {
+export const secretStrategy: Strategy<Secret> = {
   applyDefaults,
   validate: validateSecret,
   validateUpdate: validateSecretUpdate,
   prepareForUpdate: (object, old) => {
-    // An update that leaves the type out does not mean another one.
-    const { type } = old as Secret
-    if (type) (object as Secret).type ||= type
+    // An update that omits the type keeps the old one.
+    const { type } = old
+    if (type) object.type ||= type
   },
-  warnings: (object) => keyPairWarnings(object as Secret),
-  selectableFields: { type: (object) => (object as Secret).type ?? '' },
-  ...printed('Secret', secretRow),
+  warnings: keyPairWarnings,
+  selectableFields: { type: (object) => object.type ?? '' },
+  ...tablePrinter('Secret', secretRow),
 }
 
-function applyDefaults(object: KubeObject): void {
-  const secret = object as Secret
+const encodeBase64 = (text: string): string => btoa(latin1(new TextEncoder().encode(text)))
+
+function applyDefaults(secret: Secret): void {
   for (const [key, text] of Object.entries(secret.stringData ?? {})) secret.data = { ...secret.data, [key]: encodeBase64(text) }
   delete secret.stringData
   secret.type ||= 'Opaque'

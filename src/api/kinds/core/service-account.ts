@@ -1,25 +1,23 @@
-/** ServiceAccount: pkg/registry/core/serviceaccount/strategy.go. Its secrets are named and nothing more. */
+/** ServiceAccount: pkg/registry/core/serviceaccount/strategy.go. Secret references are reduced to their names. */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import { ageRow, printedAs } from '../../printers/cells.js'
+import { ageRow, tablePrinterWithColumns } from '../../printers/cells.js'
 import type { ServiceAccount } from '../../types/core-v1.js'
 import { validateServiceAccount, validateServiceAccountUpdate } from '../../validation/core/service-account.js'
 
-export const serviceAccountStrategy: Strategy = {
+export const serviceAccountStrategy: Strategy<ServiceAccount> = {
   validate: validateServiceAccount,
   validateUpdate: validateServiceAccountUpdate,
-  prepareForCreate: keepNames,
-  prepareForUpdate: keepNames,
+  prepareForCreate: cleanSecretReferences,
+  prepareForUpdate: cleanSecretReferences,
   warnings: ({ metadata }) =>
     metadata.annotations?.['kubernetes.io/enforce-mountable-secrets'] === undefined
       ? []
       : [
           'metadata.annotations[kubernetes.io/enforce-mountable-secrets]: deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets',
         ],
-  ...printedAs([['Age', 'string']], ageRow),
+  ...tablePrinterWithColumns([['Age', 'string']], ageRow),
 }
 
-function keepNames(object: KubeObject): void {
-  const account = object as ServiceAccount
+function cleanSecretReferences(account: ServiceAccount): void {
   if (account.secrets) account.secrets = account.secrets.map(({ name }) => (name === undefined ? {} : { name }))
 }

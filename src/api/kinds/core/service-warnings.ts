@@ -1,5 +1,4 @@
-/** What a client is warned of in a Service (pkg/api/service/warnings.go). */
-import type { KubeObject } from '../../meta/object.js'
+/** Warnings for Services (pkg/api/service/warnings.go). */
 import type { Service, ServiceSpec } from '../../types/core-v1.js'
 import { field } from '../../validation/field-path.js'
 import { warningsForIp } from '../../validation/ip.js'
@@ -7,8 +6,7 @@ import { warningsForIp } from '../../validation/ip.js'
 const topologyHints = 'service.kubernetes.io/topology-aware-hints'
 const topologyMode = 'service.kubernetes.io/topology-mode'
 
-export function serviceWarnings(object: KubeObject): string[] {
-  const { metadata, spec = {} } = object as Service
+export function serviceWarnings({ metadata, spec = {} }: Service): string[] {
   const isHeadless = spec.type === 'ClusterIP' && spec.clusterIP === 'None'
   return [
     ...(metadata.annotations?.[topologyHints] === undefined

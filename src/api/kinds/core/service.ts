@@ -1,21 +1,23 @@
-/** Service: pkg/registry/core/service/strategy.go and SetDefaults_Service. Addresses and ports are given out by the API server. */
+/**
+ * Service: pkg/registry/core/service/strategy.go and SetDefaults_Service. Cluster IPs and node ports are allocated in
+ * apiserver/allocation/.
+ */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { serviceRow } from '../../printers/networking.js'
 import type { Service, ServiceSpec, ServiceStatus } from '../../types/core-v1.js'
+import { same } from '../../validation/checks.js'
 import { validateService, validateServiceStatusUpdate, validateServiceUpdate } from '../../validation/core/service.js'
 import { keepStatus } from '../carry-over.js'
-import { saysTheSame } from '../equality.js'
 import { serviceWarnings } from './service-warnings.js'
 
 const affinitySeconds = 10_800
 
-export const serviceStrategy: Strategy = {
+export const serviceStrategy: Strategy<Service> = {
   applyDefaults,
   prepareForCreate: (object) => {
     object.status = {}
-    dropInternalPolicy((object as Service).spec)
+    dropInternalPolicy(object.spec)
   },
   prepareForUpdate,
   validate: validateService,
@@ -25,15 +27,14 @@ export const serviceStrategy: Strategy = {
   nameRule: 'dns-label',
   allowCreateOnUpdate: true,
   selectableFields: {
-    'spec.clusterIP': (object) => (object as Service).spec?.clusterIP ?? '',
-    'spec.type': (object) => (object as Service).spec?.type ?? '',
+    'spec.clusterIP': (object) => object.spec?.clusterIP ?? '',
+    'spec.type': (object) => object.spec?.type ?? '',
   },
   resetFields: { main: ['status'], status: ['spec'] },
-  ...printed('Service', serviceRow),
+  ...tablePrinter('Service', serviceRow),
 }
 
-function applyDefaults(object: KubeObject): void {
-  const service = object as Service
+function applyDefaults(service: Service): void {
   const spec = (service.spec ??= {})
   spec.sessionAffinity ||= 'None'
   defaultAffinity(spec)
@@ -59,37 +60,42 @@ function defaultIngress(status: ServiceStatus | undefined): void {
   for (const ingress of status?.loadBalancer?.ingress ?? []) if (ingress.ip) ingress.ipMode ??= 'VIP'
 }
 
-/** Whether it can be reached from outside the cluster through nodes, a balancer or addresses of its own. */
+/** Whether the Service is reachable from outside the cluster through node ports, a load balancer or external IPs. */
 function isExternallyAccessible({ type, externalIPs }: ServiceSpec): boolean {
   return type === 'LoadBalancer' || type === 'NodePort' || (type === 'ClusterIP' && (externalIPs?.length ?? 0) > 0)
 }
 
-function prepareForUpdate(object: KubeObject, old: KubeObject): void {
+function prepareForUpdate(object: Service, old: Service): void {
   keepStatus(object, old)
-  const [spec, before] = [(object as Service).spec, (old as Service).spec]
-  if (spec && before) dropWithType(spec, before)
+  const [spec, before] = [object.spec, old.spec]
+  if (spec && before) dropTypeDependentFields(spec, before)
   dropInternalPolicy(spec)
 }
 
-/** What the old type had and the new one cannot have goes, unless the client changed it too, which is for validation (dropTypeDependentFields). */
-function dropWithType(spec: ServiceSpec, old: ServiceSpec): void {
-  const same = (name: keyof ServiceSpec): boolean => saysTheSame(spec[name], old[name])
+/**
+ * When the type changes, clears the fields that the new type does not allow. A field that the client also changed is left for validation.
+ */
+function dropTypeDependentFields(spec: ServiceSpec, old: ServiceSpec): void {
+  const unchanged = (name: keyof ServiceSpec): boolean => same(spec[name], old[name])
   if (hasClusterIp(old) && !hasClusterIp(spec)) {
-    for (const name of ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy'] as const) if (same(name)) delete spec[name]
+    for (const name of ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy'] as const) if (unchanged(name)) delete spec[name]
   }
   if (mayHaveNodePorts(old) && !mayHaveNodePorts(spec) && sameNodePorts(spec, old))
     for (const port of spec.ports ?? []) delete port.nodePort
-  if (hasHealthPort(old) && !hasHealthPort(spec) && same('healthCheckNodePort')) delete spec.healthCheckNodePort
+  if (hasHealthPort(old) && !hasHealthPort(spec) && unchanged('healthCheckNodePort')) delete spec.healthCheckNodePort
   if (old.type === 'LoadBalancer' && spec.type !== 'LoadBalancer')
-    for (const name of ['allocateLoadBalancerNodePorts', 'loadBalancerClass'] as const) if (same(name)) delete spec[name]
-  if (isExternallyAccessible(old) && !isExternallyAccessible(spec) && same('externalTrafficPolicy')) delete spec.externalTrafficPolicy
+    for (const name of ['allocateLoadBalancerNodePorts', 'loadBalancerClass'] as const) if (unchanged(name)) delete spec[name]
+  if (isExternallyAccessible(old) && !isExternallyAccessible(spec) && unchanged('externalTrafficPolicy')) delete spec.externalTrafficPolicy
 }
 
-/** Also where a balancer's are not allocated: they can be asked for. */
+/** A LoadBalancer may specify node ports even if allocateLoadBalancerNodePorts is false. */
 const mayHaveNodePorts = ({ type }: ServiceSpec): boolean => type === 'NodePort' || type === 'LoadBalancer'
 const hasClusterIp = ({ type }: ServiceSpec): boolean => type !== 'ExternalName'
 
-/** Upstream keeps the policy of a Service without addresses and never shows it (defaultOnReadInternalTrafficPolicy); a bad one is for validation. */
+/**
+ * Drops internalTrafficPolicy from an ExternalName Service. Upstream stores it but hides it on read (defaultOnReadInternalTrafficPolicy).
+ * An invalid value is left for validation.
+ */
 function dropInternalPolicy(spec: ServiceSpec | undefined): void {
   const { type, internalTrafficPolicy: policy } = spec ?? {}
   if (type === 'ExternalName' && (policy === 'Cluster' || policy === 'Local')) delete spec?.internalTrafficPolicy

@@ -1,60 +1,63 @@
-/** Volumes of a Pod that no longer work, and files in them that would be in each other's way (pkg/api/pod/warnings.go). */
+/** Warnings for a Pod's volumes: deprecated types and overlapping file paths (pkg/api/pod/warnings.go). */
 import type { Volume, VolumeProjection } from '../../types/core-v1.js'
 import type { FieldPath } from '../../validation/field-path.js'
-import { retirementWarnings } from './retired-volumes.js'
+import { deprecatedVolumeWarnings } from './retired-volumes.js'
 
 const retired = ['photonPersistentDisk', 'gitRepo', 'scaleIO', 'flocker', 'storageos', 'quobyte', 'glusterfs', 'cephfs', 'rbd'] as const
+/** For each volume. The number of pairs grows with the square of the number of items. */
+const overlapsMax = 100
 
 export function volumeWarnings(volumes: readonly Volume[], path: FieldPath): string[] {
-  return [...volumes.flatMap((volume, i) => retirementWarnings(volume, retired, path.index(i))), ...volumes.flatMap(overlapWarnings)]
+  return [...volumes.flatMap((volume, i) => deprecatedVolumeWarnings(volume, retired, path.index(i))), ...volumes.flatMap(overlapWarnings)]
 }
 
-type Paths = readonly { readonly path: string }[] | undefined
+/** A file of a volume. In a projected volume, `source` says where it comes from. */
+interface Item {
+  readonly path?: string | undefined
+  readonly source?: string
+}
 
 function overlapWarnings({ name, configMap, secret, downwardAPI, projected }: Volume): string[] {
   const title = `volume ${JSON.stringify(name)}`
+  const sources = projected?.sources ?? []
+  const empty = sources.filter((source) => Object.values(source).every((value) => value === undefined))
   return [
     ...overlaps(configMap?.items, `${title} (ConfigMap ${JSON.stringify(configMap?.name ?? '')})`),
     ...overlaps(secret?.items, `${title} (Secret ${JSON.stringify(secret?.secretName ?? '')})`),
     ...overlaps(downwardAPI?.items, `${title} (DownwardAPI)`),
-    ...projectedWarnings(projected?.sources ?? [], title),
+    ...empty.map(() => `${title} (Projected) has no sources provided`),
+    // All sources of a projected volume share one directory.
+    ...overlaps(sources.flatMap(itemsOf), `${title} (Projected)`),
   ]
 }
 
-/** The sources of one volume share its paths. */
-function projectedWarnings(sources: readonly VolumeProjection[], title: string): string[] {
-  const taken: string[] = []
-  return sources.flatMap((source) => {
-    if (Object.values(source).every((value) => value === undefined)) return [`${title} (Projected) has no sources provided`]
-    const [what, items] = pathsOf(source)
-    const paths = (items ?? []).map(({ path }) => path)
-    if (paths.length === 0) return []
-    const label = `${title} (Projected ${what})`
-    const all = [...new Set(paths), ...taken].sort().map((path) => ({ path }))
-    taken.push(...paths)
-    return [...overlaps(items, label), ...overlaps(all, label)]
-  })
+function itemsOf({ configMap, secret, downwardAPI, serviceAccountToken, clusterTrustBundle, podCertificate }: VolumeProjection): Item[] {
+  const from = (source: string, items: readonly Item[] = []) => items.map(({ path }) => ({ path, source }))
+  const bundleName = clusterTrustBundle?.name ?? clusterTrustBundle?.signerName ?? ''
+  return [
+    ...from(`ConfigMap ${JSON.stringify(configMap?.name ?? '')}`, configMap?.items),
+    ...from(`Secret ${JSON.stringify(secret?.name ?? '')}`, secret?.items),
+    ...from('DownwardAPI', downwardAPI?.items),
+    { path: serviceAccountToken?.path, source: 'ServiceAccountToken' },
+    { path: clusterTrustBundle?.path, source: `ClusterTrustBundle ${JSON.stringify(bundleName)}` },
+    { path: podCertificate?.certificateChainPath, source: 'PodCertificate chain' },
+    { path: podCertificate?.keyPath, source: 'PodCertificate key' },
+    { path: podCertificate?.credentialBundlePath, source: 'PodCertificate credential bundle' },
+  ]
 }
 
-function pathsOf({ configMap, secret, downwardAPI, serviceAccountToken, clusterTrustBundle }: VolumeProjection): [string, Paths] {
-  if (configMap?.items) return [`ConfigMap ${JSON.stringify(configMap.name ?? '')}`, configMap.items]
-  if (secret?.items) return [`Secret ${JSON.stringify(secret.name ?? '')}`, secret.items]
-  if (downwardAPI?.items) return ['DownwardAPI', downwardAPI.items]
-  if (serviceAccountToken) return ['ServiceAccountToken', [serviceAccountToken]]
-  if (clusterTrustBundle)
-    return [`ClusterTrustBundle ${JSON.stringify(clusterTrustBundle.name ?? clusterTrustBundle.signerName ?? '')}`, [clusterTrustBundle]]
-  return ['', undefined]
-}
-
-function overlaps(items: Paths, label: string): string[] {
-  const seen = new Set<string>()
-  return (items ?? []).flatMap(({ path }) => {
-    const normalized = (path ?? '').replace(/\/+$/, '')
-    const other =
-      normalized === '' || seen.has('')
-        ? undefined
-        : [...seen].find((one) => `${one}/`.startsWith(normalized) || `${normalized}/`.startsWith(one))
-    seen.add(normalized)
-    return other === undefined ? [] : [`${label}: overlapping paths: ${JSON.stringify(normalized)} with ${JSON.stringify(other)}`]
+/** One warning for each pair of items whose paths are equal, or of which one is below the other. */
+function overlaps(items: readonly Item[] | undefined, label: string): string[] {
+  const files = (items ?? []).flatMap(({ path, source }) => {
+    const trimmed = (path ?? '').replace(/\/+$/, '')
+    return trimmed ? [{ prefix: `${trimmed}/`, text: JSON.stringify(trimmed) + (source ? ` (${source})` : '') }] : []
   })
+  const warnings: string[] = []
+  for (const [i, file] of files.entries())
+    for (const earlier of files.slice(0, i)) {
+      if (warnings.length === overlapsMax) return warnings
+      if (earlier.prefix.startsWith(file.prefix) || file.prefix.startsWith(earlier.prefix))
+        warnings.push(`${label}: overlapping paths: ${file.text} with ${earlier.text}`)
+    }
+  return warnings
 }

@@ -1,13 +1,12 @@
-/** Defaults of volumes, in Pods, in templates of Pods and in PersistentVolumes (pkg/apis/core/v1/defaults.go). */
+/** Defaults for volumes in Pods, Pod templates and PersistentVolumes (pkg/apis/core/v1/defaults.go). */
 import type { PersistentVolumeClaimSpec, ProjectedVolumeSource, Volume } from '../../types/core-v1.js'
 import { pullPolicyOf } from './image-tag.js'
 import { roundRequirements } from './resource-list.js'
 
-/** rw-r--r--, as the API writes modes: in decimal. */
+/** rw-r--r--, which JSON shows as 420. */
 const fileMode = 0o644
 const tokenSeconds = 3600
 
-/** Completes one volume of a Pod. */
 export function defaultVolume(volume: Volume): void {
   if (Object.entries(volume).every(([name, value]) => name === 'name' || value === undefined)) volume.emptyDir = {}
   if (volume.image) volume.image.pullPolicy ||= pullPolicyOf(volume.image.reference)
@@ -39,7 +38,7 @@ function defaultFieldRefs(items: readonly { fieldRef?: { apiVersion?: string | u
   for (const { fieldRef } of items ?? []) if (fieldRef) fieldRef.apiVersion ||= 'v1'
 }
 
-/** Ceph block devices, of Pods and of PersistentVolumes. */
+/** Defaults a Ceph RBD source of a Pod or a PersistentVolume. */
 export function defaultRbd(rbd: { pool?: string | undefined; user?: string | undefined; keyring?: string | undefined }): void {
   rbd.pool ||= 'rbd'
   rbd.user ||= 'admin'
@@ -58,7 +57,7 @@ export function defaultScaleIo(source: { storageMode?: string | undefined; fsTyp
   source.fsType ||= 'xfs'
 }
 
-/** Completes what a claim asks for: in a claim, in a template of one, in an ephemeral volume. */
+/** Defaults the spec of a claim, a claim template or an ephemeral volume. */
 export function defaultClaimSpec(spec: PersistentVolumeClaimSpec): void {
   spec.volumeMode ??= 'Filesystem'
   roundRequirements(spec.resources)

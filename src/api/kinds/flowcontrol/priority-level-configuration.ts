@@ -1,8 +1,7 @@
 /** PriorityLevelConfiguration: pkg/registry/flowcontrol/prioritylevelconfiguration/strategy.go and its v1 defaults. */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
 import { priorityLevelRow } from '../../printers/access.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import type { PriorityLevelConfiguration } from '../../types/flowcontrol-v1.js'
 import { validatePriorityLevelConfiguration } from '../../validation/flowcontrol/priority-level-configuration.js'
 import { keepAllButStatus } from '../carry-over.js'
@@ -10,7 +9,7 @@ import { keepAllButStatus } from '../carry-over.js'
 const limitedShares = 30
 const queuingDefaults = { queues: 64, handSize: 8, queueLengthLimit: 50 }
 
-export const priorityLevelConfigurationStrategy: Strategy = {
+export const priorityLevelConfigurationStrategy: Strategy<PriorityLevelConfiguration> = {
   applyDefaults,
   validate: validatePriorityLevelConfiguration,
   validateUpdate: validatePriorityLevelConfiguration,
@@ -18,12 +17,12 @@ export const priorityLevelConfigurationStrategy: Strategy = {
   prepareForStatusUpdate: keepAllButStatus,
   hasGeneration: true,
   resetFields: { main: ['status'], status: ['metadata', 'spec'] },
-  rejudgesMetadata: 'all',
-  ...printed('PriorityLevelConfiguration', priorityLevelRow),
+  revalidatesMetadata: 'all',
+  ...tablePrinter('PriorityLevelConfiguration', priorityLevelRow),
 }
 
-function applyDefaults(object: KubeObject): void {
-  const { exempt, limited } = (object as PriorityLevelConfiguration).spec ?? {}
+function applyDefaults(object: PriorityLevelConfiguration): void {
+  const { exempt, limited } = object.spec ?? {}
   if (exempt) {
     exempt.nominalConcurrencyShares ??= 0
     exempt.lendablePercent ??= 0

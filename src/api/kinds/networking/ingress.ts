@@ -1,12 +1,13 @@
 /** Ingress: pkg/registry/networking/ingress/strategy.go. */
 import type { Strategy } from '../../kind.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { ingressRow } from '../../printers/networking.js'
+import type { Ingress } from '../../types/networking-v1.js'
 import { validateIngress, validateIngressStatusUpdate, validateIngressUpdate } from '../../validation/networking/ingress.js'
 
 const classAnnotation = 'kubernetes.io/ingress.class'
 
-export const ingressStrategy: Strategy = {
+export const ingressStrategy: Strategy<Ingress> = {
   validate: validateIngress,
   validateUpdate: validateIngressUpdate,
   validateStatusUpdate: validateIngressStatusUpdate,
@@ -15,5 +16,5 @@ export const ingressStrategy: Strategy = {
     old || metadata.annotations?.[classAnnotation] === undefined
       ? []
       : [`annotation "${classAnnotation}" is deprecated, please use 'spec.ingressClassName' instead`],
-  ...printed('Ingress', ingressRow),
+  ...tablePrinter('Ingress', ingressRow),
 }

@@ -1,20 +1,19 @@
 /** NetworkPolicy: pkg/registry/networking/networkpolicy/strategy.go and SetDefaults_NetworkPolicy. */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import { printedAs } from '../../printers/cells.js'
+import { tablePrinterWithColumns } from '../../printers/cells.js'
 import { networkPolicyRow } from '../../printers/networking.js'
 import type { NetworkPolicy, NetworkPolicyPeer } from '../../types/networking-v1.js'
 import { type FieldPath, field } from '../../validation/field-path.js'
 import { warningsForCidr } from '../../validation/ip.js'
 import { validateNetworkPolicy, validateNetworkPolicyUpdate } from '../../validation/networking/network-policy.js'
 
-export const networkPolicyStrategy: Strategy = {
+export const networkPolicyStrategy: Strategy<NetworkPolicy> = {
   applyDefaults,
   validate: validateNetworkPolicy,
   validateUpdate: validateNetworkPolicyUpdate,
   warnings,
   hasGeneration: true,
-  ...printedAs(
+  ...tablePrinterWithColumns(
     [
       ['Pod-Selector', 'string'],
       ['Age', 'string'],
@@ -23,8 +22,8 @@ export const networkPolicyStrategy: Strategy = {
   ),
 }
 
-function warnings(object: KubeObject): string[] {
-  const { ingress = [], egress = [] } = (object as NetworkPolicy).spec ?? {}
+function warnings(object: NetworkPolicy): string[] {
+  const { ingress = [], egress = [] } = object.spec ?? {}
   const blocks = (peers: readonly NetworkPolicyPeer[] | undefined, path: FieldPath): string[] =>
     (peers ?? []).flatMap(({ ipBlock }, i) => {
       const at = path.index(i).child('ipBlock')
@@ -40,9 +39,8 @@ function warnings(object: KubeObject): string[] {
   ]
 }
 
-/** A policy is about what comes in, and about what goes out when it says anything of that. */
-function applyDefaults(object: KubeObject): void {
-  const { spec } = object as NetworkPolicy
+/** policyTypes defaults to Ingress, plus Egress if there are egress rules. */
+function applyDefaults({ spec }: NetworkPolicy): void {
   if (!spec) return
   if (!spec.policyTypes?.length) spec.policyTypes = spec.egress?.length ? ['Ingress', 'Egress'] : ['Ingress']
   for (const { ports } of [...(spec.ingress ?? []), ...(spec.egress ?? [])]) for (const port of ports ?? []) port.protocol ??= 'TCP'

@@ -1,15 +1,16 @@
-/** ServiceCIDR: pkg/registry/networking/servicecidr/strategy.go, which lets clients write status with the rest. */
+/** ServiceCIDR: pkg/registry/networking/servicecidr/strategy.go. Creates and updates of the main resource may also write the status. */
 import type { Strategy } from '../../kind.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { serviceCidrRow } from '../../printers/networking.js'
+import type { ServiceCIDR } from '../../types/networking-v1.js'
 import { validateServiceCidr, validateServiceCidrUpdate } from '../../validation/networking/addresses.js'
 import { keepAllButStatus } from '../carry-over.js'
 
-export const serviceCidrStrategy: Strategy = {
+export const serviceCidrStrategy: Strategy<ServiceCIDR> = {
   validate: validateServiceCidr,
   validateUpdate: validateServiceCidrUpdate,
   prepareForCreate: () => {},
   prepareForUpdate: () => {},
   prepareForStatusUpdate: keepAllButStatus,
-  ...printed('ServiceCIDR', serviceCidrRow),
+  ...tablePrinter('ServiceCIDR', serviceCidrRow),
 }

@@ -1,6 +1,6 @@
 /** RuntimeClass: pkg/registry/node/runtimeclass/strategy.go. */
 import type { Strategy } from '../../kind.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { runtimeClassRow } from '../../printers/scheduling.js'
 import type { RuntimeClass } from '../../types/node-v1.js'
 import { field } from '../../validation/field-path.js'
@@ -8,16 +8,16 @@ import { validateRuntimeClass, validateRuntimeClassUpdate } from '../../validati
 import { labelWarnings } from '../core/label-warnings.js'
 import { roundResources } from '../core/resource-list.js'
 
-export const runtimeClassStrategy: Strategy = {
+export const runtimeClassStrategy: Strategy<RuntimeClass> = {
   validate: validateRuntimeClass,
   validateUpdate: validateRuntimeClassUpdate,
-  applyDefaults: (object) => roundResources((object as unknown as RuntimeClass).overhead?.podFixed),
+  applyDefaults: (object) => roundResources(object.overhead?.podFixed),
   allowCreateOnUpdate: true,
   allowUnconditionalUpdate: false,
   warnings: (object) => {
     const path = field('scheduling', 'nodeSelector')
-    return Object.keys((object as unknown as RuntimeClass).scheduling?.nodeSelector ?? {}).flatMap((name) => labelWarnings(name, path))
+    return Object.keys(object.scheduling?.nodeSelector ?? {}).flatMap((name) => labelWarnings(name, path))
   },
-  rejudgesMetadata: 'both',
-  ...printed('RuntimeClass', runtimeClassRow),
+  revalidatesMetadata: 'both',
+  ...tablePrinter('RuntimeClass', runtimeClassRow),
 }

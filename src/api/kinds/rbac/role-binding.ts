@@ -1,9 +1,8 @@
 /** RoleBinding and ClusterRoleBinding: pkg/registry/rbac/rolebinding and the defaults of rbac.authorization.k8s.io/v1. */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
 import { roleBindingRow } from '../../printers/access.js'
-import { printed } from '../../printers/cells.js'
-import type { RoleBinding } from '../../types/rbac-v1.js'
+import { tablePrinter } from '../../printers/cells.js'
+import type { ClusterRoleBinding, RoleBinding } from '../../types/rbac-v1.js'
 import {
   validateClusterRoleBinding,
   validateClusterRoleBindingUpdate,
@@ -13,26 +12,25 @@ import {
 
 const rbacGroup = 'rbac.authorization.k8s.io'
 
-export const roleBindingStrategy: Strategy = {
+export const roleBindingStrategy: Strategy<RoleBinding> = {
   applyDefaults,
   validate: validateRoleBinding,
   validateUpdate: validateRoleBindingUpdate,
   nameRule: 'path-segment',
   allowCreateOnUpdate: true,
-  ...printed('RoleBinding', roleBindingRow),
+  ...tablePrinter('RoleBinding', roleBindingRow),
 }
 
-export const clusterRoleBindingStrategy: Strategy = {
+export const clusterRoleBindingStrategy: Strategy<ClusterRoleBinding> = {
   applyDefaults,
   validate: validateClusterRoleBinding,
   validateUpdate: validateClusterRoleBindingUpdate,
   nameRule: 'path-segment',
   allowCreateOnUpdate: true,
-  ...printed('ClusterRoleBinding', roleBindingRow),
+  ...tablePrinter('ClusterRoleBinding', roleBindingRow),
 }
 
-function applyDefaults(object: KubeObject): void {
-  const { roleRef, subjects } = object as unknown as RoleBinding
+function applyDefaults({ roleRef, subjects }: RoleBinding): void {
   if (roleRef) roleRef.apiGroup ||= rbacGroup
   for (const subject of subjects ?? [])
     if (!subject.apiGroup && (subject.kind === 'User' || subject.kind === 'Group')) subject.apiGroup = rbacGroup

@@ -1,14 +1,16 @@
-/** Defaults of what claims ask for (pkg/apis/resource/v1/defaults.go). */
+/** Defaults for device requests (pkg/apis/resource/v1/defaults.go). */
 import type { DeviceSubRequest, DeviceToleration, ExactDeviceRequest, ResourceClaimSpec } from '../../types/resource-v1.js'
 import type { ResourceClaimSpec as BetaClaimSpec } from '../../types/resource-v1beta1.js'
 
-/** Completes the requests of a claim or of a template of one. */
+/** Defaults the requests of a claim or claim template. */
 export function defaultClaimRequests(spec: ResourceClaimSpec | undefined): void {
   for (const { exactly, firstAvailable = [] } of spec?.devices?.requests ?? [])
     defaultRequests([...(exactly ? [exactly] : []), ...firstAvailable])
 }
 
-/** The same in v1beta1, where a request is flat: one that names no class leaves the choice to its alternatives. */
+/**
+ * Defaults v1beta1 requests, which have no `exactly` level. A request without a class uses firstAvailable, and gets no count of its own.
+ */
 export function defaultBetaClaimRequests(spec: BetaClaimSpec | undefined): void {
   for (const request of spec?.devices?.requests ?? []) {
     if (request.deviceClassName) defaultCount(request)
@@ -29,7 +31,6 @@ function defaultCount(request: Pick<ExactDeviceRequest, 'allocationMode' | 'coun
   if (request.allocationMode === 'ExactCount') request.count ||= 1
 }
 
-/** A toleration is of one value unless it says otherwise. */
 export function defaultTolerations(tolerations: readonly DeviceToleration[] | undefined): void {
   for (const toleration of tolerations ?? []) (toleration as { operator?: string | undefined }).operator ||= 'Equal'
 }

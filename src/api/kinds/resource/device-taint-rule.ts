@@ -1,8 +1,7 @@
 /** DeviceTaintRule: pkg/registry/resource/devicetaintrule/strategy.go. */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
 import { formatTime } from '../../meta/time.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { deviceTaintRuleRow } from '../../printers/devices.js'
 import type { DeviceTaint, DeviceTaintRule } from '../../types/resource-v1alpha3.js'
 import {
@@ -12,24 +11,24 @@ import {
 } from '../../validation/resource/device-taint-rule.js'
 import { keepStatus } from '../carry-over.js'
 
-const taintOf = (object: KubeObject): Partial<DeviceTaint> => (object as unknown as Partial<DeviceTaintRule>).spec?.taint ?? {}
+const taintOf = (object: DeviceTaintRule): Partial<DeviceTaint> => object.spec?.taint ?? {}
 
-export const deviceTaintRuleStrategy: Strategy = {
+export const deviceTaintRuleStrategy: Strategy<DeviceTaintRule> = {
   prepareForCreate: (object, { now }) => {
     object.status = {}
     taintOf(object).timeAdded ??= formatTime(now)
   },
   prepareForUpdate: (object, old, { now }) => {
     keepStatus(object, old)
-    const [is, was] = [taintOf(object), taintOf(old)]
-    // Another effect holds from now on, unless it is said from when.
-    if (is.effect !== was.effect && is.timeAdded === was.timeAdded) delete is.timeAdded
-    is.timeAdded ??= formatTime(now)
+    const [current, previous] = [taintOf(object), taintOf(old)]
+    // Changing the effect resets timeAdded, unless the client also set a new time.
+    if (current.effect !== previous.effect && current.timeAdded === previous.timeAdded) delete current.timeAdded
+    current.timeAdded ??= formatTime(now)
   },
   validate: validateDeviceTaintRule,
   validateUpdate: validateDeviceTaintRuleUpdate,
   validateStatusUpdate: validateDeviceTaintRuleStatusUpdate,
   hasGeneration: true,
   resetFields: { main: ['status'], status: ['metadata', 'spec'] },
-  ...printed('DeviceTaint', deviceTaintRuleRow),
+  ...tablePrinter('DeviceTaint', deviceTaintRuleRow),
 }

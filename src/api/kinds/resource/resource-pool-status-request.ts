@@ -1,6 +1,6 @@
 /** ResourcePoolStatusRequest: pkg/registry/resource/resourcepoolstatusrequest/strategy.go. */
 import type { Strategy } from '../../kind.js'
-import { printedAs } from '../../printers/cells.js'
+import { tablePrinterWithColumns } from '../../printers/cells.js'
 import { poolStatusRequestRow } from '../../printers/devices.js'
 import type { ResourcePoolStatusRequest } from '../../types/resource-v1alpha3.js'
 import {
@@ -9,13 +9,12 @@ import {
   validateResourcePoolStatusRequestUpdate,
 } from '../../validation/resource/pool-status-request.js'
 
-/** How many pools are told of unless somebody asks for more or fewer. */
-const usualLimit = 100
+/** The default for the maximum number of pools to report. */
+const defaultLimit = 100
 
-export const resourcePoolStatusRequestStrategy: Strategy = {
-  applyDefaults: (object) => {
-    const { spec } = object as unknown as Partial<ResourcePoolStatusRequest>
-    if (spec) spec.limit ??= usualLimit
+export const resourcePoolStatusRequestStrategy: Strategy<ResourcePoolStatusRequest> = {
+  applyDefaults: ({ spec }) => {
+    if (spec) spec.limit ??= defaultLimit
   },
   prepareForCreate: (object) => {
     delete object.status
@@ -25,7 +24,7 @@ export const resourcePoolStatusRequestStrategy: Strategy = {
   validateStatusUpdate: validateResourcePoolStatusRequestStatusUpdate,
   allowUnconditionalUpdate: false,
   resetFields: { main: ['status'], status: ['metadata', 'spec'] },
-  ...printedAs(
+  ...tablePrinterWithColumns(
     [
       ['Driver', 'string'],
       ['Total', 'string'],

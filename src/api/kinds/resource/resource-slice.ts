@@ -1,37 +1,40 @@
 /** ResourceSlice: pkg/registry/resource/resourceslice/strategy.go and SetDefaults_DeviceTaint. */
 import type { Strategy, StrategyContext } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
 import { formatTime } from '../../meta/time.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { resourceSliceRow } from '../../printers/devices.js'
 import type { Device, ResourceSlice } from '../../types/resource-v1.js'
+import type { ResourceSlice as ResourceSliceV1beta1 } from '../../types/resource-v1beta1.js'
 import { validateResourceSlice, validateResourceSliceUpdate } from '../../validation/resource/resource-slice.js'
-import { betaForms, inBeta } from './v1beta1.js'
+import { v1beta1Conversions, v1beta1Strategy } from './v1beta1.js'
 
-export const resourceSliceStrategy: Strategy = {
+export const resourceSliceStrategy: Strategy<ResourceSlice> = {
   prepareForCreate: (object, context) => prepare(object, undefined, context),
   prepareForUpdate: prepare,
   validate: validateResourceSlice,
   validateUpdate: validateResourceSliceUpdate,
   hasGeneration: true,
   warnings: (object) => {
-    const { driver = '' } = (object as unknown as Partial<ResourceSlice>).spec ?? {}
+    const { driver = '' } = object.spec ?? {}
     if (driver === driver.toLowerCase()) return []
     return [`spec.driver: driver names should be lowercase; ${JSON.stringify(driver)} contains uppercase characters`]
   },
   selectableFields: {
-    'spec.nodeName': (object) => (object as unknown as ResourceSlice).spec.nodeName ?? '',
-    'spec.driver': (object) => (object as unknown as ResourceSlice).spec.driver,
+    'spec.nodeName': (object) => object.spec.nodeName ?? '',
+    'spec.driver': (object) => object.spec.driver,
   },
-  ...printed('ResourceSlice', resourceSliceRow),
+  ...tablePrinter('ResourceSlice', resourceSliceRow),
 }
 
-export const resourceSliceV1beta1Strategy: Strategy = inBeta(resourceSliceStrategy, betaForms.ResourceSlice)
+export const resourceSliceV1beta1Strategy: Strategy<ResourceSliceV1beta1> = v1beta1Strategy(
+  resourceSliceStrategy,
+  v1beta1Conversions.ResourceSlice,
+)
 
-const devicesOf = (object: KubeObject | undefined): readonly Device[] => (object as unknown as Partial<ResourceSlice>)?.spec?.devices ?? []
+const devicesOf = (object: ResourceSlice | undefined): readonly Device[] => object?.spec?.devices ?? []
 
-function prepare(object: KubeObject, old: KubeObject | undefined, { now }: StrategyContext): void {
-  // A taint holds from when it was added: a default that needs the clock, and so is set here.
+function prepare(object: ResourceSlice, old: ResourceSlice | undefined, { now }: StrategyContext): void {
+  // timeAdded is defaulted here because applyDefaults has no clock.
   for (const { taints = [] } of devicesOf(object)) for (const taint of taints) taint.timeAdded ??= formatTime(now)
   dropDisabled(devicesOf(object), devicesOf(old))
 }
@@ -41,7 +44,7 @@ const hasLists = ({ attributes = {} }: Device): boolean =>
   Object.values(attributes).some((attribute) => lists.some((name) => attribute[name] !== undefined))
 const hasMappings = ({ nodeAllocatableResourceMappings: mappings = {} }: Device): boolean => Object.keys(mappings).length > 0
 
-/** What is off by default goes, unless the slice had it already: DRAListTypeAttributes and DRANodeAllocatableResources. */
+/** Drops the fields of DRAListTypeAttributes and DRANodeAllocatableResources, which are off by default, unless the old slice used them. */
 function dropDisabled(devices: readonly Device[], old: readonly Device[]): void {
   const [keepsLists, keepsMappings] = [old.some(hasLists), old.some(hasMappings)]
   for (const device of devices) {

@@ -1,74 +1,73 @@
 /**
- * What resource.k8s.io/v1beta1 has in another place than v1, after pkg/apis/resource/v1beta1/conversion.go: what a request
- * asks for stands beside its name and not under `exactly`, what a device has stands under `basic`.
+ * Converts between resource.k8s.io/v1beta1 and v1, like pkg/apis/resource/v1beta1/conversion.go. In v1beta1, a request's fields are not
+ * nested under `exactly`, and a device's fields are nested under `basic`.
  */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import type { Device, DeviceRequest, ResourceClaim, ResourceClaimTemplate, ResourceSlice } from '../../types/resource-v1.js'
+import type { ApiObject } from '../../meta/object.js'
+import type { Device, DeviceClaim, DeviceRequest, ResourceClaim, ResourceClaimTemplate, ResourceSlice } from '../../types/resource-v1.js'
 import type { Device as BetaDevice, DeviceRequest as BetaRequest } from '../../types/resource-v1beta1.js'
 
-type Convert = (object: KubeObject) => KubeObject
-/** The two ways between the versions. They change the object in place. */
-interface Forms {
-  readonly toV1: Convert
-  readonly fromV1: Convert
+/** Converts an object in place. One type fits both versions, because all the fields that differ are optional. */
+type Convert<T> = <U extends T>(object: U) => U
+interface Conversion<T> {
+  readonly toV1: Convert<T>
+  readonly fromV1: Convert<T>
 }
-/** Where a claim or a template of one has its requests. */
-type RequestsOf = (object: KubeObject) => { requests?: unknown } | undefined
 
 const [v1, v1beta1] = ['resource.k8s.io/v1', 'resource.k8s.io/v1beta1']
-const withClaim = (find: RequestsOf): Forms => ({
-  toV1: withRequests(find, v1, requestFromBeta),
-  fromV1: withRequests(find, v1beta1, requestToBeta),
-})
 
-/** By kind; those that are not here are the same in both versions. */
-export const betaForms = {
-  ResourceClaim: withClaim((object) => (object as unknown as Partial<ResourceClaim>).spec?.devices),
-  ResourceClaimTemplate: withClaim((object) => (object as unknown as Partial<ResourceClaimTemplate>).spec?.spec?.devices),
+/** Conversions by kind. The other kinds are the same in both versions. */
+export const v1beta1Conversions = {
+  ResourceClaim: claimConversion((claim: Partial<ResourceClaim>) => claim.spec?.devices),
+  ResourceClaimTemplate: claimConversion((template: Partial<ResourceClaimTemplate>) => template.spec?.spec?.devices),
   ResourceSlice: { toV1: sliceFromBeta, fromV1: sliceToBeta },
 }
 
 /**
- * The strategy of v1 for objects of v1beta1: they are made ready and judged in v1's form, as upstream does. What has one
- * form in both, status and its updates, is not turned.
+ * Adapts a v1 strategy to v1beta1 objects. As upstream does, it prepares and validates them in their v1 form. Status is the
+ * same in both versions, so prepareForStatusUpdate needs no conversion.
  */
-export function inBeta(strategy: Strategy, { toV1, fromV1 }: Forms): Strategy {
-  const { judgeWriter, prepareForCreate, prepareForUpdate, validate, validateUpdate, validateStatusUpdate } = strategy
-  /** Metadata is the object's own, so that it may be changed. */
-  const seen = ({ metadata, ...rest }: KubeObject): KubeObject => toV1({ ...structuredClone(rest), metadata } as KubeObject)
-  const change = (object: KubeObject, prepare: (form: KubeObject) => void): void => {
-    const form = seen(object)
-    prepare(form)
-    Object.assign(object, fromV1(form))
+export function v1beta1Strategy<T extends ApiObject>(strategy: Strategy<T>, { toV1, fromV1 }: Conversion<NoInfer<T>>): Strategy<T> {
+  const { authorizeWrite, prepareForCreate, prepareForUpdate, validate, validateUpdate, validateStatusUpdate } = strategy
+  /** Returns a v1 copy. It shares the object's metadata, so that prepare functions can modify it. */
+  const copyToV1 = (object: T): T => toV1({ ...structuredClone(object), metadata: object.metadata })
+  const prepareInV1 = (object: T, prepare: (converted: T) => void): void => {
+    const converted = copyToV1(object)
+    prepare(converted)
+    Object.assign(object, fromV1(converted))
   }
   return {
     ...strategy,
     ...(prepareForCreate && {
-      prepareForCreate: (object, context) => change(object, (form) => prepareForCreate(form, context)),
+      prepareForCreate: (object, context) => prepareInV1(object, (converted) => prepareForCreate(converted, context)),
     }),
     ...(prepareForUpdate && {
-      prepareForUpdate: (object, old, context) => change(object, (form) => prepareForUpdate(form, seen(old), context)),
+      prepareForUpdate: (object, old, context) => prepareInV1(object, (converted) => prepareForUpdate(converted, copyToV1(old), context)),
     }),
-    ...(judgeWriter && { judgeWriter: (object, old, rights) => judgeWriter(seen(object), old, rights) }),
-    ...(validate && { validate: (object, context) => validate(seen(object), context) }),
-    ...(validateUpdate && { validateUpdate: (object, old, warn, context) => validateUpdate(seen(object), seen(old), warn, context) }),
+    ...(authorizeWrite && { authorizeWrite: (object, old, authorizer) => authorizeWrite(copyToV1(object), old, authorizer) }),
+    ...(validate && { validate: (object, context) => validate(copyToV1(object), context) }),
+    ...(validateUpdate && {
+      validateUpdate: (object, old, warn, context) => validateUpdate(copyToV1(object), copyToV1(old), warn, context),
+    }),
     ...(validateStatusUpdate && {
-      validateStatusUpdate: (object, old, warn, context) => validateStatusUpdate(seen(object), seen(old), warn, context),
+      validateStatusUpdate: (object, old, warn, context) => validateStatusUpdate(copyToV1(object), copyToV1(old), warn, context),
     }),
   }
 }
 
-function withRequests<From, To>(find: RequestsOf, apiVersion: string, convert: (request: From) => To): Convert {
-  return (object) => {
-    const devices = find(object)
-    if (devices?.requests) devices.requests = (devices.requests as From[]).map(convert)
-    return Object.assign(object, { apiVersion })
-  }
+function claimConversion<T extends object>(devicesOf: (object: T) => DeviceClaim | undefined): Conversion<T> {
+  const to =
+    (apiVersion: string, convert: (request: DeviceRequest) => DeviceRequest): Convert<T> =>
+    (object) => {
+      const devices = devicesOf(object)
+      if (devices?.requests) devices.requests = devices.requests.map(convert)
+      return Object.assign(object, { apiVersion })
+    }
+  return { toV1: to(v1, requestFromBeta), fromV1: to(v1beta1, requestToBeta) }
 }
 
 function requestFromBeta({ name, firstAvailable, ...exactly }: BetaRequest): DeviceRequest {
-  // Empty text and 0 are as good as absent; an empty list is not.
+  // '' and 0 count as unset. An empty list does not.
   const given = Object.values(exactly).some((value) => value !== undefined && value !== null && value !== '' && value !== 0)
   return {
     name,
@@ -81,17 +80,17 @@ function requestToBeta({ name, exactly, firstAvailable }: DeviceRequest): BetaRe
   return { name, ...exactly, ...(firstAvailable ? { firstAvailable } : {}) }
 }
 
-function sliceFromBeta(object: KubeObject): KubeObject {
-  const { spec } = object as unknown as Partial<ResourceSlice>
-  if (spec?.devices) spec.devices = (spec.devices as BetaDevice[]).map(({ name, basic }): Device => ({ name, ...basic }))
-  // v1 tells "none" from "not said", v1beta1 does not.
+function sliceFromBeta<T extends Partial<ResourceSlice>>(object: T): T {
+  const { spec } = object
+  if (spec?.devices) spec.devices = spec.devices.map(({ name, basic }: BetaDevice): Device => ({ name, ...basic }))
+  // These fields are pointers in v1 but not in v1beta1, where a zero value means unset.
   if (spec?.nodeName === '') delete spec.nodeName
   if (spec?.allNodes === false) delete spec.allNodes
   return Object.assign(object, { apiVersion: v1 })
 }
 
-function sliceToBeta(object: KubeObject): KubeObject {
-  const { spec } = object as unknown as { spec?: { devices?: unknown } }
-  if (spec?.devices) spec.devices = (spec.devices as Device[]).map(({ name, ...basic }): BetaDevice => ({ name, basic }))
+function sliceToBeta<T extends Partial<ResourceSlice>>(object: T): T {
+  const { spec } = object
+  if (spec?.devices) spec.devices = spec.devices.map(({ name, ...basic }): BetaDevice => ({ name, basic }))
   return Object.assign(object, { apiVersion: v1beta1 })
 }

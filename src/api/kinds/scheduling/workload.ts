@@ -1,16 +1,12 @@
-/**
- * Workload: pkg/registry/scheduling/workload. What belongs to feature gates that are off by themselves is taken away, as
- * upstream does.
- */
+/** Workload: pkg/registry/scheduling/workload. As upstream does, it drops the fields of disabled feature gates. */
 import type { Strategy, StrategyContext } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import { ageRow, printedAs } from '../../printers/cells.js'
+import { ageRow, tablePrinterWithColumns } from '../../printers/cells.js'
 import type { PodGroupTemplate, Workload } from '../../types/scheduling-v1alpha2.js'
 import { validateWorkload, validateWorkloadUpdate } from '../../validation/scheduling/workload.js'
 
 type Group = Partial<PodGroupTemplate> | undefined
 
-/** Fields of a group, or its template, that are there where a feature gate is on. */
+/** The feature gate of each gated field of a PodGroup or PodGroupTemplate. */
 const gateOf = {
   schedulingConstraints: 'TopologyAwareWorkloadScheduling',
   resourceClaims: 'DRAWorkloadResourceClaims',
@@ -21,31 +17,29 @@ const gateOf = {
 type GatedField = keyof typeof gateOf
 const gatedFields = Object.keys(gateOf) as GatedField[]
 
-/** Whether the field's gate is on. */
-export const isOn = (name: GatedField, { gatesOn = [] }: StrategyContext): boolean => gatesOn.includes(gateOf[name])
+export const isGateEnabled = (name: GatedField, { gatesOn = [] }: StrategyContext): boolean => gatesOn.includes(gateOf[name])
 
-/** Whether a group, or its template, may have this field: where its gate is on, and where it has had it. */
-export function keeps(name: GatedField, old: Group, context: StrategyContext): boolean {
+/** A gated field is kept if its gate is enabled or the old object already used it. */
+export function mayKeepField(name: GatedField, old: Group, context: StrategyContext): boolean {
   const had = old?.[name]
-  return isOn(name, context) || (had !== undefined && had !== '' && !(Array.isArray(had) && had.length === 0))
+  return isGateEnabled(name, context) || (had !== undefined && had !== '' && !(Array.isArray(had) && had.length === 0))
 }
 
-/** Takes away what gates that are off would read, of a group or its template. */
-export function dropGated(group: Group, old: Group, context: StrategyContext): void {
-  for (const name of gatedFields) if (!keeps(name, old, context)) delete group?.[name]
+/** Drops the fields of disabled gates from a PodGroup's spec or a PodGroupTemplate. */
+export function dropDisabledFields(group: Group, old: Group, context: StrategyContext): void {
+  for (const name of gatedFields) if (!mayKeepField(name, old, context)) delete group?.[name]
 }
 
-const templatesOf = (object: KubeObject): readonly PodGroupTemplate[] =>
-  (object as unknown as Partial<Workload>).spec?.podGroupTemplates ?? []
+const templatesOf = (object: Workload): readonly PodGroupTemplate[] => object.spec?.podGroupTemplates ?? []
 
-function dropAll(object: KubeObject, old: readonly PodGroupTemplate[], context: StrategyContext): void {
-  for (const [i, template] of templatesOf(object).entries()) dropGated(template, old[i], context)
+function dropAll(object: Workload, old: readonly PodGroupTemplate[], context: StrategyContext): void {
+  for (const [i, template] of templatesOf(object).entries()) dropDisabledFields(template, old[i], context)
 }
 
-export const workloadStrategy: Strategy = {
+export const workloadStrategy: Strategy<Workload> = {
   prepareForCreate: (object, context) => dropAll(object, [], context),
   prepareForUpdate: (object, old, context) => dropAll(object, templatesOf(old), context),
   validate: validateWorkload,
   validateUpdate: validateWorkloadUpdate,
-  ...printedAs([['Age', 'string']], ageRow),
+  ...tablePrinterWithColumns([['Age', 'string']], ageRow),
 }

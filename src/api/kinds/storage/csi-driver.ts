@@ -1,32 +1,31 @@
 /** CSIDriver: pkg/registry/storage/csidriver/strategy.go and SetDefaults_CSIDriver. */
 import type { Strategy } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
-import { printedAs } from '../../printers/cells.js'
+import { tablePrinterWithColumns } from '../../printers/cells.js'
 import { csiDriverRow } from '../../printers/storage.js'
 import type { CSIDriver } from '../../types/storage-v1.js'
+import { same } from '../../validation/checks.js'
 import { validateCsiDriver, validateCsiDriverUpdate } from '../../validation/storage/csi.js'
-import { saysTheSame } from '../equality.js'
 
 const tokensInSecrets =
   'spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes'
 
-export const csiDriverStrategy: Strategy = {
+export const csiDriverStrategy: Strategy<CSIDriver> = {
   applyDefaults,
   validate: validateCsiDriver,
   validateUpdate: validateCsiDriverUpdate,
   prepareForCreate: dropScalingField,
-  // A new driver has no generation; changes are counted all the same.
+  // A new CSIDriver has no generation, but spec changes still increment it.
   prepareForUpdate: (object, old) => {
-    if ((old as unknown as CSIDriver).spec.preventPodSchedulingIfMissing === undefined) dropScalingField(object)
-    if (!saysTheSame(object.spec, old.spec)) object.metadata.generation = (old.metadata.generation ?? 0) + 1
+    if (old.spec.preventPodSchedulingIfMissing === undefined) dropScalingField(object)
+    if (!same(object.spec, old.spec)) object.metadata.generation = (old.metadata.generation ?? 0) + 1
   },
   warnings: (object, old) => {
-    const [is, was] = [object, old].map((one) => (one as unknown as CSIDriver | undefined)?.spec)
-    const asksAnew = is?.tokenRequests?.length && !(was && saysTheSame(is.tokenRequests, was.tokenRequests))
-    return asksAnew && is.serviceAccountTokenInSecrets === undefined ? [tokensInSecrets] : []
+    const [current, previous] = [object, old].map((item) => item?.spec)
+    const tokenRequestsChanged = current?.tokenRequests?.length && !(previous && same(current.tokenRequests, previous.tokenRequests))
+    return tokenRequestsChanged && current.serviceAccountTokenInSecrets === undefined ? [tokensInSecrets] : []
   },
   allowUnconditionalUpdate: false,
-  ...printedAs(
+  ...tablePrinterWithColumns(
     [
       ['AttachRequired', 'boolean'],
       ['PodInfoOnMount', 'boolean'],
@@ -40,13 +39,12 @@ export const csiDriverStrategy: Strategy = {
   ),
 }
 
-/** What the feature VolumeLimitScaling reads, which is off. */
-function dropScalingField(object: KubeObject): void {
-  delete (object as unknown as Partial<CSIDriver>).spec?.preventPodSchedulingIfMissing
+/** Drops the field of the VolumeLimitScaling feature, which is off. */
+function dropScalingField(object: CSIDriver): void {
+  delete object.spec?.preventPodSchedulingIfMissing
 }
 
-function applyDefaults(object: KubeObject): void {
-  const { spec } = object as unknown as Partial<CSIDriver>
+function applyDefaults({ spec }: CSIDriver): void {
   if (!spec) return
   spec.attachRequired ??= true
   spec.podInfoOnMount ??= false

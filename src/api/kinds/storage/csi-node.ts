@@ -1,13 +1,14 @@
 /** CSINode: pkg/registry/storage/csinode/strategy.go. */
 import type { Strategy } from '../../kind.js'
-import { printed } from '../../printers/cells.js'
+import { tablePrinter } from '../../printers/cells.js'
 import { csiNodeRow } from '../../printers/storage.js'
+import type { CSINode } from '../../types/storage-v1.js'
 import { validateCsiNode, validateCsiNodeUpdate } from '../../validation/storage/csi.js'
 
-export const csiNodeStrategy: Strategy = {
+export const csiNodeStrategy: Strategy<CSINode> = {
   validate: validateCsiNode,
   validateUpdate: validateCsiNodeUpdate,
   allowUnconditionalUpdate: false,
-  rejudgesMetadata: 'never',
-  ...printed('CSINode', csiNodeRow),
+  revalidatesMetadata: 'never',
+  ...tablePrinter('CSINode', csiNodeRow),
 }

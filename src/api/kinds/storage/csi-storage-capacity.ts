@@ -5,12 +5,11 @@ import { field } from '../../validation/field-path.js'
 import { validateCsiStorageCapacity, validateCsiStorageCapacityUpdate } from '../../validation/storage/csi.js'
 import { labelWarnings, termWarnings } from '../core/label-warnings.js'
 
-export const csiStorageCapacityStrategy: Strategy = {
+export const csiStorageCapacityStrategy: Strategy<CSIStorageCapacity> = {
   validate: validateCsiStorageCapacity,
   validateUpdate: validateCsiStorageCapacityUpdate,
   allowUnconditionalUpdate: false,
-  warnings: (object) => {
-    const { nodeTopology } = object as unknown as CSIStorageCapacity
+  warnings: ({ nodeTopology }) => {
     const path = field('nodeTopology')
     const labels = path.child('matchLabels')
     return [

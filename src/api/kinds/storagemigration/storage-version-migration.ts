@@ -1,7 +1,8 @@
 /** StorageVersionMigration: pkg/registry/storagemigration. Its controller writes its status. */
 import type { Strategy } from '../../kind.js'
-import { printedAs } from '../../printers/cells.js'
+import { tablePrinterWithColumns } from '../../printers/cells.js'
 import { storageVersionMigrationRow } from '../../printers/cluster.js'
+import type { StorageVersionMigration } from '../../types/storagemigration-v1beta1.js'
 import {
   validateStorageVersionMigration,
   validateStorageVersionMigrationStatus,
@@ -9,14 +10,14 @@ import {
 } from '../../validation/storagemigration/storage-version-migration.js'
 import { keepAllButStatus } from '../carry-over.js'
 
-export const storageVersionMigrationStrategy: Strategy = {
+export const storageVersionMigrationStrategy: Strategy<StorageVersionMigration> = {
   validate: validateStorageVersionMigration,
   validateUpdate: validateStorageVersionMigrationUpdate,
   prepareForStatusUpdate: keepAllButStatus,
   validateStatusUpdate: validateStorageVersionMigrationStatus,
   allowUnconditionalUpdate: false,
   resetFields: { main: ['status'], status: ['metadata', 'spec'] },
-  ...printedAs(
+  ...tablePrinterWithColumns(
     [
       ['Resource', 'string'],
       ['Status', 'string'],

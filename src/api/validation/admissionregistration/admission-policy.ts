@@ -1,10 +1,14 @@
-/**
- * Admission policies and their bindings (pkg/apis/admissionregistration/validation). Their expressions must compile.
- */
+/** Validates admission policies and their bindings (pkg/apis/admissionregistration/validation). Their CEL expressions must compile. */
 import { type Compiled, condition } from '../../cel/admission.js'
-import { annotationOf, type CompiledVariables, changeOf, compileVariables, messageOf, ruleOf } from '../../cel/policy.js'
+import {
+  type CompiledVariables,
+  compileAnnotation,
+  compileMessage,
+  compileMutation,
+  compileValidation,
+  compileVariables,
+} from '../../cel/policy.js'
 import { validateLabelSelector } from '../../meta/labels.js'
-import type { KubeObject } from '../../meta/object.js'
 import type {
   AuditAnnotation,
   MatchResources,
@@ -18,16 +22,24 @@ import type {
   Validation,
   Variable,
 } from '../../types/admissionregistration-v1.js'
-import { demanded, demandedOneOf, each, judged, oneOf, qualifiedName } from '../checks.js'
-import { conditions } from '../conditions.js'
+import { each, oneOf, qualifiedName, requiredOneOf, requiredString, validateString } from '../checks.js'
+import { validateConditions } from '../conditions.js'
 import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
 import { byteLength, isDns1035Label, isDns1123Subdomain, isPathSegmentName } from '../names.js'
-import { distinct, failurePolicies, given, ifGiven, matchConditions, matchResources, uncompiled } from './match.js'
+import {
+  compilationErrors,
+  failurePolicies,
+  optionalEnum,
+  requiredEnum,
+  uniqueEnums,
+  validateMatchConditions,
+  validateMatchResources,
+} from './match.js'
 
 const maxAuditAnnotations = 20
 const maxValueExpressionBytes = 5 * 1024
 const reasons = ['Forbidden', 'Invalid', 'RequestEntityTooLarge']
-const nothingSaid = 'validations or auditAnnotations must contain at least one item'
+const noValidationsMessage = 'validations or auditAnnotations must contain at least one item'
 const celReserved = new Set([
   'true',
   'false',
@@ -52,46 +64,50 @@ const celReserved = new Set([
   'while',
 ])
 
-export function validateValidatingAdmissionPolicy(object: KubeObject): FieldError[] {
-  const spec = (object as unknown as ValidatingAdmissionPolicy).spec ?? {}
+export function validateValidatingAdmissionPolicy(object: ValidatingAdmissionPolicy): FieldError[] {
+  const spec = object.spec ?? {}
   const path = field('spec')
   const compiled = variablesOf(spec)
   const { variables: _none, ...bare } = compiled.scope
-  // Where there are none not even their name is known.
+  // If the policy declares no variables, the identifier `variables` is not in scope.
   const variables = spec.variables?.length ? compiled : { ...compiled, scope: bare }
   const errors = [
-    ...commonSpec(spec),
-    ...each(spec.variables, path.child('variables'), (one, at, i) => variable(one, at, variables.list[i])),
+    ...validateCommonSpec(spec),
+    ...each(spec.variables, path.child('variables'), (item, at, i) => validateVariable(item, at, variables.list[i])),
   ]
   if (!spec.validations?.length && !spec.auditAnnotations?.length)
-    return [...errors, required(path.child('validations'), nothingSaid), required(path.child('auditAnnotations'), nothingSaid)]
+    return [
+      ...errors,
+      required(path.child('validations'), noValidationsMessage),
+      required(path.child('auditAnnotations'), noValidationsMessage),
+    ]
   const annotations = spec.auditAnnotations ?? []
   const many = annotations.length > maxAuditAnnotations
   const at = path.child('auditAnnotations')
-  errors.push(...each(spec.validations, path.child('validations'), (one, at) => validation(one, at, variables)))
+  errors.push(...each(spec.validations, path.child('validations'), (item, at) => validateValidation(item, at, variables)))
   if (many) errors.push(invalid(at, annotations, `must not have more than ${maxAuditAnnotations} auditAnnotations`))
   const seen = new Set<string>()
   for (const [i, annotation] of annotations.entries()) {
-    errors.push(...auditAnnotation(annotation, at.index(i), object.metadata.name ?? '', variables))
+    errors.push(...validateAuditAnnotation(annotation, at.index(i), object.metadata.name ?? '', variables))
     if (seen.has(annotation.key)) errors.push(duplicate(at.index(i).child('key'), annotation.key))
     seen.add(annotation.key)
   }
   return errors
 }
 
-export const validateValidatingAdmissionPolicyStatusUpdate = (object: KubeObject): FieldError[] =>
-  conditions((object as unknown as ValidatingAdmissionPolicy).status?.conditions, field('status', 'conditions'))
+export const validateValidatingAdmissionPolicyStatusUpdate = (object: ValidatingAdmissionPolicy): FieldError[] =>
+  validateConditions(object.status?.conditions, field('status', 'conditions'))
 
-export function validateMutatingAdmissionPolicy(object: KubeObject): FieldError[] {
-  const spec = (object as unknown as MutatingAdmissionPolicy).spec ?? {}
+export function validateMutatingAdmissionPolicy(object: MutatingAdmissionPolicy): FieldError[] {
+  const spec = object.spec ?? {}
   const path = field('spec')
   const variables = variablesOf(spec)
   return [
-    ...commonSpec(spec, onlyWrites(spec.matchConstraints, path.child('matchConstraints'))),
-    ...each(spec.variables, path.child('variables'), (one, at, i) => variable(one, at, variables.list[i])),
+    ...validateCommonSpec(spec, validateMutatingOperations(spec.matchConstraints, path.child('matchConstraints'))),
+    ...each(spec.variables, path.child('variables'), (item, at, i) => validateVariable(item, at, variables.list[i])),
     ...(spec.mutations?.length ? [] : [required(path.child('mutations'), 'mutations must contain at least one item')]),
-    ...each(spec.mutations, path.child('mutations'), (one, at) => mutation(one, at, variables)),
-    ...demandedOneOf(spec.reinvocationPolicy, path.child('reinvocationPolicy'), ['IfNeeded', 'Never']),
+    ...each(spec.mutations, path.child('mutations'), (item, at) => validateMutation(item, at, variables)),
+    ...requiredOneOf(spec.reinvocationPolicy, path.child('reinvocationPolicy'), ['IfNeeded', 'Never']),
   ]
 }
 
@@ -100,44 +116,46 @@ type CommonSpec = Pick<
   'failurePolicy' | 'paramKind' | 'matchConstraints' | 'matchConditions'
 >
 
-/** `unmatched`: what else is wrong with the constraints. */
-function commonSpec(
+/**
+ * Validates the fields that both policy kinds have. `constraintErrors` holds further errors of matchConstraints, to keep upstream's order.
+ */
+function validateCommonSpec(
   { failurePolicy, paramKind: kind, matchConstraints, matchConditions: matching }: CommonSpec,
-  unmatched: readonly FieldError[] = [],
+  constraintErrors: readonly FieldError[] = [],
 ): FieldError[] {
   const path = field('spec')
   const at = path.child('matchConstraints')
   return [
-    ...given(failurePolicy, path.child('failurePolicy'), failurePolicies),
-    ...(kind ? paramKind(kind, path.child('paramKind')) : []),
-    ...(matchConstraints ? matchResources(matchConstraints, at) : [required(at)]),
+    ...requiredEnum(failurePolicy, path.child('failurePolicy'), failurePolicies),
+    ...(kind ? validateParamKind(kind, path.child('paramKind')) : []),
+    ...(matchConstraints ? validateMatchResources(matchConstraints, at) : [required(at)]),
     ...(matchConstraints && !matchConstraints.resourceRules?.length ? [required(at.child('resourceRules'))] : []),
-    ...unmatched,
-    ...matchConditions(matching, path.child('matchConditions'), (text) => condition(text, kind !== undefined)),
+    ...constraintErrors,
+    ...validateMatchConditions(matching, path.child('matchConditions'), (text) => condition(text, kind !== undefined)),
   ]
 }
 
-/** A delete brings no object that could be changed; no rule's place is told. */
-const onlyWrites = (match: MatchResources | undefined, path: FieldPath): FieldError[] =>
+/** Rejects the DELETE operation, which has no object to mutate. As upstream, the error path has no rule index. */
+const validateMutatingOperations = (match: MatchResources | undefined, path: FieldPath): FieldError[] =>
   (match?.resourceRules ?? []).flatMap(({ operations }) =>
     (operations ?? []).flatMap((operation) =>
       oneOf(operation, path.child('resourceRules', 'operations'), ['*', 'CONNECT', 'CREATE', 'UPDATE']),
     ),
   )
 
-function paramKind({ apiVersion, kind }: ParamKind, path: FieldPath): FieldError[] {
+function validateParamKind({ apiVersion, kind }: ParamKind, path: FieldPath): FieldError[] {
   const mixedCase = isDns1035Label((kind ?? '').toLowerCase())
   const kindErrors =
     mixedCase.length > 0
       ? [invalid(path.child('kind'), kind, `may have mixed case, but should otherwise match: ${mixedCase.join(',')}`)]
       : []
   return [
-    ...(apiVersion ? groupVersion(apiVersion, path.child('apiVersion')) : [required(path.child('apiVersion'))]),
+    ...(apiVersion ? validateGroupVersion(apiVersion, path.child('apiVersion')) : [required(path.child('apiVersion'))]),
     ...(kind ? kindErrors : [required(path.child('kind'))]),
   ]
 }
 
-function groupVersion(apiVersion: string, path: FieldPath): FieldError[] {
+function validateGroupVersion(apiVersion: string, path: FieldPath): FieldError[] {
   const parts = apiVersion.split('/')
   if (parts.length > 2) return [invalid(path, apiVersion, `unexpected GroupVersion string: ${apiVersion}`)]
   const [group = '', version = ''] = parts.length === 2 ? parts : ['', apiVersion]
@@ -154,30 +172,33 @@ const isBlank = (text: string | undefined): boolean => !text?.trim()
 const variablesOf = ({ variables, paramKind: kind }: CommonSpec & { readonly variables?: Variable[] | undefined }): CompiledVariables =>
   compileVariables(variables, { hasParams: kind !== undefined, hasAuthorizer: true })
 
-function variable({ name, expression }: Variable, path: FieldPath, compiled: Compiled | undefined): FieldError[] {
+function validateVariable({ name, expression }: Variable, path: FieldPath, compiled: Compiled | undefined): FieldError[] {
   const isIdentifier = /^[_a-zA-Z][_a-zA-Z0-9]*$/.test(name ?? '') && !celReserved.has(name)
   const nameErrors = isIdentifier ? [] : [invalid(path.child('name'), name, 'must be a valid CEL identifier')]
   return [
     ...(isBlank(name) ? [required(path.child('name'), 'name is not specified')] : nameErrors),
     ...(isBlank(expression) ? [required(path.child('expression'), 'expression is not specified')] : []),
-    ...(compiled && !isBlank(expression) ? uncompiled(compiled, path.child('expression')) : []),
+    ...(compiled && !isBlank(expression) ? compilationErrors(compiled, path.child('expression')) : []),
   ]
 }
 
-function validation(given: Validation, path: FieldPath, variables: CompiledVariables): FieldError[] {
-  const { expression, message = '', messageExpression = '', reason } = given
+function validateValidation(validation: Validation, path: FieldPath, variables: CompiledVariables): FieldError[] {
+  const { expression, message = '', messageExpression = '', reason } = validation
   const at = path.child('expression')
-  const errors = isBlank(expression) ? [required(at, 'expression is not specified')] : uncompiled(ruleOf(given, variables), at)
-  if (!isBlank(messageExpression)) errors.push(...uncompiled(messageOf(messageExpression, variables), path.child('messageExpression')))
+  const errors = isBlank(expression)
+    ? [required(at, 'expression is not specified')]
+    : compilationErrors(compileValidation(validation, variables), at)
+  if (!isBlank(messageExpression))
+    errors.push(...compilationErrors(compileMessage(messageExpression, variables), path.child('messageExpression')))
   if (messageExpression && isBlank(messageExpression))
     errors.push(invalid(path.child('messageExpression'), messageExpression, 'must be non-empty if specified'))
   if (message && isBlank(message)) errors.push(invalid(path.child('message'), message, 'must be non-empty if specified'))
   else if (/[\r\n]/.test(message.trim())) errors.push(invalid(path.child('message'), message, 'must not contain line breaks'))
-  return [...errors, ...ifGiven(reason, path.child('reason'), reasons)]
+  return [...errors, ...optionalEnum(reason, path.child('reason'), reasons)]
 }
 
-function auditAnnotation(given: AuditAnnotation, path: FieldPath, policy: string, variables: CompiledVariables): FieldError[] {
-  const { key, valueExpression } = given
+function validateAuditAnnotation(annotation: AuditAnnotation, path: FieldPath, policy: string, variables: CompiledVariables): FieldError[] {
+  const { key, valueExpression } = annotation
   const at = path.child('valueExpression')
   const value = (valueExpression ?? '').trim()
   const errors = policy
@@ -186,61 +207,61 @@ function auditAnnotation(given: AuditAnnotation, path: FieldPath, policy: string
   if (!value) errors.push(required(at, 'valueExpression is not specified'))
   else if (byteLength(value) > maxValueExpressionBytes)
     errors.push(required(at, `must not exceed ${maxValueExpressionBytes} bytes in length`))
-  else errors.push(...uncompiled(annotationOf(given, variables), at))
+  else errors.push(...compilationErrors(compileAnnotation(annotation, variables), at))
   return errors
 }
 
 const forms = { ApplyConfiguration: 'applyConfiguration', JSONPatch: 'jsonPatch' } as const
 
-/** A change is an apply configuration or a JSON patch, as its type says. */
-function mutation(given: Mutation, path: FieldPath, variables: CompiledVariables): FieldError[] {
-  const { patchType } = given
+/** A mutation has either applyConfiguration or jsonPatch, according to its patchType. */
+function validateMutation(mutation: Mutation, path: FieldPath, variables: CompiledVariables): FieldError[] {
+  const { patchType } = mutation
   if (patchType !== 'ApplyConfiguration' && patchType !== 'JSONPatch')
-    return demandedOneOf(patchType, path.child('patchType'), ['ApplyConfiguration', 'JSONPatch'])
+    return requiredOneOf(patchType, path.child('patchType'), ['ApplyConfiguration', 'JSONPatch'])
   const [name, other] =
     patchType === 'JSONPatch' ? [forms.JSONPatch, forms.ApplyConfiguration] : [forms.ApplyConfiguration, forms.JSONPatch]
-  const [form, at] = [given[name], path.child(name)]
-  const errors = given[other] ? [invalid(path.child(other), `{${other}}`, `must not be specified when patchType is ${patchType}`)] : []
+  const [form, at] = [mutation[name], path.child(name)]
+  const errors = mutation[other] ? [invalid(path.child(other), `{${other}}`, `must not be specified when patchType is ${patchType}`)] : []
   if (!form) return [required(at, `must be specified when patchType is ${patchType}`), ...errors]
   if (isBlank(form.expression)) return [required(at.child('expression')), ...errors]
-  return [...uncompiled(changeOf(given, variables), at.child('expression')), ...errors]
+  return [...compilationErrors(compileMutation(mutation, variables), at.child('expression')), ...errors]
 }
 
-export function validateValidatingAdmissionPolicyBinding(object: KubeObject): FieldError[] {
-  const { spec } = object as unknown as Partial<ValidatingAdmissionPolicyBinding>
+export function validateValidatingAdmissionPolicyBinding(object: ValidatingAdmissionPolicyBinding): FieldError[] {
+  const { spec } = object
   const path = field('spec', 'validationActions')
   const actions = spec?.validationActions ?? []
-  const errors = [...binding(object), ...distinct(actions, path, ['Audit', 'Deny', 'Warn'])]
-  const why =
+  const errors = [...validateBinding(object), ...uniqueEnums(actions, path, ['Audit', 'Deny', 'Warn'])]
+  const message =
     'must not contain both Deny and Warn (repeating the same validation failure information in the API response and headers serves no purpose)'
-  if (actions.includes('Deny') && actions.includes('Warn')) errors.push(invalid(path, actions, why))
+  if (actions.includes('Deny') && actions.includes('Warn')) errors.push(invalid(path, actions, message))
   return actions.length > 0 ? errors : [...errors, required(path, 'at least one validation action is required')]
 }
 
-export function validateMutatingAdmissionPolicyBinding(object: KubeObject): FieldError[] {
-  const { matchResources: match } = (object as unknown as MutatingAdmissionPolicyBinding).spec ?? {}
-  return [...binding(object), ...onlyWrites(match, field('spec', 'matchResources'))]
+export function validateMutatingAdmissionPolicyBinding(object: MutatingAdmissionPolicyBinding): FieldError[] {
+  const { matchResources: match } = object.spec ?? {}
+  return [...validateBinding(object), ...validateMutatingOperations(match, field('spec', 'matchResources'))]
 }
 
-function binding(object: KubeObject): FieldError[] {
-  const spec = (object as unknown as MutatingAdmissionPolicyBinding).spec ?? {}
+function validateBinding(object: MutatingAdmissionPolicyBinding): FieldError[] {
+  const spec = object.spec ?? {}
   const path = field('spec')
   return [
-    ...demanded(spec.policyName, path.child('policyName'), isDns1123Subdomain),
-    ...(spec.paramRef ? paramRef(spec.paramRef, path.child('paramRef')) : []),
-    ...matchResources(spec.matchResources, path.child('matchResources')),
+    ...requiredString(spec.policyName, path.child('policyName'), isDns1123Subdomain),
+    ...(spec.paramRef ? validateParamRef(spec.paramRef, path.child('paramRef')) : []),
+    ...validateMatchResources(spec.matchResources, path.child('matchResources')),
   ]
 }
 
-function paramRef({ name, selector, parameterNotFoundAction }: ParamRef, path: FieldPath): FieldError[] {
+function validateParamRef({ name, selector, parameterNotFoundAction }: ParamRef, path: FieldPath): FieldError[] {
   const both = name && selector
   const exclusive = 'name and selector are mutually exclusive'
   return [
-    ...(name ? judged(name, path.child('name'), isPathSegmentName) : []),
+    ...(name ? validateString(name, path.child('name'), isPathSegmentName) : []),
     ...(both ? [forbiddenField(path.child('name'), exclusive)] : []),
     ...(selector ? validateLabelSelector(selector, path.child('selector')) : []),
     ...(both ? [forbiddenField(path.child('selector'), exclusive)] : []),
     ...(name || selector ? [] : [required(path, 'one of name or selector must be specified')]),
-    ...demandedOneOf(parameterNotFoundAction, path.child('parameterNotFoundAction'), ['Deny', 'Allow']),
+    ...requiredOneOf(parameterNotFoundAction, path.child('parameterNotFoundAction'), ['Deny', 'Allow']),
   ]
 }

@@ -1,9 +1,12 @@
-/** Which requests webhooks and policies are about: rules, selectors, conditions (pkg/apis/admissionregistration/validation). */
+/**
+ * Validates the request-matching fields of webhooks and policies: rules, selectors and match conditions
+ * (pkg/apis/admissionregistration/validation).
+ */
 import { type Compiled, condition } from '../../cel/admission.js'
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { LabelSelector } from '../../meta/object.js'
 import type { MatchCondition, MatchResources, NamedRuleWithOperations, RuleWithOperations } from '../../types/admissionregistration-v1.js'
-import { demanded, each, oneOf, qualifiedName } from '../checks.js'
+import { each, oneOf, qualifiedName, requiredString } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, internalError, invalid, notSupported, required, tooMany } from '../field-path.js'
 import { isPathSegmentName } from '../names.js'
 
@@ -13,34 +16,34 @@ const maxMatchConditions = 64
 export const failurePolicies = ['Fail', 'Ignore']
 export const matchPolicies = ['Equivalent', 'Exact']
 
-/** A value that may be absent, but must be one of these when it is there, be it empty. */
-export const ifGiven = (value: string | undefined, path: FieldPath, supported: readonly string[]): FieldError[] =>
+/** An optional enum. An empty string counts as present, and is rejected. */
+export const optionalEnum = (value: string | undefined, path: FieldPath, supported: readonly string[]): FieldError[] =>
   value === undefined ? [] : oneOf(value, path, supported)
 
-/** A value that must be given and be one of these. */
-export const given = (value: string | undefined, path: FieldPath, supported: readonly string[]): FieldError[] =>
+/** A required enum. */
+export const requiredEnum = (value: string | undefined, path: FieldPath, supported: readonly string[]): FieldError[] =>
   value === undefined ? [required(path)] : oneOf(value, path, supported)
 
-/** A list that must not be empty, in which '*' stands alone. */
-function wildcardList(list: readonly string[] | undefined, path: FieldPath, others: string): FieldError[] {
+/** A non-empty list in which '*' must be the only entry if it appears. */
+function validateWildcardList(list: readonly string[] | undefined, path: FieldPath, others: string): FieldError[] {
   if (!list?.length) return [required(path)]
   return list.length > 1 && list.includes('*') ? [invalid(path, list, `if '*' is present, must not specify other ${others}`)] : []
 }
 
-export function ruleWithOperations(rule: RuleWithOperations, path: FieldPath): FieldError[] {
+export function validateRuleWithOperations(rule: RuleWithOperations, path: FieldPath): FieldError[] {
   return [
-    ...wildcardList(rule.operations, path.child('operations'), 'operations'),
+    ...validateWildcardList(rule.operations, path.child('operations'), 'operations'),
     ...each(rule.operations, path.child('operations'), (operation, at) => oneOf(operation, at, operations)),
-    ...wildcardList(rule.apiGroups, path.child('apiGroups'), 'API groups'),
-    ...wildcardList(rule.apiVersions, path.child('apiVersions'), 'API versions'),
-    ...each(rule.apiVersions, path.child('apiVersions'), (version, at) => demanded(version, at)),
-    ...resources(rule.resources ?? [], path.child('resources')),
-    ...ifGiven(rule.scope, path.child('scope'), scopes),
+    ...validateWildcardList(rule.apiGroups, path.child('apiGroups'), 'API groups'),
+    ...validateWildcardList(rule.apiVersions, path.child('apiVersions'), 'API versions'),
+    ...each(rule.apiVersions, path.child('apiVersions'), (version, at) => requiredString(version, at)),
+    ...validateResources(rule.resources ?? [], path.child('resources')),
+    ...optionalEnum(rule.scope, path.child('scope'), scopes),
   ]
 }
 
-/** Resources and subresources, each with '*', of which none may be meant twice. */
-function resources(list: readonly string[], path: FieldPath): FieldError[] {
+/** Validates a rule's resources and subresources. No entry may be covered by a wildcard entry. */
+function validateResources(list: readonly string[], path: FieldPath): FieldError[] {
   if (list.length === 0) return [required(path)]
   const errors: FieldError[] = []
   const [wholeResources, wholeSubresources] = [new Set<string>(), new Set<string>()]
@@ -64,15 +67,18 @@ function resources(list: readonly string[], path: FieldPath): FieldError[] {
   return errors
 }
 
-export function labelSelector(selector: LabelSelector | undefined, path: FieldPath): FieldError[] {
+export function validateOptionalSelector(selector: LabelSelector | undefined, path: FieldPath): FieldError[] {
   return selector ? validateLabelSelector(selector, path) : []
 }
 
-/** The conditions' names and expressions. `judge` compiles them where they may use more than a webhook's. */
-export function matchConditions(
+/**
+ * Validates the names and expressions of match conditions. Policies pass their own compiler, because they have more variables than
+ * webhooks.
+ */
+export function validateMatchConditions(
   conditions: readonly MatchCondition[] | undefined,
   path: FieldPath,
-  judge: (text: string) => Compiled = condition,
+  compile: (text: string) => Compiled = condition,
 ): FieldError[] {
   const count = conditions?.length ?? 0
   const seen = new Set<string>()
@@ -80,7 +86,9 @@ export function matchConditions(
     ...(count > maxMatchConditions ? [tooMany(path, count, maxMatchConditions)] : []),
     ...each(conditions, path, ({ name, expression }, at) => {
       const errors = [
-        ...((expression ?? '').trim() ? uncompiled(judge(expression), at.child('expression')) : [required(at.child('expression'))]),
+        ...((expression ?? '').trim()
+          ? compilationErrors(compile(expression), at.child('expression'))
+          : [required(at.child('expression'))]),
         ...(name ? qualifiedName(name, at.child('name')) : [required(at.child('name'))]),
       ]
       if (name && seen.has(name)) errors.push(duplicate(at.child('name'), name))
@@ -90,27 +98,27 @@ export function matchConditions(
   ]
 }
 
-/** What is wrong with an expression that does not compile. */
-export function uncompiled({ text, error, isInternal }: Compiled, path: FieldPath): FieldError[] {
+/** Converts a compilation failure to a field error. */
+export function compilationErrors({ text, error, isInternal }: Compiled, path: FieldPath): FieldError[] {
   if (error === '') return []
   return [isInternal ? internalError(path, error) : invalid(path, text, error)]
 }
 
-/** What a policy or binding is about (validateMatchResources). */
-export function matchResources(match: MatchResources | undefined, path: FieldPath): FieldError[] {
+/** Validates a policy's matchConstraints or a binding's matchResources. */
+export function validateMatchResources(match: MatchResources | undefined, path: FieldPath): FieldError[] {
   if (!match) return []
   const selector = (value: LabelSelector | undefined, at: FieldPath): FieldError[] =>
     value ? validateLabelSelector(value, at) : [required(at)]
   return [
-    ...given(match.matchPolicy, path.child('matchPolicy'), matchPolicies),
+    ...requiredEnum(match.matchPolicy, path.child('matchPolicy'), matchPolicies),
     ...selector(match.namespaceSelector, path.child('namespaceSelector')),
     ...selector(match.objectSelector, path.child('objectSelector')),
-    ...each(match.resourceRules, path.child('resourceRules'), namedRule),
-    ...each(match.excludeResourceRules, path.child('excludeResourceRules'), namedRule),
+    ...each(match.resourceRules, path.child('resourceRules'), validateNamedRule),
+    ...each(match.excludeResourceRules, path.child('excludeResourceRules'), validateNamedRule),
   ]
 }
 
-function namedRule(rule: NamedRuleWithOperations, path: FieldPath): FieldError[] {
+function validateNamedRule(rule: NamedRuleWithOperations, path: FieldPath): FieldError[] {
   const seen = new Set<string>()
   return [
     ...each(rule.resourceNames, path.child('resourceNames'), (name, at) => {
@@ -119,12 +127,12 @@ function namedRule(rule: NamedRuleWithOperations, path: FieldPath): FieldError[]
       seen.add(name)
       return errors
     }),
-    ...ruleWithOperations(rule, path),
+    ...validateRuleWithOperations(rule, path),
   ]
 }
 
-/** A value of a list that must be supported and told once; an empty list is missing. */
-export function distinct(values: readonly string[] | undefined, path: FieldPath, supported: readonly string[]): FieldError[] {
+/** Requires each value to be supported and to appear only once. */
+export function uniqueEnums(values: readonly string[] | undefined, path: FieldPath, supported: readonly string[]): FieldError[] {
   const seen = new Set<string>()
   return each(values, path, (value, at) => {
     const errors = supported.includes(value) ? [] : [notSupported(at, value, supported)]

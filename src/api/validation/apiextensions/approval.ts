@@ -1,5 +1,4 @@
-/** Kubernetes' own groups are not anybody's to define in: what is defined there says who approved of it (KEP-1111). */
-import type { KubeObject } from '../../meta/object.js'
+/** A CRD in a *.k8s.io or *.kubernetes.io group needs the api-approved annotation (KEP-1111). */
 import type { CustomResourceDefinition, CustomResourceDefinitionCondition } from '../../types/apiextensions-v1.js'
 import { type FieldError, field, invalid, required } from '../field-path.js'
 
@@ -21,19 +20,19 @@ function approvalOf(value: string): Approval {
 const textOf = ({ metadata }: { readonly metadata?: { readonly annotations?: Record<string, string> | undefined } | undefined }): string =>
   metadata?.annotations?.[annotation] ?? ''
 
-/** What is wrong with the approval of a definition; an update may leave it as it was. */
-export function apiApproval(object: KubeObject, before: KubeObject | undefined): FieldError[] {
-  const { group = '' } = (object as unknown as CustomResourceDefinition).spec ?? {}
+/** Validates the approval annotation. An update may keep a missing or invalid one. */
+export function validateApiApproval(object: CustomResourceDefinition, old: CustomResourceDefinition | undefined): FieldError[] {
+  const { group = '' } = object.spec ?? {}
   if (!isProtected(group)) return []
   const text = textOf(object)
   const state = approvalOf(text)
-  if (state === 'approved' || state === 'bypassed' || (before && approvalOf(textOf(before)) === state)) return []
+  if (state === 'approved' || state === 'bypassed' || (old && approvalOf(textOf(old)) === state)) return []
   const path = field('metadata', 'annotations').key(annotation)
   if (state === 'missing') return [required(path, `${must}, ${see}`)]
   return [invalid(path, text, `${must} ${either}, ${see}`)]
 }
 
-/** The condition KubernetesAPIApprovalPolicyConformant; undefined for groups that are nobody's. */
+/** Returns the KubernetesAPIApprovalPolicyConformant condition, or undefined if the group is not protected. */
 export function approvalConditionOf(
   definition: CustomResourceDefinition,
 ): Omit<CustomResourceDefinitionCondition, 'lastTransitionTime'> | undefined {

@@ -1,15 +1,14 @@
 /**
- * Which old value belongs to which new one in an update of a custom resource: what has not changed is not judged anew, so
- * that a stricter schema does not lock anybody out (apiserver's pkg/cel/common/equality.go, KEP-4008).
+ * Pairs each value of an updated custom resource with its old value, for validation ratcheting: unchanged values are not validated again,
+ * so a stricter schema does not block updates (apiserver's pkg/cel/common/equality.go, KEP-4008).
  */
-import { getOwn } from '../../../base/records.js'
+import { getOwn, isRecord } from '../../../base/records.js'
 import { equalJson } from '../../patch/json-patch.js'
 import { additionalOf, itemsOf, type Schema } from './schema-parts.js'
 
-const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> | undefined =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Record<string, unknown>) : undefined
+const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> | undefined => (isRecord(value) ? value : undefined)
 
-/** A value and the one that was there before it; the schema tells how items of lists are known again. */
+/** A value and its old value. The schema determines how list items are paired. */
 export class Correlation {
   readonly value: unknown
   readonly old: unknown
@@ -25,7 +24,7 @@ export class Correlation {
     return equalJson(this.value, this.old)
   }
 
-  /** The field of this name; undefined when it is new or no schema says what it is. */
+  /** Correlates a field. Returns undefined if the field is new or has no schema. */
   key(name: string): Correlation | undefined {
     const [value, old] = [fieldsOf(this.value), fieldsOf(this.old)]
     if (!value || !old || !Object.hasOwn(value, name) || !Object.hasOwn(old, name)) return undefined
@@ -34,7 +33,7 @@ export class Correlation {
     return schema && new Correlation(getOwn(value, name), getOwn(old, name), schema)
   }
 
-  /** The item at this place; only items of lists with keys are known again. */
+  /** Correlates a list item. Only items of list-type map can be paired, by their keys. */
   index(i: number): Correlation | undefined {
     const items = itemsOf(this.#schema)?.schema
     if (!items || this.#schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(this.value) || !Array.isArray(this.old))

@@ -1,10 +1,7 @@
 /**
- * CustomResourceDefinition: names, versions and their schemas, conversion (apiextensions-apiserver's
- * pkg/apis/apiextensions/validation). An update demands of schemas only what the old ones kept to.
- *
- * Next: definition-versions.ts, open-api-schema.ts, structural.ts.
+ * Validates a CustomResourceDefinition's names, versions, schemas and conversion (apiextensions-apiserver's
+ * pkg/apis/apiextensions/validation). An update enforces only the schema rules that the old schemas satisfied.
  */
-import type { KubeObject } from '../../meta/object.js'
 import type {
   CustomResourceConversion,
   CustomResourceDefinition,
@@ -14,22 +11,22 @@ import type {
 import { each, immutable } from '../checks.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { isDns1035Label, isDns1123Subdomain } from '../names.js'
-import { webhookClient } from '../webhook-client.js'
-import { apiApproval } from './approval.js'
-import { type Demands, definitionVersions } from './definition-versions.js'
-import { keyRules, schemaTypes, setItems } from './open-api-schema.js'
+import { validateWebhookClient } from '../webhook-client.js'
+import { validateApiApproval } from './approval.js'
+import { definitionVersions, type VersionValidationOptions } from './definition-versions.js'
+import { schemaTypes, validateKeyRules, validateSetItems } from './open-api-schema.js'
 import { hasUnprunedDefaults } from './schema-defaults.js'
 import { type Schema, someSchema } from './schema-parts.js'
 import { isStructural } from './structural.js'
 
 const reviewVersions = ['v1', 'v1beta1']
-const nowhere = field('')
+const emptyPath = field('')
 
-interface AllDemands extends Demands {
+interface CrdValidationOptions extends VersionValidationOptions {
   readonly knownReviewVersion: boolean
 }
 
-const allDemands: AllDemands = {
+const strictOptions: CrdValidationOptions = {
   schemas: true,
   structural: true,
   prunedDefaults: true,
@@ -39,44 +36,43 @@ const allDemands: AllDemands = {
   knownReviewVersion: true,
 }
 
-const read = (object: KubeObject): CustomResourceDefinition => object as unknown as CustomResourceDefinition
-const specOf = (object: KubeObject): CustomResourceDefinitionSpec => read(object).spec ?? ({} as CustomResourceDefinitionSpec)
+const specOf = (object: CustomResourceDefinition): CustomResourceDefinitionSpec => object.spec ?? ({} as CustomResourceDefinitionSpec)
 
-export function validateCustomResourceDefinition(object: KubeObject): FieldError[] {
+export function validateCustomResourceDefinition(object: CustomResourceDefinition): FieldError[] {
   const { group = '', names } = specOf(object)
   const { name = '' } = object.metadata
   const isNamed = name === '' || name === `${names?.plural ?? ''}.${group}`
   return [
     ...(isNamed ? [] : [invalid(field('metadata', 'name'), name, 'must be spec.names.plural+"."+spec.group')]),
-    ...specErrors(specOf(object), allDemands),
+    ...specErrors(specOf(object), strictOptions),
     ...statusErrors(object),
-    ...storedVersions(object),
-    ...apiApproval(object, undefined),
-    ...preserveUnknownFields(object, undefined),
+    ...validateStoredVersions(object),
+    ...validateApiApproval(object, undefined),
+    ...validatePreserveUnknownFields(object, undefined),
   ]
 }
 
-export function validateCustomResourceDefinitionUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [is, was] = [specOf(object), specOf(before)]
+export function validateCustomResourceDefinitionUpdate(object: CustomResourceDefinition, old: CustomResourceDefinition): FieldError[] {
+  const [current, previous] = [specOf(object), specOf(old)]
   const path = field('spec')
-  const isEstablished = read(before).status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True')
+  const isEstablished = old.status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True')
   return [
-    ...specErrors(is, demandsOf(was)),
-    ...(isEstablished ? immutable(is.scope, was.scope, path.child('scope')) : []),
-    ...(isEstablished ? immutable(is.names?.kind, was.names?.kind, path.child('names', 'kind')) : []),
-    ...immutable(is.group, was.group, path.child('group')),
-    ...immutable(is.names?.plural, was.names?.plural, path.child('names', 'plural')),
+    ...specErrors(current, optionsForUpdate(previous)),
+    ...(isEstablished ? immutable(current.scope, previous.scope, path.child('scope')) : []),
+    ...(isEstablished ? immutable(current.names?.kind, previous.names?.kind, path.child('names', 'kind')) : []),
+    ...immutable(current.group, previous.group, path.child('group')),
+    ...immutable(current.names?.plural, previous.names?.plural, path.child('names', 'plural')),
     ...statusErrors(object),
-    ...storedVersions(object),
-    ...apiApproval(object, before),
-    ...preserveUnknownFields(object, before),
+    ...validateStoredVersions(object),
+    ...validateApiApproval(object, old),
+    ...validatePreserveUnknownFields(object, old),
   ]
 }
 
-export const validateCustomResourceDefinitionStatusUpdate = (object: KubeObject): FieldError[] => statusErrors(object)
+export const validateCustomResourceDefinitionStatusUpdate = (object: CustomResourceDefinition): FieldError[] => statusErrors(object)
 
-/** What may be demanded when this is what was there. */
-function demandsOf(old: CustomResourceDefinitionSpec): AllDemands {
+/** Returns the rules to enforce in an update: those that the old spec satisfied. */
+function optionsForUpdate(old: CustomResourceDefinitionSpec): CrdValidationOptions {
   const schemas = (old.versions ?? []).map(({ schema }) => schema?.openAPIV3Schema)
   const every = (test: (schema: Schema) => boolean): boolean => schemas.every((schema) => !schema || test(schema))
   const everywhere = (test: (schema: Schema) => boolean): boolean => every((schema) => !someSchema(schema, (part) => !test(part)))
@@ -84,23 +80,23 @@ function demandsOf(old: CustomResourceDefinitionSpec): AllDemands {
   return {
     known: schemas,
     schemas: schemas.every((schema) => schema !== undefined),
-    structural: old.preserveUnknownFields !== true || every((schema) => isStructural(schema, nowhere)),
+    structural: old.preserveUnknownFields !== true || every((schema) => isStructural(schema, emptyPath)),
     prunedDefaults: every((schema) => !hasUnprunedDefaults(schema)),
     validTypes: everywhere(({ type }) => !type || schemaTypes.includes(type)),
-    atomicSets: everywhere((schema) => schema['x-kubernetes-list-type'] !== 'set' || setItems(schema, nowhere).length === 0),
-    goodMapKeys: everywhere((schema) => keyRules(schema, nowhere).length === 0),
+    atomicSets: everywhere((schema) => schema['x-kubernetes-list-type'] !== 'set' || validateSetItems(schema, emptyPath).length === 0),
+    goodMapKeys: everywhere((schema) => validateKeyRules(schema, emptyPath).length === 0),
     knownReviewVersion: versions.length === 0 || versions.some((version) => reviewVersions.includes(version)),
   }
 }
 
-function specErrors(spec: CustomResourceDefinitionSpec, demands: AllDemands): FieldError[] {
+function specErrors(spec: CustomResourceDefinitionSpec, options: CrdValidationOptions): FieldError[] {
   const { group, scope, names, conversion, preserveUnknownFields = false } = spec
   const path = field('spec')
   const scopes = ['Cluster', 'Namespaced']
   const wrongScope = scope && !scopes.includes(scope) ? [notSupported(path.child('scope'), scope, scopes)] : []
   const structural =
-    demands.structural || !preserveUnknownFields || spec.versions?.some(({ schema }) => someSchema(schema?.openAPIV3Schema, needsStructure))
-  const versions = definitionVersions(spec, path, { ...demands, structural: structural === true })
+    options.structural || !preserveUnknownFields || spec.versions?.some(({ schema }) => someSchema(schema?.openAPIV3Schema, needsStructure))
+  const versions = definitionVersions(spec, path, { ...options, structural: structural === true })
   const unpruned =
     preserveUnknownFields &&
     spec.versions?.some(({ schema }) => someSchema(schema?.openAPIV3Schema, (part) => part.default !== undefined && part.default !== null))
@@ -117,13 +113,13 @@ function specErrors(spec: CustomResourceDefinitionSpec, demands: AllDemands): Fi
     ...nameErrors(names, path.child('names')),
     ...versions.shared,
     ...(unconverted ? [invalid(strategyAt, conversion.strategy, 'must be None if spec.preserveUnknownFields is true')] : []),
-    ...(conversion ? conversionErrors(conversion, path.child('conversion'), demands) : []),
+    ...(conversion ? conversionErrors(conversion, path.child('conversion'), options) : []),
   ]
 }
 
 const structuralFields = ['x-kubernetes-embedded-resource', 'x-kubernetes-int-or-string', 'x-kubernetes-list-type', 'default'] as const
 
-/** Whether the schema says what only structural ones may. */
+/** Whether the schema uses a feature that only structural schemas may use. */
 const needsStructure = (schema: Schema): boolean =>
   structuralFields.some((name) => schema[name]) ||
   schema['x-kubernetes-preserve-unknown-fields'] !== undefined ||
@@ -131,20 +127,20 @@ const needsStructure = (schema: Schema): boolean =>
 
 function groupErrors(group: string, path: FieldPath): FieldError[] {
   if (!group) return [required(path)]
-  const wrong = isDns1123Subdomain(group)
-  if (wrong.length > 0) return [invalid(path, group, wrong.join(','))]
+  const messages = isDns1123Subdomain(group)
+  if (messages.length > 0) return [invalid(path, group, messages.join(','))]
   return group.includes('.') ? [] : [invalid(path, group, 'should be a domain with at least one dot')]
 }
 
 function nameErrors(names: CustomResourceDefinitionNames | undefined, path: FieldPath): FieldError[] {
   if (!names) return []
   const label = (value: string | undefined, at: FieldPath): FieldError[] => {
-    const wrong = isDns1035Label(value ?? '')
-    return wrong.length > 0 ? [invalid(at, value ?? '', wrong.join(','))] : []
+    const messages = isDns1035Label(value ?? '')
+    return messages.length > 0 ? [invalid(at, value ?? '', messages.join(','))] : []
   }
   const mixedCase = (value: string | undefined, at: FieldPath): FieldError[] => {
-    const wrong = value ? isDns1035Label(value.toLowerCase()) : []
-    return wrong.length > 0 ? [invalid(at, value, `may have mixed case, but should otherwise match: ${wrong.join(',')}`)] : []
+    const messages = value ? isDns1035Label(value.toLowerCase()) : []
+    return messages.length > 0 ? [invalid(at, value, `may have mixed case, but should otherwise match: ${messages.join(',')}`)] : []
   }
   const { plural, singular, kind, listKind } = names
   return [
@@ -158,11 +154,11 @@ function nameErrors(names: CustomResourceDefinitionNames | undefined, path: Fiel
   ]
 }
 
-/** Errors are told of the internal type's fields: webhookClientConfig, conversionReviewVersions. */
+/** Error paths use the internal type's field names: webhookClientConfig and conversionReviewVersions. */
 function conversionErrors(
   { strategy, webhook }: CustomResourceConversion,
   path: FieldPath,
-  { knownReviewVersion }: AllDemands,
+  { knownReviewVersion }: CrdValidationOptions,
 ): FieldError[] {
   const strategies = ['None', 'Webhook']
   const [clientAt, versionsAt] = [path.child('webhookClientConfig'), path.child('conversionReviewVersions')]
@@ -170,13 +166,13 @@ function conversionErrors(
   if (strategy && !strategies.includes(strategy)) errors.push(notSupported(path.child('strategy'), strategy, strategies))
   const { clientConfig, conversionReviewVersions: versions = [] } = webhook ?? {}
   if (strategy === 'Webhook') {
-    if (clientConfig) errors.push(...webhookClient(clientConfig, clientAt))
+    if (clientConfig) errors.push(...validateWebhookClient(clientConfig, clientAt))
     else errors.push(required(clientAt, 'required when strategy is set to Webhook'))
     return [...errors, ...reviewVersionErrors(versions, versionsAt, knownReviewVersion)]
   }
-  const why = 'should not be set when strategy is not set to Webhook'
-  if (clientConfig) errors.push(forbiddenField(clientAt, why))
-  return versions.length > 0 ? [...errors, forbiddenField(versionsAt, why)] : errors
+  const message = 'should not be set when strategy is not set to Webhook'
+  if (clientConfig) errors.push(forbiddenField(clientAt, message))
+  return versions.length > 0 ? [...errors, forbiddenField(versionsAt, message)] : errors
 }
 
 function reviewVersionErrors(versions: readonly string[], path: FieldPath, known: boolean): FieldError[] {
@@ -189,11 +185,12 @@ function reviewVersionErrors(versions: readonly string[], path: FieldPath, known
   return [...errors, invalid(path, versions, `must include at least one of ${reviewVersions.join(', ')}`)]
 }
 
-const statusErrors = (object: KubeObject): FieldError[] => nameErrors(read(object).status?.acceptedNames, field('status', 'acceptedNames'))
+const statusErrors = (object: CustomResourceDefinition): FieldError[] =>
+  nameErrors(object.status?.acceptedNames, field('status', 'acceptedNames'))
 
-/** Versions in which objects may be stored stay until none is. */
-function storedVersions(object: KubeObject): FieldError[] {
-  const stored = read(object).status?.storedVersions ?? []
+/** status.storedVersions must include the storage version, and each of its entries must remain in spec.versions. */
+function validateStoredVersions(object: CustomResourceDefinition): FieldError[] {
+  const stored = object.status?.storedVersions ?? []
   const path = field('status', 'storedVersions')
   const versions = specOf(object).versions ?? []
   if (stored.length === 0) return [invalid(path, null, 'must have at least one stored version')]
@@ -207,8 +204,8 @@ function storedVersions(object: KubeObject): FieldError[] {
   ]
 }
 
-function preserveUnknownFields(object: KubeObject, before: KubeObject | undefined): FieldError[] {
-  const why = 'cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead'
-  if (!specOf(object).preserveUnknownFields || (before && specOf(before).preserveUnknownFields)) return []
-  return [invalid(field('spec', 'preserveUnknownFields'), true, why)]
+function validatePreserveUnknownFields(object: CustomResourceDefinition, old: CustomResourceDefinition | undefined): FieldError[] {
+  const message = 'cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead'
+  if (!specOf(object).preserveUnknownFields || (old && specOf(old).preserveUnknownFields)) return []
+  return [invalid(field('spec', 'preserveUnknownFields'), true, message)]
 }

@@ -1,7 +1,7 @@
 /**
- * Whether a custom resource is as its definition demands, beyond its metadata (apiextensions-apiserver's
- * pkg/registry/customresource/{strategy,status_strategy,validator}.go). Rules in CEL come last, and only when nothing
- * worse was found: `rules` are given by whoever can judge them.
+ * Validates a custom resource against its CRD, except for its metadata (apiextensions-apiserver's
+ * pkg/registry/customresource/{strategy,status_strategy,validator}.go). CEL rules run last, and only if there is no blocking error. The
+ * caller supplies their validator as `rules`.
  */
 import { getOwn } from '../../../base/records.js'
 import type { KubeObject } from '../../meta/object.js'
@@ -12,61 +12,61 @@ import { Correlation } from './correlation.js'
 import { embeddedErrors } from './embedded-resources.js'
 import { listTypeErrors } from './list-types.js'
 import type { Schema } from './schema-parts.js'
-import { schemaValue } from './schema-value.js'
+import { validateSchemaValue } from './schema-value.js'
 
-/** Judges x-kubernetes-validations; `old` is undefined for a create. `warn` hears of what was broken before and may stay so. */
-export type RuleJudge = (object: KubeObject, old: KubeObject | undefined, warn?: (text: string) => void) => FieldError[]
+/** Evaluates x-kubernetes-validations. `old` is undefined for a create. `warn` receives the failures that ratcheting lets pass. */
+export type RuleValidator = (object: KubeObject, old: KubeObject | undefined, warn?: (text: string) => void) => FieldError[]
 
-/** What a version of a definition demands. */
-export interface CustomDemands {
+/** The validation inputs of one CRD version. */
+export interface CustomValidationOptions {
   readonly schema: Schema | undefined
   readonly scale?: CustomResourceSubresourceScale | undefined
-  readonly rules?: RuleJudge | undefined
+  readonly rules?: RuleValidator | undefined
   readonly warn?: ((text: string) => void) | undefined
 }
 
 const root = field('')
 
-export function validateCustomResource(object: KubeObject, demands: CustomDemands): FieldError[] {
-  const { schema, scale } = demands
+export function validateCustomResource(object: KubeObject, options: CustomValidationOptions): FieldError[] {
+  const { schema, scale } = options
   const errors = [
-    ...(schema ? schemaValue(object, schema, root) : []),
+    ...(schema ? validateSchemaValue(object, schema, root) : []),
     ...scaleSpecErrors(object, scale),
     ...scaleStatusErrors(object, scale),
     ...embeddedErrors(object, schema, root),
     ...listTypeErrors(object, schema, root),
   ]
-  return withRules(errors, demands, object, undefined)
+  return withRuleErrors(errors, options, object, undefined)
 }
 
-/** As validateCustomResource(), but what has not changed may stay as it is. */
-export function validateCustomResourceUpdate(object: KubeObject, old: KubeObject, demands: CustomDemands): FieldError[] {
-  const { schema, scale } = demands
+/** Like validateCustomResource(), but unchanged values are not validated against the schema (ratcheting). */
+export function validateCustomResourceUpdate(object: KubeObject, old: KubeObject, options: CustomValidationOptions): FieldError[] {
+  const { schema, scale } = options
   const errors = [
-    ...(schema ? schemaValue(object, schema, root, new Correlation(object, old, schema)) : []),
+    ...(schema ? validateSchemaValue(object, schema, root, new Correlation(object, old, schema)) : []),
     ...scaleSpecErrors(object, scale),
     ...scaleStatusErrors(object, scale),
     ...embeddedErrors(object, schema, root),
     ...newListTypeErrors(object, old, schema),
   ]
-  return withRules(errors, demands, object, old)
+  return withRuleErrors(errors, options, object, old)
 }
 
-/** Judges the status alone, by its own part of the schema. */
-export function validateCustomResourceStatus(object: KubeObject, old: KubeObject, demands: CustomDemands): FieldError[] {
-  const { schema, scale } = demands
+/** Validates only the status, against its part of the schema. */
+export function validateCustomResourceStatus(object: KubeObject, old: KubeObject, options: CustomValidationOptions): FieldError[] {
+  const { schema, scale } = options
   const status = schema?.properties?.['status']
   const errors = [
     ...(status && object.status !== undefined
-      ? schemaValue(object.status, status, field('status'), new Correlation(object.status, old.status, status))
+      ? validateSchemaValue(object.status, status, field('status'), new Correlation(object.status, old.status, status))
       : []),
     ...scaleStatusErrors(object, scale),
     ...newListTypeErrors(object, old, schema),
   ]
-  return withRules(errors, demands, object, old)
+  return withRuleErrors(errors, options, object, old)
 }
 
-/** Lists that held something twice before may go on to. */
+/** Duplicate list items are tolerated if the old object also had some. */
 function newListTypeErrors(object: KubeObject, old: KubeObject, schema: Schema | undefined): FieldError[] {
   const errors = listTypeErrors(object, schema, root)
   return errors.length > 0 && listTypeErrors(old, schema, root).length > 0 ? [] : errors
@@ -82,9 +82,9 @@ const blocking: ReadonlySet<FieldErrorReason> = new Set([
 const notChecked =
   'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation'
 
-function withRules(
+function withRuleErrors(
   errors: FieldError[],
-  { rules, schema, warn }: CustomDemands,
+  { rules, schema, warn }: CustomValidationOptions,
   object: KubeObject,
   old: KubeObject | undefined,
 ): FieldError[] {
@@ -117,10 +117,10 @@ function replicasErrors(object: KubeObject, path: string): FieldError[] {
   return replicas > int32Max ? [invalid(at, replicas, `should be less than or equal to ${int32Max}`)] : []
 }
 
-/** The value at a path such as `.spec.replicas`; undefined where there is none (unstructured.NestedInt64, NestedString). */
+/** Reads the value at a path such as `.spec.replicas`, which is undefined if absent (unstructured.NestedInt64 and NestedString). */
 export function valueAt(object: unknown, path: string, type: 'int64' | 'string'): { readonly value: unknown } | { readonly wrong: string } {
   const names = path.replace(/^\./, '').split('.')
-  const unfit = (value: unknown, count: number, wanted: string): { readonly wrong: string } => {
+  const typeError = (value: unknown, count: number, wanted: string): { readonly wrong: string } => {
     const found = value === null ? '<nil>' : goTypeOf(value)
     return {
       wrong: `.${names.slice(0, count).join('.')} accessor error: ${formatValue(value)} is of the type ${found}, expected ${wanted}`,
@@ -129,9 +129,9 @@ export function valueAt(object: unknown, path: string, type: 'int64' | 'string')
   let value = object
   for (const [i, name] of names.entries()) {
     if (value === null) return { value: undefined }
-    if (typeof value !== 'object' || Array.isArray(value)) return unfit(value, i + 1, 'map[string]interface{}')
+    if (typeof value !== 'object' || Array.isArray(value)) return typeError(value, i + 1, 'map[string]interface{}')
     if (!Object.hasOwn(value as object, name)) return { value: undefined }
     value = getOwn(value as Record<string, unknown>, name)
   }
-  return goTypeOf(value) === type ? { value } : unfit(value, names.length, type)
+  return goTypeOf(value) === type ? { value } : typeError(value, names.length, type)
 }

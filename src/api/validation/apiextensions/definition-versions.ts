@@ -1,9 +1,9 @@
 /**
- * The versions of a CustomResourceDefinition as apiextensions' internal type has them: what all versions say alike is said
- * once, for the whole definition, and errors are told of there (Convert_v1_CustomResourceDefinitionSpec_To_apiextensions_).
+ * Validates a CRD's versions in the shape of apiextensions' internal type. That type moves the fields that are identical in all versions to
+ * the top of the spec, and their errors are reported there (Convert_v1_CustomResourceDefinitionSpec_To_apiextensions_).
  */
 
-import { definitionRules } from '../../cel/definition-rules.js'
+import { validateDefinitionRules } from '../../cel/definition-rules.js'
 import type {
   CustomResourceColumnDefinition,
   CustomResourceDefinitionSpec,
@@ -16,25 +16,25 @@ import { each, same } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, forbiddenField, invalid, required, tooMany } from '../field-path.js'
 import { byteLength, isDns1035Label } from '../names.js'
 import { findField } from './field-json-path.js'
-import { openApiSchema, type SchemaDemands } from './open-api-schema.js'
-import { schemaDefaults } from './schema-defaults.js'
+import { type SchemaValidationOptions, validateOpenApiSchema } from './open-api-schema.js'
+import { validateSchemaDefaults } from './schema-defaults.js'
 import type { Schema } from './schema-parts.js'
-import { notStructural, structuralErrors } from './structural.js'
+import { structuralErrors, unsupportedFeature } from './structural.js'
 
 const columnTypes = 'boolean,date,integer,number,string'
 const columnFormats = 'byte,date,date-time,double,float,int32,int64,password'
 const maxSelectableFields = 8
 
-/** What is demanded of schemas; an update demands only what the old definition kept to. */
-export interface Demands extends SchemaDemands {
+/** The schema rules to enforce. An update enforces only those that the old CRD satisfied. */
+export interface VersionValidationOptions extends SchemaValidationOptions {
   readonly schemas: boolean
   readonly structural: boolean
   readonly prunedDefaults: boolean
-  /** Schemas that were there before: what their rules cost is let be. */
+  /** The old CRD's schemas. An unchanged schema is exempt from the CEL cost limits. */
   readonly known?: readonly (Schema | undefined)[]
 }
 
-/** What a version, or all of them together, says. */
+/** The fields that can be set per version or for all versions. */
 interface Content {
   readonly schema?: CustomResourceValidation | undefined
   readonly subresources?: CustomResourceSubresources | undefined
@@ -44,17 +44,17 @@ interface Content {
 
 const contentNames = ['schema', 'subresources', 'additionalPrinterColumns', 'selectableFields'] as const
 
-/** What all versions say alike. */
+/** Returns the fields that are identical in all versions. */
 function sharedOf(versions: readonly CustomResourceDefinitionVersion[]): Content {
   const [first] = versions
   const shared = contentNames.filter((name) => first && versions.every((version) => sameContent(version[name], first[name])))
   return Object.fromEntries(shared.map((name) => [name, first?.[name]]))
 }
 
-/** As same(), but a pointer that is nil is not one to nothing. */
+/** Semantic equality, except that an absent value differs from an empty one. */
 const sameContent = (a: unknown, b: unknown): boolean => (a === undefined) === (b === undefined) && same(a, b)
 
-/** Versions as the internal type prints them: without what they share; null for none. What schemas hold is printed as published. */
+/** Returns the versions as upstream prints its internal type, with null for shared and absent fields. Schemas keep their external form. */
 function internalVersions(versions: readonly CustomResourceDefinitionVersion[] | undefined, shared: Content): unknown {
   const own = (version: CustomResourceDefinitionVersion, name: (typeof contentNames)[number]): unknown =>
     name in shared ? null : (version[name] ?? null)
@@ -71,17 +71,17 @@ function internalVersions(versions: readonly CustomResourceDefinitionVersion[] |
   }))
 }
 
-/** The versions' own contents, and after them what they share, judged at the definition. */
+/** Returns the errors of the individual versions (`own`) and of the fields that they share (`shared`). */
 export function definitionVersions(
   spec: CustomResourceDefinitionSpec,
   path: FieldPath,
-  demands: Demands,
+  options: VersionValidationOptions,
 ): { own: FieldError[]; shared: FieldError[] } {
   const versions = spec.versions ?? []
   const at = path.child('versions')
   const shared = sharedOf(versions)
   const own: FieldError[] = []
-  if (demands.schemas && !shared.schema?.openAPIV3Schema)
+  if (options.schemas && !shared.schema?.openAPIV3Schema)
     own.push(
       ...each(versions, at, ({ schema }, here) =>
         'schema' in shared || !schema?.openAPIV3Schema ? [required(here.child('schema', 'openAPIV3Schema'))] : [],
@@ -90,7 +90,7 @@ export function definitionVersions(
   for (const [i, version] of versions.entries()) {
     const rest = Object.fromEntries(contentNames.filter((name) => !(name in shared)).map((name) => [name, version[name]])) as Content
     const status = (shared.subresources ?? version.subresources)?.status !== undefined
-    own.push(...versionErrors(version, at.index(i)), ...content(rest, at.index(i), 'schema', status, demands))
+    own.push(...versionErrors(version, at.index(i)), ...validateContent(rest, at.index(i), 'schema', status, options))
   }
   const names = versions.map(({ name }) => name)
   if (new Set(names).size < names.length)
@@ -101,13 +101,13 @@ export function definitionVersions(
   const wrongName = first ? isDns1035Label(first) : []
   if (wrongName.length > 0) own.push(invalid(path.child('version'), first, wrongName.join(',')))
   const anyStatus = versions.some(({ subresources }) => subresources?.status !== undefined)
-  return { own, shared: content(shared, path, 'validation', anyStatus, demands) }
+  return { own, shared: validateContent(shared, path, 'validation', anyStatus, options) }
 }
 
 function versionErrors({ name, deprecated, deprecationWarning }: CustomResourceDefinitionVersion, path: FieldPath): FieldError[] {
-  const wrong = isDns1035Label(name ?? '')
+  const messages = isDns1035Label(name ?? '')
   return [
-    ...(wrong.length > 0 ? [invalid(path.child('name'), name ?? '', wrong.join(','))] : []),
+    ...(messages.length > 0 ? [invalid(path.child('name'), name ?? '', messages.join(','))] : []),
     ...warningErrors(deprecated === true, deprecationWarning).map((text) =>
       invalid(path.child('deprecationWarning'), deprecationWarning, text),
     ),
@@ -127,19 +127,25 @@ function warningErrors(deprecated: boolean, warning: string | undefined): string
   return errors
 }
 
-function content(said: Content, path: FieldPath, schemaField: string, hasStatus: boolean, demands: Demands): FieldError[] {
-  const schema = said.schema?.openAPIV3Schema
+function validateContent(
+  versionContent: Content,
+  path: FieldPath,
+  schemaField: string,
+  hasStatus: boolean,
+  options: VersionValidationOptions,
+): FieldError[] {
+  const schema = versionContent.schema?.openAPIV3Schema
   const at = path.child('selectableFields')
   const noSchema =
     schemaField === 'schema'
       ? 'may only be set when `version.schema.openAPIV3Schema` is not included'
       : 'may only be set when validations.schema is included'
-  const fields = said.selectableFields ?? []
+  const fields = versionContent.selectableFields ?? []
   return [
-    ...(schema ? schemaErrors(schema, path.child(schemaField), hasStatus, demands) : []),
-    ...scaleErrors(said.subresources, path.child('subresources')),
-    ...each(said.additionalPrinterColumns, path.child('additionalPrinterColumns'), column),
-    ...(fields.length === 0 ? [] : schema ? selectable(fields, schema, at) : [invalid(at, '', noSchema)]),
+    ...(schema ? schemaErrors(schema, path.child(schemaField), hasStatus, options) : []),
+    ...scaleErrors(versionContent.subresources, path.child('subresources')),
+    ...each(versionContent.additionalPrinterColumns, path.child('additionalPrinterColumns'), validateColumn),
+    ...(fields.length === 0 ? [] : schema ? validateSelectable(fields, schema, at) : [invalid(at, '', noSchema)]),
   ]
 }
 
@@ -153,8 +159,8 @@ const allowedFields = new Set(
     .concat('x-kubernetes-preserve-unknown-fields', 'x-kubernetes-validations'),
 )
 
-/** The schema of a version or of all (validateCustomResourceDefinitionValidation). */
-function schemaErrors(schema: Schema, path: FieldPath, hasStatus: boolean, demands: Demands): FieldError[] {
+/** Validates a per-version or shared schema (validateCustomResourceDefinitionValidation). */
+function schemaErrors(schema: Schema, path: FieldPath, hasStatus: boolean, options: VersionValidationOptions): FieldError[] {
   const at = path.child('openAPIV3Schema')
   const errors: FieldError[] = []
   const enabled = 'if the status subresource is enabled'
@@ -164,14 +170,14 @@ function schemaErrors(schema: Schema, path: FieldPath, hasStatus: boolean, deman
   else if (hasStatus && schema.type && schema.type !== 'object')
     errors.push(invalid(at.child('type'), schema.type, `only "object" is allowed as the type at the root of the schema ${enabled}`))
   if (schema.nullable) errors.push(forbiddenField(at.child('nullable'), 'nullable cannot be true at the root'))
-  const unreadable = demands.structural ? notStructural(schema) : undefined
-  const isReadable = demands.structural && unreadable === undefined
+  const unreadable = options.structural ? unsupportedFeature(schema) : undefined
+  const isReadable = options.structural && unreadable === undefined
   const structural = isReadable ? structuralErrors(schema, at) : []
-  const unfit = isReadable && structural.length === 0 ? schemaDefaults(schema, at, demands.prunedDefaults) : structural
-  const others = openApiSchema(schema, at, demands)
-  errors.push(...unfit, ...others)
-  const isKnown = demands.known?.some((one) => same(one, schema)) === true
-  if (isReadable && unfit.length === 0) errors.push(...definitionRules(schema, at, others, isKnown))
+  const schemaProblems = isReadable && structural.length === 0 ? validateSchemaDefaults(schema, at, options.prunedDefaults) : structural
+  const others = validateOpenApiSchema(schema, at, options)
+  errors.push(...schemaProblems, ...others)
+  const isKnown = options.known?.some((item) => same(item, schema)) === true
+  if (isReadable && schemaProblems.length === 0) errors.push(...validateDefinitionRules(schema, at, others, isKnown))
   return errors.length === 0 && unreadable !== undefined ? [invalid(at, '', unreadable)] : errors
 }
 
@@ -194,7 +200,7 @@ function scaleErrors(subresources: CustomResourceSubresources | undefined, path:
 
 const simplePath = 'must be a simple json path starting with .'
 
-function column({ name, type, format, jsonPath }: CustomResourceColumnDefinition, path: FieldPath): FieldError[] {
+function validateColumn({ name, type, format, jsonPath }: CustomResourceColumnDefinition, path: FieldPath): FieldError[] {
   const types = `must be one of ${columnTypes}`
   const at = path.child('JSONPath')
   const errors = name ? [] : [required(path.child('name'))]
@@ -207,7 +213,7 @@ function column({ name, type, format, jsonPath }: CustomResourceColumnDefinition
   return errors
 }
 
-function selectable(fields: readonly SelectableField[], root: Schema, path: FieldPath): FieldError[] {
+function validateSelectable(fields: readonly SelectableField[], root: Schema, path: FieldPath): FieldError[] {
   const seen = new Set<string>()
   const errors = each(fields, path, ({ jsonPath }, here) => {
     const at = here.child('jsonPath')
@@ -216,9 +222,9 @@ function selectable(fields: readonly SelectableField[], root: Schema, path: Fiel
     if (typeof found === 'string') return [invalid(at, jsonPath, `is an invalid path: ${found}`)]
     const errors: FieldError[] = []
     const name = found.names.join('.')
-    const why = 'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.'
+    const message = 'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.'
     if (found.names[0] === 'metadata') errors.push(invalid(at, jsonPath, 'must not point to fields in metadata'))
-    if (!['string', 'boolean', 'integer'].includes(found.schema?.type ?? '')) errors.push(invalid(at, jsonPath, why))
+    if (!['string', 'boolean', 'integer'].includes(found.schema?.type ?? '')) errors.push(invalid(at, jsonPath, message))
     if (seen.has(name)) errors.push(duplicate(at, jsonPath))
     seen.add(name)
     return errors

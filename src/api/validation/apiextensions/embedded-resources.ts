@@ -1,4 +1,8 @@
-/** Resources within custom resources have a kind and good metadata (apiextensions-apiserver's pkg/apiserver/schema/objectmeta). */
+/**
+ * Validates the apiVersion, kind and metadata of resources embedded in a custom resource (apiextensions-apiserver's
+ * pkg/apiserver/schema/objectmeta).
+ */
+import { isRecord } from '../../../base/records.js'
 import type { ObjectMeta } from '../../meta/object.js'
 import { type FieldError, type FieldPath, invalid, required } from '../field-path.js'
 import { isDns1035Label } from '../names.js'
@@ -6,16 +10,15 @@ import { validateObjectMeta } from '../object-meta.js'
 import { additionalOf, itemsOf, type Schema } from './schema-parts.js'
 
 type Fields = Readonly<Record<string, unknown>>
-const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** What is wrong with all resources within the value. */
+/** Validates every embedded resource in the value, recursively. */
 export function embeddedErrors(value: unknown, schema: Schema | undefined, path: FieldPath): FieldError[] {
   if (!schema) return []
   if (Array.isArray(value)) {
     const items = itemsOf(schema)?.schema
     return items ? value.flatMap((item, i) => embeddedErrors(item, items, path.index(i))) : []
   }
-  if (!isFields(value)) return []
+  if (!isRecord(value)) return []
   const additional = additionalOf(schema)?.schema
   const { properties = {} } = schema
   return [
@@ -40,8 +43,9 @@ function resourceErrors({ apiVersion, kind, metadata }: Fields, path: FieldPath)
     const wrong = isDns1035Label(kind.toLowerCase())
     if (wrong.length > 0) errors.push(invalid(kindAt, kind, `may have mixed case, but should otherwise match: ${wrong.join(',')}`))
   }
-  if (!isFields(metadata)) return errors
-  // A resource that is still to be created may have no name yet.
-  const meta = { ...metadata, name: metadata['name'] || 'fakename' } as unknown as ObjectMeta
+  if (!isRecord(metadata)) return errors
+  // An embedded resource does not need a name.
+  const meta: ObjectMeta = { name: '', ...metadata }
+  meta.name ||= 'fakename'
   return [...errors, ...validateObjectMeta(meta, { namespaced: Boolean(meta.namespace), nameRule: 'path-segment' }, path.child('metadata'))]
 }

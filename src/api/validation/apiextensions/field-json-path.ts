@@ -1,14 +1,16 @@
-/** Paths to fields of custom resources, `.spec.replicas` or `.metadata.labels['a']` (pkg/apiserver/schema/cel's ValidFieldPath). */
+/**
+ * Resolves a field path such as `.spec.replicas` or `.metadata.labels['a']` against a schema (ValidFieldPath in pkg/apiserver/schema/cel).
+ */
 import { getOwn } from '../../../base/records.js'
 import { additionalOf, type Schema } from './schema-parts.js'
 
-/** The fields on the way and the schema at its end, or what is wrong with the path. */
+/** The path's field names and the last field's schema, or an error message. */
 export type FoundField = { readonly names: readonly string[]; readonly schema: Schema | undefined } | string
 
 const unknownField = 'does not refer to a valid field'
 const escapes: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v', "'": "'", '\\': '\\' }
 
-/** Where the path leads; `keys` tells whether ['key'] may be used. */
+/** Resolves the path. `keys` allows the ['key'] notation. */
 export function findField(path: string, root: Schema, keys: boolean): FoundField {
   const tokens = path.match(/'(?:[^']|(?<=\\)')*'|[.[\]]|[^.[\]]+/g) ?? []
   const names: string[] = []

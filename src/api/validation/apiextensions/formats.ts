@@ -1,4 +1,4 @@
-/** The formats of strings that schemas may demand (kube-openapi's pkg/validation/strfmt); names are compared without dashes. */
+/** The string formats of OpenAPI schemas (kube-openapi's pkg/validation/strfmt). Dashes in format names are ignored. */
 import { getOwn } from '../../../base/records.js'
 import { parseCidr, parseIp } from '../ip.js'
 import { isDns1123Label, isDns1123Subdomain } from '../names.js'
@@ -23,7 +23,7 @@ function isDay(text: string): boolean {
 const digitsOf = (text: string): number[] => [...text.replace(/\D/g, '')].map(Number)
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0)
 
-/** Luhn's check of the numbers that card issuers give out. */
+/** Checks the issuer prefix and the Luhn checksum. */
 function isCreditCard(text: string): boolean {
   const digits = digitsOf(text)
   const issued =
@@ -87,12 +87,12 @@ const tests: ReadonlyMap<string, Test> = new Map<string, Test>([
 
 const numberFormats: Readonly<Record<string, readonly string[]>> = { integer: ['int32', 'int64'], number: ['float', 'double'] }
 
-/** The format as far as it counts for values of the type: others are ignored (StripUnsupportedFormatsPostProcess). */
+/** Returns the format if it is supported for the type, and otherwise '' (StripUnsupportedFormatsPostProcess). */
 export function knownFormat(format: string | undefined, type: string | undefined): string {
   if (!format) return ''
   if (type === undefined || type === '' || type === 'string') return tests.has(format.replaceAll('-', '')) ? format : ''
   return getOwn(numberFormats, type)?.includes(format) ? format : ''
 }
 
-/** Whether the text is of the format; true for formats that are not known. */
+/** Whether the text matches the format. Unknown formats match everything. */
 export const hasFormat = (text: string, format: string): boolean => tests.get(format.replaceAll('-', ''))?.(text) ?? true

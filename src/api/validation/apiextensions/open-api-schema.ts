@@ -1,6 +1,6 @@
 /**
- * What a schema of custom resources may say (ValidateCustomResourceDefinitionOpenAPISchema in apiextensions'
- * validation.go). Rules in CEL must be there; whether they compile is src/api/cel/definition-rules.ts's to say.
+ * Validates a CRD's OpenAPI schema (ValidateCustomResourceDefinitionOpenAPISchema in apiextensions' validation.go). CEL rules are only
+ * checked for presence here. src/api/cel/definition-rules.ts compiles them.
  */
 import { getOwn } from '../../../base/records.js'
 import { type FieldError, type FieldPath, forbiddenField, invalid, notSupported, required } from '../field-path.js'
@@ -11,61 +11,71 @@ export const schemaTypes = ['array', 'boolean', 'integer', 'number', 'object', '
 const listTypes = ['atomic', 'set', 'map']
 const ruleReasons = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired']
 
-/** What is demanded; an update demands only what the old schema kept to. */
-export interface SchemaDemands {
+/** The rules to enforce. An update enforces only those that the old schema satisfied. */
+export interface SchemaValidationOptions {
   readonly validTypes: boolean
   readonly atomicSets: boolean
   readonly goodMapKeys: boolean
 }
 
-/** Where in the resource a schema is. */
+/** A schema's position in the resource. */
 interface Position {
   readonly root: boolean
   readonly inMeta: boolean
-  /** Why there must be no defaults. */
+  /** If set, defaults are forbidden here, and this text ends the error message. */
   readonly noDefaults?: string
 }
 
-export const openApiSchema = (schema: Schema, path: FieldPath, demands: SchemaDemands): FieldError[] =>
-  judge(schema, path, { root: true, inMeta: false }, demands)
+export const validateOpenApiSchema = (schema: Schema, path: FieldPath, options: SchemaValidationOptions): FieldError[] =>
+  validateSchemaNode(schema, path, { root: true, inMeta: false }, options)
 
-function judge(schema: Schema, path: FieldPath, position: Position, demands: SchemaDemands): FieldError[] {
-  const errors = unsupported(schema, path, position, demands)
+function validateSchemaNode(schema: Schema, path: FieldPath, position: Position, options: SchemaValidationOptions): FieldError[] {
+  const errors = validateUnsupported(schema, path, position, options)
   const quadratic = 'uniqueItems cannot be set to true since the runtime complexity becomes quadratic'
   if (schema.uniqueItems) errors.push(forbiddenField(path.child('uniqueItems'), quadratic))
-  return [...errors, ...parts(schema, path, position, demands), ...extensions(schema, path, demands), ...rules(schema, path)]
+  return [
+    ...errors,
+    ...validateParts(schema, path, position, options),
+    ...validateExtensions(schema, path, options),
+    ...validateRules(schema, path),
+  ]
 }
 
-/** What JSON Schema has and the API does not (specStandardValidatorV3). */
-function unsupported(schema: Schema, path: FieldPath, { inMeta, noDefaults }: Position, { validTypes }: SchemaDemands): FieldError[] {
+/** Rejects the JSON Schema features that CRDs do not support (specStandardValidatorV3). */
+function validateUnsupported(
+  schema: Schema,
+  path: FieldPath,
+  { inMeta, noDefaults }: Position,
+  { validTypes }: SchemaValidationOptions,
+): FieldError[] {
   const { type } = schema
   const errors: FieldError[] = []
-  const refuse = (name: string, why = `${name} is not supported`): void => {
-    errors.push(forbiddenField(path.child(name), why))
+  const forbid = (name: string, message = `${name} is not supported`): void => {
+    errors.push(forbiddenField(path.child(name), message))
   }
   if (validTypes && type && !schemaTypes.includes(type)) errors.push(notSupported(path.child('type'), type, schemaTypes))
   if (schema.default !== undefined && schema.default !== null && noDefaults !== undefined)
-    refuse('default', `must not be set ${noDefaults}`)
-  if (schema.id) refuse('id')
-  if (schema.additionalItems !== undefined) refuse('additionalItems')
-  if (Object.keys(schema.patternProperties ?? {}).length > 0) refuse('patternProperties')
-  if (Object.keys(schema.definitions ?? {}).length > 0) refuse('definitions')
-  if (schema.dependencies !== undefined) refuse('dependencies')
-  if (schema.$ref !== undefined) refuse('$ref')
-  if (type === 'null') refuse('type', 'type cannot be set to null, use nullable as an alternative')
-  if (itemsOf(schema)?.schemas.length) refuse('items', 'items must be a schema object and not an array')
+    forbid('default', `must not be set ${noDefaults}`)
+  if (schema.id) forbid('id')
+  if (schema.additionalItems !== undefined) forbid('additionalItems')
+  if (Object.keys(schema.patternProperties ?? {}).length > 0) forbid('patternProperties')
+  if (Object.keys(schema.definitions ?? {}).length > 0) forbid('definitions')
+  if (schema.dependencies !== undefined) forbid('dependencies')
+  if (schema.$ref !== undefined) forbid('$ref')
+  if (type === 'null') forbid('type', 'type cannot be set to null, use nullable as an alternative')
+  if (itemsOf(schema)?.schemas.length) forbid('items', 'items must be a schema object and not an array')
   if (inMeta && schema['x-kubernetes-embedded-resource'])
-    refuse('x-kubernetes-embedded-resource', 'must not be used inside of resource meta')
+    forbid('x-kubernetes-embedded-resource', 'must not be used inside of resource meta')
   return errors
 }
 
 const metaFields = ['metadata', 'kind', 'apiVersion']
 
-function parts(schema: Schema, path: FieldPath, position: Position, demands: SchemaDemands): FieldError[] {
+function validateParts(schema: Schema, path: FieldPath, position: Position, options: SchemaValidationOptions): FieldError[] {
   const errors: FieldError[] = []
   const inner = { ...position, root: false }
   const add = (part: Schema | undefined, at: FieldPath, where: Position = inner): void => {
-    if (part) errors.push(...judge(part, at, where, demands))
+    if (part) errors.push(...validateSchemaNode(part, at, where, options))
   }
   const additional = additionalOf(schema)
   const at = path.child('additionalProperties')
@@ -88,40 +98,40 @@ function parts(schema: Schema, path: FieldPath, position: Position, demands: Sch
   return errors
 }
 
-/** The kind of list or map tells how it is merged. */
-function extensions(schema: Schema, path: FieldPath, demands: SchemaDemands): FieldError[] {
+/** Validates the x-kubernetes extensions that control how lists and maps are merged. */
+function validateExtensions(schema: Schema, path: FieldPath, options: SchemaValidationOptions): FieldError[] {
   const { type = '', 'x-kubernetes-map-type': mapType, 'x-kubernetes-list-type': listType } = schema
   const errors: FieldError[] = []
   const unknown = schema['x-kubernetes-preserve-unknown-fields']
   if (unknown === false) errors.push(invalid(path.child('x-kubernetes-preserve-unknown-fields'), false, 'must be true or undefined'))
   const typed = (wanted: string, name: string): void => {
-    const why = `must be ${wanted} if ${name} is specified`
-    errors.push(type ? invalid(path.child('type'), type, why) : required(path.child('type'), why))
+    const message = `must be ${wanted} if ${name} is specified`
+    errors.push(type ? invalid(path.child('type'), type, message) : required(path.child('type'), message))
   }
   if (mapType !== undefined && type !== 'object') typed('object', 'x-kubernetes-map-type')
   if (mapType !== undefined && mapType !== 'atomic' && mapType !== 'granular')
     errors.push(notSupported(path.child('x-kubernetes-map-type'), mapType, ['atomic', 'granular']))
   if (listType !== undefined && type !== 'array') typed('array', 'x-kubernetes-list-type')
-  else if (demands.atomicSets && listType === 'set') errors.push(...setItems(schema, path))
+  else if (options.atomicSets && listType === 'set') errors.push(...validateSetItems(schema, path))
   if (listType !== undefined && !listTypes.includes(listType))
     errors.push(notSupported(path.child('x-kubernetes-list-type'), listType, listTypes))
-  return [...errors, ...mapKeys(schema, path), ...(demands.goodMapKeys ? keyRules(schema, path) : [])]
+  return [...errors, ...validateMapKeys(schema, path), ...(options.goodMapKeys ? validateKeyRules(schema, path) : [])]
 }
 
-/** What a set holds is replaced as a whole. */
-export function setItems(schema: Schema, path: FieldPath): FieldError[] {
+/** The items of a set must be atomic. */
+export function validateSetItems(schema: Schema, path: FieldPath): FieldError[] {
   const items = itemsOf(schema)?.schema
-  const why = 'must be atomic as item of a list with x-kubernetes-list-type=set'
+  const message = 'must be atomic as item of a list with x-kubernetes-list-type=set'
   const { 'x-kubernetes-list-type': listType, 'x-kubernetes-map-type': mapType } = items ?? {}
   if (items?.type === 'array' && listType !== undefined && listType !== 'atomic')
-    return [invalid(path.child('items', 'x-kubernetes-list-type'), listType, why)]
+    return [invalid(path.child('items', 'x-kubernetes-list-type'), listType, message)]
   if (items?.type === 'object' && mapType !== 'atomic')
-    return [invalid(path.child('items', 'x-kubernetes-map-type'), listType ?? null, why)]
+    return [invalid(path.child('items', 'x-kubernetes-map-type'), listType ?? null, message)]
   return []
 }
 
-/** A list that is a map has keys, which are scalar fields of its items. */
-function mapKeys(schema: Schema, path: FieldPath): FieldError[] {
+/** A list of type map needs keys, which must be scalar properties of its items. */
+function validateMapKeys(schema: Schema, path: FieldPath): FieldError[] {
   const { 'x-kubernetes-list-type': listType, 'x-kubernetes-list-map-keys': keys = [] } = schema
   const [typePath, keysPath, itemsPath] = [
     path.child('x-kubernetes-list-type'),
@@ -129,9 +139,9 @@ function mapKeys(schema: Schema, path: FieldPath): FieldError[] {
     path.child('items'),
   ]
   const errors: FieldError[] = []
-  const why = 'must be map if x-kubernetes-list-map-keys is non-empty'
-  if (keys.length > 0 && listType === undefined) errors.push(required(typePath, why))
-  else if (keys.length > 0 && listType !== 'map') errors.push(invalid(typePath, listType, why))
+  const message = 'must be map if x-kubernetes-list-map-keys is non-empty'
+  if (keys.length > 0 && listType === undefined) errors.push(required(typePath, message))
+  else if (keys.length > 0 && listType !== 'map') errors.push(invalid(typePath, listType, message))
   if (listType !== 'map') return errors
   const items = itemsOf(schema)
   if (keys.length === 0) errors.push(required(keysPath, 'must not be empty if x-kubernetes-list-type is map'))
@@ -157,8 +167,8 @@ function mapKeys(schema: Schema, path: FieldPath): FieldError[] {
   return errors
 }
 
-/** Keys must always be there (validateMapListKeysMapSet). */
-export function keyRules(schema: Schema, path: FieldPath): FieldError[] {
+/** Map keys must be required or defaulted, and neither keys nor items may be nullable (validateMapListKeysMapSet). */
+export function validateKeyRules(schema: Schema, path: FieldPath): FieldError[] {
   const items = itemsOf(schema)?.schema
   const listType = schema['x-kubernetes-list-type']
   if (!items || (listType !== 'set' && listType !== 'map')) return []
@@ -181,7 +191,7 @@ export function keyRules(schema: Schema, path: FieldPath): FieldError[] {
 
 const hasNewlines = (text: string): boolean => /[\n\r]/.test(text)
 
-function rules(schema: Schema, path: FieldPath): FieldError[] {
+function validateRules(schema: Schema, path: FieldPath): FieldError[] {
   return (schema['x-kubernetes-validations'] ?? []).flatMap((rule, i) => {
     const at = path.child('x-kubernetes-validations').index(i)
     const { message = '', messageExpression = '', reason, fieldPath = '' } = rule

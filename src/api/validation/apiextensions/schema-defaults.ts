@@ -1,19 +1,19 @@
 /**
- * Defaults in schemas must be good values, without fields that the schema does not know
- * (apiextensions-apiserver's pkg/apiserver/schema/{defaulting,pruning}). Rules in CEL are not asked here.
+ * Checks that each default in a schema is valid for that schema and has no unknown fields (apiextensions-apiserver's
+ * pkg/apiserver/schema/{defaulting,pruning}). CEL rules are not evaluated here.
  */
 import { getOwn } from '../../../base/records.js'
 import { type FieldError, type FieldPath, invalid } from '../field-path.js'
 import { additionalOf, itemsOf, propertiesOf, type Schema } from './schema-parts.js'
-import { schemaValue } from './schema-value.js'
+import { validateSchemaValue } from './schema-value.js'
 
 const resourceFields = ['apiVersion', 'kind', 'metadata']
 
-/** ValidateDefaults of the schema of a whole resource. */
-export const schemaDefaults = (schema: Schema, path: FieldPath, prunedOnly: boolean): FieldError[] =>
-  defaults({ ...schema, 'x-kubernetes-embedded-resource': true }, path, false, prunedOnly)
+/** Validates the defaults in a resource's root schema (ValidateDefaults). */
+export const validateSchemaDefaults = (schema: Schema, path: FieldPath, prunedOnly: boolean): FieldError[] =>
+  validateDefaults({ ...schema, 'x-kubernetes-embedded-resource': true }, path, false, prunedOnly)
 
-function defaults(schema: Schema, path: FieldPath, aroundMeta: boolean, prunedOnly: boolean): FieldError[] {
+function validateDefaults(schema: Schema, path: FieldPath, aroundMeta: boolean, prunedOnly: boolean): FieldError[] {
   const isResource = schema['x-kubernetes-embedded-resource'] === true
   const inMeta = aroundMeta && !isResource
   const errors: FieldError[] = []
@@ -21,19 +21,24 @@ function defaults(schema: Schema, path: FieldPath, aroundMeta: boolean, prunedOn
   if (value !== undefined && value !== null) {
     if (!inMeta && prunedOnly && hasUnknownFields(value, schema, isResource))
       errors.push(invalid(path.child('default'), value, 'must not have unknown fields'))
-    errors.push(...schemaValue(value, schema, path.child('default')))
+    errors.push(...validateSchemaValue(value, schema, path.child('default')))
   }
   const items = itemsOf(schema)?.schema
-  if (items) errors.push(...defaults(items, path.child('items'), inMeta, prunedOnly))
+  if (items) errors.push(...validateDefaults(items, path.child('items'), inMeta, prunedOnly))
   for (const [name, property] of propertiesOf(schema))
     errors.push(
-      ...defaults(property, path.child('properties').key(name), inMeta || (isResource && resourceFields.includes(name)), prunedOnly),
+      ...validateDefaults(
+        property,
+        path.child('properties').key(name),
+        inMeta || (isResource && resourceFields.includes(name)),
+        prunedOnly,
+      ),
     )
   return errors
 }
 
-/** Whether pruning would take anything from the value. */
-export function hasUnknownFields(value: unknown, schema: Schema, isResource = false): boolean {
+/** Whether pruning would remove anything from the value. */
+function hasUnknownFields(value: unknown, schema: Schema, isResource = false): boolean {
   if (Array.isArray(value)) {
     const items = itemsOf(schema)?.schema
     return items !== undefined && value.some((item) => hasUnknownFields(item, items, items['x-kubernetes-embedded-resource']))
@@ -50,7 +55,7 @@ export function hasUnknownFields(value: unknown, schema: Schema, isResource = fa
   })
 }
 
-/** Whether any default has unknown fields, as older versions allowed. */
+/** Whether any default has unknown fields, which older Kubernetes versions allowed. */
 export function hasUnprunedDefaults(schema: Schema): boolean {
   const own = schema.default
   if (own !== undefined && own !== null && hasUnknownFields(own, schema, schema['x-kubernetes-embedded-resource'])) return true

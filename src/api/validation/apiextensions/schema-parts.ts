@@ -1,15 +1,16 @@
 /**
- * The parts of an OpenAPI schema that come in several forms, read as apiextensions' JSONSchemaPropsOrArray and ...OrBool
- * read them, and a walk over all schemas in one.
+ * Accessors for the OpenAPI schema fields that have several forms (apiextensions' JSONSchemaPropsOrArray and JSONSchemaPropsOrBool), and a
+ * traversal of nested schemas.
  */
+import { isRecord } from '../../../base/records.js'
 import type { JSONSchemaProps } from '../../types/apiextensions-v1.js'
 import { entriesOf } from '../checks.js'
 
 export type Schema = JSONSchemaProps
 
-const isObject = (value: unknown): value is Schema => typeof value === 'object' && value !== null && !Array.isArray(value)
+const isObject = (value: unknown): value is Schema => isRecord(value)
 
-/** What an array holds: items of one schema, or of one schema each. */
+/** The `items` field: one schema for all items, or one schema per position. */
 export interface Items {
   readonly schema?: Schema
   readonly schemas: readonly Schema[]
@@ -21,7 +22,7 @@ export function itemsOf({ items }: Schema): Items | undefined {
   return isObject(items) ? { schema: items, schemas: [] } : { schemas: [] }
 }
 
-/** What else an object may hold. */
+/** The `additionalProperties` field: a boolean or a schema. */
 export interface Additional {
   readonly allows: boolean
   readonly schema?: Schema
@@ -32,12 +33,12 @@ export function additionalOf({ additionalProperties: value }: Schema): Additiona
   return isObject(value) ? { allows: true, schema: value } : { allows: value === true }
 }
 
-/** The schema that a property named in `dependencies` demands. */
+/** Returns an entry of `dependencies` if it is a schema rather than a list of names. */
 export const dependencySchema = (dependency: unknown): Schema | undefined => (isObject(dependency) ? dependency : undefined)
 
 export const propertiesOf = (schema: Schema): [string, Schema][] => entriesOf(schema.properties)
 
-/** Whether the test holds for the schema or any schema in it (SchemaHas). */
+/** Whether the test holds for the schema or any nested schema (SchemaHas). */
 export function someSchema(schema: Schema | undefined, test: (schema: Schema) => boolean): boolean {
   if (!schema) return false
   return test(schema) || partsOf(schema).some((part) => someSchema(part, test))

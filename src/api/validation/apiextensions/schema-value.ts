@@ -1,8 +1,8 @@
 /**
- * Whether a value is as a schema demands, in kube-openapi's words (pkg/validation/validate), and the errors as
- * apiextensions-apiserver tells them (pkg/apiserver/validation). Users: defaults in schemas, custom resources.
+ * Validates a value against an OpenAPI schema, for custom resources and for the defaults in schemas. Messages are kube-openapi's
+ * (pkg/validation/validate), converted to field errors as in apiextensions-apiserver (pkg/apiserver/validation).
  *
- * Names in messages are relative to the value judged: ` in body must be of type ...` for the value itself.
+ * Names in messages are relative to the validated value, so that of the value itself is empty: ` in body must be of type ...`.
  */
 import { getOwn } from '../../../base/records.js'
 import { exactJson } from '../../codec/exact-json.js'
@@ -13,36 +13,41 @@ import type { Correlation } from './correlation.js'
 import { hasFormat, knownFormat } from './formats.js'
 import { additionalOf, itemsOf, propertiesOf, type Schema } from './schema-parts.js'
 
-/** ValidateCustomResource: all that is wrong with the value at `path`. With `correlation` what has not changed is not. */
-export const schemaValue = (value: unknown, schema: Schema, path: FieldPath, correlation?: Correlation): FieldError[] =>
-  judgeChange(value, schema, { name: '', root: path, correlation }).errors
+/** Returns all errors of the value at `path` (ValidateCustomResource). With `correlation`, errors of unchanged values are dropped. */
+export const validateSchemaValue = (value: unknown, schema: Schema, path: FieldPath, correlation?: Correlation): FieldError[] =>
+  validateRatcheting(value, schema, { name: '', root: path, correlation }).errors
 
-/** Where a value is, by kube-openapi's name and from where the name counts. */
-interface Place {
+/** A value's location: its kube-openapi name, and the path that the name is relative to. */
+interface Location {
   readonly name: string
   readonly root: FieldPath
-  /** The value and what was there before it; undefined when nothing was. */
+  /** Pairs the value with its old value. Undefined if there was none. */
   readonly correlation?: Correlation | undefined
 }
 
-/** What is wrong, and how much was judged: of several failing alternatives the one judged furthest is told. */
+/** `matches` counts the checks that ran. If all alternatives fail, the errors of the one with most matches are reported. */
 interface Result {
   readonly errors: FieldError[]
   readonly matches: number
 }
 
-const pathOf = ({ name, root }: Place): FieldPath => (name === '' || name === '.' ? root : root.child(name.replace(/^\./, '')))
-const keyBelow = (place: Place, key: string, name: string): Place => ({ ...place, name, correlation: correlated(place, key) })
+const pathOf = ({ name, root }: Location): FieldPath => (name === '' || name === '.' ? root : root.child(name.replace(/^\./, '')))
+const childLocation = (location: Location, key: string, name: string): Location => ({
+  ...location,
+  name,
+  correlation: correlated(location, key),
+})
 
-/** The fields that say what an object is are always judged. */
-const correlated = ({ name, correlation }: Place, key: string): Correlation | undefined =>
+/** The top-level kind and apiVersion are never ratcheted. */
+const correlated = ({ name, correlation }: Location, key: string): Correlation | undefined =>
   name === '' && (key === 'kind' || key === 'apiVersion') ? undefined : correlation?.key(key)
-const says = (place: Place, value: unknown, what: string): FieldError => invalid(pathOf(place), value, `${place.name} in body ${what}`)
-/** What has no place of its own is said of the whole; of a whole resource Go prints that as `<nil>`. */
-const saysAtRoot = ({ root }: Place, text: string): FieldError => invalid(root.text === '' ? field('<nil>') : root, '', text)
+const bodyError = (location: Location, value: unknown, what: string): FieldError =>
+  invalid(pathOf(location), value, `${location.name} in body ${what}`)
+/** Reports an error that has no path of its own at the root, which Go prints as `<nil>` for a whole resource. */
+const rootError = ({ root }: Location, text: string): FieldError => invalid(root.text === '' ? field('<nil>') : root, '', text)
 
-function wrongType(place: Place, type: string, found: string): FieldError {
-  return typeInvalid(pathOf(place), found, `${place.name} in body must be of type ${type}: ${JSON.stringify(found)}`)
+function wrongType(location: Location, type: string, found: string): FieldError {
+  return typeInvalid(pathOf(location), found, `${location.name} in body must be of type ${type}: ${JSON.stringify(found)}`)
 }
 
 const typesOf = (schema: Schema): readonly string[] => {
@@ -50,41 +55,41 @@ const typesOf = (schema: Schema): readonly string[] => {
   return schema.type ? [schema.type] : []
 }
 
-/** As judge(), but errors of a value that is as it was do not count. */
-function judgeChange(value: unknown, schema: Schema, place: Place): Result {
-  const result = judge(value, schema, place)
-  return result.errors.length > 0 && place.correlation?.unchanged ? { errors: [], matches: result.matches } : result
+/** Validates a value, but drops the errors if it is unchanged. */
+function validateRatcheting(value: unknown, schema: Schema, location: Location): Result {
+  const result = validateValue(value, schema, location)
+  return result.errors.length > 0 && location.correlation?.unchanged ? { errors: [], matches: result.matches } : result
 }
 
-function judge(value: unknown, schema: Schema, place: Place): Result {
-  const common = (schema.enum?.length ?? 0) > 0 ? enumeration(value, schema, place) : []
+function validateValue(value: unknown, schema: Schema, location: Location): Result {
+  const common = (schema.enum?.length ?? 0) > 0 ? validateEnumeration(value, schema, location) : []
   if (value === undefined || value === null) {
     const types = typesOf(schema)
     const nullable = types.length === 0 || schema.nullable === true
-    return { errors: [...(nullable ? [] : [wrongType(place, types.join(','), 'null')]), ...common], matches: 1 }
+    return { errors: [...(nullable ? [] : [wrongType(location, types.join(','), 'null')]), ...common], matches: 1 }
   }
-  const alternatives = combinations(value, schema, place)
+  const alternatives = validateCombinators(value, schema, location)
   const format = knownFormat(schema.format, typesOf(schema).length > 1 ? undefined : schema.type)
-  const typed = typesOf(schema).length > 0 || format ? ofType(value, schema, format, place) : []
+  const typed = typesOf(schema).length > 0 || format ? validateOfType(value, schema, format, location) : []
   const errors = [...typed, ...alternatives.errors]
   let matches = 4 + alternatives.matches
   if (typeof value === 'string') {
-    errors.push(...text(value, schema, place))
-    if (format && !hasFormat(value, format)) errors.push(wrongFormat(value, format, place))
+    errors.push(...validateString(value, schema, location))
+    if (format && !hasFormat(value, format)) errors.push(wrongFormat(value, format, location))
     matches++
   } else if (typeof value === 'number' || typeof value === 'bigint') {
-    errors.push(...number(value, schema, place))
+    errors.push(...validateNumber(value, schema, location))
     matches += 2
   }
-  const nested = contents(value, schema, place)
+  const nested = validateChildren(value, schema, location)
   if (Array.isArray(value)) errors.push(...nested.errors)
   errors.push(...common)
   if (!Array.isArray(value)) errors.push(...nested.errors)
   return { errors, matches: matches + nested.matches }
 }
 
-const wrongFormat = (value: string, format: string, place: Place): FieldError =>
-  typeInvalid(pathOf(place), value, `${place.name} in body must be of type ${format}: ${JSON.stringify(value)}`)
+const wrongFormat = (value: string, format: string, location: Location): FieldError =>
+  typeInvalid(pathOf(location), value, `${location.name} in body must be of type ${format}: ${JSON.stringify(value)}`)
 
 function foundType(value: unknown): readonly [type: string, format: string] {
   if (typeof value === 'number' || typeof value === 'bigint') return isInt64(value) ? ['integer', 'int64'] : ['number', 'float64']
@@ -92,73 +97,78 @@ function foundType(value: unknown): readonly [type: string, format: string] {
   return [typeof value, '']
 }
 
-function ofType(value: unknown, schema: Schema, format: string, place: Place): FieldError[] {
+function validateOfType(value: unknown, schema: Schema, format: string, location: Location): FieldError[] {
   const types = typesOf(schema)
   const [found, foundFormat] = foundType(value)
   const fits = types.includes(found) || (found === 'integer' && types.includes('number'))
   const isTextual = typeof value === 'string' || Array.isArray(value)
-  if (!isTextual && format && !fits && foundFormat !== format) return [wrongType(place, format, foundFormat)]
+  if (!isTextual && format && !fits && foundFormat !== format) return [wrongType(location, format, foundFormat)]
   const numeric = types.includes('number') || types.includes('integer')
   if (!numeric && format && isTextual) return []
-  return fits ? [] : [wrongType(place, types.join(','), found)]
+  return fits ? [] : [wrongType(location, types.join(','), found)]
 }
 
-function enumeration(value: unknown, schema: Schema, place: Place): FieldError[] {
+function validateEnumeration(value: unknown, schema: Schema, location: Location): FieldError[] {
   const allowed = schema.enum ?? []
-  // What a definition lists are doubles.
+  // A schema's enum numbers are doubles.
   const known = typeof value === 'bigint' ? Number(value) : value
-  if (allowed.some((one) => one !== null && sameJson(one, known))) return []
-  const texts = allowed.map((one) => (typeof one === 'string' ? one : exactJson(one)))
-  return [notSupported(pathOf(place), value, texts)]
+  if (allowed.some((item) => item !== null && sameJson(item, known))) return []
+  const texts = allowed.map((item) => (typeof item === 'string' ? item : exactJson(item)))
+  return [notSupported(pathOf(location), value, texts)]
 }
 
-/** Equality of JSON values, in which absent and empty differ. */
+/** Compares JSON values, which must have the same type. */
 const sameJson = (a: unknown, b: unknown): boolean => typeof a === typeof b && same({ value: a, is: typeof a }, { value: b, is: typeof b })
 
-function text(value: string, { maxLength, minLength, pattern }: Schema, place: Place): FieldError[] {
+function validateString(value: string, { maxLength, minLength, pattern }: Schema, location: Location): FieldError[] {
   const length = [...value].length
-  if (maxLength !== undefined && length > maxLength) return [tooLong(pathOf(place), maxLength)]
-  if (minLength !== undefined && length < minLength) return [says(place, value, `should be at least ${minLength} chars long`)]
+  if (maxLength !== undefined && length > maxLength) return [tooLong(pathOf(location), maxLength)]
+  if (minLength !== undefined && length < minLength) return [bodyError(location, value, `should be at least ${minLength} chars long`)]
   if (!pattern) return []
   const expression = regexOf(pattern)
-  if (typeof expression === 'string') return [says(place, value, `should match '${pattern}, but pattern is invalid: ${expression}'`)]
-  return expression.matcher(value).find() ? [] : [says(place, value, `should match '${pattern}'`)]
+  if (typeof expression === 'string')
+    return [bodyError(location, value, `should match '${pattern}, but pattern is invalid: ${expression}'`)]
+  return expression.matcher(value).find() ? [] : [bodyError(location, value, `should match '${pattern}'`)]
 }
 
 const isInt64 = (value: number | bigint): boolean => typeof value === 'bigint' || (Number.isInteger(value) && Math.abs(value) < 2 ** 63)
 const isInt32 = (value: number | bigint): boolean => Number.isInteger(value) && value >= -(2 ** 31) && value < 2 ** 31
 
-/** What Go says of a number that a schema's type and format cannot hold; `what` is 'Checked', 'Minimum boundary', ... */
-function rangeError(value: number | bigint, { type, format: given }: Schema, what: string, place: Place): FieldError[] {
+/**
+ * Reports a number that does not fit the schema's integer type and format. `what` starts the message: 'Checked', 'Minimum boundary' and so
+ * on.
+ */
+function rangeError(value: number | bigint, { type, format: given }: Schema, what: string, location: Location): FieldError[] {
   const format = knownFormat(given, type)
   if (type !== 'integer' || (format === 'int32' ? isInt32(value) : isInt64(value))) return []
   const form = format ? `with format ${format}` : '(default format)'
-  return [saysAtRoot(place, `${what} value must be of type integer ${form} in ${place.name}`)]
+  return [rootError(location, `${what} value must be of type integer ${form} in ${location.name}`)]
 }
 
-function number(value: number | bigint, schema: Schema, place: Place): FieldError[] {
+function validateNumber(value: number | bigint, schema: Schema, location: Location): FieldError[] {
   const { multipleOf, minimum, maximum, exclusiveMinimum, exclusiveMaximum } = schema
-  // Integers are compared as integers: what a bound has behind the point does not count.
+  // An integer value is compared with the truncated bound.
   const native = (bound: number): number =>
-    isInt64(value) && rangeError(bound, schema, '', place).length === 0 ? Math.trunc(bound) : bound
-  const errors = rangeError(value, schema, 'Checked', place)
+    isInt64(value) && rangeError(bound, schema, '', location).length === 0 ? Math.trunc(bound) : bound
+  const errors = rangeError(value, schema, 'Checked', location)
   if (multipleOf !== undefined) {
     const factor = native(multipleOf)
-    errors.push(...rangeError(multipleOf, schema, 'MultipleOf', place))
-    if (factor <= 0) errors.push(invalid(pathOf(place), factor, `factor MultipleOf declared for ${place.name} must be positive: ${factor}`))
-    else if (!isMultiple(value, factor)) errors.push(says(place, value, `should be a multiple of ${factor}`))
+    errors.push(...rangeError(multipleOf, schema, 'MultipleOf', location))
+    if (factor <= 0)
+      errors.push(invalid(pathOf(location), factor, `factor MultipleOf declared for ${location.name} must be positive: ${factor}`))
+    else if (!isMultiple(value, factor)) errors.push(bodyError(location, value, `should be a multiple of ${factor}`))
   }
   if (minimum !== undefined) {
     const least = native(minimum)
-    errors.push(...rangeError(minimum, schema, 'Minimum boundary', place))
+    errors.push(...rangeError(minimum, schema, 'Minimum boundary', location))
     if (exclusiveMinimum ? value <= least : value < least)
-      errors.push(says(place, value, `should be greater than ${exclusiveMinimum ? '' : 'or equal to '}${least}`))
+      errors.push(bodyError(location, value, `should be greater than ${exclusiveMinimum ? '' : 'or equal to '}${least}`))
   }
   if (maximum !== undefined) {
     const most = native(maximum)
-    errors.push(...rangeError(maximum, schema, 'Maximum boundary', place))
+    errors.push(...rangeError(maximum, schema, 'Maximum boundary', location))
     if (exclusiveMaximum ? value >= most : value > most)
-      errors.push(says(place, value, `should be less than ${exclusiveMaximum ? '' : 'or equal to '}${most}`))
+      errors.push(bodyError(location, value, `should be less than ${exclusiveMaximum ? '' : 'or equal to '}${most}`))
   }
   return errors
 }
@@ -169,84 +179,93 @@ const isMultiple = (value: number | bigint, factor: number): boolean => {
   return Math.abs(times - Math.round(times)) <= 1e-9 * Math.max(1, Math.abs(times))
 }
 
-const nothing: Result = { errors: [], matches: 0 }
+const emptyResult: Result = { errors: [], matches: 0 }
 
-function contents(value: unknown, schema: Schema, place: Place): Result {
-  if (Array.isArray(value)) return list(value, schema, place)
-  return typeof value === 'object' && value !== null ? map(value as Record<string, unknown>, schema, place) : nothing
+function validateChildren(value: unknown, schema: Schema, location: Location): Result {
+  if (Array.isArray(value)) return validateArray(value, schema, location)
+  return typeof value === 'object' && value !== null ? validateObject(value as Record<string, unknown>, schema, location) : emptyResult
 }
 
-function list(values: readonly unknown[], schema: Schema, place: Place): Result {
+function validateArray(values: readonly unknown[], schema: Schema, location: Location): Result {
   const items = itemsOf(schema)?.schema
   const results = items
     ? values.map((value, i) =>
-        judgeChange(value, items, { ...place, name: `${place.name}[${i}]`, correlation: place.correlation?.index(i) }),
+        validateRatcheting(value, items, { ...location, name: `${location.name}[${i}]`, correlation: location.correlation?.index(i) }),
       )
     : []
   const errors = results.flatMap((result) => result.errors)
   const { minItems, maxItems } = schema
-  if (minItems !== undefined && values.length < minItems) errors.push(says(place, values.length, `should have at least ${minItems} items`))
-  if (maxItems !== undefined && values.length > maxItems) errors.push(tooMany(pathOf(place), values.length, maxItems))
+  if (minItems !== undefined && values.length < minItems)
+    errors.push(bodyError(location, values.length, `should have at least ${minItems} items`))
+  if (maxItems !== undefined && values.length > maxItems) errors.push(tooMany(pathOf(location), values.length, maxItems))
   if (schema.uniqueItems && values.some((value, i) => values.findIndex((other) => sameJson(other, value)) < i))
-    errors.push(says(place, '', "shouldn't contain duplicates"))
+    errors.push(bodyError(location, '', "shouldn't contain duplicates"))
   return { errors, matches: 2 + sumOf(results) }
 }
 
-function map(values: Readonly<Record<string, unknown>>, schema: Schema, place: Place): Result {
+function validateObject(values: Readonly<Record<string, unknown>>, schema: Schema, location: Location): Result {
   const keys = Object.keys(values)
   const { minProperties, maxProperties, properties = {} } = schema
   const errors: FieldError[] = []
   if (minProperties !== undefined && keys.length < minProperties)
-    errors.push(says(place, keys.length, `should have at least ${minProperties} properties`))
-  if (maxProperties !== undefined && keys.length > maxProperties) errors.push(tooMany(pathOf(place), keys.length, maxProperties))
+    errors.push(bodyError(location, keys.length, `should have at least ${minProperties} properties`))
+  if (maxProperties !== undefined && keys.length > maxProperties) errors.push(tooMany(pathOf(location), keys.length, maxProperties))
   const additional = additionalOf(schema)
   const results: Result[] = []
   for (const key of keys.filter((name) => !Object.hasOwn(properties, name)).sort()) {
-    if (additional?.schema) results.push(judgeChange(getOwn(values, key), additional.schema, keyBelow(place, key, `${place.name}.${key}`)))
-    else if (additional && !additional.allows) errors.push(says({ ...place, name: `${place.name}.${key}` }, '', 'is a forbidden property'))
+    if (additional?.schema)
+      results.push(validateRatcheting(getOwn(values, key), additional.schema, childLocation(location, key, `${location.name}.${key}`)))
+    else if (additional && !additional.allows)
+      errors.push(bodyError({ ...location, name: `${location.name}.${key}` }, '', 'is a forbidden property'))
   }
   for (const [name, property] of propertiesOf(schema))
     if (Object.hasOwn(values, name))
-      results.push(judgeChange(getOwn(values, name), property, keyBelow(place, name, place.name === '' ? name : `${place.name}.${name}`)))
+      results.push(
+        validateRatcheting(
+          getOwn(values, name),
+          property,
+          childLocation(location, name, location.name === '' ? name : `${location.name}.${name}`),
+        ),
+      )
   errors.push(...results.flatMap((result) => result.errors))
   for (const name of schema.required ?? [])
-    if (!Object.hasOwn(values, name)) errors.push(required(pathOf({ ...place, name: `${place.name}.${name}` })))
+    if (!Object.hasOwn(values, name)) errors.push(required(pathOf({ ...location, name: `${location.name}.${name}` })))
   return { errors, matches: 1 + sumOf(results) }
 }
 
 const sumOf = (results: readonly Result[]): number => results.reduce((sum, { matches }) => sum + matches, 0)
-/** Of alternatives that all fail, the one that was judged furthest. */
+/** Picks the failed alternative with the most matches. */
 const bestOf = (results: readonly Result[]): Result => results.reduce((best, result) => (result.matches > best.matches ? result : best))
 
-/** anyOf, oneOf, allOf and not. */
-function combinations(value: unknown, { anyOf = [], oneOf = [], allOf = [], not }: Schema, place: Place): Result {
+/** Validates anyOf, oneOf, allOf and not. */
+function validateCombinators(value: unknown, { anyOf = [], oneOf = [], allOf = [], not }: Schema, location: Location): Result {
   const parts: Result[] = []
   const errors: FieldError[] = []
-  const name = JSON.stringify(place.name)
+  const name = JSON.stringify(location.name)
   if (anyOf.length > 0) {
-    const results = anyOf.map((schema) => judge(value, schema, place))
+    const results = anyOf.map((schema) => validateValue(value, schema, location))
     const good = results.find((result) => result.errors.length === 0)
-    if (!good) errors.push(saysAtRoot(place, `${name} must validate at least one schema (anyOf)`))
+    if (!good) errors.push(rootError(location, `${name} must validate at least one schema (anyOf)`))
     parts.push(good ?? bestOf(results))
   }
   if (oneOf.length > 0) {
-    const results = oneOf.map((schema) => judge(value, schema, place))
+    const results = oneOf.map((schema) => validateValue(value, schema, location))
     const good = results.filter((result) => result.errors.length === 0)
     const found = good.length === 0 ? 'Found none valid' : `Found ${good.length} valid alternatives`
-    if (good.length !== 1) errors.push(saysAtRoot(place, `${name} must validate one and only one schema (oneOf). ${found}`))
+    if (good.length !== 1) errors.push(rootError(location, `${name} must validate one and only one schema (oneOf). ${found}`))
     if (good.length < 2) parts.push(good[0] ?? bestOf(results))
   }
   if (allOf.length > 0) {
-    const results = allOf.map((schema) => judge(value, schema, place))
+    const results = allOf.map((schema) => validateValue(value, schema, location))
     parts.push(...results)
     const good = results.filter((result) => result.errors.length === 0).length
     if (good < results.length)
       parts.push({
-        errors: [saysAtRoot(place, `${name} must validate all the schemas (allOf)${good === 0 ? '. None validated' : ''}`)],
+        errors: [rootError(location, `${name} must validate all the schemas (allOf)${good === 0 ? '. None validated' : ''}`)],
         matches: 0,
       })
   }
-  if (not && judge(value, not, place).errors.length === 0)
-    parts.push({ errors: [saysAtRoot(place, `${name} must not validate the schema (not)`)], matches: 0 })
+  if (not && validateValue(value, not, location).errors.length === 0)
+    parts.push({ errors: [rootError(location, `${name} must not validate the schema (not)`)], matches: 0 })
   return { errors: [...errors, ...parts.flatMap((part) => part.errors)], matches: 1 + sumOf(parts) }
 }

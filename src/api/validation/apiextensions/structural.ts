@@ -1,5 +1,5 @@
 /**
- * Structural schemas: each field's type is told outside of anyOf and the like, which may only restrict values
+ * Checks that a schema is structural: every field's type is declared outside anyOf, oneOf, allOf and not, which may only constrain values
  * (apiextensions-apiserver's pkg/apiserver/schema/{validation,complete}.go, KEP-1152).
  */
 
@@ -17,15 +17,15 @@ const missingType: Readonly<Record<Level, string>> = {
   field: 'must not be empty for specified object fields',
 }
 
-/** ValidateStructural: all that keeps the schema from being structural, sorted by text. */
+/** Returns all violations, sorted by text (ValidateStructural). */
 export function structuralErrors(schema: Schema, path: FieldPath): FieldError[] {
   const textOf = ({ field, detail }: FieldError): string => `${field}: ${detail}`
-  const errors = [...invariants(schema, 'root', path), ...completeness(schema, schema, path, path)]
+  const errors = [...validateInvariants(schema, 'root', path), ...validateCompleteness(schema, schema, path, path)]
   return errors.sort((a, b) => (textOf(a) < textOf(b) ? -1 : textOf(a) > textOf(b) ? 1 : 0))
 }
 
-/** Why the schema cannot be read as a structural one at all (NewStructural). */
-export function notStructural(schema: Schema): string | undefined {
+/** Returns the reason why the schema cannot be converted to a structural schema at all, if there is one (NewStructural). */
+export function unsupportedFeature(schema: Schema): string | undefined {
   const names = ['id', '$schema', '$ref', 'patternProperties', 'dependencies', 'additionalItems', 'definitions'] as const
   let found: string | undefined
   someSchema(schema, (part) => {
@@ -40,26 +40,27 @@ export function notStructural(schema: Schema): string | undefined {
 }
 
 export const isStructural = (schema: Schema, path: FieldPath): boolean =>
-  notStructural(schema) === undefined && structuralErrors(schema, path).length === 0
+  unsupportedFeature(schema) === undefined && structuralErrors(schema, path).length === 0
 
-function invariants(schema: Schema, level: Level, path: FieldPath): FieldError[] {
+function validateInvariants(schema: Schema, level: Level, path: FieldPath): FieldError[] {
   const items = itemsOf(schema)?.schema
   const additional = additionalOf(schema)
   const errors = schema.type === 'array' && !items ? [required(path.child('items'), 'must be specified')] : []
-  if (items) errors.push(...invariants(items, 'items', path.child('items')))
-  for (const [name, property] of propertiesOf(schema)) errors.push(...invariants(property, 'field', path.child('properties').key(name)))
+  if (items) errors.push(...validateInvariants(items, 'items', path.child('items')))
+  for (const [name, property] of propertiesOf(schema))
+    errors.push(...validateInvariants(property, 'field', path.child('properties').key(name)))
   if (additional && level === 'root') errors.push(forbiddenField(path.child('additionalProperties'), 'must not be used at the root'))
-  if (additional?.schema) errors.push(...invariants(additional.schema, 'field', path.child('additionalProperties')))
+  if (additional?.schema) errors.push(...validateInvariants(additional.schema, 'field', path.child('additionalProperties')))
   return [
     ...errors,
-    ...extensions(schema, path),
-    ...valueRules(schema, ...intOrStringParts(schema), path),
-    ...ownType(schema, level, path),
-    ...metadataFields(schema, level, path),
+    ...validateExtensions(schema, path),
+    ...validateValueRules(schema, ...intOrStringParts(schema), path),
+    ...validateOwnType(schema, level, path),
+    ...validateMetadataFields(schema, level, path),
   ]
 }
 
-function extensions(schema: Schema, path: FieldPath): FieldError[] {
+function validateExtensions(schema: Schema, path: FieldPath): FieldError[] {
   if (!schema['x-kubernetes-int-or-string']) return []
   const names = ['x-kubernetes-preserve-unknown-fields', 'x-kubernetes-embedded-resource'] as const
   return names
@@ -67,12 +68,12 @@ function extensions(schema: Schema, path: FieldPath): FieldError[] {
     .map((name) => invalid(path.child(name), true, 'must be false if x-kubernetes-int-or-string is true'))
 }
 
-function ownType(schema: Schema, level: Level, path: FieldPath): FieldError[] {
+function validateOwnType(schema: Schema, level: Level, path: FieldPath): FieldError[] {
   const { type = '', 'x-kubernetes-embedded-resource': embedded } = schema
   const at = path.child('type')
   const errors: FieldError[] = []
-  const why = 'must be object if x-kubernetes-embedded-resource is true'
-  if (embedded && type !== 'object') errors.push(type ? invalid(at, type, why) : required(at, why))
+  const message = 'must be object if x-kubernetes-embedded-resource is true'
+  if (embedded && type !== 'object') errors.push(type ? invalid(at, type, message) : required(at, message))
   else if (!type && !schema['x-kubernetes-int-or-string'] && !schema['x-kubernetes-preserve-unknown-fields'])
     errors.push(required(at, missingType[level]))
   if (embedded && additionalOf(schema))
@@ -81,8 +82,8 @@ function ownType(schema: Schema, level: Level, path: FieldPath): FieldError[] {
   return errors
 }
 
-/** What is said of the fields that every resource has must not contradict what they are. */
-function metadataFields(schema: Schema, level: Level, path: FieldPath): FieldError[] {
+/** The schemas of apiVersion, kind and metadata must agree with the standard definitions of those fields. */
+function validateMetadataFields(schema: Schema, level: Level, path: FieldPath): FieldError[] {
   const embedded = schema['x-kubernetes-embedded-resource'] === true
   const isResource = level === 'root' || embedded
   const { properties = {} } = schema
@@ -94,7 +95,7 @@ function metadataFields(schema: Schema, level: Level, path: FieldPath): FieldErr
   const { metadata } = properties
   if (metadata && isResource && metadata.type !== 'object')
     errors.push(invalid(at('metadata').child('type'), metadata.type ?? '', 'must be object'))
-  if (metadata && level === 'root' && saysMore(metadata))
+  if (metadata && level === 'root' && restrictsMetadata(metadata))
     errors.push(
       forbiddenField(at('metadata'), 'must not specify anything other than name and generateName, but metadata is implicitly specified'),
     )
@@ -108,8 +109,8 @@ function metadataFields(schema: Schema, level: Level, path: FieldPath): FieldErr
   return errors
 }
 
-/** Whether metadata's schema has more than a type and the properties name and generateName. */
-function saysMore({ type: _type, default: _default, properties = {}, ...rest }: Schema): boolean {
+/** Whether the metadata schema specifies more than a type, a default and the properties name and generateName. */
+function restrictsMetadata({ type: _type, default: _default, properties = {}, ...rest }: Schema): boolean {
   const names = Object.keys(properties)
   return (
     names.some((name) => name !== 'name' && name !== 'generateName') ||
@@ -119,24 +120,26 @@ function saysMore({ type: _type, default: _default, properties = {}, ...rest }: 
 
 const intOrString = [{ type: 'integer' }, { type: 'string' }]
 
-/** Where types may be told in anyOf: that of an int-or-string, directly or as the first of allOf. */
+/** Finds the int-or-string pattern, the only anyOf that may declare types. It appears directly or in the first entry of allOf. */
 function intOrStringParts({ anyOf, allOf }: Schema): [anyOf: boolean, firstOfAllOf: boolean] {
   const isPattern = (list: Schema[] | undefined): boolean => list?.length === 2 && same(list, intOrString)
   return [isPattern(anyOf), isPattern(allOf?.[0]?.anyOf)]
 }
 
-function valueRules(schema: Schema, skipAnyOf: boolean, skipFirst: boolean, path: FieldPath): FieldError[] {
+function validateValueRules(schema: Schema, skipAnyOf: boolean, skipFirst: boolean, path: FieldPath): FieldError[] {
   const list = (name: 'anyOf' | 'allOf' | 'oneOf'): FieldError[] =>
-    (schema[name] ?? []).flatMap((part, i) => nestedRules(part, name === 'allOf' && i === 0 && skipFirst, path.child(name).index(i)))
+    (schema[name] ?? []).flatMap((part, i) =>
+      validateNestedRules(part, name === 'allOf' && i === 0 && skipFirst, path.child(name).index(i)),
+    )
   const errors = [...(skipAnyOf ? [] : list('anyOf')), ...list('allOf'), ...list('oneOf')]
-  if (schema.not) errors.push(...nestedRules(schema.not, false, path.child('not')))
+  if (schema.not) errors.push(...validateNestedRules(schema.not, false, path.child('not')))
   const pattern = schema.pattern ? regexOf(schema.pattern) : undefined
   if (typeof pattern === 'string')
     errors.push(invalid(path.child('pattern'), schema.pattern, `must be a valid regular expression, but isn't: ${pattern}`))
   return errors
 }
 
-/** What may not be told within anyOf and the like, and what is said of it. */
+/** Fields that are forbidden inside anyOf, oneOf, allOf and not, with the word that the error uses for "unset". */
 const forbidden: readonly (readonly [keyof Schema, text: string])[] = [
   ['type', 'empty'],
   ['default', 'undefined'],
@@ -152,12 +155,13 @@ const forbidden: readonly (readonly [keyof Schema, text: string])[] = [
   ['x-kubernetes-validations', 'empty'],
 ]
 
-function nestedRules(schema: Schema, skipAnyOf: boolean, path: FieldPath): FieldError[] {
+function validateNestedRules(schema: Schema, skipAnyOf: boolean, path: FieldPath): FieldError[] {
   const items = itemsOf(schema)?.schema
   const additional = additionalOf(schema)
-  const errors = valueRules(schema, skipAnyOf, false, path)
-  if (items) errors.push(...nestedRules(items, false, path.child('items')))
-  for (const [name, property] of propertiesOf(schema)) errors.push(...nestedRules(property, false, path.child('properties').key(name)))
+  const errors = validateValueRules(schema, skipAnyOf, false, path)
+  if (items) errors.push(...validateNestedRules(items, false, path.child('items')))
+  for (const [name, property] of propertiesOf(schema))
+    errors.push(...validateNestedRules(property, false, path.child('properties').key(name)))
   if (additional?.allows) errors.push(forbiddenField(path.child('additionalProperties'), 'must be undefined to be structural'))
   for (const [name, what] of forbidden)
     if (isSet(schema[name], what)) errors.push(forbiddenField(path.child(name), `must be ${what} to be structural`))
@@ -171,23 +175,23 @@ function isSet(value: unknown, what: string): boolean {
   return Boolean(value) && !same(value, undefined)
 }
 
-/** Whatever is restricted within anyOf and the like must be specified outside of it. */
-function completeness(part: Schema, whole: Schema, wholePath: FieldPath, partPath: FieldPath): FieldError[] {
-  const errors = part.not ? nestedCompleteness(part.not, whole, wholePath, partPath.child('not')) : []
+/** A field that is constrained inside anyOf, oneOf, allOf or not must also be declared outside it. */
+function validateCompleteness(part: Schema, whole: Schema, wholePath: FieldPath, partPath: FieldPath): FieldError[] {
+  const errors = part.not ? validateNestedCompleteness(part.not, whole, wholePath, partPath.child('not')) : []
   for (const name of ['allOf', 'anyOf', 'oneOf'] as const)
     for (const [i, alternative] of (part[name] ?? []).entries())
-      errors.push(...nestedCompleteness(alternative, whole, wholePath, partPath.child(name).index(i)))
+      errors.push(...validateNestedCompleteness(alternative, whole, wholePath, partPath.child(name).index(i)))
   return errors
 }
 
-function nestedCompleteness(part: Schema, whole: Schema | undefined, wholePath: FieldPath, partPath: FieldPath): FieldError[] {
+function validateNestedCompleteness(part: Schema, whole: Schema | undefined, wholePath: FieldPath, partPath: FieldPath): FieldError[] {
   if (!whole) return [required(wholePath, `because it is defined in ${partPath}`)]
-  const errors = completeness(part, whole, wholePath, partPath)
+  const errors = validateCompleteness(part, whole, wholePath, partPath)
   const items = itemsOf(part)?.schema
-  if (items) errors.push(...nestedCompleteness(items, itemsOf(whole)?.schema, wholePath.child('items'), partPath.child('items')))
+  if (items) errors.push(...validateNestedCompleteness(items, itemsOf(whole)?.schema, wholePath.child('items'), partPath.child('items')))
   for (const [name, property] of propertiesOf(part)) {
     const at = (path: FieldPath): FieldPath => path.child('properties').key(name)
-    errors.push(...nestedCompleteness(property, getOwn(whole.properties, name), at(wholePath), at(partPath)))
+    errors.push(...validateNestedCompleteness(property, getOwn(whole.properties, name), at(wholePath), at(partPath)))
   }
   return errors
 }

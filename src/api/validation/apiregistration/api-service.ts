@@ -1,29 +1,28 @@
-/** APIService: a group-version, its priorities, and who serves it. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates APIServices: the group and version, the priorities and the backing Service. */
 import type { APIService } from '../../types/apiregistration-v1.js'
-import { each, judged, oneOf } from '../checks.js'
+import { each, oneOf, validateString } from '../checks.js'
 import { type FieldError, field, invalid, required } from '../field-path.js'
 import { isDns1035Label, isDns1123Subdomain, isPathSegmentName, isPortNumber } from '../names.js'
 import { validateObjectMeta } from '../object-meta.js'
 
-/** The name tells the group-version; this judges it whole. */
-function nameErrors(object: KubeObject): FieldError[] {
-  const { version = '', group = '' } = (object as APIService).spec ?? {}
+/** The name must be `<version>.<group>`. */
+function nameErrors(object: APIService): FieldError[] {
+  const { version = '', group = '' } = object.spec ?? {}
   const name = object.metadata.name ?? ''
   const wanted = `${version}.${group}`
   if (name === '' || name === wanted || isPathSegmentName(name).length > 0) return []
   return [invalid(field('metadata', 'name'), name, `must be \`spec.version+"."+spec.group\`: ${JSON.stringify(wanted)}`)]
 }
 
-export const validateApiService = (object: KubeObject): FieldError[] => [...nameErrors(object), ...spec(object)]
+export const validateApiService = (object: APIService): FieldError[] => [...nameErrors(object), ...validateSpec(object)]
 
-export const validateApiServiceUpdate = (object: KubeObject): FieldError[] => [
+export const validateApiServiceUpdate = (object: APIService): FieldError[] => [
   ...validateObjectMeta(object.metadata, { namespaced: false, nameRule: 'path-segment' }),
   ...nameErrors(object),
-  ...spec(object),
+  ...validateSpec(object),
 ]
 
-function spec(object: KubeObject): FieldError[] {
+function validateSpec(object: APIService): FieldError[] {
   const path = field('spec')
   const {
     group = '',
@@ -33,12 +32,12 @@ function spec(object: KubeObject): FieldError[] {
     service,
     caBundle = '',
     insecureSkipTLSVerify: insecure = false,
-  } = (object as APIService).spec ?? { groupPriorityMinimum: 0, versionPriority: 0 }
+  } = object.spec ?? { groupPriorityMinimum: 0, versionPriority: 0 }
   const errors: FieldError[] = []
   const skip = path.child('insecureSkipTLSVerify')
   if (!group && version !== 'v1') errors.push(required(path.child('group'), 'only v1 may have an empty group and it better be legacy kube'))
-  if (group) errors.push(...judged(group, path.child('group'), isDns1123Subdomain))
-  errors.push(...judged(version, path.child('version'), isDns1035Label))
+  if (group) errors.push(...validateString(group, path.child('group'), isDns1123Subdomain))
+  errors.push(...validateString(version, path.child('version'), isDns1035Label))
   if (priority <= 0 || priority > 20000)
     errors.push(invalid(path.child('groupPriorityMinimum'), priority, 'must be positive and less than 20000'))
   if (versionPriority <= 0 || versionPriority > 1000)
@@ -57,12 +56,12 @@ function spec(object: KubeObject): FieldError[] {
   }
   const at = path.child('service')
   for (const name of ['namespace', 'name'] as const) if (!service[name]) errors.push(required(at.child(name)))
-  const wrong = isPortNumber(service.port ?? 0)
-  if (wrong.length > 0) errors.push(invalid(at.child('port'), service.port ?? 0, `port is not valid: ${wrong.join(', ')}`))
+  const messages = isPortNumber(service.port ?? 0)
+  if (messages.length > 0) errors.push(invalid(at.child('port'), service.port ?? 0, `port is not valid: ${messages.join(', ')}`))
   return insecure && caBundle ? [...errors, invalid(skip, true, 'may not be true if caBundle is present')] : errors
 }
 
-export const validateApiServiceStatusUpdate = (object: KubeObject): FieldError[] =>
-  each((object as APIService).status?.conditions, field('status', 'conditions'), ({ status }, at) =>
+export const validateApiServiceStatusUpdate = (object: APIService): FieldError[] =>
+  each(object.status?.conditions, field('status', 'conditions'), ({ status }, at) =>
     oneOf(status, at.child('status'), ['True', 'False', 'Unknown']),
   )

@@ -1,5 +1,4 @@
-/** StorageVersion: which versions each API server reads and writes of a resource, and whether they agree. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates StorageVersions, which list the versions of a resource that each API server encodes and decodes. */
 import type {
   ServerStorageVersion,
   StorageVersion,
@@ -8,9 +7,9 @@ import type {
 } from '../../types/apiserverinternal-v1alpha1.js'
 import { dnsSubdomain, each, qualifiedName } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
-import { emptyError, isDns1035Label, isDns1123Subdomain, type Judge, regexError } from '../names.js'
+import { emptyError, isDns1035Label, isDns1123Subdomain, regexError, type StringRule } from '../names.js'
 
-/** `<group>.<resource>`. */
+/** The name must be `<group>.<resource>`. */
 export function isStorageVersionName(name: string): string[] {
   const dot = name.lastIndexOf('.')
   if (dot < 0) return ['name must be in the form of <group>.<resource>']
@@ -20,8 +19,8 @@ export function isStorageVersionName(name: string): string[] {
   ]
 }
 
-export function validateStorageVersionStatus(object: KubeObject): FieldError[] {
-  const status = (object as unknown as StorageVersion).status ?? {}
+export function validateStorageVersionStatus(object: StorageVersion): FieldError[] {
+  const status = object.status ?? {}
   const path = field('status')
   const ids = new Set<string>()
   return [
@@ -65,23 +64,26 @@ function serverErrors(server: ServerStorageVersion, path: FieldPath): FieldError
   ]
 }
 
-/** What all servers write, when they write the same. */
-function commonVersionErrors({ storageVersions = [], commonEncodingVersion: said }: StorageVersionStatus, path: FieldPath): FieldError[] {
+/** commonEncodingVersion must be the version that all servers encode, and absent if they disagree. */
+function commonVersionErrors(
+  { storageVersions = [], commonEncodingVersion: reported }: StorageVersionStatus,
+  path: FieldPath,
+): FieldError[] {
   const written = new Set(storageVersions.map(({ encodingVersion }) => encodingVersion ?? ''))
   const [actual] = written.size === 1 ? written : []
-  if (actual === said) return []
+  if (actual === reported) return []
   if (actual === undefined)
     return [
       invalid(
         path,
-        said,
+        reported,
         'should be nil if servers do not agree on the same encoding version, or if there is no server reporting the supported versions yet',
       ),
     ]
-  return [invalid(path, said, `the ${said === undefined ? '' : 'actual '}common encoding version is ${actual}`)]
+  return [invalid(path, reported, `the ${reported === undefined ? '' : 'actual '}common encoding version is ${actual}`)]
 }
 
-/** Upstream counts conditions at the status itself. */
+/** As upstream, error paths index the status itself rather than status.conditions. */
 function conditionErrors(conditions: readonly StorageVersionCondition[], path: FieldPath): FieldError[] {
   const types = conditions.map(({ type }) => type)
   return each(conditions, path, ({ type, status, reason, message }, at, i) => {
@@ -97,7 +99,7 @@ function conditionErrors(conditions: readonly StorageVersionCondition[], path: F
   })
 }
 
-/** `[group/]version`. */
+/** Checks the form `[group/]version`. */
 function isApiVersion(text: string): string[] {
   const parts = text.split('/')
   if (parts.length > 2) {
@@ -106,8 +108,8 @@ function isApiVersion(text: string): string[] {
     const version = regexError(rule, '[a-z]([-a-z0-9]*[a-z0-9])?', 'my-name', 'abc-123')
     return [`an apiVersion is ${version} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyVersion')`]
   }
-  const part = (name: string, value: string, judge: Judge): string[] =>
-    (value === '' ? [emptyError] : judge(value)).map((wrong) => `${name} part: ${wrong}`)
+  const part = (name: string, value: string, rule: StringRule): string[] =>
+    (value === '' ? [emptyError] : rule(value)).map((wrong) => `${name} part: ${wrong}`)
   return [
     ...parts.slice(0, -1).flatMap((group) => part('group', group, isDns1123Subdomain)),
     ...part('version', parts.at(-1) ?? '', isDns1035Label),

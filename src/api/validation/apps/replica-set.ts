@@ -1,51 +1,51 @@
-/** ReplicaSet, and the template that Deployments share with it. */
+/** Validates ReplicaSets. Other workload kinds reuse its selector and template checks. */
 import type { LabelQuery } from '../../meta/labels.js'
-import type { KubeObject } from '../../meta/object.js'
-import type { ReplicaSet, ReplicaSetSpec } from '../../types/apps-v1.js'
+import type { DaemonSet, Deployment, ReplicaSet, ReplicaSetSpec, StatefulSet } from '../../types/apps-v1.js'
 import type { PodTemplateSpec } from '../../types/core-v1.js'
-import { immutable, kubeMeta, nonNegative, same, selectorValue } from '../checks.js'
-import { podTemplate } from '../core/pod-spec.js'
-import { replicaCounts } from '../core/replication-controller.js'
+import { immutable, nonNegative, same, selectorValue, validateKubeFinalizers } from '../checks.js'
+import { validatePodTemplateSpec } from '../core/pod-spec.js'
+import { validateReplicaCounts } from '../core/replication-controller.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported } from '../field-path.js'
-import { queryOf, templateMatches, workloadSelector } from '../selectors.js'
+import { queryOf, validateTemplateMatches, validateWorkloadSelector } from '../selectors.js'
 
-const specOf = (object: KubeObject): ReplicaSetSpec | undefined => (object as ReplicaSet).spec
+type Workload = DaemonSet | Deployment | ReplicaSet
 
-export const validateReplicaSet = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...spec(specOf(object), undefined, field('spec')),
+export const validateReplicaSet = (object: ReplicaSet): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateSpec(object.spec, undefined, field('spec')),
 ]
 
-export const validateReplicaSetUpdate = (object: KubeObject, before: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...spec(specOf(object), specOf(before), field('spec')),
-  ...immutableSelector(object, before),
+export const validateReplicaSetUpdate = (object: ReplicaSet, old: ReplicaSet): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateSpec(object.spec, old.spec, field('spec')),
+  ...validateImmutableSelector(object, old),
 ]
 
-export const validateReplicaSetStatusUpdate = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...replicaCounts({ ...(object as ReplicaSet).status }, field('status')),
+export const validateReplicaSetStatusUpdate = (object: ReplicaSet): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateReplicaCounts({ ...object.status }, field('status')),
 ]
 
-/** What a workload selects is decided once. */
-export function immutableSelector(object: KubeObject, before: KubeObject): FieldError[] {
-  const [is, was] = [object, before].map((one) => (one as ReplicaSet).spec?.selector)
-  return same(is, was) ? [] : immutable(selectorValue(is) ?? null, selectorValue(was) ?? null, field('spec', 'selector'))
+export function validateImmutableSelector(object: Workload, old: Workload): FieldError[] {
+  const [current, previous] = [object, old].map((item) => item.spec?.selector)
+  return same(current, previous)
+    ? []
+    : immutable(selectorValue(current) ?? null, selectorValue(previous) ?? null, field('spec', 'selector'))
 }
 
-function spec(given: ReplicaSetSpec | undefined, old: ReplicaSetSpec | undefined, path: FieldPath): FieldError[] {
-  const { replicas, minReadySeconds, selector, template } = given ?? { selector: undefined }
+function validateSpec(spec: ReplicaSetSpec | undefined, old: ReplicaSetSpec | undefined, path: FieldPath): FieldError[] {
+  const { replicas, minReadySeconds, selector, template } = spec ?? { selector: undefined }
   return [
     ...nonNegative(replicas, path.child('replicas')),
     ...nonNegative(minReadySeconds, path.child('minReadySeconds')),
-    // The text names the wrong kind upstream.
-    ...workloadSelector(selector, path.child('selector'), 'empty selector is invalid for deployment'),
-    ...selectedTemplate(selector, template, path, old?.template),
+    // Upstream's message says "deployment" here too.
+    ...validateWorkloadSelector(selector, path.child('selector'), 'empty selector is invalid for deployment'),
+    ...validateSelectedTemplate(selector, template, path, old?.template),
   ]
 }
 
-/** A template under a selector, the two fields of the spec at `path`. */
-export function selectedTemplate(
+/** Validates the template and its match with the selector. `path` is the path of the spec. */
+export function validateSelectedTemplate(
   selector: ReplicaSetSpec['selector'] | undefined,
   template: PodTemplateSpec | undefined,
   path: FieldPath,
@@ -53,20 +53,24 @@ export function selectedTemplate(
 ): FieldError[] {
   const query = queryOf(selector)
   if (query === undefined) return [invalid(path.child('selector'), selectorValue(selector), 'invalid label selector')]
-  return replicaSetTemplate(template, query, path.child('template'), old)
+  return validateReplicaSetTemplate(template, query, path.child('template'), old)
 }
 
-function replicaSetTemplate(
+function validateReplicaSetTemplate(
   template: PodTemplateSpec | undefined,
   query: LabelQuery,
   path: FieldPath,
   old: PodTemplateSpec | undefined,
 ): FieldError[] {
-  return [...templateMatches(query, template, path), ...podTemplate(template, path, old), ...alwaysRunning(template, path, 'ReplicaSet')]
+  return [
+    ...validateTemplateMatches(query, template, path),
+    ...validatePodTemplateSpec(template, path, old),
+    ...validateLongRunningTemplate(template, path, 'ReplicaSet'),
+  ]
 }
 
-/** Pods of these kinds are restarted whatever they end with, and have no deadline. */
-export function alwaysRunning(template: PodTemplateSpec | undefined, path: FieldPath, kind: string): FieldError[] {
+/** The Pods of long-running workloads must have restartPolicy Always and no activeDeadlineSeconds. */
+export function validateLongRunningTemplate(template: PodTemplateSpec | undefined, path: FieldPath, kind: string): FieldError[] {
   const { restartPolicy = '', activeDeadlineSeconds } = template?.spec ?? {}
   const at = path.child('spec')
   return [
@@ -77,9 +81,9 @@ export function alwaysRunning(template: PodTemplateSpec | undefined, path: Field
   ]
 }
 
-/** Hash collisions are only ever counted up. */
-export function collisionsKept(object: KubeObject, before: KubeObject): FieldError[] {
-  const [is, was] = [object, before].map((one) => (one['status'] as { collisionCount?: number } | undefined)?.collisionCount)
-  if (was === undefined || (is ?? -1) >= was) return []
-  return [invalid(field('status', 'collisionCount'), is ?? 0, 'cannot be decremented')]
+/** status.collisionCount must not decrease. */
+export function validateCollisionCount<T extends DaemonSet | Deployment | StatefulSet>(object: T, old: T): FieldError[] {
+  const [current, previous] = [object, old].map((item) => item.status?.collisionCount)
+  if (previous === undefined || (current ?? -1) >= previous) return []
+  return [invalid(field('status', 'collisionCount'), current ?? 0, 'cannot be decremented')]
 }

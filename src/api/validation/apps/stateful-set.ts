@@ -1,20 +1,19 @@
-/** StatefulSet: its template, the claims of its Pods, and the few fields that may change. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates StatefulSets. Only a few spec fields are mutable. */
 import type { StatefulSet, StatefulSetSpec, StatefulSetUpdateStrategy } from '../../types/apps-v1.js'
 import type { PodTemplateSpec } from '../../types/core-v1.js'
-import { dnsLabel, each, kubeMeta, nonNegative, oneOf, same, selectorValue } from '../checks.js'
-import { claimSpec } from '../core/persistent-volume-claim.js'
-import { podTemplate, podTemplateMeta } from '../core/pod-spec.js'
+import { dnsLabel, each, nonNegative, oneOf, same, selectorValue, validateKubeFinalizers } from '../checks.js'
+import { validateClaimSpec } from '../core/persistent-volume-claim.js'
+import { validatePodTemplateMeta, validatePodTemplateSpec } from '../core/pod-spec.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
-import { amountOf, atMostAll, intOrPercent } from '../int-or-percent.js'
-import { queryOf, templateMatches, workloadSelector } from '../selectors.js'
-import { alwaysRunning, collisionsKept } from './replica-set.js'
+import { intOrPercentValue, validateAtMost100Percent, validateIntOrPercent } from '../int-or-percent.js'
+import { queryOf, validateTemplateMatches, validateWorkloadSelector } from '../selectors.js'
+import { validateCollisionCount, validateLongRunningTemplate } from './replica-set.js'
 
-const specOf = (object: KubeObject): Partial<StatefulSetSpec> => (object as StatefulSet).spec ?? {}
+const specOf = (object: StatefulSet): Partial<StatefulSetSpec> => object.spec ?? {}
 
-export const validateStatefulSet = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...spec(specOf(object), undefined, field('spec')),
+export const validateStatefulSet = (object: StatefulSet): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateSpec(specOf(object), undefined, field('spec')),
 ]
 
 const mutable = [
@@ -27,51 +26,58 @@ const mutable = [
   'persistentVolumeClaimRetentionPolicy',
 ] as const
 
-export function validateStatefulSetUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [is, was] = [specOf(object), specOf(before)]
-  const kept = { ...is, ...Object.fromEntries(mutable.map((name) => [name, was[name]])) }
+export function validateStatefulSetUpdate(object: StatefulSet, old: StatefulSet): FieldError[] {
+  const [current, previous] = [specOf(object), specOf(old)]
+  const kept = { ...current, ...Object.fromEntries(mutable.map((name) => [name, previous[name]])) }
   const text =
     "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden"
-  return [...kubeMeta(object.metadata), ...spec(is, was, field('spec')), ...(same(kept, was) ? [] : [forbiddenField(field('spec'), text)])]
+  return [
+    ...validateKubeFinalizers(object.metadata),
+    ...validateSpec(current, previous, field('spec')),
+    ...(same(kept, previous) ? [] : [forbiddenField(field('spec'), text)]),
+  ]
 }
 
-/** What was wrong with the template, the claims or the service's name before may stay as it is. */
-function spec(given: Partial<StatefulSetSpec>, old: Partial<StatefulSetSpec> | undefined, path: FieldPath): FieldError[] {
+/** An update does not validate the claims, the service name or an unchanged template again. */
+function validateSpec(spec: Partial<StatefulSetSpec>, old: Partial<StatefulSetSpec> | undefined, path: FieldPath): FieldError[] {
   const {
     podManagementPolicy: policy,
     persistentVolumeClaimRetentionPolicy: retention,
     selector,
     template,
     volumeClaimTemplates: claims,
-  } = given
+  } = spec
   const at = path.child('podManagementPolicy')
   const errors: FieldError[] = []
   if (!policy) errors.push(required(at))
   else if (policy !== 'OrderedReady' && policy !== 'Parallel') errors.push(invalid(at, policy, "must be 'OrderedReady' or 'Parallel'"))
-  errors.push(...strategy(given.updateStrategy ?? {}, path.child('updateStrategy')))
+  errors.push(...validateStrategy(spec.updateStrategy ?? {}, path.child('updateStrategy')))
   for (const name of ['whenDeleted', 'whenScaled'] as const)
     if (retention) errors.push(...oneOf(retention[name], path.child('persistentVolumeClaimRetentionPolicy', name), ['Retain', 'Delete']))
   if (!old)
-    errors.push(...each(claims, path.child('volumeClaimTemplates'), (claim, place) => claimSpec(claim.spec ?? {}, place.child('spec'))))
+    errors.push(
+      ...each(claims, path.child('volumeClaimTemplates'), (claim, itemPath) => validateClaimSpec(claim.spec ?? {}, itemPath.child('spec'))),
+    )
   errors.push(
-    ...nonNegative(given.replicas, path.child('replicas')),
-    ...nonNegative(given.minReadySeconds, path.child('minReadySeconds')),
-    ...nonNegative(given.ordinals?.start, path.child('ordinals.start')),
-    ...(given.serviceName && !old ? dnsLabel(given.serviceName, path.child('serviceName')) : []),
-    ...workloadSelector(selector, path.child('selector'), 'empty selector is invalid for statefulset'),
+    ...nonNegative(spec.replicas, path.child('replicas')),
+    ...nonNegative(spec.minReadySeconds, path.child('minReadySeconds')),
+    ...nonNegative(spec.ordinals?.start, path.child('ordinals.start')),
+    ...(spec.serviceName && !old ? dnsLabel(spec.serviceName, path.child('serviceName')) : []),
+    ...validateWorkloadSelector(selector, path.child('selector'), 'empty selector is invalid for statefulset'),
   )
   const query = queryOf(selector)
   if (query === undefined) errors.push(invalid(path.child('selector'), selectorValue(selector), ''))
   else {
-    errors.push(...templateMatches(query, template, path.child('template')))
-    if (!old || !same(template, old.template)) errors.push(...podTemplate(withClaims(given), path.child('template'), old?.template))
-    // Upstream judges these also by themselves.
-    errors.push(...podTemplateMeta(template, path.child('template'), old?.template))
+    errors.push(...validateTemplateMatches(query, template, path.child('template')))
+    if (!old || !same(template, old.template))
+      errors.push(...validatePodTemplateSpec(withClaims(spec), path.child('template'), old?.template))
+    // Upstream validates the template's metadata a second time.
+    errors.push(...validatePodTemplateMeta(template, path.child('template'), old?.template))
   }
-  return [...errors, ...alwaysRunning(template, path.child('template'), 'StatefulSet')]
+  return [...errors, ...validateLongRunningTemplate(template, path.child('template'), 'StatefulSet')]
 }
 
-/** The template with a volume for each claim, as the Pods will have it. */
+/** Returns the template with a volume for each claim template, as the Pods will have it. */
 function withClaims({ template, volumeClaimTemplates = [] }: Partial<StatefulSetSpec>): PodTemplateSpec {
   const names = [...new Set(volumeClaimTemplates.map(({ metadata }) => metadata?.name ?? ''))]
   const own = (template?.spec?.volumes ?? []).filter(({ name }) => !names.includes(name))
@@ -79,23 +85,23 @@ function withClaims({ template, volumeClaimTemplates = [] }: Partial<StatefulSet
   return { ...template, spec: { ...(template?.spec ?? { containers: [] }), volumes } }
 }
 
-function strategy({ type = '', rollingUpdate }: StatefulSetUpdateStrategy, path: FieldPath): FieldError[] {
+function validateStrategy({ type = '', rollingUpdate }: StatefulSetUpdateStrategy, path: FieldPath): FieldError[] {
   const at = path.child('rollingUpdate')
   const { partition, maxUnavailable } = rollingUpdate ?? {}
-  const shown = rollingUpdate ? { Partition: partition ?? 0, MaxUnavailable: maxUnavailable ?? null } : null
+  const reported = rollingUpdate ? { Partition: partition ?? 0, MaxUnavailable: maxUnavailable ?? null } : null
   if (type === '') return [required(path)]
-  if (type === 'OnDelete') return rollingUpdate ? [invalid(at, shown, "only allowed for updateStrategy 'RollingUpdate'")] : []
-  if (type !== 'RollingUpdate') return [invalid(path, { Type: type, RollingUpdate: shown }, "must be 'RollingUpdate' or 'OnDelete'")]
+  if (type === 'OnDelete') return rollingUpdate ? [invalid(at, reported, "only allowed for updateStrategy 'RollingUpdate'")] : []
+  if (type !== 'RollingUpdate') return [invalid(path, { Type: type, RollingUpdate: reported }, "must be 'RollingUpdate' or 'OnDelete'")]
   const errors = nonNegative(partition, at.child('partition'))
   if (maxUnavailable === undefined) return errors
-  const place = at.child('maxUnavailable')
-  errors.push(...intOrPercent(maxUnavailable, place))
-  if (amountOf(maxUnavailable) === 0) errors.push(invalid(place, maxUnavailable, 'cannot be 0'))
-  return [...errors, ...atMostAll(maxUnavailable, place)]
+  const fieldPath = at.child('maxUnavailable')
+  errors.push(...validateIntOrPercent(maxUnavailable, fieldPath))
+  if (intOrPercentValue(maxUnavailable) === 0) errors.push(invalid(fieldPath, maxUnavailable, 'cannot be 0'))
+  return [...errors, ...validateAtMost100Percent(maxUnavailable, fieldPath)]
 }
 
-export function validateStatefulSetStatusUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const status: Readonly<Record<string, unknown>> = { ...(object as StatefulSet).status }
+export function validateStatefulSetStatusUpdate(object: StatefulSet, old: StatefulSet): FieldError[] {
+  const status: Readonly<Record<string, unknown>> = { ...object.status }
   const path = field('status')
   const countOf = (name: string): number => Number(status[name] ?? 0)
   const parts = ['readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas']
@@ -107,7 +113,7 @@ export function validateStatefulSetStatusUpdate(object: KubeObject, before: Kube
     ...(countOf('availableReplicas') > countOf('readyReplicas')
       ? [invalid(path.child('availableReplicas'), countOf('availableReplicas'), 'cannot be greater than status.readyReplicas')]
       : []),
-    ...kubeMeta(object.metadata),
-    ...collisionsKept(object, before),
+    ...validateKubeFinalizers(object.metadata),
+    ...validateCollisionCount(object, old),
   ]
 }

@@ -1,40 +1,42 @@
-/** HorizontalPodAutoscaler: bounds, target, behavior. Version 1 is judged as version 2. Metrics are judged in metrics.ts. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates autoscaling/v2 HorizontalPodAutoscalers. v1 objects are converted first. Metrics are validated in metrics.ts. */
 import type { HorizontalPodAutoscaler, HorizontalPodAutoscalerSpec, HPAScalingPolicy, HPAScalingRules } from '../../types/autoscaling-v2.js'
-import { each, kubeMeta, nonNegative, oneOf, quantityOf } from '../checks.js'
+import { each, nonNegative, oneOf, quantityOf, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
-import { metrics, objectReference, type ReferenceRules, versionError } from './metrics.js'
+import { type ReferenceRules, validateMetrics, validateObjectReference, versionError } from './metrics.js'
 
-const specOf = (object: KubeObject): Partial<HorizontalPodAutoscalerSpec> => (object as unknown as HorizontalPodAutoscaler).spec ?? {}
-/** New targets name a group, but for the one kind of the core that can be scaled; what metrics describe may be of the core. */
+const specOf = (object: HorizontalPodAutoscaler): Partial<HorizontalPodAutoscalerSpec> => object.spec ?? {}
+/** A new scale target must name an API group, unless it is a ReplicationController, the only scalable core kind. */
 const newTarget = ({ scaleTargetRef: target }: Partial<HorizontalPodAutoscalerSpec>): ReferenceRules => ({
-  oddVersions: false,
-  coreGroup: target?.kind === 'ReplicationController',
+  allowInvalidApiVersion: false,
+  allowCoreGroup: target?.kind === 'ReplicationController',
 })
 
-export function validateHorizontalPodAutoscaler(object: KubeObject): FieldError[] {
+export function validateHorizontalPodAutoscaler(object: HorizontalPodAutoscaler): FieldError[] {
   const given = specOf(object)
-  const rules = { target: newTarget(given), metrics: { oddVersions: false, coreGroup: true } }
-  return [...kubeMeta(object.metadata), ...spec(given, field('spec'), rules, 1)]
+  const rules = { target: newTarget(given), metrics: { allowInvalidApiVersion: false, allowCoreGroup: true } }
+  return [...validateKubeFinalizers(object.metadata), ...validateSpec(given, field('spec'), rules, 1)]
 }
 
-/** What was wrong with versions before, and no replicas at all, may stay. */
-export function validateHorizontalPodAutoscalerUpdate(object: KubeObject, before: KubeObject): FieldError[] {
+/** An update may keep an invalid apiVersion and a minReplicas of 0. */
+export function validateHorizontalPodAutoscalerUpdate(object: HorizontalPodAutoscaler, before: HorizontalPodAutoscaler): FieldError[] {
   const [given, old] = [specOf(object), specOf(before)]
-  const [is, was] = [given.scaleTargetRef, old.scaleTargetRef]
-  const keepsTarget = (is?.apiVersion ?? '') === (was?.apiVersion ?? '') && is?.kind === was?.kind
+  const [current, previous] = [given.scaleTargetRef, old.scaleTargetRef]
+  const keepsTarget = (current?.apiVersion ?? '') === (previous?.apiVersion ?? '') && current?.kind === previous?.kind
   const odd = (apiVersion: string | undefined): boolean => versionError(apiVersion ?? '', true) !== undefined
   const rules = {
-    target: keepsTarget ? { oddVersions: true, coreGroup: true } : newTarget(given),
-    metrics: { oddVersions: (old.metrics ?? []).some(({ object: source }) => odd(source?.describedObject?.apiVersion)), coreGroup: true },
+    target: keepsTarget ? { allowInvalidApiVersion: true, allowCoreGroup: true } : newTarget(given),
+    metrics: {
+      allowInvalidApiVersion: (old.metrics ?? []).some(({ object: source }) => odd(source?.describedObject?.apiVersion)),
+      allowCoreGroup: true,
+    },
   }
-  return [...kubeMeta(object.metadata), ...spec(given, field('spec'), rules, old.minReplicas === 0 ? 0 : 1)]
+  return [...validateKubeFinalizers(object.metadata), ...validateSpec(given, field('spec'), rules, old.minReplicas === 0 ? 0 : 1)]
 }
 
-export function validateHorizontalPodAutoscalerStatusUpdate(object: KubeObject): FieldError[] {
-  const { status } = object as unknown as HorizontalPodAutoscaler
+export function validateHorizontalPodAutoscalerStatusUpdate(object: HorizontalPodAutoscaler): FieldError[] {
+  const { status } = object
   return [
-    ...kubeMeta(object.metadata),
+    ...validateKubeFinalizers(object.metadata),
     ...(['currentReplicas', 'desiredReplicas'] as const).flatMap((name) => nonNegative(status?.[name], field('status', name))),
   ]
 }
@@ -44,8 +46,8 @@ interface Rules {
   readonly metrics: ReferenceRules
 }
 
-function spec(given: Partial<HorizontalPodAutoscalerSpec>, path: FieldPath, rules: Rules, least: number): FieldError[] {
-  const { minReplicas: min, maxReplicas: max = 0, scaleTargetRef, behavior } = given
+function validateSpec(spec: Partial<HorizontalPodAutoscalerSpec>, path: FieldPath, rules: Rules, least: number): FieldError[] {
+  const { minReplicas: min, maxReplicas: max = 0, scaleTargetRef, behavior } = spec
   const errors: FieldError[] = []
   if (min !== undefined && min < least) errors.push(invalid(path.child('minReplicas'), min, `must be greater than or equal to ${least}`))
   if (max === 0) errors.push(required(path.child('maxReplicas'), 'must be set and greater than 0'))
@@ -53,17 +55,17 @@ function spec(given: Partial<HorizontalPodAutoscalerSpec>, path: FieldPath, rule
   if (min !== undefined && max < min) errors.push(invalid(path.child('maxReplicas'), max, 'must be greater than or equal to `minReplicas`'))
   return [
     ...errors,
-    ...objectReference(scaleTargetRef ?? { kind: '', name: '' }, path.child('scaleTargetRef'), rules.target),
-    ...metrics(given.metrics, path.child('metrics'), min, rules.metrics),
-    ...scalingRules(behavior?.scaleUp, path.child('behavior', 'scaleUp')),
-    ...scalingRules(behavior?.scaleDown, path.child('behavior', 'scaleDown')),
+    ...validateObjectReference(scaleTargetRef ?? { kind: '', name: '' }, path.child('scaleTargetRef'), rules.target),
+    ...validateMetrics(spec.metrics, path.child('metrics'), min, rules.metrics),
+    ...validateScalingRules(behavior?.scaleUp, path.child('behavior', 'scaleUp')),
+    ...validateScalingRules(behavior?.scaleDown, path.child('behavior', 'scaleDown')),
   ]
 }
 
 const windowSecondsMax = 3600
 const periodSecondsMax = 1800
 
-function scalingRules(rules: HPAScalingRules | undefined, path: FieldPath): FieldError[] {
+function validateScalingRules(rules: HPAScalingRules | undefined, path: FieldPath): FieldError[] {
   if (!rules) return []
   const { stabilizationWindowSeconds: seconds, selectPolicy, policies, tolerance } = rules
   const at = path.child('stabilizationWindowSeconds')
@@ -73,13 +75,13 @@ function scalingRules(rules: HPAScalingRules | undefined, path: FieldPath): Fiel
     errors.push(invalid(at, seconds, `must be less than or equal to ${windowSecondsMax}`))
   if (selectPolicy !== undefined) errors.push(...oneOf(selectPolicy, path.child('selectPolicy'), ['Disabled', 'Max', 'Min']))
   if (!policies?.length) errors.push(required(path.child('policies'), 'must specify at least one Policy'))
-  errors.push(...each(policies, path.child('policies'), scalingPolicy))
+  errors.push(...each(policies, path.child('policies'), validateScalingPolicy))
   if (tolerance !== undefined && quantityOf(tolerance).sign() < 0)
     errors.push(invalid(path.child('tolerance'), tolerance, 'must be greater than or equal to 0'))
   return errors
 }
 
-function scalingPolicy({ type, value = 0, periodSeconds = 0 }: HPAScalingPolicy, path: FieldPath): FieldError[] {
+function validateScalingPolicy({ type, value = 0, periodSeconds = 0 }: HPAScalingPolicy, path: FieldPath): FieldError[] {
   const at = path.child('periodSeconds')
   return [
     ...oneOf(type, path.child('type'), ['Percent', 'Pods']),

@@ -1,4 +1,4 @@
-/** What is wrong with a cron schedule, in the words of the parser that Kubernetes uses (robfig/cron v3, standard form). */
+/** Validates cron schedules, with the messages of the parser that Kubernetes uses (robfig/cron v3, standard format). */
 import { durationError, parseDuration } from '../../meta/duration.js'
 
 interface Bounds {
@@ -19,7 +19,7 @@ const bounds: readonly Bounds[] = [
 ]
 const descriptors = new Set(['@yearly', '@annually', '@monthly', '@weekly', '@daily', '@midnight', '@hourly'])
 
-/** The complaint; undefined for a good schedule. */
+/** Returns the error message, or undefined if the schedule is valid. */
 export function scheduleError(schedule: string): string | undefined {
   let text = schedule
   const zone = /^(?:CRON_)?TZ=(\S*)(?:\s|$)/.exec(schedule)
@@ -38,7 +38,6 @@ export function scheduleError(schedule: string): string | undefined {
   return undefined
 }
 
-/** Whether there is such a time zone. */
 export function isTimeZone(name: string): boolean {
   if (name === '' || name === 'UTC' || name === 'Local') return true
   try {
@@ -82,7 +81,7 @@ function rangeError(expression: string, { min, max, names }: Bounds): string | u
   return width === 0 ? `step of range should be a positive number: ${expression}` : undefined
 }
 
-/** The number of a text or name; a string says what is wrong with it. */
+/** Parses a number or a name. Returns a string for an error. */
 function numberOf(text: string, names: readonly string[], first: number): number | string {
   const name = names.indexOf(text.toLowerCase())
   if (name >= 0) return name + first

@@ -1,6 +1,6 @@
-/** Lists of completion indexes as Jobs write them: `1,3-5,7`. */
+/** Parses a Job's lists of completion indexes, such as `1,3-5,7`. */
 
-/** What is wrong with such a list, in upstream's words. */
+/** An invalid index list. The message is upstream's. */
 export class IndexError extends Error {
   override readonly name = 'IndexError'
 }
@@ -10,8 +10,8 @@ interface Interval {
   readonly last: number
 }
 
-/** The intervals of a list, in order; throws IndexError. */
-export function parseIndexes(text: string, completions: number): Interval[] {
+/** Returns the list's intervals in order. Throws IndexError. */
+function parseIndexes(text: string, completions: number): Interval[] {
   if (text === '') return []
   const intervals: Interval[] = []
   for (const part of text.split(',')) {
@@ -39,11 +39,11 @@ function parseInterval(text: string, completions: number): Interval {
   return { first, last }
 }
 
-/** How many indexes a list has; throws IndexError. */
+/** Counts the indexes in a list. Throws IndexError. */
 export const indexCount = (text: string, completions: number): number =>
   parseIndexes(text, completions).reduce((sum, { first, last }) => sum + last - first + 1, 0)
 
-/** The first index that both lists have; undefined for none. Lists that do not parse overlap nothing. */
+/** Returns the first index that is in both lists, or undefined if there is none or a list is invalid. */
 export function commonIndex(a: string, b: string, completions: number): number | undefined {
   try {
     const [left, right] = [parseIndexes(a, completions), parseIndexes(b, completions)]

@@ -1,10 +1,20 @@
-/** A Job's spec, in a Job or in the template of one: counts, completion modes, and the policies for failure and success. */
+/** Validates the JobSpec of a Job or a CronJob's template: counts, completion mode, and the failure and success policies. */
 import type { JobSpec, PodFailurePolicyOnExitCodesRequirement, PodFailurePolicyRule, SuccessPolicyRule } from '../../types/batch-v1.js'
 import type { PodTemplateSpec } from '../../types/core-v1.js'
 import { each, nonNegative, oneOf, qualifiedName } from '../checks.js'
-import { podTemplate } from '../core/pod-spec.js'
-import { domainPrefixedPath } from '../domain-path.js'
-import { duplicate, type FieldError, type FieldPath, invalid, notSupported, required, tooLong, tooMany } from '../field-path.js'
+import { validatePodTemplateSpec } from '../core/pod-spec.js'
+import { validateDomainPrefixedPath } from '../domain-path.js'
+import {
+  duplicate,
+  type FieldError,
+  type FieldPath,
+  invalid,
+  invalidWithoutValue,
+  notSupported,
+  required,
+  tooLong,
+  tooMany,
+} from '../field-path.js'
 import { byteLength } from '../names.js'
 import { IndexError, indexCount } from './indexes.js'
 
@@ -28,31 +38,31 @@ const counts = [
   'maxFailedIndexes',
 ] as const
 
-export function jobSpec(spec: JobSpec, path: FieldPath, old: PodTemplateSpec | undefined): FieldError[] {
+export function validateJobSpec(spec: JobSpec, path: FieldPath, old: PodTemplateSpec | undefined): FieldError[] {
   const at = (name: string): FieldPath => path.child(name)
   const { completionMode: mode, managedBy, podFailurePolicy, podReplacementPolicy: replacement, successPolicy } = spec
   const errors = counts.flatMap((name) => nonNegative(spec[name], at(name)))
   if (spec.maxFailedIndexes !== undefined && spec.backoffLimitPerIndex === undefined)
     errors.push(required(at('backoffLimitPerIndex'), 'when maxFailedIndexes is specified'))
   if (managedBy !== undefined) {
-    errors.push(...domainPrefixedPath(managedBy, at('managedBy')))
+    errors.push(...validateDomainPrefixedPath(managedBy, at('managedBy')))
     if (byteLength(managedBy) > managerBytesMax) errors.push(tooLong(at('managedBy'), managerBytesMax))
   }
   if (mode !== undefined) errors.push(...oneOf(mode, at('completionMode'), ['NonIndexed', 'Indexed']))
-  if (mode === 'Indexed') errors.push(...indexed(spec, path))
+  if (mode === 'Indexed') errors.push(...validateIndexedJob(spec, path))
   if (mode === undefined || mode === 'NonIndexed')
     for (const name of ['backoffLimitPerIndex', 'maxFailedIndexes'] as const)
       if (spec[name] !== undefined) errors.push(invalid(at(name), spec[name], 'requires indexed completion mode'))
-  if (podFailurePolicy) errors.push(...failurePolicy(spec, at('podFailurePolicy').child('rules')))
+  if (podFailurePolicy) errors.push(...validateFailurePolicy(spec, at('podFailurePolicy').child('rules')))
   if (successPolicy && mode !== 'Indexed')
     errors.push(invalid(at('successPolicy'), goSuccessPolicy(successPolicy.rules), 'requires indexed completion mode'))
-  if (successPolicy && mode === 'Indexed') errors.push(...successRules(spec, at('successPolicy').child('rules')))
+  if (successPolicy && mode === 'Indexed') errors.push(...validateSuccessRules(spec, at('successPolicy').child('rules')))
   if (replacement !== undefined)
     errors.push(...oneOf(replacement, at('podReplacementPolicy'), podFailurePolicy ? ['Failed'] : ['Failed', 'TerminatingOrFailed']))
   return [
     ...errors,
-    ...podTemplate(spec.template, at('template'), old),
-    ...restartPolicy(spec, path.child('template', 'spec', 'restartPolicy')),
+    ...validatePodTemplateSpec(spec.template, at('template'), old),
+    ...validateRestartPolicy(spec, path.child('template', 'spec', 'restartPolicy')),
   ]
 }
 
@@ -63,7 +73,10 @@ const goSuccessPolicy = (rules: readonly SuccessPolicyRule[] | undefined): unkno
   })),
 })
 
-function indexed({ completions, parallelism = 0, maxFailedIndexes: failed, backoffLimitPerIndex }: JobSpec, path: FieldPath): FieldError[] {
+function validateIndexedJob(
+  { completions, parallelism = 0, maxFailedIndexes: failed, backoffLimitPerIndex }: JobSpec,
+  path: FieldPath,
+): FieldError[] {
   const errors: FieldError[] = []
   const at = path.child('maxFailedIndexes')
   if (completions === undefined) errors.push(required(path.child('completions'), 'when completion mode is Indexed'))
@@ -82,8 +95,8 @@ function indexed({ completions, parallelism = 0, maxFailedIndexes: failed, backo
   return failed !== undefined && failed > manyCompletionsMax ? [...errors, invalid(at, failed, text)] : errors
 }
 
-/** What runs to completion is not always restarted. */
-function restartPolicy({ template, podFailurePolicy }: JobSpec, path: FieldPath): FieldError[] {
+/** A Job's Pods must be able to finish, so restartPolicy Always is not allowed. */
+function validateRestartPolicy({ template, podFailurePolicy }: JobSpec, path: FieldPath): FieldError[] {
   const policy = template?.spec?.restartPolicy ?? ''
   if (policy === 'Always' || policy === '') return [required(path, 'valid values: "OnFailure", "Never"')]
   if (policy !== 'OnFailure' && policy !== 'Never') return [notSupported(path, policy, ['OnFailure', 'Never'])]
@@ -94,25 +107,19 @@ function restartPolicy({ template, podFailurePolicy }: JobSpec, path: FieldPath)
 
 const actions = ['Count', 'FailIndex', 'FailJob', 'Ignore']
 const valid = (values: readonly string[]): string => `valid values: [${values.map((value) => JSON.stringify(value)).join(' ')}]`
-/** An invalid value that is not shown. */
-const unshown = (path: FieldPath, why: string): FieldError => ({
-  reason: 'FieldValueInvalid',
-  field: path.text,
-  detail: `Invalid value: ${why}`,
-})
 
-function failurePolicy(spec: JobSpec, path: FieldPath): FieldError[] {
+function validateFailurePolicy(spec: JobSpec, path: FieldPath): FieldError[] {
   const rules = spec.podFailurePolicy?.rules ?? []
   const names = new Set(
     [...(spec.template?.spec?.containers ?? []), ...(spec.template?.spec?.initContainers ?? [])].map(({ name }) => name),
   )
   return [
     ...(rules.length > rulesMax ? [tooMany(path, rules.length, rulesMax)] : []),
-    ...each(rules, path, (rule, at) => failureRule(rule, at, { names, perIndex: spec.backoffLimitPerIndex !== undefined })),
+    ...each(rules, path, (rule, at) => validateFailureRule(rule, at, { names, perIndex: spec.backoffLimitPerIndex !== undefined })),
   ]
 }
 
-function failureRule(
+function validateFailureRule(
   { action, onExitCodes, onPodConditions = [] }: PodFailurePolicyRule,
   path: FieldPath,
   { names, perIndex }: { readonly names: ReadonlySet<string>; readonly perIndex: boolean },
@@ -123,24 +130,24 @@ function failureRule(
   else if (action === 'FailIndex') {
     if (!perIndex) errors.push(invalid(at, action, 'requires the backoffLimitPerIndex to be set'))
   } else errors.push(...oneOf(action, at, actions))
-  if (onExitCodes) errors.push(...exitCodes(onExitCodes, path.child('onExitCodes'), names))
+  if (onExitCodes) errors.push(...validateExitCodes(onExitCodes, path.child('onExitCodes'), names))
   if (onPodConditions.length > patternsMax) errors.push(tooMany(path.child('onPodConditions'), onPodConditions.length, patternsMax))
   errors.push(
-    ...each(onPodConditions, path.child('onPodConditions'), ({ type, status }, place) => [
-      ...qualifiedName(type, place.child('type')),
+    ...each(onPodConditions, path.child('onPodConditions'), ({ type, status }, itemPath) => [
+      ...qualifiedName(type, itemPath.child('type')),
       ...(status
-        ? oneOf(status, place.child('status'), ['False', 'True', 'Unknown'])
-        : [required(place.child('status'), valid(['False', 'True', 'Unknown']))]),
+        ? oneOf(status, itemPath.child('status'), ['False', 'True', 'Unknown'])
+        : [required(itemPath.child('status'), valid(['False', 'True', 'Unknown']))]),
     ]),
   )
   if (onExitCodes && onPodConditions.length > 0)
-    errors.push(unshown(path, 'specifying both OnExitCodes and OnPodConditions is not supported'))
+    errors.push(invalidWithoutValue(path, 'specifying both OnExitCodes and OnPodConditions is not supported'))
   if (!onExitCodes && onPodConditions.length === 0)
-    errors.push(unshown(path, 'specifying one of OnExitCodes and OnPodConditions is required'))
+    errors.push(invalidWithoutValue(path, 'specifying one of OnExitCodes and OnPodConditions is required'))
   return errors
 }
 
-function exitCodes(
+function validateExitCodes(
   { operator, containerName, values: given }: PodFailurePolicyOnExitCodesRequirement,
   path: FieldPath,
   names: ReadonlySet<string>,
@@ -157,24 +164,24 @@ function exitCodes(
   if (values.length === 0) errors.push(invalid(at, given, 'at least one value is required'))
   else if (values.length > exitCodesMax) errors.push(tooMany(at, values.length, exitCodesMax))
   errors.push(
-    ...each(values, at, (value, place, i) => [
-      ...(operator === 'In' && value === 0 ? [invalid(place, value, 'must not be 0 for the In operator')] : []),
-      ...(values.indexOf(value) < i ? [duplicate(place, value)] : []),
+    ...each(values, at, (value, itemPath, i) => [
+      ...(operator === 'In' && value === 0 ? [invalid(itemPath, value, 'must not be 0 for the In operator')] : []),
+      ...(values.indexOf(value) < i ? [duplicate(itemPath, value)] : []),
     ]),
   )
   return values.some((value, i) => i > 0 && (values[i - 1] ?? 0) > value) ? [...errors, invalid(at, values, 'must be ordered')] : errors
 }
 
-function successRules({ successPolicy, completions = 0 }: JobSpec, path: FieldPath): FieldError[] {
+function validateSuccessRules({ successPolicy, completions = 0 }: JobSpec, path: FieldPath): FieldError[] {
   const rules = successPolicy?.rules ?? []
   return [
     ...(rules.length === 0 ? [required(path, 'at least one rules must be specified when the successPolicy is specified')] : []),
     ...(rules.length > rulesMax ? [tooMany(path, rules.length, rulesMax)] : []),
-    ...each(rules, path, (rule, at) => successRule(rule, at, completions)),
+    ...each(rules, path, (rule, at) => validateSuccessRule(rule, at, completions)),
   ]
 }
 
-function successRule(
+function validateSuccessRule(
   { succeededIndexes: indexes, succeededCount: count }: SuccessPolicyRule,
   path: FieldPath,
   completions: number,

@@ -1,34 +1,28 @@
-/** A Job's status: what an unfinished, a finished and a failed Job can be, and what does not go back. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates a Job's status: the states allowed for running and finished Jobs, and the transitions that cannot be undone. */
 import { parseTime } from '../../meta/time.js'
 import type { Job, JobStatus } from '../../types/batch-v1.js'
-import { each, kubeMeta, nonNegative, same } from '../checks.js'
-import { duplicate, type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
+import { each, nonNegative, same, validateKubeFinalizers } from '../checks.js'
+import { duplicate, type FieldError, type FieldPath, field, invalid, invalidWithoutValue, required } from '../field-path.js'
 import { commonIndex, IndexError, indexCount } from './indexes.js'
 
 const path = field('status')
 const isTrue = ({ conditions }: JobStatus, type: string): boolean =>
-  (conditions ?? []).some((one) => one.type === type && one.status === 'True')
-const said = (name: string, why: string): FieldError => ({
-  reason: 'FieldValueInvalid',
-  field: path.child(name).text,
-  detail: `Invalid value: ${why}`,
-})
+  (conditions ?? []).some((item) => item.type === type && item.status === 'True')
+const statusError = (name: string, message: string): FieldError => invalidWithoutValue(path.child(name), message)
 
-export function validateJobStatusUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [job, old] = [object as Job, before as Job]
-  const [status, was] = [job.status ?? {}, old.status ?? {}]
+export function validateJobStatusUpdate(job: Job, old: Job): FieldError[] {
+  const [status, previous] = [job.status ?? {}, old.status ?? {}]
   return [
-    ...kubeMeta(object.metadata),
-    ...counts(status),
-    ...finished(status, was),
-    ...indexes(job, old),
-    ...criteria(job),
-    ...kept(job, was),
+    ...validateKubeFinalizers(job.metadata),
+    ...validateCounts(status),
+    ...validateCompletion(status, previous),
+    ...validateIndexes(job, old),
+    ...validateSuccessCriteria(job),
+    ...validateTransitions(job, previous),
   ]
 }
 
-function counts(status: JobStatus): FieldError[] {
+function validateCounts(status: JobStatus): FieldError[] {
   const uids = new Set<string>()
   const uid = (value: string, at: FieldPath): FieldError[] => {
     if (value === '') return [invalid(at, value, 'must not be empty')]
@@ -44,48 +38,48 @@ function counts(status: JobStatus): FieldError[] {
   ]
 }
 
-/** Rules about ends; each is only held against a change that breaks it. */
-function finished(status: JobStatus, was: JobStatus): FieldError[] {
+/** Checks the conditions and counts of a finished Job. Most rules apply only if this update changes the fields involved. */
+function validateCompletion(status: JobStatus, previous: JobStatus): FieldError[] {
   const complete = isTrue(status, 'Complete')
   const failed = isTrue(status, 'Failed')
-  const over = complete || failed
+  const isFinished = complete || failed
   const { completionTime: ended, startTime: started, active = 0, terminating = 0, ready = 0, uncountedTerminatedPods: uncounted } = status
-  const changed = !same(status.conditions, was.conditions)
+  const changed = !same(status.conditions, previous.conditions)
   const errors: FieldError[] = []
   const when = (wrong: boolean, error: () => FieldError): void => {
     if (wrong) errors.push(error())
   }
-  const conditions = (why: string) => (): FieldError => said('conditions', why)
+  const conditions = (message: string) => (): FieldError => statusError('conditions', message)
   when(complete && failed && changed, conditions('cannot set Complete=True and Failed=true conditions'))
   when(complete && isTrue(status, 'FailureTarget') && changed, conditions('cannot set Complete=True and FailureTarget=true conditions'))
-  when(ended !== undefined && !complete && ended !== was.completionTime, () =>
+  when(ended !== undefined && !complete && ended !== previous.completionTime, () =>
     invalid(path.child('completionTime'), ended, 'cannot set completionTime when there is no Complete=True condition'),
   )
-  when(ended === undefined && complete && (changed || was.completionTime !== undefined), () =>
+  when(ended === undefined && complete && (changed || previous.completionTime !== undefined), () =>
     required(path.child('completionTime'), 'completionTime is required for Complete jobs'),
   )
   when(started !== undefined && ended !== undefined && (parseTime(ended) ?? 0) < (parseTime(started) ?? 0), () =>
     invalid(path.child('completionTime'), ended, 'completionTime cannot be set before startTime'),
   )
   when(
-    failed && !isTrue(status, 'FailureTarget') && !isTrue(was, 'Failed'),
+    failed && !isTrue(status, 'FailureTarget') && !isTrue(previous, 'Failed'),
     conditions('cannot set Failed=True condition without the FailureTarget=true condition'),
   )
   when(
-    complete && !isTrue(status, 'SuccessCriteriaMet') && !isTrue(was, 'Complete'),
+    complete && !isTrue(status, 'SuccessCriteriaMet') && !isTrue(previous, 'Complete'),
     conditions('cannot set Complete=True condition without the SuccessCriteriaMet=true condition'),
   )
-  const ends = over && !(isTrue(was, 'Complete') || isTrue(was, 'Failed'))
-  when(over && active > 0 && (ends || active !== (was.active ?? 0)), () =>
+  const justFinished = isFinished && !(isTrue(previous, 'Complete') || isTrue(previous, 'Failed'))
+  when(isFinished && active > 0 && (justFinished || active !== (previous.active ?? 0)), () =>
     invalid(path.child('active'), active, 'active>0 is invalid for finished job'),
   )
-  when(over && started === undefined && (ends || was.startTime !== undefined), () =>
+  when(isFinished && started === undefined && (justFinished || previous.startTime !== undefined), () =>
     required(path.child('startTime'), 'startTime is required for finished job'),
   )
   when(
-    over &&
+    isFinished &&
       (uncounted?.failed?.length ?? 0) + (uncounted?.succeeded?.length ?? 0) > 0 &&
-      (ends || !same(uncounted, was.uncountedTerminatedPods)),
+      (justFinished || !same(uncounted, previous.uncountedTerminatedPods)),
     () =>
       invalid(
         path.child('uncountedTerminatedPods'),
@@ -93,19 +87,19 @@ function finished(status: JobStatus, was: JobStatus): FieldError[] {
         'uncountedTerminatedPods needs to be empty for finished job',
       ),
   )
-  when(over && terminating > 0 && (ends || terminating !== (was.terminating ?? 0)), () =>
+  when(isFinished && terminating > 0 && (justFinished || terminating !== (previous.terminating ?? 0)), () =>
     invalid(path.child('terminating'), terminating, 'terminating>0 is invalid for finished job'),
   )
-  when(ready > active && (ready !== (was.ready ?? 0) || active !== (was.active ?? 0)), () =>
+  when(ready > active && (ready !== (previous.ready ?? 0) || active !== (previous.active ?? 0)), () =>
     invalid(path.child('ready'), ready, 'cannot set more ready pods than active'),
   )
   return errors
 }
 
-function indexes({ spec, status = {} }: Job, { status: was = {} }: Job): FieldError[] {
+function validateIndexes({ spec, status = {} }: Job, { status: previous = {} }: Job): FieldError[] {
   const { completedIndexes: completed = '', failedIndexes: failed } = status
   const errors: FieldError[] = []
-  if (completed === (was.completedIndexes ?? '') && failed === was.failedIndexes) return errors
+  if (completed === (previous.completedIndexes ?? '') && failed === previous.failedIndexes) return errors
   const completions = spec?.completions
   const list = (name: 'completedIndexes' | 'failedIndexes', text: string): void => {
     try {
@@ -129,33 +123,34 @@ function indexes({ spec, status = {} }: Job, { status: was = {} }: Job): FieldEr
   return common === undefined ? errors : [...errors, invalid(at, failed, `failedIndexes and completedIndexes overlap at index: ${common}`)]
 }
 
-function criteria({ spec, status = {} }: Job): FieldError[] {
+function validateSuccessCriteria({ spec, status = {} }: Job): FieldError[] {
   const met = isTrue(status, 'SuccessCriteriaMet')
   const errors: FieldError[] = []
-  if (met && isTrue(status, 'Failed')) errors.push(said('conditions', 'cannot set SuccessCriteriaMet=True and Failed=true conditions'))
+  if (met && isTrue(status, 'Failed'))
+    errors.push(statusError('conditions', 'cannot set SuccessCriteriaMet=True and Failed=true conditions'))
   if (met && isTrue(status, 'FailureTarget'))
-    errors.push(said('conditions', 'cannot set SuccessCriteriaMet=True and FailureTarget=true conditions'))
+    errors.push(statusError('conditions', 'cannot set SuccessCriteriaMet=True and FailureTarget=true conditions'))
   if (spec?.successPolicy && !met && isTrue(status, 'Complete'))
-    errors.push(said('conditions', 'cannot set Complete=True for Job with SuccessPolicy unless SuccessCriteriaMet=True'))
+    errors.push(statusError('conditions', 'cannot set Complete=True for Job with SuccessPolicy unless SuccessCriteriaMet=True'))
   return errors
 }
 
-/** What only goes forward. */
-function kept({ spec, status = {} }: Job, was: JobStatus): FieldError[] {
+/** Terminal conditions, counters and timestamps cannot be reverted. */
+function validateTransitions({ spec, status = {} }: Job, previous: JobStatus): FieldError[] {
   const errors = ['Failed', 'Complete', 'FailureTarget']
-    .filter((type) => isTrue(was, type) && !isTrue(status, type))
-    .map((type) => said('conditions', `cannot disable the terminal ${type}=True condition`))
+    .filter((type) => isTrue(previous, type) && !isTrue(status, type))
+    .map((type) => statusError('conditions', `cannot disable the terminal ${type}=True condition`))
   for (const name of ['failed', 'succeeded'] as const)
-    if ((status[name] ?? 0) < (was[name] ?? 0))
+    if ((status[name] ?? 0) < (previous[name] ?? 0))
       errors.push(invalid(path.child(name), status[name] ?? 0, `cannot decrease the ${name} counter`))
   const { completionTime: ended, startTime: started } = status
-  if (ended !== undefined && was.completionTime !== undefined && ended !== was.completionTime)
+  if (ended !== undefined && previous.completionTime !== undefined && ended !== previous.completionTime)
     errors.push(invalid(path.child('completionTime'), ended, 'completionTime cannot be mutated'))
-  if (was.startTime !== undefined && was.startTime !== started && !spec?.suspend)
+  if (previous.startTime !== undefined && previous.startTime !== started && !spec?.suspend)
     errors.push(required(path.child('startTime'), 'startTime cannot be removed for unsuspended job'))
-  const [met, had] = [isTrue(status, 'SuccessCriteriaMet'), isTrue(was, 'SuccessCriteriaMet')]
-  if (had && !met) errors.push(said('conditions', 'cannot disable the SuccessCriteriaMet=True condition'))
-  if (isTrue(was, 'Complete') && !had && met)
-    errors.push(said('conditions', 'cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions'))
+  const [met, had] = [isTrue(status, 'SuccessCriteriaMet'), isTrue(previous, 'SuccessCriteriaMet')]
+  if (had && !met) errors.push(statusError('conditions', 'cannot disable the SuccessCriteriaMet=True condition'))
+  if (isTrue(previous, 'Complete') && !had && met)
+    errors.push(statusError('conditions', 'cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions'))
   return errors
 }

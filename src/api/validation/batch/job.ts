@@ -1,50 +1,52 @@
-/** Job: its spec under its selector, and what may change of it. Its status is judged in job-status.ts. */
+/** Validates Jobs, including their selector and immutable fields. The status is validated in job-status.ts. */
 import { matchesLabels, validateLabelSelector } from '../../meta/labels.js'
-import type { KubeObject } from '../../meta/object.js'
 import { internalForm } from '../../schema/internal.js'
 import type { Job, JobSpec } from '../../types/batch-v1.js'
 import type { Container, PodSpec, PodTemplateSpec } from '../../types/core-v1.js'
-import { immutable, kubeMeta, mapValue, same, selectorValue, wholeMeta } from '../checks.js'
+import { immutable, mapValue, same, selectorValue, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
 import { isDns1123Label } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
-import { queryOf, templateMatches } from '../selectors.js'
-import { jobSpec } from './job-spec.js'
+import { queryOf, validateTemplateMatches } from '../selectors.js'
+import { validateJobSpec } from './job-spec.js'
 
-const specOf = (object: KubeObject): JobSpec => (object as Job).spec ?? { template: {} }
+const specOf = (object: Job): JobSpec => object.spec ?? { template: {} }
 const path = field('spec')
 const uidLabels = ['controller-uid', 'batch.kubernetes.io/controller-uid'] as const
 const nameLabels = ['job-name', 'batch.kubernetes.io/job-name'] as const
 
-export const validateJob = (object: KubeObject): FieldError[] => [...kubeMeta(object.metadata), ...body(object, undefined)]
+export const validateJob = (object: Job): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateJobFields(object, undefined),
+]
 
-function body(object: KubeObject, old: KubeObject | undefined): FieldError[] {
+function validateJobFields(object: Job, old: Job | undefined): FieldError[] {
   const spec = specOf(object)
   const name = object.metadata.name ?? ''
-  const errors = [...generatedSelector(object, old), ...selectedSpec(spec, old && specOf(old))]
+  const errors = [...validateGeneratedSelector(object, old), ...validateSelectedSpec(spec, old && specOf(old))]
   if (spec.completionMode !== 'Indexed' || !spec.completions || spec.completions <= 0) return errors
   const hostname = `${name}-${spec.completions - 1}`
   if (isDns1123Label(hostname).length === 0) return errors
   return [...errors, invalid(field('metadata', 'name'), name, `will not able to create pod with invalid DNS label: ${hostname}`)]
 }
 
-function selectedSpec(spec: JobSpec, old: JobSpec | undefined): FieldError[] {
+function validateSelectedSpec(spec: JobSpec, old: JobSpec | undefined): FieldError[] {
   const at = path.child('selector')
   const query = queryOf(spec.selector)
   return [
-    ...jobSpec(spec, path, old?.template),
+    ...validateJobSpec(spec, path, old?.template),
     ...(spec.selector ? validateLabelSelector(spec.selector, at) : [required(at)]),
-    ...(query === undefined ? [] : templateMatches(query, spec.template, path.child('template'))),
+    ...(query === undefined ? [] : validateTemplateMatches(query, spec.template, path.child('template'))),
   ]
 }
 
-/** The server made the selector and the labels it selects: the client has put nothing else in their place. */
-function generatedSelector({ metadata, spec: given }: KubeObject, old: KubeObject | undefined): FieldError[] {
-  const { manualSelector, selector, template } = (given ?? { template: {} }) as JobSpec
+/** Without manualSelector, the selector and template labels must be those that the server generates. */
+function validateGeneratedSelector({ metadata, spec: given }: Job, old: Job | undefined): FieldError[] {
+  const { manualSelector, selector, template }: JobSpec = given ?? { template: {} }
   if (manualSelector || !selector) return []
   const at = path.child('template', 'metadata')
   const [uid, name] = [metadata.uid ?? '', metadata.name ?? '']
-  // Jobs from before the labels had a domain keep those without.
+  // Older Jobs have only the labels without the batch.kubernetes.io prefix.
   const prefixed = !old || hasLabel(specOf(old).template, uidLabels[1])
   const errors = uid === '' ? [required(field('metadata', 'uid'))] : []
   const expected: Record<string, string> = {}
@@ -53,7 +55,7 @@ function generatedSelector({ metadata, spec: given }: KubeObject, old: KubeObjec
       [uidLabels[i] ?? '', uid],
       [nameLabels[i] ?? '', name],
     ] as const) {
-      errors.push(...hasLabelValue(template, label, value, at))
+      errors.push(...validateLabelValue(template, label, value, at))
       expected[label] = value
     }
   }
@@ -64,40 +66,40 @@ function generatedSelector({ metadata, spec: given }: KubeObject, old: KubeObjec
 
 const hasLabel = (template: PodTemplateSpec | undefined, label: string): boolean => template?.metadata?.labels?.[label] !== undefined
 
-function hasLabelValue(template: PodTemplateSpec | undefined, label: string, value: string, path: FieldPath): FieldError[] {
+function validateLabelValue(template: PodTemplateSpec | undefined, label: string, value: string, path: FieldPath): FieldError[] {
   const at = path.child('labels').key(label)
   const actual = template?.metadata?.labels?.[label]
   if (actual === undefined) return [required(at, `must be '${value}'`)]
   return actual === value ? [] : [invalid(at, mapValue(template?.metadata?.labels), `must be '${value}'`)]
 }
 
-export function validateJobUpdate(object: KubeObject, before: KubeObject): FieldError[] {
+export function validateJobUpdate(object: Job, before: Job): FieldError[] {
   const [spec, old] = [specOf(object), specOf(before)]
   const kept = (['completionMode', 'podFailurePolicy', 'backoffLimitPerIndex', 'managedBy', 'successPolicy'] as const).flatMap((name) =>
     same(spec[name], old[name]) ? [] : [invalid(path.child(name), internalValue(name, spec[name]), fieldImmutable)],
   )
   return [
-    ...wholeMeta(object.metadata, { namespaced: true }),
-    ...body(object, before),
-    ...kubeMeta(object.metadata),
-    ...selectedSpec(spec, old),
-    ...completions(spec, old),
+    ...validateFullMetadata(object.metadata, { namespaced: true }),
+    ...validateJobFields(object, before),
+    ...validateKubeFinalizers(object.metadata),
+    ...validateSelectedSpec(spec, old),
+    ...validateCompletions(spec, old),
     ...(same(spec.selector, old.selector)
       ? []
       : immutable(selectorValue(spec.selector) ?? null, selectorValue(old.selector) ?? null, path.child('selector'))),
-    ...templateKept(object as Job, before as Job),
+    ...validateTemplateUpdate(object, before),
     ...kept,
   ]
 }
 
-/** A field's value as Go prints it. */
+/** Returns a field's value as upstream prints its internal type. */
 function internalValue(name: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value ?? null
   return internalForm(name === 'podFailurePolicy' ? 'PodFailurePolicy' : 'SuccessPolicy', value)
 }
 
-/** An indexed Job may grow and shrink as long as it runs all its Pods at once. */
-function completions(spec: JobSpec, old: JobSpec): FieldError[] {
+/** An Indexed Job's completions may change, but only together with parallelism. */
+function validateCompletions(spec: JobSpec, old: JobSpec): FieldError[] {
   const at = path.child('completions')
   if (spec.completions === old.completions) return []
   if (spec.completionMode !== 'Indexed') return immutable(spec.completions ?? null, old.completions ?? null, at)
@@ -106,28 +108,29 @@ function completions(spec: JobSpec, old: JobSpec): FieldError[] {
 }
 
 /**
- * A suspended Job without Pods may still be told where to run and with how much; then only the rest of its Pods' spec is looked
- * at (validatePodTemplateUpdate).
+ * The template is immutable, except that a suspended Job without Pods may change its metadata, scheduling directives and resources
+ * (validatePodTemplateUpdate).
  */
-function templateKept({ spec }: Job, old: Job): FieldError[] {
-  const [template, was] = [spec?.template ?? {}, old.spec?.template ?? {}]
+function validateTemplateUpdate({ spec }: Job, old: Job): FieldError[] {
+  const [template, previous] = [spec?.template ?? {}, old.spec?.template ?? {}]
   const at = path.child('template')
-  if (!waits(old)) return same(template, was) ? [] : [invalid(at, internalForm('PodTemplateSpec', template), fieldImmutable)]
-  const is = template.spec ?? { containers: [] }
-  const kept = withResources(withDirectives(was, template).spec ?? is, is)
-  return same(is, kept) ? [] : [invalid(at.child('spec'), internalForm('PodSpec', is), fieldImmutable)]
+  if (!isSuspendedWithoutPods(old))
+    return same(template, previous) ? [] : [invalid(at, internalForm('PodTemplateSpec', template), fieldImmutable)]
+  const current = template.spec ?? { containers: [] }
+  const kept = withResources(withSchedulingDirectives(previous, template).spec ?? current, current)
+  return same(current, kept) ? [] : [invalid(at.child('spec'), internalForm('PodSpec', current), fieldImmutable)]
 }
 
-const waits = ({ spec, status }: Job): boolean =>
+const isSuspendedWithoutPods = ({ spec, status }: Job): boolean =>
   spec?.suspend === true &&
   !status?.active &&
-  (status?.startTime === undefined || (status.conditions ?? []).some(({ type, status: is }) => type === 'Suspended' && is === 'True'))
+  (status?.startTime === undefined || (status.conditions ?? []).some(({ type, status: value }) => type === 'Suspended' && value === 'True'))
 
-/** The old spec with the new one's resources, container by container. */
+/** Returns the old spec with each container's resources taken from the new spec. */
 function withResources(old: PodSpec, now: PodSpec): PodSpec {
-  const taken = (before: readonly Container[] = [], after: readonly Container[] = []): Container[] =>
-    before.map((container, i) => {
-      const other = before.length === after.length ? after[i] : undefined
+  const taken = (old: readonly Container[] = [], after: readonly Container[] = []): Container[] =>
+    old.map((container, i) => {
+      const other = old.length === after.length ? after[i] : undefined
       return other?.name === container.name ? { ...container, resources: other.resources } : container
     })
   return {
@@ -137,7 +140,7 @@ function withResources(old: PodSpec, now: PodSpec): PodSpec {
   }
 }
 
-function withDirectives(old: PodTemplateSpec, { metadata, spec }: PodTemplateSpec): PodTemplateSpec {
+function withSchedulingDirectives(old: PodTemplateSpec, { metadata, spec }: PodTemplateSpec): PodTemplateSpec {
   const affinity = old.spec?.affinity || spec?.affinity ? { ...old.spec?.affinity, nodeAffinity: spec?.affinity?.nodeAffinity } : undefined
   return {
     metadata: { ...old.metadata, labels: metadata?.labels, annotations: metadata?.annotations },

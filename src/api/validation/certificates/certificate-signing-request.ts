@@ -1,13 +1,14 @@
 /**
- * CertificateSigningRequest: what is asked of which signer, and its verdict (pkg/apis/certificates/validation). The request's
- * envelope is judged, its signature where certificates are read.
+ * Validates CertificateSigningRequests (pkg/apis/certificates/validation). Only the PEM structure of spec.request is checked here. Its
+ * signature is verified by the signing controller.
  */
-import { pemBlocks } from '../../../base/pem.js'
-import type { KubeObject } from '../../meta/object.js'
+
+import { pemBlocks } from '../../../pki/pem.js'
+import type { ApiObject } from '../../meta/object.js'
 import type { CertificateSigningRequest, CertificateSigningRequestCondition } from '../../types/certificates-v1.js'
-import { each, kubeMeta, oneOf, same, wholeMeta } from '../checks.js'
+import { each, oneOf, same, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
-import { signerName } from '../signer-name.js'
+import { validateSignerName } from '../signer-name.js'
 import { unifiedDiff } from '../unified-diff.js'
 
 const usages = (
@@ -16,72 +17,76 @@ const usages = (
 ).split(',')
 const legacySigner = 'kubernetes.io/legacy-unknown'
 const minSeconds = 600
-const verdicts = ['Approved', 'Denied']
-/** Conditions that stay once they are there, and are only ever true. */
-const finals = [...verdicts, 'Failed']
+const decisions = ['Approved', 'Denied']
+/** These conditions cannot be removed, and their status must be True. */
+const finalConditions = [...decisions, 'Failed']
 
-/** What an object that is there already keeps, though it is no longer let in. */
-interface Demands {
+/** Values that are invalid in a new object, and that an existing object may keep. */
+interface LegacyAllowances {
   readonly oldUsages: boolean
   readonly oldSigner: boolean
   readonly oldConditions: boolean
-  readonly bothVerdicts: boolean
+  readonly bothApprovedAndDenied: boolean
 }
 
-/** Who may set what: the subresource decides. */
-interface Rights {
+/** The status fields that a request may write, which depend on the subresource. */
+interface WritableFields {
   readonly certificate: boolean
-  readonly verdict: boolean
+  readonly approval: boolean
 }
 
-const noExceptions: Demands = { oldUsages: false, oldSigner: false, oldConditions: false, bothVerdicts: false }
+/** The spec is optional here because validation is what requires it. */
+type Csr = ApiObject & Partial<CertificateSigningRequest>
 
-const read = (object: KubeObject): CertificateSigningRequest => object as unknown as CertificateSigningRequest
-const conditionsOf = (object: KubeObject): readonly CertificateSigningRequestCondition[] => read(object).status?.conditions ?? []
+const noExceptions: LegacyAllowances = { oldUsages: false, oldSigner: false, oldConditions: false, bothApprovedAndDenied: false }
 
-export const validateCertificateSigningRequest = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...judge(object, noExceptions, true),
+const conditionsOf = (object: Csr): readonly CertificateSigningRequestCondition[] => object.status?.conditions ?? []
+
+export const validateCertificateSigningRequest = (object: Csr): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateCsr(object, noExceptions, true),
 ]
 
-export const validateCertificateSigningRequestUpdate = (object: KubeObject, before: KubeObject): FieldError[] =>
-  update(object, before, { certificate: false, verdict: false })
-export const validateCertificateSigningRequestStatusUpdate = (object: KubeObject, before: KubeObject): FieldError[] =>
-  update(object, before, { certificate: true, verdict: false })
-/** For the subresource approval. */
-export const validateCertificateSigningRequestApproval = (object: KubeObject, before: KubeObject): FieldError[] =>
-  update(object, before, { certificate: false, verdict: true })
+export const validateCertificateSigningRequestUpdate = (object: Csr, old: Csr): FieldError[] =>
+  validateCsrUpdate(object, old, { certificate: false, approval: false })
+export const validateCertificateSigningRequestStatusUpdate = (object: Csr, old: Csr): FieldError[] =>
+  validateCsrUpdate(object, old, { certificate: true, approval: false })
+/** Validates an update of the approval subresource. */
+export const validateCertificateSigningRequestApproval = (object: Csr, old: Csr): FieldError[] =>
+  validateCsrUpdate(object, old, { certificate: false, approval: true })
 
-function judge(object: KubeObject, kept: Demands, certificateToo: boolean): FieldError[] {
-  const { spec, status } = read(object)
+function validateCsr(object: Csr, allowances: LegacyAllowances, certificateToo: boolean): FieldError[] {
+  const { spec, status } = object
   const {
     request,
-    usages: asked = [],
+    usages: requestedUsages = [],
     signerName: signer = '',
     expirationSeconds,
-  } = spec ?? ({} as Partial<CertificateSigningRequest['spec']>)
+  }: Partial<CertificateSigningRequest['spec']> = spec ?? {}
   const path = field('spec')
   const errors: FieldError[] = []
   if (!hasBlock(request, 'CERTIFICATE REQUEST'))
     errors.push(invalid(path.child('request'), request, 'PEM block type must be CERTIFICATE REQUEST'))
-  if (asked.length === 0) errors.push(required(path.child('usages')))
-  if (!kept.oldUsages) {
-    errors.push(...each(asked, path.child('usages'), (usage, at) => oneOf(usage, at, usages)))
-    errors.push(...each(asked, path.child('usages'), (usage, at, i) => (asked.indexOf(usage) < i ? [duplicate(at, usage)] : [])))
+  if (requestedUsages.length === 0) errors.push(required(path.child('usages')))
+  if (!allowances.oldUsages) {
+    errors.push(...each(requestedUsages, path.child('usages'), (usage, at) => oneOf(usage, at, usages)))
+    errors.push(
+      ...each(requestedUsages, path.child('usages'), (usage, at, i) => (requestedUsages.indexOf(usage) < i ? [duplicate(at, usage)] : [])),
+    )
   }
   const signerAt = path.child('signerName')
-  if (signer === legacySigner && !kept.oldSigner)
+  if (signer === legacySigner && !allowances.oldSigner)
     errors.push(invalid(signerAt, signer, 'the legacy signerName is not allowed via this API version'))
-  else errors.push(...signerName(signer, signerAt))
+  else errors.push(...validateSignerName(signer, signerAt))
   if (expirationSeconds !== undefined && expirationSeconds < minSeconds)
     errors.push(
       invalid(path.child('expirationSeconds'), expirationSeconds, 'may not specify a duration less than 600 seconds (10 minutes)'),
     )
-  errors.push(...conditionErrors(conditionsOf(object), field('status', 'conditions'), kept))
+  errors.push(...conditionErrors(conditionsOf(object), field('status', 'conditions'), allowances))
   return certificateToo ? [...errors, ...certificateErrors(status?.certificate, field('status', 'certificate'))] : errors
 }
 
-/** The types of its PEM blocks; the text is base64 of PEM. */
+/** Returns the block types of base64-encoded PEM. */
 const blocksOf = (base64: string | undefined): string[] => (base64 ? pemBlocks(atob(base64)).map(({ type }) => type) : [])
 
 const hasBlock = (base64: string | undefined, type: string): boolean => blocksOf(base64)[0] === type
@@ -95,23 +100,27 @@ function certificateErrors(certificate: string | undefined, path: FieldPath): Fi
   return blocks.length > 0 ? [] : [invalid(path, '<certificate data>', 'must contain at least one CERTIFICATE PEM block')]
 }
 
-function conditionErrors(conditions: readonly CertificateSigningRequestCondition[], path: FieldPath, kept: Demands): FieldError[] {
+function conditionErrors(
+  conditions: readonly CertificateSigningRequestCondition[],
+  path: FieldPath,
+  allowances: LegacyAllowances,
+): FieldError[] {
   const seen = new Set<string>()
   return each(conditions, path, ({ type, status }, at) => {
-    const errors = type || kept.oldConditions ? [] : [required(at.child('type'))]
+    const errors = type || allowances.oldConditions ? [] : [required(at.child('type'))]
     if (!status) errors.push(required(at.child('status')))
-    else errors.push(...oneOf(status, at.child('status'), finals.includes(type) ? ['True'] : ['False', 'True', 'Unknown']))
+    else errors.push(...oneOf(status, at.child('status'), finalConditions.includes(type) ? ['True'] : ['False', 'True', 'Unknown']))
     const opposite = type === 'Approved' ? 'Denied' : type === 'Denied' ? 'Approved' : undefined
-    if (opposite && seen.has(opposite) && !kept.bothVerdicts)
+    if (opposite && seen.has(opposite) && !allowances.bothApprovedAndDenied)
       errors.push(invalid(at.child('type'), type, 'Approved and Denied conditions are mutually exclusive'))
-    if (seen.has(type) && !kept.oldConditions) errors.push(duplicate(at.child('type'), type))
+    if (seen.has(type) && !allowances.oldConditions) errors.push(duplicate(at.child('type'), type))
     seen.add(type)
     return errors
   })
 }
 
-/** Conditions as the internal type prints them. */
-function internal(conditions: readonly CertificateSigningRequestCondition[]): unknown {
+/** Returns the conditions as upstream prints its internal type. */
+function internalConditions(conditions: readonly CertificateSigningRequestCondition[]): unknown {
   return conditions.map(({ type, status, reason = '', message = '', lastUpdateTime = null, lastTransitionTime = null }) => ({
     Type: type,
     Status: status,
@@ -122,40 +131,42 @@ function internal(conditions: readonly CertificateSigningRequestCondition[]): un
   }))
 }
 
-function update(object: KubeObject, before: KubeObject, rights: Rights): FieldError[] {
-  const [is, was] = [read(object), read(before)]
+function validateCsrUpdate(object: Csr, before: Csr, writable: WritableFields): FieldError[] {
   const old = conditionsOf(before)
   const types = old.map(({ type }) => type)
-  const oldUsages = was.spec?.usages ?? []
-  const kept: Demands = {
+  const oldUsages = before.spec?.usages ?? []
+  const allowances: LegacyAllowances = {
     oldUsages: oldUsages.some((usage, i) => !usages.includes(usage) || oldUsages.indexOf(usage) < i),
-    oldSigner: was.spec?.signerName === legacySigner,
+    oldSigner: before.spec?.signerName === legacySigner,
     oldConditions: types.includes('') || new Set(types).size < types.length,
-    bothVerdicts: verdicts.every((type) => types.includes(type)),
+    bothApprovedAndDenied: decisions.every((type) => types.includes(type)),
   }
-  const changed = (is.status?.certificate ?? '') !== (was.status?.certificate ?? '')
+  const changed = (object.status?.certificate ?? '') !== (before.status?.certificate ?? '')
   const path = field('status', 'conditions')
   const certificateAt = field('status', 'certificate')
   const errors = [
-    ...kubeMeta(object.metadata),
-    ...wholeMeta(object.metadata, { namespaced: false, nameRule: 'path-segment' }),
-    ...judge(object, kept, changed),
+    ...validateKubeFinalizers(object.metadata),
+    ...validateFullMetadata(object.metadata, { namespaced: false, nameRule: 'path-segment' }),
+    ...validateCsr(object, allowances, changed),
   ]
   const ofType = (list: readonly CertificateSigningRequestCondition[], type: string): CertificateSigningRequestCondition[] =>
     list.filter((condition) => condition.type === type)
-  for (const type of finals)
+  for (const type of finalConditions)
     if (ofType(conditionsOf(object), type).length < ofType(old, type).length)
       errors.push(forbiddenField(path, `updates may not remove a condition of type "${type}"`))
-  if (changed && !rights.certificate) errors.push(forbiddenField(certificateAt, 'updates may not set certificate content'))
-  else if (changed && was.status?.certificate)
+  if (changed && !writable.certificate) errors.push(forbiddenField(certificateAt, 'updates may not set certificate content'))
+  else if (changed && before.status?.certificate)
     errors.push(forbiddenField(certificateAt, 'updates may not modify existing certificate content'))
-  if (rights.verdict) return errors
-  for (const type of verdicts) {
+  if (writable.approval) return errors
+  for (const type of decisions) {
     const [now, then] = [ofType(conditionsOf(object), type), ofType(old, type)]
     if (now.length > then.length) errors.push(forbiddenField(path, `updates may not add a condition of type "${type}"`))
     else if (now.length === then.length && !same(now, then))
       errors.push(
-        forbiddenField(path, `updates may not modify a condition of type "${type}"\n${unifiedDiff(internal(then), internal(now))}`),
+        forbiddenField(
+          path,
+          `updates may not modify a condition of type "${type}"\n${unifiedDiff(internalConditions(then), internalConditions(now))}`,
+        ),
       )
   }
   return errors

@@ -1,66 +1,67 @@
-/** ClusterTrustBundle: certificates that may sign others, each once (pkg/apis/certificates/validation). */
-import { DerError } from '../../../base/der.js'
-import { pemBlocks } from '../../../base/pem.js'
+/** Validates ClusterTrustBundles, which must hold distinct CA certificates (pkg/apis/certificates/validation). */
+import { DerError } from '../../../pki/der.js'
+import { pemBlocks } from '../../../pki/pem.js'
 import { certificateOf } from '../../meta/certificate.js'
-import type { KubeObject } from '../../meta/object.js'
 import type { ClusterTrustBundle } from '../../types/certificates-v1beta1.js'
-import { immutable, kubeMeta, wholeMeta } from '../checks.js'
+import { immutable, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, field, invalid, tooLong } from '../field-path.js'
 import { byteLength, type NameRule } from '../names.js'
-import { isClusterTrustBundleName, signerName } from '../signer-name.js'
+import { isClusterTrustBundleName, validateSignerName } from '../signer-name.js'
 
 const bundleBytesMax = 1024 * 1024
-const specOf = (object: KubeObject): Partial<ClusterTrustBundle['spec']> => (object as unknown as ClusterTrustBundle).spec ?? {}
+const specOf = (object: ClusterTrustBundle): Partial<ClusterTrustBundle['spec']> => object.spec ?? {}
 
-/** How the name of this bundle is judged. */
+/** Returns the bundle's name rule, which depends on its signer. */
 export const bundleNameRule =
-  (object: KubeObject): NameRule =>
+  (object: ClusterTrustBundle): NameRule =>
   (name, prefix) =>
     isClusterTrustBundleName(name, specOf(object).signerName ?? '', prefix)
 
-export const validateClusterTrustBundle = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
+export const validateClusterTrustBundle = (object: ClusterTrustBundle): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
   ...signerErrors(object),
   ...bundleErrors(specOf(object).trustBundle ?? ''),
 ]
 
-/** A bundle that stays as it is, is not read again. */
-export function validateClusterTrustBundleUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [is, was] = [specOf(object), specOf(before)]
+/** An unchanged trustBundle is not parsed again. */
+export function validateClusterTrustBundleUpdate(object: ClusterTrustBundle, old: ClusterTrustBundle): FieldError[] {
+  const [current, previous] = [specOf(object), specOf(old)]
   return [
-    ...wholeMeta(object.metadata, { namespaced: false, nameRule: bundleNameRule(object) }),
+    ...validateFullMetadata(object.metadata, { namespaced: false, nameRule: bundleNameRule(object) }),
     ...signerErrors(object),
-    ...(is.trustBundle === was.trustBundle ? [] : bundleErrors(is.trustBundle ?? '')),
-    ...immutable(is.signerName ?? '', was.signerName ?? '', field('spec', 'signerName')),
+    ...(current.trustBundle === previous.trustBundle ? [] : bundleErrors(current.trustBundle ?? '')),
+    ...immutable(current.signerName ?? '', previous.signerName ?? '', field('spec', 'signerName')),
   ]
 }
 
-function signerErrors(object: KubeObject): FieldError[] {
+function signerErrors(object: ClusterTrustBundle): FieldError[] {
   const signer = specOf(object).signerName
-  return signer ? signerName(signer, field('spec', 'signerName')) : []
+  return signer ? validateSignerName(signer, field('spec', 'signerName')) : []
 }
 
 function bundleErrors(bundle: string): FieldError[] {
   const path = field('spec', 'trustBundle')
   if (byteLength(bundle) > bundleBytesMax) return [tooLong(path, bundleBytesMax)]
-  const wrong = (text: string): FieldError => invalid(path, '<value omitted>', text)
+  const invalidValue = (text: string): FieldError => invalid(path, '<value omitted>', text)
   const blocks = pemBlocks(bundle)
   const errors = blocks.flatMap(({ type, hasHeaders, bytes }, i) => {
-    if (type !== 'CERTIFICATE') return [wrong(`entry ${i} has bad block type: ${type}`)]
-    if (hasHeaders) return [wrong(`entry ${i} has PEM block headers`)]
-    const isAuthority = authority(bytes)
-    if (isAuthority === undefined) return [wrong(`entry ${i} does not parse as X.509`)]
-    return isAuthority ? [] : [wrong(`entry ${i} does not have the CA bit set`)]
+    if (type !== 'CERTIFICATE') return [invalidValue(`entry ${i} has bad block type: ${type}`)]
+    if (hasHeaders) return [invalidValue(`entry ${i} has PEM block headers`)]
+    const isAuthority = isCaCertificate(bytes)
+    if (isAuthority === undefined) return [invalidValue(`entry ${i} does not parse as X.509`)]
+    return isAuthority ? [] : [invalidValue(`entry ${i} does not have the CA bit set`)]
   })
   if (errors.length > 0) return errors
-  if (blocks.length === 0) return [wrong('at least one trust anchor must be provided')]
-  const places = new Map<string, number[]>()
-  for (const [i, { bytes }] of blocks.entries()) places.set(String(bytes), [...(places.get(String(bytes)) ?? []), i])
-  return [...places.values()].flatMap((found) => (found.length > 1 ? [wrong(`duplicate trust anchor (indices [${found.join(' ')}])`)] : []))
+  if (blocks.length === 0) return [invalidValue('at least one trust anchor must be provided')]
+  const indexes = new Map<string, number[]>()
+  for (const [i, { bytes }] of blocks.entries()) indexes.set(String(bytes), [...(indexes.get(String(bytes)) ?? []), i])
+  return [...indexes.values()].flatMap((found) =>
+    found.length > 1 ? [invalidValue(`duplicate trust anchor (indices [${found.join(' ')}])`)] : [],
+  )
 }
 
-/** Whether the certificate may sign others; undefined for what is no certificate. */
-function authority(bytes: Uint8Array): boolean | undefined {
+/** Whether the certificate has the CA bit. Returns undefined if it cannot be parsed. */
+function isCaCertificate(bytes: Uint8Array): boolean | undefined {
   try {
     return certificateOf(bytes).isAuthority
   } catch (error) {

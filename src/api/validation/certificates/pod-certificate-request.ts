@@ -1,20 +1,19 @@
 /**
- * PodCertificateRequest: a kubelet asks a signer for a certificate in a Pod's name, and shows that it has the key
- * (pkg/apis/certificates/validation). What the signer answers is pod-certificate-status.ts's.
+ * Validates PodCertificateRequests, with which a kubelet requests a certificate for a Pod and proves possession of the key
+ * (pkg/apis/certificates/validation). The status is validated in pod-certificate-status.ts.
  */
 import { bytesOfBase64 } from '../../../base/bytes.js'
-import { DerError } from '../../../base/der.js'
+import { DerError } from '../../../pki/der.js'
 import type { StrategyContext } from '../../kind.js'
 import { CertificateRequestError, certificateRequestIn } from '../../meta/certificate-request.js'
-import type { KubeObject } from '../../meta/object.js'
 import { type PublicKey, publicKeyOf } from '../../meta/public-key.js'
 import type { PodCertificateRequest } from '../../types/certificates-v1beta1.js'
-import { dnsSubdomain, entriesOf, kubeMeta, same } from '../checks.js'
-import { userAnnotations } from '../domain-path.js'
-import { type FieldError, type FieldPath, field, invalid, invalidUnshown, required, tooLong } from '../field-path.js'
+import { dnsSubdomain, entriesOf, same, validateKubeFinalizers } from '../checks.js'
+import { validateUserAnnotations } from '../domain-path.js'
+import { type FieldError, type FieldPath, field, invalid, invalidWithoutValue, required, tooLong } from '../field-path.js'
 import { byteLength } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
-import { isKubernetesSigner, signerName } from '../signer-name.js'
+import { isKubernetesSigner, validateSignerName } from '../signer-name.js'
 
 type Spec = PodCertificateRequest['spec']
 
@@ -22,19 +21,19 @@ const uidBytesMax = 128
 const keyBytesMax = 10 * 1024
 const secondsMin = 3600
 const secondsMax = 91 * 86_400
-/** Of signers below kubernetes.io. */
-const ownSecondsMax = 86_400
+/** The limit for signers under kubernetes.io. */
+const kubernetesSignerSecondsMax = 86_400
 const rsaBits = [3072, 4096]
 const path = field('spec')
 
-export const specOf = (object: KubeObject): Spec => (object as unknown as PodCertificateRequest).spec ?? ({} as Spec)
+export const specOf = (object: PodCertificateRequest): Spec => object.spec ?? ({} as Spec)
 
-export function validatePodCertificateRequest(object: KubeObject, context: StrategyContext): FieldError[] {
+export function validatePodCertificateRequest(object: PodCertificateRequest, context: StrategyContext): FieldError[] {
   const spec = specOf(object)
   const errors = [
-    ...kubeMeta(object.metadata),
-    ...signerName(spec.signerName ?? '', path.child('signerName')),
-    ...userAnnotations(spec.unverifiedUserAnnotations, path.child('unverifiedUserAnnotations')),
+    ...validateKubeFinalizers(object.metadata),
+    ...validateSignerName(spec.signerName ?? '', path.child('signerName')),
+    ...validateUserAnnotations(spec.unverifiedUserAnnotations, path.child('unverifiedUserAnnotations')),
     ...dnsSubdomain(spec.podName, path.child('podName')),
     ...uidErrors(spec.podUID, path.child('podUID')),
     ...dnsSubdomain(spec.serviceAccountName, path.child('serviceAccountName')),
@@ -44,23 +43,26 @@ export function validatePodCertificateRequest(object: KubeObject, context: Strat
   ]
   const { maxExpirationSeconds: seconds } = spec
   if (seconds === undefined) return [...errors, required(path.child('maxExpirationSeconds'), 'must be set')]
-  const max = isKubernetesSigner(spec.signerName ?? '') ? ownSecondsMax : secondsMax
+  const max = isKubernetesSigner(spec.signerName ?? '') ? kubernetesSignerSecondsMax : secondsMax
   if (seconds < secondsMin || seconds > max)
     errors.push(invalid(path.child('maxExpirationSeconds'), seconds, `must be in the range [${secondsMin}, ${max}]`))
   const { stubPKCS10Request: request, pkixPublicKey: key, proofOfPossession: proof } = spec
   if (request && !key && !proof) return [...errors, ...requestErrors(bytesOfBase64(request), context)]
   if (!request && key && proof) return [...errors, ...keyErrors(spec, context)]
-  return [...errors, invalidUnshown(path, 'exactly one of (stubPKCS10Request) or (pkixPublicKey, proofOfPossession) must be set')]
+  return [...errors, invalidWithoutValue(path, 'exactly one of (stubPKCS10Request) or (pkixPublicKey, proofOfPossession) must be set')]
 }
 
-/** Nothing of the spec changes. */
-export function validatePodCertificateRequestUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [is, was] = [specOf(object), specOf(before)]
-  return [...kubeMeta(object.metadata), ...(same(is, was) ? [] : [invalid(path, internal(is), fieldImmutable)])]
+/** The spec is immutable. */
+export function validatePodCertificateRequestUpdate(object: PodCertificateRequest, old: PodCertificateRequest): FieldError[] {
+  const [current, previous] = [specOf(object), specOf(old)]
+  return [
+    ...validateKubeFinalizers(object.metadata),
+    ...(same(current, previous) ? [] : [invalid(path, internalSpec(current), fieldImmutable)]),
+  ]
 }
 
-/** The spec as the internal type prints it. */
-const internal = (spec: Spec): unknown => ({
+/** Returns the spec as upstream prints its internal type. */
+const internalSpec = (spec: Spec): unknown => ({
   SignerName: spec.signerName,
   PodName: spec.podName,
   PodUID: spec.podUID,
@@ -87,17 +89,18 @@ function requestErrors(bytes: Uint8Array, { verify }: StrategyContext): FieldErr
     const { publicKey, algorithm, signed, signature } = certificateRequestIn(bytes)
     const weak = strengthErrors(publicKeyOf(publicKey), at, 'P256, P384, or P521')
     if (weak) return weak
-    return verify?.(publicKey, algorithm, signed, signature) === false ? [invalidUnshown(at, 'invalid signature')] : []
+    return verify?.(publicKey, algorithm, signed, signature) === false ? [invalidWithoutValue(at, 'invalid signature')] : []
   } catch (error) {
-    if (error instanceof CertificateRequestError || error instanceof DerError) return [invalidUnshown(at, 'must be a valid PKCS#10 CSR')]
+    if (error instanceof CertificateRequestError || error instanceof DerError)
+      return [invalidWithoutValue(at, 'must be a valid PKCS#10 CSR')]
     throw error
   }
 }
 
-/** By which algorithm each kind of key signs the Pod's uid. */
-const proofs = { ecdsa: '1.2.840.10045.4.3.2', rsa: '1.2.840.113549.1.1.10', ed25519: '1.3.101.112' } as const
+/** The OID of the signature algorithm with which each key type signs the Pod's UID. */
+const proofAlgorithms = { ecdsa: '1.2.840.10045.4.3.2', rsa: '1.2.840.113549.1.1.10', ed25519: '1.3.101.112' } as const
 
-/** The older way: a key, and the Pod's uid signed by it. */
+/** Validates the older form of the proof: a public key and a signature of the Pod's UID. */
 function keyErrors({ pkixPublicKey = '', proofOfPossession = '', podUID }: Spec, { verify }: StrategyContext): FieldError[] {
   const [at, proofAt] = [path.child('pkixPublicKey'), path.child('proofOfPossession')]
   const [bytes, proof] = [bytesOfBase64(pkixPublicKey), bytesOfBase64(proofOfPossession)]
@@ -113,15 +116,15 @@ function keyErrors({ pkixPublicKey = '', proofOfPossession = '', podUID }: Spec,
   if (key.type === 'other') return [invalid(at, pkixPublicKey, unknownKey)]
   const weak = strengthErrors(key, at, 'P256 or P384')
   if (weak) return weak
-  const proven = verify?.(bytes, proofs[key.type], new TextEncoder().encode(podUID), proof)
-  return proven === false ? [invalidUnshown(proofAt, 'could not verify proof-of-possession signature')] : []
+  const proven = verify?.(bytes, proofAlgorithms[key.type], new TextEncoder().encode(podUID), proof)
+  return proven === false ? [invalidWithoutValue(proofAt, 'could not verify proof-of-possession signature')] : []
 }
 
 const unknownKey = 'unknown public key type; supported types are Ed25519, ECDSA, and RSA'
 
-/** Undefined for a key that is strong enough. */
+/** Returns undefined if the key's type and size are allowed. */
 function strengthErrors(key: PublicKey, at: FieldPath, curves: string): FieldError[] | undefined {
-  if (key.type === 'other') return [invalidUnshown(at, unknownKey)]
+  if (key.type === 'other') return [invalidWithoutValue(at, unknownKey)]
   if (key.type === 'ecdsa' && key.curve === 'P-224')
     return [invalid(at, `curve ${key.curve}`, `elliptic public keys must use curve ${curves}`)]
   if (key.type === 'rsa' && !rsaBits.includes(key.bits))

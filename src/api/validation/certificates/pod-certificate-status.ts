@@ -1,66 +1,70 @@
 /**
- * The status of a PodCertificateRequest: one verdict, once; with a certificate for the key that was asked with, and times that are
- * the certificate's own (ValidatePodCertificateRequestStatusUpdate).
+ * Validates the status of a PodCertificateRequest (ValidatePodCertificateRequestStatusUpdate). It can be set once, to Issued, Denied or
+ * Failed. An issued certificate must match the requested key and the times in the status.
  */
 import { bytesOfBase64, sameBytes } from '../../../base/bytes.js'
-import { DerError } from '../../../base/der.js'
-import { type PemBlock, pemBlocks } from '../../../base/pem.js'
+import { DerError } from '../../../pki/der.js'
+import { type PemBlock, pemBlocks } from '../../../pki/pem.js'
 import type { StrategyContext } from '../../kind.js'
 import { type Certificate, certificateOf } from '../../meta/certificate.js'
 import { certificateRequestIn } from '../../meta/certificate-request.js'
-import type { KubeObject } from '../../meta/object.js'
 import { parseTime } from '../../meta/time.js'
 import type { PodCertificateRequest } from '../../types/certificates-v1beta1.js'
-import { each, kubeMeta, same } from '../checks.js'
-import { conditions } from '../conditions.js'
-import { type FieldError, field, invalid, invalidUnshown, notSupported, required, tooLong } from '../field-path.js'
+import { each, same, validateKubeFinalizers } from '../checks.js'
+import { validateConditions } from '../conditions.js'
+import { type FieldError, field, invalid, invalidWithoutValue, notSupported, required, tooLong } from '../field-path.js'
 import { byteLength } from '../names.js'
 import { specOf } from './pod-certificate-request.js'
 
 type Status = NonNullable<PodCertificateRequest['status']>
 
-const verdicts = ['Issued', 'Denied', 'Failed']
+const terminalConditions = ['Issued', 'Denied', 'Failed']
 const chainBytesMax = 100 * 1024
 const minuteMs = 60_000
-/** What the certificate's beginning may differ from the server's clock. */
+/** The maximum difference between notBefore and the server's clock. */
 const skewMs = 5 * minuteMs
 const lifetimeMsMin = 60 * minuteMs
-/** How long after its beginning and before its end a certificate is renewed. */
+/** The minimum distance of beginRefreshAt from notBefore and notAfter. */
 const marginMs = 10 * minuteMs
 const path = field('status')
 const chainAt = path.child('certificateChain')
 
-const statusOf = (object: KubeObject): Status => (object as unknown as PodCertificateRequest).status ?? {}
-const verdictOf = ({ conditions: list = [] }: Status): string | undefined =>
-  list.find(({ type, status }) => status === 'True' && verdicts.includes(type))?.type
+const statusOf = (object: PodCertificateRequest): Status => object.status ?? {}
+const terminalConditionOf = ({ conditions: list = [] }: Status): string | undefined =>
+  list.find(({ type, status }) => status === 'True' && terminalConditions.includes(type))?.type
 
-export function validatePodCertificateStatus(object: KubeObject, before: KubeObject, context: StrategyContext): FieldError[] {
-  const metaErrors = kubeMeta(object.metadata)
+export function validatePodCertificateStatus(
+  object: PodCertificateRequest,
+  old: PodCertificateRequest,
+  context: StrategyContext,
+): FieldError[] {
+  const metaErrors = validateKubeFinalizers(object.metadata)
   if (metaErrors.length > 0) return metaErrors
-  const [is, was] = [statusOf(object), statusOf(before)]
-  const errors = [...verdictErrors(is), ...conditions(is.conditions, path.child('conditions'))]
+  const [current, previous] = [statusOf(object), statusOf(old)]
+  const errors = [...validateTerminalConditions(current), ...validateConditions(current.conditions, path.child('conditions'))]
   if (errors.length > 0) return errors
-  const unless = (good: boolean, text: string): FieldError[] => (good ? [] : [invalidUnshown(path, text)])
-  if (verdictOf(was) !== undefined) return unless(same(is, was), 'immutable after PodCertificateRequest is issued, denied, or failed')
-  switch (verdictOf(is)) {
+  const unless = (good: boolean, text: string): FieldError[] => (good ? [] : [invalidWithoutValue(path, text)])
+  if (terminalConditionOf(previous) !== undefined)
+    return unless(same(current, previous), 'immutable after PodCertificateRequest is issued, denied, or failed')
+  switch (terminalConditionOf(current)) {
     case undefined:
-      return unless(same(is, was), 'status is immutable unless transitioning to "Issued", "Denied", or "Failed"')
+      return unless(same(current, previous), 'status is immutable unless transitioning to "Issued", "Denied", or "Failed"')
     case 'Issued':
-      return issueErrors(is, before, context)
+      return validateIssued(current, old, context)
     default:
       return unless(
-        same(is, { conditions: is.conditions }),
+        same(current, { conditions: current.conditions }),
         'non-condition status fields must be empty when denying or failing the PodCertificateRequest',
       )
   }
 }
 
-function verdictErrors({ conditions: list }: Status): FieldError[] {
+function validateTerminalConditions({ conditions: list }: Status): FieldError[] {
   let known = 0
   return each(list, path.child('conditions'), ({ type, status }, _at, i) => {
     // Upstream's paths have a dot before the index here.
     const at = path.child('conditions', `[${i}]`)
-    if (!verdicts.includes(type)) return [notSupported(at.child('type'), type, verdicts)]
+    if (!terminalConditions.includes(type)) return [notSupported(at.child('type'), type, terminalConditions)]
     const text = 'There may be at most one condition with type "Issued", "Denied", or "Failed"'
     return [
       ...(++known > 1 ? [invalid(at.child('type'), type, text)] : []),
@@ -69,25 +73,25 @@ function verdictErrors({ conditions: list }: Status): FieldError[] {
   })
 }
 
-function issueErrors(status: Status, request: KubeObject, { now }: StrategyContext): FieldError[] {
+function validateIssued(status: Status, request: PodCertificateRequest, { now }: StrategyContext): FieldError[] {
   const { certificateChain: chain = '' } = status
   if (byteLength(chain) > chainBytesMax) return [tooLong(chainAt, chainBytesMax)]
-  const wrong = (text: string): FieldError[] => [invalid(chainAt, chain, text)]
+  const invalidValue = (text: string): FieldError[] => [invalid(chainAt, chain, text)]
   const [first, ...others] = pemBlocks(chain)
-  if (!first) return wrong('issued certificate chain must contain at least one certificate')
-  if (first.type !== 'CERTIFICATE') return wrong('issued certificate chain must consist entirely of CERTIFICATE PEM blocks')
+  if (!first) return invalidValue('issued certificate chain must contain at least one certificate')
+  if (first.type !== 'CERTIFICATE') return invalidValue('issued certificate chain must consist entirely of CERTIFICATE PEM blocks')
   const leaf = certificateIn(first)
-  if (!leaf) return wrong('leaf certificate does not parse as valid X.509')
+  if (!leaf) return invalidValue('leaf certificate does not parse as valid X.509')
   const errors = nameErrors(leaf)
   if (!sameBytes(leaf.publicKey, keyOf(request)))
-    return [...errors, ...wrong('leaf certificate was not issued to the requested public key')]
-  errors.push(...absentTimes(status))
+    return [...errors, ...invalidValue('leaf certificate was not issued to the requested public key')]
+  errors.push(...validateTimesPresent(status))
   if (errors.length > 0) return errors
   const times = timeErrors(status, leaf, { now, maxMs: (specOf(request).maxExpirationSeconds ?? 0) * 1000 })
   if (times) return [times]
   for (const other of others) {
-    if (other.type !== 'CERTIFICATE') return wrong('issued certificate chain must consist entirely of CERTFICATE PEM blocks')
-    if (!certificateIn(other)) return wrong('intermediate certificate does not parse as valid X.509')
+    if (other.type !== 'CERTIFICATE') return invalidValue('issued certificate chain must consist entirely of CERTFICATE PEM blocks')
+    if (!certificateIn(other)) return invalidValue('intermediate certificate does not parse as valid X.509')
   }
   return []
 }
@@ -101,8 +105,8 @@ function certificateIn({ bytes }: PemBlock): Certificate | undefined {
   }
 }
 
-/** The key that the certificate is asked for. */
-function keyOf(request: KubeObject): Uint8Array {
+/** Returns the public key in the request. */
+function keyOf(request: PodCertificateRequest): Uint8Array {
   const { stubPKCS10Request: stub, pkixPublicKey } = specOf(request)
   return stub ? certificateRequestIn(bytesOfBase64(stub)).publicKey : bytesOfBase64(pkixPublicKey ?? '')
 }
@@ -113,11 +117,11 @@ function nameErrors({ dnsNames, emailAddresses }: Certificate): FieldError[] {
     ...(name.includes('..') ? [invalid(chainAt, name, "leaf certificate's DNSName should not contain '..'")] : []),
     ...(/^\.|\.$/.test(name) ? [invalid(chainAt, name, "leaf certificate's DNSName should not start or end with '.'")] : []),
   ])
-  const strange = emailAddresses.filter((address) => !/^[^\s@<>,;:"()[\]\\]+@[^\s@<>,;:"()\\]+$/.test(address))
-  return [...errors, ...strange.map((address) => invalid(chainAt, address, 'leaf certificate should not contain invalid EmailAddress'))]
+  const malformed = emailAddresses.filter((address) => !/^[^\s@<>,;:"()[\]\\]+@[^\s@<>,;:"()\\]+$/.test(address))
+  return [...errors, ...malformed.map((address) => invalid(chainAt, address, 'leaf certificate should not contain invalid EmailAddress'))]
 }
 
-function absentTimes({ notBefore, notAfter, beginRefreshAt }: Status): FieldError[] {
+function validateTimesPresent({ notBefore, notAfter, beginRefreshAt }: Status): FieldError[] {
   const text = 'must be present and consistent with the issued certificate'
   return [
     ...(notBefore ? [] : [required(path.child('notBefore'), text)]),
@@ -128,7 +132,7 @@ function absentTimes({ notBefore, notAfter, beginRefreshAt }: Status): FieldErro
   ]
 }
 
-/** The first thing that is wrong with the times. */
+/** Returns the first error in the status's times. */
 function timeErrors(
   { notBefore = '', notAfter = '', beginRefreshAt = '' }: Status,
   leaf: Certificate,

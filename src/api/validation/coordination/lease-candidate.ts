@@ -1,18 +1,17 @@
-/** LeaseCandidate: who could hold a Lease, and which versions it is of. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates LeaseCandidates. */
 import type { LeaseCandidate } from '../../types/coordination-v1beta1.js'
 import { immutable } from '../checks.js'
 import { type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
 import { compareSemver, parseSemver, type Version } from '../semver.js'
-import { leaseStrategy, oldestEmulationVersion } from './lease-strategy.js'
+import { oldestEmulationVersion, validateLeaseStrategy } from './lease-strategy.js'
 
-/** What Go has in place of a version that it could not read. */
+/** Go's zero value, which upstream uses for a version that does not parse. */
 const zero: Version = { numbers: [0n, 0n, 0n], preRelease: [] }
 const path = field('spec')
-const specOf = (object: KubeObject): LeaseCandidate['spec'] => (object as unknown as Partial<LeaseCandidate>).spec ?? emptySpec
+const specOf = (object: LeaseCandidate): LeaseCandidate['spec'] => object.spec ?? emptySpec
 const emptySpec = { leaseName: '', binaryVersion: '', strategy: '' }
 
-export function validateLeaseCandidate(object: KubeObject): FieldError[] {
+export function validateLeaseCandidate(object: LeaseCandidate): FieldError[] {
   const { leaseName, emulationVersion = '', binaryVersion = '', strategy = '' } = specOf(object)
   const errors = leaseName ? [] : [required(path.child('leaseName'))]
   const emulated = version(emulationVersion, path.child('emulationVersion'), errors)
@@ -23,7 +22,7 @@ export function validateLeaseCandidate(object: KubeObject): FieldError[] {
   if (strategy === '') return [...errors, required(path.child('strategy'))]
   if (strategy === oldestEmulationVersion && compareSemver(emulated, zero) === 0)
     errors.push(required(path.child('emulationVersion'), "must be specified when `strategy` is 'OldestEmulationVersion'"))
-  return [...errors, ...leaseStrategy(strategy, path.child('strategy'))]
+  return [...errors, ...validateLeaseStrategy(strategy, path.child('strategy'))]
 }
 
 function version(text: string, at: FieldPath, errors: FieldError[]): Version {
@@ -33,7 +32,7 @@ function version(text: string, at: FieldPath, errors: FieldError[]): Version {
   return zero
 }
 
-export const validateLeaseCandidateUpdate = (object: KubeObject, before: KubeObject): FieldError[] => [
+export const validateLeaseCandidateUpdate = (object: LeaseCandidate, old: LeaseCandidate): FieldError[] => [
   ...validateLeaseCandidate(object),
-  ...immutable(specOf(object).leaseName ?? '', specOf(before).leaseName ?? '', path.child('leaseName')),
+  ...immutable(specOf(object).leaseName ?? '', specOf(old).leaseName ?? '', path.child('leaseName')),
 ]

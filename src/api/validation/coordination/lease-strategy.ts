@@ -1,12 +1,12 @@
-/** How the holder of a Lease is chosen: by a strategy of Kubernetes' own, or by one under a domain. */
-import { judged, oneOf } from '../checks.js'
+/** Validates the leader election strategy of a Lease or LeaseCandidate: a built-in name, or a domain-prefixed one. */
+import { oneOf, validateString } from '../checks.js'
 import type { FieldError, FieldPath } from '../field-path.js'
 import { isQualifiedName } from '../names.js'
 
 export const oldestEmulationVersion = 'OldestEmulationVersion'
 
-/** ValidateCoordinatedLeaseStrategy, which names the field twice. */
-export function leaseStrategy(strategy: string, path: FieldPath): FieldError[] {
+/** Like upstream's ValidateCoordinatedLeaseStrategy, it repeats "strategy" in the error path. */
+export function validateLeaseStrategy(strategy: string, path: FieldPath): FieldError[] {
   const at = path.child('strategy')
-  return strategy.includes('/') ? judged(strategy, at, isQualifiedName) : oneOf(strategy, at, [oldestEmulationVersion])
+  return strategy.includes('/') ? validateString(strategy, at, isQualifiedName) : oneOf(strategy, at, [oldestEmulationVersion])
 }

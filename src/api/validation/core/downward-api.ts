@@ -1,9 +1,9 @@
-/** What containers may ask about their own Pod: the fields and resources of the downward API. */
+/** Validates the field and resource selectors of the downward API. */
 import type { ObjectFieldSelector, ResourceFieldSelector } from '../../types/core-v1.js'
 import { qualifiedName, quantityOf } from '../checks.js'
 import { type FieldError, type FieldPath, invalid, notSupported, required } from '../field-path.js'
 
-/** The fields that environment variables may show. */
+/** The fields that an environment variable can select. */
 export const envFields = [
   'metadata.name',
   'metadata.namespace',
@@ -15,26 +15,26 @@ export const envFields = [
   'status.podIP',
   'status.podIPs',
 ]
-/** The fields that files of a volume may show. */
+/** The fields that a downwardAPI volume can select. */
 export const volumeFields = ['metadata.annotations', 'metadata.labels', 'metadata.name', 'metadata.namespace', 'metadata.uid']
 
-/** All fields that have a label at all (ConvertDownwardAPIFieldLabel). */
+/** All fields that ConvertDownwardAPIFieldLabel accepts. */
 const labelled = new Set([...envFields, ...volumeFields, 'spec.restartPolicy', 'spec.schedulerName', 'status.phase', 'spec.host'])
 
-/** `metadata.labels['a/b']` in its two parts; undefined without a subscript. */
+/** Splits `metadata.labels['a/b']` into path and key. Returns undefined if there is no subscript. */
 function subscripted(path: string): { readonly path: string; readonly key: string } | undefined {
   const start = path.indexOf("['")
   return path.endsWith("']") && start > 0 ? { path: path.slice(0, start), key: path.slice(start + 2, -2) } : undefined
 }
 
-export function fieldSelector(
+export function validateFieldSelector(
   { apiVersion = '', fieldPath = '' }: ObjectFieldSelector,
   path: FieldPath,
   known: readonly string[],
 ): FieldError[] {
   if (!apiVersion) return [required(path.child('apiVersion'))]
   if (!fieldPath) return [required(path.child('fieldPath'))]
-  const unknown = (why: string): FieldError[] => [invalid(path.child('fieldPath'), fieldPath, `error converting fieldPath: ${why}`)]
+  const unknown = (message: string): FieldError[] => [invalid(path.child('fieldPath'), fieldPath, `error converting fieldPath: ${message}`)]
   if (apiVersion !== 'v1') return unknown(`unsupported pod version: ${apiVersion}`)
   const part = subscripted(fieldPath)
   if (part?.path === 'metadata.annotations') return qualifiedName(part.key.toLowerCase(), path)
@@ -56,7 +56,7 @@ const resources = [
 const isHugePages = (resource: string): boolean => /^(requests|limits)\.hugepages-/.test(resource)
 const sizes = ['1', '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi', '1Gi', '1Ti', '1Pi', '1Ei']
 
-export function resourceSelector(
+export function validateResourceSelector(
   { containerName, resource = '', divisor }: ResourceFieldSelector,
   path: FieldPath,
   where: 'env' | 'volume',
@@ -66,8 +66,8 @@ export function resourceSelector(
   else if (!resource) errors.push(required(path.child('resource')))
   else if (!resources.includes(resource) && !isHugePages(resource)) errors.push(notSupported(path.child('resource'), resource, resources))
   if (divisor === undefined || quantityOf(divisor).isZero()) return errors
-  const wrong = wrongDivisor(resource, quantityOf(divisor).toString())
-  return wrong ? [...errors, invalid(path.child('divisor'), resource, wrong)] : errors
+  const message = wrongDivisor(resource, quantityOf(divisor).toString())
+  return message ? [...errors, invalid(path.child('divisor'), resource, message)] : errors
 }
 
 function wrongDivisor(resource: string, divisor: string): string | undefined {

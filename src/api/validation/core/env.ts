@@ -1,26 +1,26 @@
-/** Environment variables of a container: names, and where values come from. */
+/** Validates a container's env and envFrom. */
 import type { EnvFromSource, EnvVar, FileKeySelector } from '../../types/core-v1.js'
-import { demanded, dnsLabel, dnsSubdomain, each, judged } from '../checks.js'
+import { dnsLabel, dnsSubdomain, each, requiredString, validateString } from '../checks.js'
 import { type FieldError, type FieldPath, invalid, required } from '../field-path.js'
 import { isConfigMapKey, isRelaxedEnvVarName, nameRules } from '../names.js'
-import { noBacksteps } from '../paths.js'
-import { envFields, fieldSelector, resourceSelector } from './downward-api.js'
+import { validateNoBacksteps } from '../paths.js'
+import { envFields, validateFieldSelector, validateResourceSelector } from './downward-api.js'
 
-export const envVars = (vars: readonly EnvVar[] | undefined, path: FieldPath): FieldError[] =>
+export const validateEnvVars = (vars: readonly EnvVar[] | undefined, path: FieldPath): FieldError[] =>
   each(vars, path, (variable, at) => [
-    ...demanded(variable.name, at.child('name'), isRelaxedEnvVarName),
-    ...valueFrom(variable, at.child('valueFrom')),
+    ...requiredString(variable.name, at.child('name'), isRelaxedEnvVarName),
+    ...validateValueFrom(variable, at.child('valueFrom')),
   ])
 
-function valueFrom({ value, valueFrom: from }: EnvVar, path: FieldPath): FieldError[] {
+function validateValueFrom({ value, valueFrom: from }: EnvVar, path: FieldPath): FieldError[] {
   if (!from) return []
   const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef } = from
   const errors: FieldError[] = []
-  if (fieldRef) errors.push(...fieldSelector(fieldRef, path.child('fieldRef'), envFields))
-  if (resourceFieldRef) errors.push(...resourceSelector(resourceFieldRef, path.child('resourceFieldRef'), 'env'))
-  if (configMapKeyRef) errors.push(...keySelector(configMapKeyRef, path.child('configMapKeyRef')))
-  if (secretKeyRef) errors.push(...keySelector(secretKeyRef, path.child('secretKeyRef')))
-  if (fileKeyRef) errors.push(...fileKeySelector(fileKeyRef, path.child('fileKeyRef')))
+  if (fieldRef) errors.push(...validateFieldSelector(fieldRef, path.child('fieldRef'), envFields))
+  if (resourceFieldRef) errors.push(...validateResourceSelector(resourceFieldRef, path.child('resourceFieldRef'), 'env'))
+  if (configMapKeyRef) errors.push(...validateKeySelector(configMapKeyRef, path.child('configMapKeyRef')))
+  if (secretKeyRef) errors.push(...validateKeySelector(secretKeyRef, path.child('secretKeyRef')))
+  if (fileKeyRef) errors.push(...validateFileKeySelector(fileKeyRef, path.child('fileKeyRef')))
   const given = [fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef].filter(Boolean).length
   if (given === 0)
     errors.push(invalid(path, '', 'must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, `secretKeyRef` or `fileKeyRef`'))
@@ -29,23 +29,23 @@ function valueFrom({ value, valueFrom: from }: EnvVar, path: FieldPath): FieldEr
   return errors
 }
 
-const keySelector = ({ name = '', key }: { readonly name?: string | undefined; readonly key: string }, path: FieldPath): FieldError[] => [
-  ...dnsSubdomain(name, path.child('name')),
-  ...demanded(key, path.child('key'), isConfigMapKey),
-]
+const validateKeySelector = (
+  { name = '', key }: { readonly name?: string | undefined; readonly key: string },
+  path: FieldPath,
+): FieldError[] => [...dnsSubdomain(name, path.child('name')), ...requiredString(key, path.child('key'), isConfigMapKey)]
 
-const fileKeySelector = ({ key, volumeName, path: file }: FileKeySelector, path: FieldPath): FieldError[] => [
-  ...demanded(key, path.child('key'), isRelaxedEnvVarName),
+const validateFileKeySelector = ({ key, volumeName, path: file }: FileKeySelector, path: FieldPath): FieldError[] => [
+  ...requiredString(key, path.child('key'), isRelaxedEnvVarName),
   ...(volumeName ? dnsLabel(volumeName, path.child('volumeName')) : [required(path.child('volumeName'))]),
-  ...(file ? noBacksteps(file, path.child('path')) : [required(path.child('path'))]),
+  ...(file ? validateNoBacksteps(file, path.child('path')) : [required(path.child('path'))]),
 ]
 
-export function envFrom(sources: readonly EnvFromSource[] | undefined, path: FieldPath): FieldError[] {
+export function validateEnvFrom(sources: readonly EnvFromSource[] | undefined, path: FieldPath): FieldError[] {
   return each(sources, path, ({ prefix, configMapRef, secretRef }, at) => {
-    const errors = prefix ? judged(prefix, at.child('prefix'), isRelaxedEnvVarName) : []
-    if (configMapRef) errors.push(...demanded(configMapRef.name, at.child('configMapRef', 'name'), isNamePrefix))
-    if (secretRef) errors.push(...demanded(secretRef.name, at.child('secretRef', 'name'), isNamePrefix))
-    // Upstream points at the list, not at the item.
+    const errors = prefix ? validateString(prefix, at.child('prefix'), isRelaxedEnvVarName) : []
+    if (configMapRef) errors.push(...requiredString(configMapRef.name, at.child('configMapRef', 'name'), isNamePrefix))
+    if (secretRef) errors.push(...requiredString(secretRef.name, at.child('secretRef', 'name'), isNamePrefix))
+    // Upstream's error path is the list, not the item.
     if (!configMapRef && !secretRef) errors.push(invalid(path, '', 'must specify one of: `configMapRef` or `secretRef`'))
     else if (configMapRef && secretRef) errors.push(invalid(path, '', 'may not have more than one field specified at a time'))
     return errors

@@ -1,13 +1,12 @@
-/** Events in both forms. The rules of the new form are told in the words of the fields of old (events.go upstream). */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates core/v1 and events.k8s.io/v1 Events. As in upstream's events.go, errors of both use the core/v1 field names. */
 import type { Event } from '../../types/core-v1.js'
-import type { Event as NewEvent } from '../../types/events-v1.js'
-import { dnsSubdomain, immutable, kubeMeta, qualifiedName } from '../checks.js'
+import type { Event as EventsV1Event } from '../../types/events-v1.js'
+import { dnsSubdomain, immutable, qualifiedName, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, field, invalid, required } from '../field-path.js'
 import { byteLength } from '../names.js'
 
-/** What both forms say, under the names of old. */
-interface Said {
+/** The fields that both versions have. */
+interface EventFields {
   readonly namespace: string
   readonly involved: Event['involvedObject'] | undefined
   readonly eventTime: string | undefined
@@ -25,10 +24,9 @@ interface Said {
   readonly related: unknown
 }
 
-function oldForm(object: KubeObject): Said {
-  const event = object as unknown as Event
+function fromCoreEvent(event: Event): EventFields {
   return {
-    namespace: object.metadata.namespace ?? '',
+    namespace: event.metadata.namespace ?? '',
     involved: event.involvedObject,
     eventTime: event.eventTime,
     reason: event.reason ?? '',
@@ -46,10 +44,9 @@ function oldForm(object: KubeObject): Said {
   }
 }
 
-function newForm(object: KubeObject): Said {
-  const event = object as unknown as NewEvent
+function fromEventsV1(event: EventsV1Event): EventFields {
   return {
-    namespace: object.metadata.namespace ?? '',
+    namespace: event.metadata.namespace ?? '',
     involved: event.regarding,
     eventTime: event.eventTime,
     reason: event.reason ?? '',
@@ -70,34 +67,38 @@ function newForm(object: KubeObject): Said {
 const shortMax = 128
 const messageMax = 1024
 
-function common(event: Said, reporterField: string): FieldError[] {
+function validateEventFields(event: EventFields, reporterField: string): FieldError[] {
   const { namespace, eventTime } = event
-  const about = event.involved?.namespace ?? ''
-  const astray = invalid(field('involvedObject', 'namespace'), about, 'does not match event.namespace')
+  const involvedNamespace = event.involved?.namespace ?? ''
+  const namespaceMismatch = invalid(field('involvedObject', 'namespace'), involvedNamespace, 'does not match event.namespace')
   const errors: FieldError[] = []
   if (!eventTime) {
-    if (about ? namespace !== about : namespace !== '' && namespace !== 'default') errors.push(astray)
+    if (involvedNamespace ? namespace !== involvedNamespace : namespace !== '' && namespace !== 'default') errors.push(namespaceMismatch)
   } else {
     const tooLong = (name: string, text: string, max: number): FieldError[] =>
       byteLength(text) > max ? [invalid(field(name), '', `can have at most ${max} characters`)] : []
-    const demanded = (name: string, text: string): FieldError[] => (text ? tooLong(name, text, shortMax) : [required(field(name))])
-    if (!about && namespace !== 'default' && namespace !== 'kube-system') errors.push(astray)
+    const requiredShortText = (name: string, text: string): FieldError[] => (text ? tooLong(name, text, shortMax) : [required(field(name))])
+    if (!involvedNamespace && namespace !== 'default' && namespace !== 'kube-system') errors.push(namespaceMismatch)
     if (!event.reporter) errors.push(required(field(reporterField)))
-    errors.push(...qualifiedName(event.reporter, field(reporterField)), ...demanded('reportingInstance', event.instance))
-    errors.push(...demanded('action', event.action), ...demanded('reason', event.reason), ...tooLong('message', event.message, messageMax))
+    errors.push(...qualifiedName(event.reporter, field(reporterField)), ...requiredShortText('reportingInstance', event.instance))
+    errors.push(
+      ...requiredShortText('action', event.action),
+      ...requiredShortText('reason', event.reason),
+      ...tooLong('message', event.message, messageMax),
+    )
   }
   return [...errors, ...dnsSubdomain(namespace, field('namespace'))]
 }
 
-export const validateEvent = (object: KubeObject): FieldError[] => common(oldForm(object), 'reportingComponent')
+export const validateEvent = (object: Event): FieldError[] => validateEventFields(fromCoreEvent(object), 'reportingComponent')
 
-export function validateNewEvent(object: KubeObject): FieldError[] {
-  const event = newForm(object)
+export function validateEventsV1(object: EventsV1Event): FieldError[] {
+  const event = fromEventsV1(object)
   const unset = (name: string, given: unknown): FieldError[] => (given ? [invalid(field(name), '', 'needs to be unset')] : [])
   return [
-    ...kubeMeta(object.metadata),
-    ...common(event, 'reportingController'),
-    ...series(event),
+    ...validateKubeFinalizers(object.metadata),
+    ...validateEventFields(event, 'reportingController'),
+    ...validateSeries(event),
     ...(event.eventTime ? [] : [required(field('eventTime'))]),
     ...(event.type === 'Normal' || event.type === 'Warning' ? [] : [invalid(field('type'), '', `has invalid value: ${event.type}`)]),
     ...unset('firstTimestamp', event.firstTimestamp),
@@ -107,7 +108,7 @@ export function validateNewEvent(object: KubeObject): FieldError[] {
   ]
 }
 
-function series({ series: given }: Said): FieldError[] {
+function validateSeries({ series: given }: EventFields): FieldError[] {
   if (!given) return []
   return [
     ...((given.count ?? 0) < 2 ? [invalid(field('series.count'), '', 'should be at least 2')] : []),
@@ -115,34 +116,34 @@ function series({ series: given }: Said): FieldError[] {
   ]
 }
 
-/** Only the series of an event goes on. */
-export function validateNewEventUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [event, old] = [newForm(object), newForm(before)]
-  const kept = (name: string, is: unknown, was: unknown): FieldError[] => immutable(is, was, field(name))
+/** Only the series may change. */
+export function validateEventsV1Update(object: EventsV1Event, before: EventsV1Event): FieldError[] {
+  const [event, old] = [fromEventsV1(object), fromEventsV1(before)]
+  const unchanged = (name: string, current: unknown, previous: unknown): FieldError[] => immutable(current, previous, field(name))
   return [
-    ...kubeMeta(object.metadata),
-    ...common(event, 'reportingController'),
-    ...(JSON.stringify(event.series) === JSON.stringify(old.series) ? [] : series(event)),
-    ...kept('involvedObject', goReference(event.involved), goReference(old.involved)),
-    ...kept('reason', event.reason, old.reason),
-    ...kept('message', event.message, old.message),
-    ...kept('source', goSource(event.source), goSource(old.source)),
-    ...kept('firstTimestamp', event.firstTimestamp ?? null, old.firstTimestamp ?? null),
-    ...kept('lastTimestamp', event.lastTimestamp ?? null, old.lastTimestamp ?? null),
-    ...kept('count', event.count, old.count),
-    ...kept('reason', event.reason, old.reason),
-    ...kept('type', event.type, old.type),
-    ...kept('eventTime', event.eventTime ?? null, old.eventTime ?? null),
-    ...kept('action', event.action, old.action),
-    ...kept('related', event.related ?? null, old.related ?? null),
-    ...kept('reportingController', event.reporter, old.reporter),
-    ...kept('reportingInstance', event.instance, old.instance),
+    ...validateKubeFinalizers(object.metadata),
+    ...validateEventFields(event, 'reportingController'),
+    ...(JSON.stringify(event.series) === JSON.stringify(old.series) ? [] : validateSeries(event)),
+    ...unchanged('involvedObject', goReference(event.involved), goReference(old.involved)),
+    ...unchanged('reason', event.reason, old.reason),
+    ...unchanged('message', event.message, old.message),
+    ...unchanged('source', goSource(event.source), goSource(old.source)),
+    ...unchanged('firstTimestamp', event.firstTimestamp ?? null, old.firstTimestamp ?? null),
+    ...unchanged('lastTimestamp', event.lastTimestamp ?? null, old.lastTimestamp ?? null),
+    ...unchanged('count', event.count, old.count),
+    ...unchanged('reason', event.reason, old.reason),
+    ...unchanged('type', event.type, old.type),
+    ...unchanged('eventTime', event.eventTime ?? null, old.eventTime ?? null),
+    ...unchanged('action', event.action, old.action),
+    ...unchanged('related', event.related ?? null, old.related ?? null),
+    ...unchanged('reportingController', event.reporter, old.reporter),
+    ...unchanged('reportingInstance', event.instance, old.instance),
   ]
 }
 
-const goSource = (source: Said['source']): unknown => ({ Component: source?.component ?? '', Host: source?.host ?? '' })
+const goSource = (source: EventFields['source']): unknown => ({ Component: source?.component ?? '', Host: source?.host ?? '' })
 
-function goReference(reference: Said['involved']): unknown {
+function goReference(reference: EventFields['involved']): unknown {
   const names = ['kind', 'namespace', 'name', 'uid', 'apiVersion', 'resourceVersion', 'fieldPath'] as const
   const goNames: Readonly<Record<string, string>> = { uid: 'UID', apiVersion: 'APIVersion' }
   return Object.fromEntries(names.map((name) => [goNames[name] ?? `${name[0]?.toUpperCase()}${name.slice(1)}`, reference?.[name] ?? '']))

@@ -1,17 +1,17 @@
-/** What a container is asked and told: probes and lifecycle hooks. */
+/** Validates a container's probes and lifecycle hooks. */
 import type { HTTPGetAction, Lifecycle, LifecycleHandler, PodSpec, Probe } from '../../types/core-v1.js'
-import { type Alternatives, firstOf, judged, nonNegative, oneOf, portNumber, portOrName } from '../checks.js'
+import { nonNegative, oneOf, portNumber, portOrName, type UnionValidators, validateString, validateUnion } from '../checks.js'
 import { type FieldError, type FieldPath, forbiddenField, invalid, required } from '../field-path.js'
 import { isHttpHeaderName } from '../names.js'
 
 type Handler = Pick<Probe & LifecycleHandler, 'exec' | 'httpGet' | 'tcpSocket' | 'grpc' | 'sleep'>
 
-/** The grace period bounds sleeps. */
+/** The Pod's terminationGracePeriodSeconds, which limits a sleep action. */
 type Grace = number | bigint | undefined
 
-const handlers = (grace: Grace): Alternatives<Handler> => ({
+const handlers = (grace: Grace): UnionValidators<Handler> => ({
   exec: ({ command }, path) => (command?.length ? [] : [required(path.child('command'))]),
-  httpGet,
+  httpGet: validateHttpGet,
   tcpSocket: ({ port }, path) => portOrName(port, path.child('port')),
   grpc: ({ port }, path) => portNumber(port, path.child('port')),
   sleep: ({ seconds = 0 }, path) =>
@@ -20,22 +20,22 @@ const handlers = (grace: Grace): Alternatives<Handler> => ({
       : [invalid(path, seconds, `must be non-negative and less than terminationGracePeriodSeconds (${grace})`)],
 })
 
-function handler(given: Handler, path: FieldPath, grace: Grace): FieldError[] {
-  const found = firstOf(given, path, handlers(grace), { refusal: 'may not specify more than 1 handler type' })
+function validateHandler(handler: Handler, path: FieldPath, grace: Grace): FieldError[] {
+  const found = validateUnion(handler, path, handlers(grace), { extraMemberMessage: 'may not specify more than 1 handler type' })
   return found.given === 0 ? [required(path, 'must specify a handler type')] : found.errors
 }
 
-function httpGet({ path: target, port, scheme, httpHeaders }: HTTPGetAction, path: FieldPath): FieldError[] {
+function validateHttpGet({ path: target, port, scheme, httpHeaders }: HTTPGetAction, path: FieldPath): FieldError[] {
   return [
     ...(target ? [] : [required(path.child('path'))]),
     ...portOrName(port, path.child('port')),
     ...oneOf(scheme, path.child('scheme'), ['HTTP', 'HTTPS']),
-    ...(httpHeaders ?? []).flatMap(({ name = '' }) => judged(name, path.child('httpHeaders'), isHttpHeaderName)),
+    ...(httpHeaders ?? []).flatMap(({ name = '' }) => validateString(name, path.child('httpHeaders'), isHttpHeaderName)),
   ]
 }
 
-/** All probes of a container at `path`. */
-export function probes(
+/** Validates all probes of the container at `path`. */
+export function validateProbes(
   {
     livenessProbe,
     readinessProbe,
@@ -45,48 +45,48 @@ export function probes(
   grace: Grace,
 ): FieldError[] {
   return [
-    ...restartingProbe(livenessProbe, path.child('livenessProbe'), grace),
-    ...readiness(readinessProbe, path.child('readinessProbe'), grace),
-    ...restartingProbe(startupProbe, path.child('startupProbe'), grace),
+    ...validateRestartingProbe(livenessProbe, path.child('livenessProbe'), grace),
+    ...validateReadiness(readinessProbe, path.child('readinessProbe'), grace),
+    ...validateRestartingProbe(startupProbe, path.child('startupProbe'), grace),
   ]
 }
 
-/** One success is success: what failed is restarted. */
-function restartingProbe(given: Probe | undefined, path: FieldPath, grace: Grace): FieldError[] {
-  if (!given) return []
-  const errors = probe(given, path, grace)
-  return given.successThreshold === 1
+/** Liveness and startup probes must have a successThreshold of 1. */
+function validateRestartingProbe(probe: Probe | undefined, path: FieldPath, grace: Grace): FieldError[] {
+  if (!probe) return []
+  const errors = validateProbe(probe, path, grace)
+  return probe.successThreshold === 1
     ? errors
-    : [...errors, invalid(path.child('successThreshold'), given.successThreshold ?? 0, 'must be 1')]
+    : [...errors, invalid(path.child('successThreshold'), probe.successThreshold ?? 0, 'must be 1')]
 }
 
-function readiness(given: Probe | undefined, path: FieldPath, grace: Grace): FieldError[] {
-  if (!given) return []
-  const seconds = given.terminationGracePeriodSeconds
-  const errors = probe(given, path, grace)
+function validateReadiness(probe: Probe | undefined, path: FieldPath, grace: Grace): FieldError[] {
+  if (!probe) return []
+  const seconds = probe.terminationGracePeriodSeconds
+  const errors = validateProbe(probe, path, grace)
   return seconds === undefined
     ? errors
     : [...errors, invalid(path.child('terminationGracePeriodSeconds'), seconds, 'must not be set for readinessProbes')]
 }
 
-function probe(given: Probe, path: FieldPath, grace: Grace): FieldError[] {
+function validateProbe(probe: Probe, path: FieldPath, grace: Grace): FieldError[] {
   const counts = ['initialDelaySeconds', 'timeoutSeconds', 'periodSeconds', 'successThreshold', 'failureThreshold'] as const
-  const seconds = given.terminationGracePeriodSeconds
+  const seconds = probe.terminationGracePeriodSeconds
   return [
-    ...handler(given, path, grace),
-    ...counts.flatMap((name) => nonNegative(given[name], path.child(name))),
+    ...validateHandler(probe, path, grace),
+    ...counts.flatMap((name) => nonNegative(probe[name], path.child(name))),
     ...(seconds !== undefined && seconds <= 0
       ? [invalid(path.child('terminationGracePeriodSeconds'), seconds, 'must be greater than 0')]
       : []),
   ]
 }
 
-export function lifecycle(given: Lifecycle | undefined, path: FieldPath, grace: Grace, os: PodSpec['os']): FieldError[] {
-  if (!given) return []
+export function validateLifecycle(lifecycle: Lifecycle | undefined, path: FieldPath, grace: Grace, os: PodSpec['os']): FieldError[] {
+  if (!lifecycle) return []
   return [
-    ...(given.postStart ? handler(given.postStart, path.child('postStart'), grace) : []),
-    ...(given.preStop ? handler(given.preStop, path.child('preStop'), grace) : []),
-    ...(given.stopSignal === undefined ? [] : stopSignal(given.stopSignal, path.child('stopSignal'), os)),
+    ...(lifecycle.postStart ? validateHandler(lifecycle.postStart, path.child('postStart'), grace) : []),
+    ...(lifecycle.preStop ? validateHandler(lifecycle.preStop, path.child('preStop'), grace) : []),
+    ...(lifecycle.stopSignal === undefined ? [] : validateStopSignal(lifecycle.stopSignal, path.child('stopSignal'), os)),
   ]
 }
 
@@ -99,7 +99,7 @@ const linuxSignals = [
   ...realTime('SIGRTMAX', '-', 14),
 ].sort()
 
-function stopSignal(signal: string, path: FieldPath, os: PodSpec['os']): FieldError[] {
+function validateStopSignal(signal: string, path: FieldPath, os: PodSpec['os']): FieldError[] {
   if (!os) return [forbiddenField(path, 'may not be set for containers with empty `spec.os.name`')]
   if (os.name === 'windows') return oneOf(signal, path, ['SIGKILL', 'SIGTERM'])
   return os.name === 'linux' ? oneOf(signal, path, linuxSignals) : []

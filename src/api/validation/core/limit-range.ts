@@ -1,42 +1,41 @@
-/** LimitRange: bounds and defaults of what Pods, containers and claims ask for must fit together. */
+/** Validates LimitRanges. The bounds and defaults of each resource must be consistent. */
 import { getOwn } from '../../../base/records.js'
-import type { KubeObject } from '../../meta/object.js'
 import { Quantity } from '../../meta/quantity.js'
 import type { LimitRange, LimitRangeItem } from '../../types/core-v1.js'
-import { each, entriesOf, judged, kubeMeta, quantityOf } from '../checks.js'
+import { each, entriesOf, quantityOf, validateKubeFinalizers, validateString } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
 import { isQualifiedName } from '../names.js'
-import { containerResourceName, isOvercommitAllowed, resourceName } from './resources.js'
+import { isOvercommitAllowed, validateContainerResourceName, validateResourceName } from './resources.js'
 
-export function validateLimitRange(object: KubeObject): FieldError[] {
+export function validateLimitRange(object: LimitRange): FieldError[] {
   const types = new Set<string>()
   return [
-    ...kubeMeta(object.metadata),
-    ...each((object as LimitRange).spec?.limits, field('spec', 'limits'), (limit, at) => {
+    ...validateKubeFinalizers(object.metadata),
+    ...each(object.spec?.limits, field('spec', 'limits'), (limit, at) => {
       const type = limit.type ?? ''
-      const errors = limitType(type, at.child('type'))
+      const errors = validateLimitType(type, at.child('type'))
       if (types.has(type)) errors.push(duplicate(at.child('type'), type))
       types.add(type)
-      return [...errors, ...resourceNames(limit, at), ...names(limit).flatMap((name) => bounds(limit, name, at))]
+      return [...errors, ...validateResourceNames(limit, at), ...names(limit).flatMap((name) => validateBounds(limit, name, at))]
     }),
   ]
 }
 
-function limitType(type: string, path: FieldPath): FieldError[] {
-  const errors = judged(type, path, isQualifiedName)
+function validateLimitType(type: string, path: FieldPath): FieldError[] {
+  const errors = validateString(type, path, isQualifiedName)
   if (errors.length > 0 || type.includes('/') || ['Pod', 'Container', 'PersistentVolumeClaim'].includes(type)) return errors
   return [invalid(path, type, 'must be a standard limit type or fully qualified')]
 }
 
 const parts = ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'] as const
 type Part = (typeof parts)[number]
-/** Pods have no defaults. */
+/** Limits of type Pod have no default or defaultRequest. */
 const partsOf = ({ type }: LimitRangeItem): readonly Part[] =>
   type === 'Pod' ? parts.filter((part) => !part.startsWith('default')) : parts
 const names = (limit: LimitRangeItem): string[] => [...new Set(partsOf(limit).flatMap((part) => Object.keys(limit[part] ?? {})))].sort()
 
-function resourceNames(limit: LimitRangeItem, path: FieldPath): FieldError[] {
-  const name = limit.type === 'Pod' || limit.type === 'Container' ? containerResourceName : resourceName
+function validateResourceNames(limit: LimitRangeItem, path: FieldPath): FieldError[] {
+  const name = limit.type === 'Pod' || limit.type === 'Container' ? validateContainerResourceName : validateResourceName
   return parts.flatMap((part) => {
     const list = limit[part]
     const errors = []
@@ -48,30 +47,32 @@ function resourceNames(limit: LimitRangeItem, path: FieldPath): FieldError[] {
   })
 }
 
-/** Every pair of bounds on one resource, in upstream's order. */
-function bounds(limit: LimitRangeItem, name: string, path: FieldPath): FieldError[] {
+/** Compares each pair of bounds of one resource, in upstream's order. */
+function validateBounds(limit: LimitRangeItem, name: string, path: FieldPath): FieldError[] {
   const amountOf = (part: Part): Quantity | undefined => {
     const text = partsOf(limit).includes(part) ? getOwn(limit[part], name) : undefined
     return text === undefined ? undefined : quantityOf(text)
   }
-  const [max, min, preset, request, ratio] = parts.map(amountOf)
+  const [max, min, defaultLimit, request, ratio] = parts.map(amountOf)
   const errors: FieldError[] = []
-  const above = (
+  const checkOrder = (
     low: Quantity | undefined,
     high: Quantity | undefined,
     part: Part,
     shown: Quantity | undefined,
-    words: readonly [string, string],
+    labels: readonly [string, string],
   ): void => {
     if (low && high && low.cmp(high) > 0)
-      errors.push(invalid(path.child(part).key(name), String(shown), `${words[0]} value ${low} is greater than ${words[1]} value ${high}`))
+      errors.push(
+        invalid(path.child(part).key(name), String(shown), `${labels[0]} value ${low} is greater than ${labels[1]} value ${high}`),
+      )
   }
-  above(min, max, 'min', min, ['min', 'max'])
-  above(min, request, 'defaultRequest', request, ['min', 'default request'])
-  above(request, max, 'defaultRequest', request, ['default request', 'max'])
-  above(request, preset, 'defaultRequest', request, ['default request', 'default limit'])
-  above(min, preset, 'default', min, ['min', 'default'])
-  above(preset, max, 'default', max, ['default', 'max'])
+  checkOrder(min, max, 'min', min, ['min', 'max'])
+  checkOrder(min, request, 'defaultRequest', request, ['min', 'default request'])
+  checkOrder(request, max, 'defaultRequest', request, ['default request', 'max'])
+  checkOrder(request, defaultLimit, 'defaultRequest', request, ['default request', 'default limit'])
+  checkOrder(min, defaultLimit, 'default', min, ['min', 'default'])
+  checkOrder(defaultLimit, max, 'default', max, ['default', 'max'])
   const at = path.child('maxLimitRequestRatio').key(name)
   if (ratio && ratio.cmp(Quantity.of(1)) < 0) errors.push(invalid(at, String(ratio), `ratio ${ratio} is less than 1`))
   if (ratio && min && max) {
@@ -79,12 +80,12 @@ function bounds(limit: LimitRangeItem, name: string, path: FieldPath): FieldErro
     if (ratio.toNumber() > highest)
       errors.push(invalid(at, String(ratio), `ratio ${ratio} is greater than max/min = ${highest.toFixed(6)}`))
   }
-  if (!isOvercommitAllowed(name) && preset && request && !preset.equals(request))
+  if (!isOvercommitAllowed(name) && defaultLimit && request && !defaultLimit.equals(request))
     errors.push(
       invalid(
         path.child('defaultRequest').key(name),
         String(request),
-        `default value ${preset} must equal to defaultRequest value ${request} in ${name}`,
+        `default value ${defaultLimit} must equal to defaultRequest value ${request} in ${name}`,
       ),
     )
   return errors

@@ -1,37 +1,38 @@
-/** Node: taints, Pod networks, resources, and what is decided once. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates Nodes. */
 import type { Node, NodeConfigSource } from '../../types/core-v1.js'
-import { demanded, each, entriesOf, kubeMeta, positive, same } from '../checks.js'
+import { each, entriesOf, positive, requiredString, same, validateKubeFinalizers } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, field, forbiddenField, internalError, invalid, required } from '../field-path.js'
 import { parseCidr, validateLegacyCidr } from '../ip.js'
 import { byteLength, isConfigMapKey, isDns1123Label, isDns1123Subdomain } from '../names.js'
 import { validateObjectMeta } from '../object-meta.js'
-import { resourceAmount } from './resources.js'
-import { taints } from './scheduling.js'
+import { validateResourceQuantity } from './resources.js'
+import { validateTaints } from './scheduling.js'
 
-const networksPath = field('spec', 'podCIDRs')
+const podCidrsPath = field('spec', 'podCIDRs')
 
-export function validateNode(object: KubeObject): FieldError[] {
-  const { metadata, spec, status } = object as Node
-  const networks = spec?.podCIDRs ?? []
+export function validateNode(object: Node): FieldError[] {
+  const { metadata, spec, status } = object
+  const cidrs = spec?.podCIDRs ?? []
   const swap = status?.nodeInfo?.swap?.capacity
   return [
-    ...kubeMeta(metadata),
-    ...taints(spec?.taints, field('metadata', 'taints')),
-    ...resources(object),
+    ...validateKubeFinalizers(metadata),
+    ...validateTaints(spec?.taints, field('metadata', 'taints')),
+    ...validateResources(object),
     ...(swap === undefined ? [] : positive(swap, field('metadata', 'nodeSwapStatus', 'capacity'))),
-    ...declaredFeatures(status?.declaredFeatures ?? []),
-    ...each(networks, networksPath, (network, at) => validateLegacyCidr(at, network)),
-    ...families(networks),
+    ...validateDeclaredFeatures(status?.declaredFeatures ?? []),
+    ...each(cidrs, podCidrsPath, (cidr, at) => validateLegacyCidr(at, cidr)),
+    ...validateFamilies(cidrs),
   ]
 }
 
-/** Names of features, sorted; what is wrong with the order is said of the later one. */
-function declaredFeatures(names: readonly string[]): FieldError[] {
+/** Feature names must be sorted and unique. An ordering error is reported on the later entry. */
+function validateDeclaredFeatures(names: readonly string[]): FieldError[] {
   const path = field('status', 'declaredFeatures')
   return names.flatMap((name, i) => {
     const next = names[i + 1]
-    const errors = featureName(name).map((why) => invalid(path.index(i), name, `invalid feature name ${JSON.stringify(name)}: ${why}`))
+    const errors = featureName(name).map((message) =>
+      invalid(path.index(i), name, `invalid feature name ${JSON.stringify(name)}: ${message}`),
+    )
     if (next === undefined || name < next) return errors
     return [
       ...errors,
@@ -48,36 +49,34 @@ function featureName(name: string): string[] {
   ]
 }
 
-function families(networks: readonly string[]): FieldError[] {
-  if (networks.length < 2) return []
-  const found = networks.map((network) => parseCidr(network)?.base.family)
+function validateFamilies(cidrs: readonly string[]): FieldError[] {
+  if (cidrs.length < 2) return []
+  const found = cidrs.map((cidr) => parseCidr(cidr)?.base.family)
   const errors: FieldError[] = []
-  const wrong = networks.find((_, i) => found[i] === undefined)
+  const wrong = cidrs.find((_, i) => found[i] === undefined)
   if (wrong !== undefined) {
     const text = `invalid PodCIDRs. failed to check with dual stack with error:invalid CIDR[${found.indexOf(undefined)}]: <nil> (invalid CIDR address: ${wrong})`
-    errors.push(internalError(networksPath, text))
+    errors.push(internalError(podCidrsPath, text))
   }
-  if (wrong !== undefined || networks.length > 2 || new Set(found).size < 2)
-    errors.push(invalid(networksPath, networks, 'may specify no more than one CIDR for each IP family'))
+  if (wrong !== undefined || cidrs.length > 2 || new Set(found).size < 2)
+    errors.push(invalid(podCidrsPath, cidrs, 'may specify no more than one CIDR for each IP family'))
   return errors
 }
 
-function resources(object: KubeObject): FieldError[] {
-  const { status } = object as Node
+function validateResources({ status }: Node): FieldError[] {
   return (['capacity', 'allocatable'] as const).flatMap((part) =>
-    entriesOf(status?.[part]).flatMap(([name, value]) => resourceAmount(name, value, field('status', part, name))),
+    entriesOf(status?.[part]).flatMap(([name, value]) => validateResourceQuantity(name, value, field('status', part, name))),
   )
 }
 
-/** Upstream's strategy judges the node as if it were new, then its update. */
-export const validateNodeUpdate = (object: KubeObject, before: KubeObject): FieldError[] => [
+/** Upstream's strategy runs the create validation and then the update validation. */
+export const validateNodeUpdate = (object: Node, old: Node): FieldError[] => [
   ...validateObjectMeta(object.metadata, { namespaced: false }),
   ...validateNode(object),
-  ...validateNodeStatusUpdate(object, before),
+  ...validateNodeStatusUpdate(object, old),
 ]
 
-export function validateNodeStatusUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [node, old] = [object as Node, before as Node]
+export function validateNodeStatusUpdate(node: Node, old: Node): FieldError[] {
   const seen = new Set<string>()
   const addresses = each(node.status?.addresses, field('status', 'addresses'), ({ type, address }, at) => {
     const key = JSON.stringify([type, address])
@@ -86,33 +85,33 @@ export function validateNodeStatusUpdate(object: KubeObject, before: KubeObject)
     return []
   })
   return [
-    ...kubeMeta(node.metadata),
-    ...resources(object),
-    ...declaredFeatures(node.status?.declaredFeatures ?? []),
+    ...validateKubeFinalizers(node.metadata),
+    ...validateResources(node),
+    ...validateDeclaredFeatures(node.status?.declaredFeatures ?? []),
     ...addresses,
-    ...networksKept(node.spec?.podCIDRs ?? [], old.spec?.podCIDRs ?? []),
+    ...validatePodCidrsUpdate(node.spec?.podCIDRs ?? [], old.spec?.podCIDRs ?? []),
     ...(old.spec?.providerID && old.spec.providerID !== node.spec?.providerID
       ? [forbiddenField(field('spec', 'providerID'), 'node updates may not change providerID except from "" to valid')]
       : []),
-    ...(node.spec?.configSource ? configSource(node.spec.configSource, field('spec', 'configSource'), 'spec') : []),
+    ...(node.spec?.configSource ? validateConfigSource(node.spec.configSource, field('spec', 'configSource'), 'spec') : []),
     ...(['assigned', 'active', 'lastKnownGood'] as const).flatMap((name) => {
       const source = node.status?.config?.[name]
-      return source ? configSource(source, field('status', 'config', name), 'status') : []
+      return source ? validateConfigSource(source, field('status', 'config', name), 'status') : []
     }),
-    ...taints(node.spec?.taints, field('metadata', 'taints')),
+    ...validateTaints(node.spec?.taints, field('metadata', 'taints')),
     ...(same(node.spec?.externalID ?? '', old.spec?.externalID ?? '')
       ? []
       : [forbiddenField(field('spec', 'externalID'), 'may not be updated')]),
   ]
 }
 
-function networksKept(is: readonly string[], was: readonly string[]): FieldError[] {
-  const error = forbiddenField(networksPath, 'node updates may not change podCIDR except from "" to valid')
-  if (was.length === 0) return []
-  return is.length === was.length ? was.filter((network, i) => network !== is[i]).map(() => error) : [error]
+function validatePodCidrsUpdate(current: readonly string[], previous: readonly string[]): FieldError[] {
+  const error = forbiddenField(podCidrsPath, 'node updates may not change podCIDR except from "" to valid')
+  if (previous.length === 0) return []
+  return current.length === previous.length ? previous.filter((cidr, i) => cidr !== current[i]).map(() => error) : [error]
 }
 
-function configSource({ configMap }: NodeConfigSource, path: FieldPath, where: 'spec' | 'status'): FieldError[] {
+function validateConfigSource({ configMap }: NodeConfigSource, path: FieldPath, where: 'spec' | 'status'): FieldError[] {
   if (!configMap) return [invalid(path, { ConfigMap: null }, 'exactly one reference subfield must be non-nil')]
   const { uid, resourceVersion, namespace, name, kubeletConfigKey } = configMap
   const at = path.child('configMap')
@@ -122,8 +121,8 @@ function configSource({ configMap }: NodeConfigSource, path: FieldPath, where: '
   })
   return [
     ...versions,
-    ...demanded(namespace, at.child('namespace'), isDns1123Label),
-    ...demanded(name, at.child('name'), isDns1123Subdomain),
-    ...demanded(kubeletConfigKey, at.child('kubeletConfigKey'), isConfigMapKey),
+    ...requiredString(namespace, at.child('namespace'), isDns1123Label),
+    ...requiredString(name, at.child('name'), isDns1123Subdomain),
+    ...requiredString(kubeletConfigKey, at.child('kubeletConfigKey'), isConfigMapKey),
   ]
 }

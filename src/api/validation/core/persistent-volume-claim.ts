@@ -1,21 +1,31 @@
-/** PersistentVolumeClaim, also as a template in Pods and StatefulSets. */
+/** Validates PersistentVolumeClaims, and the claim templates in Pods and StatefulSets. */
 
 import { validateLabelSelector } from '../../meta/labels.js'
-import type { KubeObject } from '../../meta/object.js'
 import type { PersistentVolumeClaim, PersistentVolumeClaimSpec, PersistentVolumeClaimTemplate } from '../../types/core-v1.js'
-import { demanded, dnsLabel, entriesOf, immutable, kubeMeta, oneOf, optionally, quantityOf, same, wholeMeta } from '../checks.js'
+import {
+  dnsLabel,
+  entriesOf,
+  immutable,
+  oneOf,
+  optionalString,
+  quantityOf,
+  requiredString,
+  same,
+  validateFullMetadata,
+  validateKubeFinalizers,
+} from '../checks.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { isDns1123Subdomain, isQualifiedName } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
-import { templateMeta } from '../template-meta.js'
-import { basicAmount, isNativeResource, resourceAmount } from './resources.js'
+import { validateTemplateMeta } from '../template-meta.js'
+import { isNativeResource, validateBasicQuantity, validateResourceQuantity } from './resources.js'
 import { claimSpecDiff } from './spec-diff.js'
 
 const modes = ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod']
 export const volumeModes = ['Block', 'Filesystem']
 
-/** Access modes are all said of the list. */
-export function accessModes(given: readonly string[] | undefined, path: FieldPath): FieldError[] {
+/** Errors are reported on the list, not on its items. */
+export function validateAccessModes(given: readonly string[] | undefined, path: FieldPath): FieldError[] {
   const errors = (given ?? []).flatMap((mode) => oneOf(mode, path, modes))
   const others = (given ?? []).some((mode) => mode !== 'ReadWriteOncePod' && modes.includes(mode))
   if (others && given?.includes('ReadWriteOncePod'))
@@ -23,26 +33,29 @@ export function accessModes(given: readonly string[] | undefined, path: FieldPat
   return errors
 }
 
-export function validatePersistentVolumeClaim(object: KubeObject): FieldError[] {
-  return [...kubeMeta(object.metadata), ...claimSpec((object as PersistentVolumeClaim).spec ?? {}, field('spec'))]
+export function validatePersistentVolumeClaim(object: PersistentVolumeClaim): FieldError[] {
+  return [...validateKubeFinalizers(object.metadata), ...validateClaimSpec(object.spec ?? {}, field('spec'))]
 }
 
-/** `oddGroups`: groups of data sources that are no domain are accepted, for they were there. */
-export function claimSpec(spec: PersistentVolumeClaimSpec, path: FieldPath, oddGroups = false): FieldError[] {
+/** `allowInvalidApiGroup` lets an existing claim keep an invalid apiGroup in its data source. */
+export function validateClaimSpec(spec: PersistentVolumeClaimSpec, path: FieldPath, allowInvalidApiGroup = false): FieldError[] {
   const { selector, resources, storageClassName, volumeMode, dataSource, dataSourceRef, volumeAttributesClassName } = spec
   const errors: FieldError[] = []
   if (!spec.accessModes?.length) errors.push(required(path.child('accessModes'), 'at least 1 access mode is required'))
-  errors.push(...validateLabelSelector(selector, path.child('selector')), ...accessModes(spec.accessModes, path.child('accessModes')))
+  errors.push(
+    ...validateLabelSelector(selector, path.child('selector')),
+    ...validateAccessModes(spec.accessModes, path.child('accessModes')),
+  )
   const storage = resources?.requests?.['storage']
   const at = path.child('resources').key('storage')
   if (storage === undefined) errors.push(required(at))
   else if (quantityOf(storage).sign() <= 0) errors.push(invalid(at, storage, 'must be greater than zero'))
-  else errors.push(...resourceAmount('storage', storage, at))
-  errors.push(...optionally(storageClassName, path.child('storageClassName'), isDns1123Subdomain))
+  else errors.push(...validateResourceQuantity('storage', storage, at))
+  errors.push(...optionalString(storageClassName, path.child('storageClassName'), isDns1123Subdomain))
   if (volumeMode !== undefined) errors.push(...oneOf(volumeMode, path.child('volumeMode'), volumeModes))
-  if (dataSource) errors.push(...source(dataSource, path.child('dataSource'), oddGroups))
+  if (dataSource) errors.push(...validateSource(dataSource, path.child('dataSource'), allowInvalidApiGroup))
   if (dataSourceRef) {
-    errors.push(...source(dataSourceRef, path.child('dataSourceRef'), oddGroups))
+    errors.push(...validateSource(dataSourceRef, path.child('dataSourceRef'), allowInvalidApiGroup))
     if (dataSourceRef.namespace) errors.push(...dnsLabel(dataSourceRef.namespace, path.child('dataSourceRef', 'namespace')))
   }
   if (dataSource && dataSourceRef) {
@@ -51,7 +64,7 @@ export function claimSpec(spec: PersistentVolumeClaimSpec, path: FieldPath, oddG
     if (dataSourceRef.namespace) errors.push(invalid(path, {}, 'may not be specified when dataSourceRef.namespace is specified'))
     else if (!equal) errors.push(invalid(path, {}, 'must match dataSourceRef'))
   }
-  return [...errors, ...optionally(volumeAttributesClassName, path.child('volumeAttributesClassName'), isDns1123Subdomain)]
+  return [...errors, ...optionalString(volumeAttributesClassName, path.child('volumeAttributesClassName'), isDns1123Subdomain)]
 }
 
 interface Source {
@@ -60,80 +73,87 @@ interface Source {
   readonly name: string
 }
 
-function source({ apiGroup = '', kind, name }: Source, path: FieldPath, oddGroups: boolean): FieldError[] {
+function validateSource({ apiGroup = '', kind, name }: Source, path: FieldPath, allowInvalidApiGroup: boolean): FieldError[] {
   return [
-    ...demanded(name, path.child('name')),
-    ...demanded(kind, path.child('kind')),
+    ...requiredString(name, path.child('name')),
+    ...requiredString(kind, path.child('kind')),
     ...(apiGroup || kind === 'PersistentVolumeClaim'
       ? []
       : [invalid(path, kind ?? '', "must be 'PersistentVolumeClaim' when referencing the default apiGroup")]),
-    ...(oddGroups ? [] : optionally(apiGroup, path.child('apiGroup'), isDns1123Subdomain)),
+    ...(allowInvalidApiGroup ? [] : optionalString(apiGroup, path.child('apiGroup'), isDns1123Subdomain)),
   ]
 }
 
-/** A template of claims carries nothing but labels and annotations of its own. */
-export const claimTemplate = ({ metadata, spec }: PersistentVolumeClaimTemplate, path: FieldPath): FieldError[] => [
-  ...templateMeta(metadata, path.child('metadata')),
-  ...claimSpec(spec ?? {}, path.child('spec')),
+/** A claim template's metadata may have only labels and annotations. */
+export const validateClaimTemplate = ({ metadata, spec }: PersistentVolumeClaimTemplate, path: FieldPath): FieldError[] => [
+  ...validateTemplateMeta(metadata, path.child('metadata')),
+  ...validateClaimSpec(spec ?? {}, path.child('spec')),
 ]
 
 const betaClass = 'volume.beta.kubernetes.io/storage-class'
 
-export function validatePersistentVolumeClaimUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [claim, old] = [object as PersistentVolumeClaim, before as PersistentVolumeClaim]
+export function validatePersistentVolumeClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): FieldError[] {
   const [spec, oldSpec] = [claim.spec ?? {}, old.spec ?? {}]
-  const oddGroups = oldSpec.dataSource?.apiGroup !== undefined || oldSpec.dataSourceRef?.apiGroup !== undefined
+  const allowInvalidApiGroup = oldSpec.dataSource?.apiGroup !== undefined || oldSpec.dataSourceRef?.apiGroup !== undefined
   const errors = [
-    ...kubeMeta(object.metadata),
-    ...wholeMeta(object.metadata, { namespaced: true }),
-    ...claimSpec(spec, field('spec'), oddGroups),
-    ...storageClassKept(claim, old),
+    ...validateKubeFinalizers(claim.metadata),
+    ...validateFullMetadata(claim.metadata, { namespaced: true }),
+    ...validateClaimSpec(spec, field('spec'), allowInvalidApiGroup),
+    ...validateStorageClassAnnotationUpdate(claim, old),
   ]
-  const [was, is] = comparable(claim, old)
-  if (!same(is, was)) {
+  const [previous, current] = withoutMutableFields(claim, old)
+  if (!same(current, previous)) {
     const text = 'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims'
-    errors.push(forbiddenField(field('spec'), `${text}\n${claimSpecDiff(was, is)}`))
+    errors.push(forbiddenField(field('spec'), `${text}\n${claimSpecDiff(previous, current)}`))
   }
   const size = quantityOf(spec.resources?.requests?.['storage'])
   if (size.cmp(quantityOf(oldSpec.resources?.requests?.['storage'])) < 0 && size.cmp(quantityOf(old.status?.capacity?.['storage'])) <= 0)
     errors.push(forbiddenField(field('spec', 'resources', 'requests', 'storage'), 'field can not be less than status.capacity'))
-  return [...errors, ...immutable(spec.volumeMode, oldSpec.volumeMode, field('volumeMode')), ...attributesClassKept(claim, old)]
+  return [...errors, ...immutable(spec.volumeMode, oldSpec.volumeMode, field('volumeMode')), ...validateAttributesClassUpdate(claim, old)]
 }
 
-/** The class moves from the annotation of old to the field, and may be filled in where there was none. */
+/** Whether the update moves the storage class from the beta annotation to spec.storageClassName. */
 const movesFromAnnotation = ({ metadata, spec }: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean => {
-  const was = old.metadata.annotations?.[betaClass]
-  const is = metadata.annotations?.[betaClass]
-  return was !== undefined && old.spec?.storageClassName === undefined && spec?.storageClassName === was && (is === undefined || is === was)
-}
-
-function storageClassKept(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): FieldError[] {
-  const is = claim.metadata.annotations?.[betaClass] ?? ''
-  if (movesFromAnnotation(claim, old) || is === (old.metadata.annotations?.[betaClass] ?? '')) return []
-  return [invalid(field('metadata', 'annotations', betaClass), is, fieldImmutable)]
-}
-
-/** Both specs without what may change. */
-function comparable(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): [PersistentVolumeClaimSpec, PersistentVolumeClaimSpec] {
-  const is = structuredClone(claim.spec ?? {})
-  const was = structuredClone(old.spec ?? {})
-  if (!was.volumeName) was.volumeName = is.volumeName
-  const annotation = old.metadata.annotations?.[betaClass]
-  if (movesFromAnnotation(claim, old)) delete is.storageClassName
-  else if (
-    is.storageClassName !== undefined &&
-    was.storageClassName === undefined &&
-    (annotation === undefined || annotation === is.storageClassName)
+  const previous = old.metadata.annotations?.[betaClass]
+  const current = metadata.annotations?.[betaClass]
+  return (
+    previous !== undefined &&
+    old.spec?.storageClassName === undefined &&
+    spec?.storageClassName === previous &&
+    (current === undefined || current === previous)
   )
-    delete is.storageClassName
-  if (claim.status?.phase === 'Bound') {
-    if (is.resources?.requests) is.resources.requests['storage'] = was.resources?.requests?.['storage'] ?? '0'
-    is.volumeAttributesClassName = was.volumeAttributesClassName
-  }
-  return [was, is]
 }
 
-function attributesClassKept({ spec }: PersistentVolumeClaim, old: PersistentVolumeClaim): FieldError[] {
+function validateStorageClassAnnotationUpdate(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): FieldError[] {
+  const current = claim.metadata.annotations?.[betaClass] ?? ''
+  if (movesFromAnnotation(claim, old) || current === (old.metadata.annotations?.[betaClass] ?? '')) return []
+  return [invalid(field('metadata', 'annotations', betaClass), current, fieldImmutable)]
+}
+
+/** Returns the old and the new spec with their mutable fields made equal. */
+function withoutMutableFields(
+  claim: PersistentVolumeClaim,
+  old: PersistentVolumeClaim,
+): [PersistentVolumeClaimSpec, PersistentVolumeClaimSpec] {
+  const current = structuredClone(claim.spec ?? {})
+  const previous = structuredClone(old.spec ?? {})
+  if (!previous.volumeName) previous.volumeName = current.volumeName
+  const annotation = old.metadata.annotations?.[betaClass]
+  if (movesFromAnnotation(claim, old)) delete current.storageClassName
+  else if (
+    current.storageClassName !== undefined &&
+    previous.storageClassName === undefined &&
+    (annotation === undefined || annotation === current.storageClassName)
+  )
+    delete current.storageClassName
+  if (claim.status?.phase === 'Bound') {
+    if (current.resources?.requests) current.resources.requests['storage'] = previous.resources?.requests?.['storage'] ?? '0'
+    current.volumeAttributesClassName = previous.volumeAttributesClassName
+  }
+  return [previous, current]
+}
+
+function validateAttributesClassUpdate({ spec }: PersistentVolumeClaim, old: PersistentVolumeClaim): FieldError[] {
   const name = spec?.volumeAttributesClassName
   if (name === old.spec?.volumeAttributesClassName || old.status?.currentVolumeAttributesClassName === undefined) return []
   const at = field('spec', 'volumeAttributesClassName')
@@ -150,25 +170,26 @@ const resizeStatuses = [
   'NodeResizePending',
 ].sort()
 
-export function validatePersistentVolumeClaimStatusUpdate(object: KubeObject): FieldError[] {
-  const { spec, status } = object as PersistentVolumeClaim
-  const errors = kubeMeta(object.metadata)
+export function validatePersistentVolumeClaimStatusUpdate(object: PersistentVolumeClaim): FieldError[] {
+  const { spec, status } = object
+  const errors = validateKubeFinalizers(object.metadata)
   if (!spec?.accessModes?.length) errors.push(required(field('Spec', 'accessModes')))
-  for (const [name, value] of entriesOf(status?.capacity)) errors.push(...basicAmount(value, field('status', 'capacity').key(name)))
+  for (const [name, value] of entriesOf(status?.capacity))
+    errors.push(...validateBasicQuantity(value, field('status', 'capacity').key(name)))
   const statuses = field('status', 'allocatedResourceStatuses')
   for (const [name, value] of entriesOf(status?.allocatedResourceStatuses)) {
-    errors.push(...claimResource(name, statuses))
+    errors.push(...validateClaimResource(name, statuses))
     if (!resizeStatuses.includes(value)) errors.push(notSupported(statuses, name, resizeStatuses))
   }
   const allocated = field('status', 'allocatedResources')
   for (const [name, value] of entriesOf(status?.allocatedResources)) {
-    const wrong = [...claimResource(name, allocated)]
-    errors.push(...(wrong.length > 0 ? wrong : basicAmount(value, allocated.key(name))))
+    const fieldErrors = [...validateClaimResource(name, allocated)]
+    errors.push(...(fieldErrors.length > 0 ? fieldErrors : validateBasicQuantity(value, allocated.key(name))))
   }
   return errors
 }
 
-function claimResource(name: string, path: FieldPath): FieldError[] {
+function validateClaimResource(name: string, path: FieldPath): FieldError[] {
   const errors = isQualifiedName(name).map((text) => invalid(path, name, text))
   return errors.length > 0 || !isNativeResource(name) || name === 'storage' ? errors : [notSupported(path, name, ['storage'])]
 }

@@ -1,6 +1,6 @@
-/** PersistentVolume: its source, its capacity, who may reach it, and what is decided once. */
+/** Validates PersistentVolumes. */
 import { getOwn } from '../../../base/records.js'
-import type { KubeObject } from '../../meta/object.js'
+import type { ApiObject } from '../../meta/object.js'
 import type {
   CSIPersistentVolumeSource,
   NodeSelector,
@@ -9,90 +9,92 @@ import type {
   VolumeNodeAffinity,
 } from '../../types/core-v1.js'
 import {
-  type Alternatives,
   dnsLabel,
   dnsSubdomain,
   entriesOf,
-  firstOf,
   immutable,
-  kubeMeta,
   oneOf,
-  optionally,
+  optionalString,
   quantityOf,
   same,
-  wholeMeta,
+  type UnionValidators,
+  validateFullMetadata,
+  validateKubeFinalizers,
+  validateUnion,
 } from '../checks.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { isDns1123Subdomain } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
-import { cleanPath, noBacksteps } from '../paths.js'
-import { hasOddNodeValues, nodeSelector } from './node-selector.js'
-import { accessModes, volumeModes } from './persistent-volume-claim.js'
-import { basicAmount } from './resources.js'
+import { cleanPath, validateNoBacksteps } from '../paths.js'
+import { hasInvalidLabelValues, validateNodeSelector } from './node-selector.js'
+import { validateAccessModes, volumeModes } from './persistent-volume-claim.js'
+import { validateBasicQuantity } from './resources.js'
 import { volumeSourceDiff } from './spec-diff.js'
 import {
-  azureDisk,
-  csiDriverName,
-  fibreChannel,
-  flexVolume,
-  flocker,
-  hostPath,
-  iscsi,
-  needs,
-  nfs,
   partitioned,
-  quobyte,
-  secretAnywhere,
-  secretRef,
+  requiredFields,
   storageOs,
+  validateAzureDisk,
+  validateCsiDriverName,
+  validateFibreChannel,
+  validateFlexVolume,
+  validateFlocker,
+  validateHostPath,
+  validateIscsi,
+  validateNfs,
+  validateQuobyte,
+  validateSecretRef,
+  validateSecretReference,
 } from './volume-sources.js'
 
-const specOf = (object: KubeObject): PersistentVolumeSpec => (object as PersistentVolume).spec ?? {}
+const specOf = (object: PersistentVolume): PersistentVolumeSpec => object.spec ?? {}
 
-export const validatePersistentVolume = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...volumeSpec(specOf(object), field('spec'), { name: object.metadata.name ?? '' }),
+export const validatePersistentVolume = (object: PersistentVolume): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateVolumeSpec(specOf(object), field('spec'), { name: object.metadata.name ?? '' }),
 ]
 
-export interface VolumeRules {
-  /** The name of the PersistentVolume; undefined for a volume that an attachment carries itself. */
+export interface VolumeSpecOptions {
+  /** The PersistentVolume's name, or undefined for a VolumeAttachment's inlineVolumeSpec. */
   readonly name: string | undefined
-  readonly oddNodeValues?: boolean
+  readonly allowInvalidNodeAffinityValues?: boolean
 }
 
 const inlineText = 'in the context of inline volumes'
 
-/** Also the inline spec of a VolumeAttachment, of which less is expected and less allowed. */
-export function volumeSpec(spec: PersistentVolumeSpec, path: FieldPath, rules: VolumeRules): FieldError[] {
-  const inline = rules.name === undefined
+/** Also validates a VolumeAttachment's inlineVolumeSpec, which requires and allows fewer fields. */
+export function validateVolumeSpec(spec: PersistentVolumeSpec, path: FieldPath, options: VolumeSpecOptions): FieldError[] {
+  const inline = options.name === undefined
   const at = (name: string): FieldPath => path.child(name)
   const { persistentVolumeReclaimPolicy: reclaim, storageClassName, volumeMode, volumeAttributesClassName: attributes } = spec
-  const refused = (name: string): FieldError => forbiddenField(at(name), `may not be specified ${inlineText}`)
+  const forbiddenInline = (name: string): FieldError => forbiddenField(at(name), `may not be specified ${inlineText}`)
   const errors: FieldError[] = []
-  if (inline && spec.claimRef) errors.push(refused('claimRef'))
-  if (inline && Object.keys(spec.capacity ?? {}).length > 0) errors.push(refused('capacity'))
+  if (inline && spec.claimRef) errors.push(forbiddenInline('claimRef'))
+  if (inline && Object.keys(spec.capacity ?? {}).length > 0) errors.push(forbiddenInline('capacity'))
   if (inline && !spec.csi) errors.push(required(at('csi'), `has to be specified ${inlineText}`))
   if (!spec.accessModes?.length) errors.push(required(at('accessModes')))
-  errors.push(...accessModes(spec.accessModes, at('accessModes')))
-  if (!inline) errors.push(...capacity(spec.capacity, at('capacity')))
+  errors.push(...validateAccessModes(spec.accessModes, at('accessModes')))
+  if (!inline) errors.push(...validateCapacity(spec.capacity, at('capacity')))
   if (reclaim && inline && reclaim !== 'Retain')
     errors.push(forbiddenField(at('persistentVolumeReclaimPolicy'), `may only be Retain ${inlineText}`))
   if (reclaim && !inline) errors.push(...oneOf(reclaim, at('persistentVolumeReclaimPolicy'), ['Delete', 'Recycle', 'Retain']))
-  if (spec.nodeAffinity) errors.push(...(inline ? [refused('nodeAffinity')] : nodeAffinity(spec.nodeAffinity, at('nodeAffinity'), rules)))
-  errors.push(...volumeSource(spec, path, rules))
+  if (spec.nodeAffinity)
+    errors.push(...(inline ? [forbiddenInline('nodeAffinity')] : validateNodeAffinity(spec.nodeAffinity, at('nodeAffinity'), options)))
+  errors.push(...validateVolumeSource(spec, path, options))
   if (spec.hostPath && cleanPath(spec.hostPath.path ?? '') === '/' && reclaim === 'Recycle')
     errors.push(forbiddenField(at('persistentVolumeReclaimPolicy'), "may not be 'recycle' for a hostPath mount of '/'"))
-  if (storageClassName) errors.push(...(inline ? [refused('storageClassName')] : dnsSubdomain(storageClassName, at('storageClassName'))))
+  if (storageClassName)
+    errors.push(...(inline ? [forbiddenInline('storageClassName')] : dnsSubdomain(storageClassName, at('storageClassName'))))
   if (volumeMode !== undefined && !inline) errors.push(...oneOf(volumeMode, at('volumeMode'), volumeModes))
   if (volumeMode !== undefined && inline && volumeMode !== 'Filesystem')
     errors.push(forbiddenField(at('volumeMode'), `may not specify volumeMode other than Filesystem ${inlineText}`))
   if (attributes === undefined) return errors
   if (attributes === '') errors.push(required(at('volumeAttributesClassName'), 'an empty string is disallowed'))
-  errors.push(...optionally(attributes, at('volumeAttributesClassName'), isDns1123Subdomain))
+  errors.push(...optionalString(attributes, at('volumeAttributesClassName'), isDns1123Subdomain))
   return spec.csi ? errors : [...errors, required(at('csi'), 'has to be specified when using volumeAttributesClassName')]
 }
 
-function capacity(given: PersistentVolumeSpec['capacity'], path: FieldPath): FieldError[] {
+function validateCapacity(given: PersistentVolumeSpec['capacity'], path: FieldPath): FieldError[] {
   const entries = entriesOf(given)
   return [
     ...(entries.length === 0 ? [required(path)] : []),
@@ -100,103 +102,113 @@ function capacity(given: PersistentVolumeSpec['capacity'], path: FieldPath): Fie
       ? []
       : [notSupported(path, given ? Object.fromEntries(entries) : null, ['storage'])]),
     ...entries.flatMap(([name, value]) => [
-      ...basicAmount(value, path.key(name)),
+      ...validateBasicQuantity(value, path.key(name)),
       ...(quantityOf(value).sign() > 0 ? [] : [invalid(path.key(name), value, 'must be greater than zero')]),
     ]),
   ]
 }
 
-const nodeAffinity = ({ required: needed }: VolumeNodeAffinity, path: FieldPath, { oddNodeValues }: VolumeRules): FieldError[] =>
+const validateNodeAffinity = (
+  { required: needed }: VolumeNodeAffinity,
+  path: FieldPath,
+  { allowInvalidNodeAffinityValues }: VolumeSpecOptions,
+): FieldError[] =>
   needed
-    ? nodeSelector(needed, path.child('required'), oddNodeValues)
+    ? validateNodeSelector(needed, path.child('required'), allowInvalidNodeAffinityValues)
     : [required(path.child('required'), 'must specify required node constraints')]
 
-const oddPaths = { gcePersistentDisk: ['persistentDisk', 'gcePersistentDisk'], cephfs: ['cephfs', 'cephFS'] } as const
+const upstreamPaths = { gcePersistentDisk: ['persistentDisk', 'gcePersistentDisk'], cephfs: ['cephfs', 'cephFS'] } as const
 
-function volumeSource(spec: PersistentVolumeSpec, path: FieldPath, { name = '' }: VolumeRules): FieldError[] {
-  const { given, errors } = firstOf(spec, path, sources(name, spec.nodeAffinity ? [] : [unboundLocal(path)]), {
-    refusal: 'may not specify more than 1 volume type',
-    paths: oddPaths,
+function validateVolumeSource(spec: PersistentVolumeSpec, path: FieldPath, { name = '' }: VolumeSpecOptions): FieldError[] {
+  const { given, errors } = validateUnion(spec, path, sources(name, spec.nodeAffinity ? [] : [missingNodeAffinity(path)]), {
+    extraMemberMessage: 'may not specify more than 1 volume type',
+    paths: upstreamPaths,
     tolerated: 'flexVolume',
   })
   return given === 0 ? [...errors, required(path, 'must specify a volume type')] : errors
 }
 
-const unboundLocal = (path: FieldPath): FieldError => required(path.child('nodeAffinity'), 'Local volume requires node affinity')
+const missingNodeAffinity = (path: FieldPath): FieldError => required(path.child('nodeAffinity'), 'Local volume requires node affinity')
 
-/** `ofLocal` is what else is wrong with a local volume. */
-const sources = (name: string, ofLocal: readonly FieldError[] = []): Alternatives<PersistentVolumeSpec> => ({
-  hostPath,
+/** The validators of the volume sources. `localErrors` holds further errors to report for a local volume. */
+const sources = (name: string, localErrors: readonly FieldError[] = []): UnionValidators<PersistentVolumeSpec> => ({
+  hostPath: validateHostPath,
   gcePersistentDisk: partitioned('pdName'),
   awsElasticBlockStore: partitioned('volumeID'),
   glusterfs: (source, at) => [
-    ...needs<typeof source>('endpoints', 'path')(source, at),
+    ...requiredFields<typeof source>('endpoints', 'path')(source, at),
     ...(source.endpointsNamespace === ''
       ? [invalid(at.child('endpointsNamespace'), '', 'if the endpointnamespace is set, it must be a valid namespace name')]
       : []),
     ...(source.endpointsNamespace ? dnsLabel(source.endpointsNamespace, at.child('endpointsNamespace')) : []),
   ],
-  flocker,
-  nfs,
-  rbd: needs('monitors', 'image'),
-  quobyte,
-  cephfs: needs('monitors'),
-  iscsi: (source, at) => iscsi(source, at, name),
+  flocker: validateFlocker,
+  nfs: validateNfs,
+  rbd: requiredFields('monitors', 'image'),
+  quobyte: validateQuobyte,
+  cephfs: requiredFields('monitors'),
+  iscsi: (source, at) => validateIscsi(source, at, name),
   cinder: (source, at) => [
-    ...needs<typeof source>('volumeID')(source, at),
-    ...secretRef(source.secretRef, at.child('secretRef'), 'name', 'namespace'),
+    ...requiredFields<typeof source>('volumeID')(source, at),
+    ...validateSecretRef(source.secretRef, at.child('secretRef'), 'name', 'namespace'),
   ],
-  fc: fibreChannel,
-  flexVolume,
+  fc: validateFibreChannel,
+  flexVolume: validateFlexVolume,
   azureFile: (source, at) => [
-    ...needs<typeof source>('secretName', 'shareName')(source, at),
+    ...requiredFields<typeof source>('secretName', 'shareName')(source, at),
     ...(source.secretNamespace === '' ? [required(at.child('secretNamespace'))] : []),
   ],
-  vsphereVolume: needs('volumePath'),
-  photonPersistentDisk: needs('pdID'),
-  portworxVolume: needs('volumeID'),
-  azureDisk,
-  scaleIO: needs('gateway', 'system', 'volumeName'),
-  local: ({ path: target }, at) => [...(target ? noBacksteps(target, at.child('path')) : [required(at.child('path'))]), ...ofLocal],
+  vsphereVolume: requiredFields('volumePath'),
+  photonPersistentDisk: requiredFields('pdID'),
+  portworxVolume: requiredFields('volumeID'),
+  azureDisk: validateAzureDisk,
+  scaleIO: requiredFields('gateway', 'system', 'volumeName'),
+  local: ({ path: target }, at) => [
+    ...(target ? validateNoBacksteps(target, at.child('path')) : [required(at.child('path'))]),
+    ...localErrors,
+  ],
   storageos: storageOs('name', 'namespace'),
-  csi,
+  csi: validateCsi,
 })
 
 const csiSecrets = ['controllerPublishSecretRef', 'controllerExpandSecretRef', 'nodePublishSecretRef', 'nodeExpandSecretRef'] as const
 
-const csi = (source: CSIPersistentVolumeSource, path: FieldPath): FieldError[] => [
-  ...csiDriverName(source.driver, path.child('driver')),
+const validateCsi = (source: CSIPersistentVolumeSource, path: FieldPath): FieldError[] => [
+  ...validateCsiDriverName(source.driver, path.child('driver')),
   ...(source.volumeHandle ? [] : [required(path.child('volumeHandle'))]),
   ...csiSecrets.flatMap((name) => {
     const ref = source[name]
-    return ref ? secretAnywhere(ref, path.child(name)) : []
+    return ref ? validateSecretReference(ref, path.child(name)) : []
   }),
 ]
 
-/** The fields that together are the source. */
+/** The fields of upstream's PersistentVolumeSource. */
 const sourceFields = Object.keys(sources('')) as (keyof PersistentVolumeSpec)[]
 const sourceOf = (spec: PersistentVolumeSpec): PersistentVolumeSpec => Object.fromEntries(sourceFields.map((name) => [name, spec[name]]))
 
-export function validatePersistentVolumeUpdate(object: KubeObject, before: KubeObject): FieldError[] {
+export function validatePersistentVolumeUpdate(object: PersistentVolume, before: PersistentVolume): FieldError[] {
   const [spec, old] = [specOf(object), specOf(before)]
-  // Upstream's strategy judges the volume, and its update does so again.
+  // Upstream validates the volume twice in an update, so each error appears twice.
   const whole = [
-    ...wholeMeta(object.metadata, { namespaced: false }),
-    ...volumeSpec(spec, field('spec'), { name: object.metadata.name ?? '', oddNodeValues: hasOddNodeValues(old.nodeAffinity?.required) }),
+    ...validateFullMetadata(object.metadata, { namespaced: false }),
+    ...validateVolumeSpec(spec, field('spec'), {
+      name: object.metadata.name ?? '',
+      allowInvalidNodeAffinityValues: hasInvalidLabelValues(old.nodeAffinity?.required),
+    }),
   ]
   const errors = [...whole, ...whole]
-  const [is, was] = [structuredClone(sourceOf(spec)), sourceOf(old)]
-  // A secret for growing may be added.
-  if (is.csi && old.csi && !old.csi.controllerExpandSecretRef) delete is.csi.controllerExpandSecretRef
-  if (!same(is, was))
+  const [current, previous] = [structuredClone(sourceOf(spec)), sourceOf(old)]
+  // controllerExpandSecretRef may be added.
+  if (current.csi && old.csi && !old.csi.controllerExpandSecretRef) delete current.csi.controllerExpandSecretRef
+  if (!same(current, previous))
     errors.push(
       forbiddenField(
         field('spec', 'persistentvolumesource'),
-        `spec.persistentvolumesource is immutable after creation\n${volumeSourceDiff(was, is)}`,
+        `spec.persistentvolumesource is immutable after creation\n${volumeSourceDiff(previous, current)}`,
       ),
     )
   errors.push(...immutable(spec.volumeMode, old.volumeMode, field('volumeMode')))
-  if (old.nodeAffinity && !same(withNewLabels(old.nodeAffinity, spec.nodeAffinity), spec.nodeAffinity))
+  if (old.nodeAffinity && !same(withGaLabels(old.nodeAffinity, spec.nodeAffinity), spec.nodeAffinity))
     errors.push(
       invalid(field('nodeAffinity'), goAffinity(spec.nodeAffinity), `${fieldImmutable}, except for updating from beta label to GA`),
     )
@@ -205,10 +217,10 @@ export function validatePersistentVolumeUpdate(object: KubeObject, before: KubeO
   return errors
 }
 
-export const validatePersistentVolumeStatusUpdate = (object: KubeObject): FieldError[] => kubeMeta(object.metadata)
+export const validatePersistentVolumeStatusUpdate = (object: ApiObject): FieldError[] => validateKubeFinalizers(object.metadata)
 
-/** Labels of old and what they are called now. */
-const newLabels: Readonly<Record<string, string>> = {
+/** Maps beta node labels to their GA names. */
+const gaLabels: Readonly<Record<string, string>> = {
   'failure-domain.beta.kubernetes.io/zone': 'topology.kubernetes.io/zone',
   'failure-domain.beta.kubernetes.io/region': 'topology.kubernetes.io/region',
   'beta.kubernetes.io/os': 'kubernetes.io/os',
@@ -216,14 +228,14 @@ const newLabels: Readonly<Record<string, string>> = {
   'beta.kubernetes.io/instance-type': 'node.kubernetes.io/instance-type',
 }
 
-/** The old affinity with those labels renamed that `now` has renamed. */
-function withNewLabels(old: VolumeNodeAffinity, now: VolumeNodeAffinity | undefined): VolumeNodeAffinity {
+/** Returns the old affinity with the beta labels that the new one replaces with GA labels replaced too. */
+function withGaLabels(old: VolumeNodeAffinity, now: VolumeNodeAffinity | undefined): VolumeNodeAffinity {
   const copy = structuredClone(old)
   const terms = now?.required?.nodeSelectorTerms ?? []
   for (const [i, term] of (copy.required?.nodeSelectorTerms ?? []).entries())
     for (const [j, item] of (term.matchExpressions ?? []).entries()) {
       const key = terms[i]?.matchExpressions?.[j]?.key
-      if (key !== undefined && getOwn(newLabels, item.key) === key) item.key = key
+      if (key !== undefined && getOwn(gaLabels, item.key) === key) item.key = key
     }
   return copy
 }

@@ -1,11 +1,14 @@
-/** Annotations of Pods and templates that Kubernetes reads: mirror Pods, deletion cost, tolerations and profiles of old. */
+/**
+ * Validates the Pod and template annotations that Kubernetes interprets: mirror Pod, deletion cost, and the legacy tolerations, seccomp and
+ * AppArmor annotations.
+ */
 import { getOwn } from '../../../base/records.js'
 import type { Pod, PodSpec, SeccompProfile, Toleration } from '../../types/core-v1.js'
 import { entriesOf } from '../checks.js'
 import { type FieldError, type FieldPath, forbiddenField, invalid } from '../field-path.js'
-import { localPath } from '../paths.js'
-import { containersOf, deletionCost, isDeletionCost, type PodRules } from './pod-rules.js'
-import { tolerations } from './scheduling.js'
+import { validateLocalPath } from '../paths.js'
+import { containersOf, deletionCost, isDeletionCost, type PodValidationOptions } from './pod-rules.js'
+import { validateTolerations } from './scheduling.js'
 
 type Annotations = Readonly<Record<string, string>> | undefined
 
@@ -15,16 +18,22 @@ const podSeccomp = 'seccomp.security.alpha.kubernetes.io/pod'
 const containerSeccomp = 'container.seccomp.security.alpha.kubernetes.io/'
 const containerAppArmor = 'container.apparmor.security.beta.kubernetes.io/'
 
-export function podAnnotations(annotations: Annotations, spec: PodSpec, path: FieldPath, rules: PodRules): FieldError[] {
+export function validatePodAnnotations(
+  annotations: Annotations,
+  spec: PodSpec,
+  path: FieldPath,
+  options: PodValidationOptions,
+): FieldError[] {
   const errors: FieldError[] = []
   const mirrored = annotations?.[mirror]
   if (mirrored !== undefined && !spec.nodeName)
     errors.push(invalid(path.key(mirror), mirrored, 'must set spec.nodeName if mirror pod annotation is set'))
-  if (annotations?.[oldTolerations]) errors.push(...annotatedTolerations(annotations[oldTolerations], path))
+  if (annotations?.[oldTolerations]) errors.push(...validateAnnotatedTolerations(annotations[oldTolerations], path))
   const cost = annotations?.[deletionCost]
-  if (!rules.oddDeletionCost && !isDeletionCost(cost)) errors.push(invalid(path.key(deletionCost), cost, 'must be a 32bit integer'))
+  if (!options.allowInvalidDeletionCost && !isDeletionCost(cost))
+    errors.push(invalid(path.key(deletionCost), cost, 'must be a 32bit integer'))
   for (const [name, value] of entriesOf(annotations))
-    if (name === podSeccomp || name.startsWith(containerSeccomp)) errors.push(...annotatedSeccomp(value, path.child(name)))
+    if (name === podSeccomp || name.startsWith(containerSeccomp)) errors.push(...validateAnnotatedSeccomp(value, path.child(name)))
   for (const [name, value] of entriesOf(annotations).filter(([key]) => key.startsWith(containerAppArmor))) {
     const container = name.slice(containerAppArmor.length)
     if (!containersOf(spec).some((known) => known.container.name === container))
@@ -35,35 +44,35 @@ export function podAnnotations(annotations: Annotations, spec: PodSpec, path: Fi
   return errors
 }
 
-function annotatedTolerations(text: string, path: FieldPath): FieldError[] {
+function validateAnnotatedTolerations(text: string, path: FieldPath): FieldError[] {
   try {
-    return tolerations(JSON.parse(text) as Toleration[], path.child(oldTolerations))
+    return validateTolerations(JSON.parse(text) as Toleration[], path.child(oldTolerations))
   } catch (error) {
     return [invalid(path, oldTolerations, error instanceof Error ? error.message : String(error))]
   }
 }
 
-function annotatedSeccomp(profile: string, path: FieldPath): FieldError[] {
+function validateAnnotatedSeccomp(profile: string, path: FieldPath): FieldError[] {
   if (['runtime/default', 'docker/default', 'unconfined'].includes(profile)) return []
-  if (profile.startsWith('localhost/')) return localPath(profile.slice('localhost/'.length), path)
+  if (profile.startsWith('localhost/')) return validateLocalPath(profile.slice('localhost/'.length), path)
   return [invalid(path, profile, 'must be a valid seccomp profile')]
 }
 
-/** What the annotations of a running Pod may become. */
-export function podAnnotationsUpdate(pod: Pod, old: Pod, path: FieldPath, rules: PodRules): FieldError[] {
+/** The AppArmor and mirror Pod annotations are immutable. */
+export function validatePodAnnotationsUpdate(pod: Pod, old: Pod, path: FieldPath, options: PodValidationOptions): FieldError[] {
   const errors: FieldError[] = []
-  const [is, was] = [pod.metadata.annotations ?? {}, old.metadata.annotations ?? {}]
-  const refuse = (name: string, verb: string): void => {
+  const [current, previous] = [pod.metadata.annotations ?? {}, old.metadata.annotations ?? {}]
+  const forbid = (name: string, verb: string): void => {
     if (name.startsWith(containerAppArmor)) errors.push(forbiddenField(path.key(name), `may not ${verb} AppArmor annotations`))
     if (name === mirror) errors.push(forbiddenField(path.key(name), `may not ${verb} mirror pod annotation`))
   }
-  for (const [name, value] of entriesOf(was)) if (getOwn(is, name) !== value) refuse(name, 'remove or update')
-  for (const [name] of entriesOf(is)) if (getOwn(was, name) === undefined) refuse(name, 'add')
-  return [...errors, ...podAnnotations(is, pod.spec ?? { containers: [] }, path, rules)]
+  for (const [name, value] of entriesOf(previous)) if (getOwn(current, name) !== value) forbid(name, 'remove or update')
+  for (const [name] of entriesOf(current)) if (getOwn(previous, name) === undefined) forbid(name, 'add')
+  return [...errors, ...validatePodAnnotations(current, pod.spec ?? { containers: [] }, path, options)]
 }
 
-/** Where a profile is told twice, by annotation and by field, both must say the same. */
-export function profilesMatchAnnotations(annotations: Annotations, spec: PodSpec, path: FieldPath): FieldError[] {
+/** A seccomp or AppArmor profile that is set by both annotation and field must be the same in both. */
+export function validateProfilesMatchAnnotations(annotations: Annotations, spec: PodSpec, path: FieldPath): FieldError[] {
   const errors: FieldError[] = []
   const compare = (annotation: string | undefined, profile: SeccompProfile | undefined, at: FieldPath, name: string): void => {
     if (annotation === undefined || !profile) return

@@ -1,22 +1,22 @@
-/** Resources of a Pod as a whole (KEP-2837): they bound what its containers ask for together. */
+/** Validates Pod-level resources (KEP-2837), which must cover the containers' resources. */
 import { Quantity } from '../../meta/quantity.js'
 import type { Container, PodSpec } from '../../types/core-v1.js'
 import { each, entriesOf, quantityOf } from '../checks.js'
 import { type FieldError, type FieldPath, forbiddenField, invalid } from '../field-path.js'
-import { isHugePages, podResources, type RequirementRules } from './resources.js'
+import { isHugePages, type ResourceValidationOptions, validatePodResources } from './resources.js'
 
-export function podLevelResources(spec: PodSpec, path: FieldPath, rules: RequirementRules): FieldError[] {
+export function validatePodLevelResources(spec: PodSpec, path: FieldPath, options: ResourceValidationOptions): FieldError[] {
   const { resources, os } = spec
   if (!resources) return []
   if (os?.name === 'windows') return [forbiddenField(path, 'may not be set for a windows pod')]
   return [
     ...(resources.claims ? [forbiddenField(path.child('claims'), 'claims may not be set for Resources at pod-level')] : []),
-    ...podResources(resources, path, rules),
-    ...consistency(spec, path),
+    ...validatePodResources(resources, path, options),
+    ...validateConsistency(spec, path),
   ]
 }
 
-function consistency(spec: PodSpec, path: FieldPath): FieldError[] {
+function validateConsistency(spec: PodSpec, path: FieldPath): FieldError[] {
   const { requests = {}, limits = {} } = spec.resources ?? {}
   const errors: FieldError[] = []
   for (const [name, sum] of aggregate(spec, 'requests')) {
@@ -37,7 +37,9 @@ function consistency(spec: PodSpec, path: FieldPath): FieldError[] {
   return [...errors, ...containers]
 }
 
-/** What all containers need at once: main ones and sidecars together, or an init container beside the sidecars before it. */
+/**
+ * Returns the containers' peak requirement: the regular containers plus sidecars, or an init container plus the sidecars started before it.
+ */
 function aggregate({ containers, initContainers }: PodSpec, part: 'requests' | 'limits'): [string, Quantity][] {
   const listOf = ({ resources }: Container): [string, Quantity][] =>
     entriesOf(resources?.[part]).map(([name, value]) => [name, quantityOf(value)])

@@ -1,6 +1,6 @@
 /**
- * What is accepted of a Pod's spec although it is wrong, because the object has it already: rules that became stricter
- * do not stop updates of what was there (GetValidationOptionsFromPodSpecAndMeta).
+ * Options that relax PodSpec validation. An update may keep a value that the old object had and that newer rules reject
+ * (GetValidationOptionsFromPodSpecAndMeta).
  */
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { LabelSelector, ObjectMeta } from '../../meta/object.js'
@@ -9,42 +9,42 @@ import type { Container, EphemeralContainer, PodAffinityTerm, PodSpec, PodTempla
 import { quantityOf } from '../checks.js'
 import { field } from '../field-path.js'
 import { isLabelValue } from '../names.js'
-import { unreservedPath } from '../paths.js'
-import { hasOddNodeValues } from './node-selector.js'
+import { validateUnreservedPath } from '../paths.js'
+import { hasInvalidLabelValues } from './node-selector.js'
 import { isHugePages } from './resources.js'
-import { hostSysctl } from './security-context.js'
+import { validateHostSysctl } from './security-context.js'
 
-export interface PodRules {
-  /** A Pod, not the template of one. */
+export interface PodValidationOptions {
+  /** True for a Pod, false for a template. */
   readonly isPod: boolean
-  readonly oddSelectorValues: boolean
-  readonly oddNodeValues: boolean
-  readonly oddSpreadSelectors: boolean
-  readonly oddSpreadKeys: boolean
-  readonly partialHugePages: boolean
-  readonly tokenPathsAnywhere: boolean
-  readonly hostSysctls: boolean
-  readonly oddDeletionCost: boolean
-  readonly blockDevicesInUserNamespace: boolean
+  readonly allowInvalidSelectorValues: boolean
+  readonly allowInvalidNodeAffinityValues: boolean
+  readonly allowInvalidSpreadSelectors: boolean
+  readonly allowOverlappingSpreadKeys: boolean
+  readonly allowIndivisibleHugePages: boolean
+  readonly allowNonLocalTokenPaths: boolean
+  readonly allowHostNamespaceSysctls: boolean
+  readonly allowInvalidDeletionCost: boolean
+  readonly allowUserNamespaceVolumeDevices: boolean
 }
 
-/** How new specs are judged. */
-export const strictPodRules: PodRules = {
+/** The options for a new object. */
+const strictPodOptions: PodValidationOptions = {
   isPod: false,
-  oddSelectorValues: false,
-  oddNodeValues: false,
-  oddSpreadSelectors: false,
-  oddSpreadKeys: false,
-  partialHugePages: false,
-  tokenPathsAnywhere: false,
-  hostSysctls: false,
-  oddDeletionCost: false,
-  blockDevicesInUserNamespace: false,
+  allowInvalidSelectorValues: false,
+  allowInvalidNodeAffinityValues: false,
+  allowInvalidSpreadSelectors: false,
+  allowOverlappingSpreadKeys: false,
+  allowIndivisibleHugePages: false,
+  allowNonLocalTokenPaths: false,
+  allowHostNamespaceSysctls: false,
+  allowInvalidDeletionCost: false,
+  allowUserNamespaceVolumeDevices: false,
 }
 
 type AnyContainer = Container | EphemeralContainer
 
-/** Every container with its place, in the order in which upstream visits them. */
+/** Returns every container with its list and index, in the order in which upstream visits them. */
 export function containersOf(
   spec: PodSpec,
 ): { readonly container: AnyContainer; readonly list: 'initContainers' | 'containers' | 'ephemeralContainers'; readonly i: number }[] {
@@ -53,37 +53,38 @@ export function containersOf(
   )
 }
 
-/** How a spec is judged that follows `old`. */
-export function rulesAfter(old: PodSpec | undefined, meta: Partial<ObjectMeta> | undefined, isPod = false): PodRules {
-  if (!old) return { ...strictPodRules, isPod }
+/** Returns the options for a spec that replaces `old`, which is undefined for a create. */
+export function podValidationOptions(old: PodSpec | undefined, meta: Partial<ObjectMeta> | undefined, isPod = false): PodValidationOptions {
+  if (!old) return { ...strictPodOptions, isPod }
   const { affinity, securityContext, topologySpreadConstraints: spread = [] } = old
   const containers = containersOf(old).map(({ container }) => container)
   return {
     isPod,
-    oddSelectorValues: affinityTerms(old).some(
-      ({ labelSelector, namespaceSelector }) => hasOddValues(labelSelector) || hasOddValues(namespaceSelector),
+    allowInvalidSelectorValues: affinityTerms(old).some(
+      ({ labelSelector, namespaceSelector }) => selectorHasInvalidValues(labelSelector) || selectorHasInvalidValues(namespaceSelector),
     ),
-    oddNodeValues: hasOddNodeValues(affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
-    oddSpreadSelectors: spread.some(({ labelSelector }) => validateLabelSelector(labelSelector, field('')).length > 0),
-    oddSpreadKeys: spread.some(({ labelSelector, matchLabelKeys = [] }) => overlaps(labelSelector, matchLabelKeys)),
-    partialHugePages: containers.some(({ resources }) => hasPartialPages({ ...resources?.limits, ...resources?.requests })),
-    tokenPathsAnywhere: (old.volumes ?? []).some(({ projected }) =>
+    allowInvalidNodeAffinityValues: hasInvalidLabelValues(affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
+    allowInvalidSpreadSelectors: spread.some(({ labelSelector }) => validateLabelSelector(labelSelector, field('')).length > 0),
+    allowOverlappingSpreadKeys: spread.some(({ labelSelector, matchLabelKeys = [] }) => overlaps(labelSelector, matchLabelKeys)),
+    allowIndivisibleHugePages: containers.some(({ resources }) => hasPartialPages({ ...resources?.limits, ...resources?.requests })),
+    allowNonLocalTokenPaths: (old.volumes ?? []).some(({ projected }) =>
       (projected?.sources ?? []).some(
-        ({ serviceAccountToken: token }) => token !== undefined && unreservedPath(token.path, field('')).length > 0,
+        ({ serviceAccountToken: token }) => token !== undefined && validateUnreservedPath(token.path, field('')).length > 0,
       ),
     ),
-    hostSysctls: (securityContext?.sysctls ?? []).some(({ name }) => hostSysctl(name, old, field('')).length > 0),
-    oddDeletionCost: meta !== undefined && !isDeletionCost(meta.annotations?.[deletionCost]),
-    blockDevicesInUserNamespace: old.hostUsers === false && containers.some(({ volumeDevices }) => volumeDevices?.length),
+    allowHostNamespaceSysctls: (securityContext?.sysctls ?? []).some(({ name }) => validateHostSysctl(name, old, field('')).length > 0),
+    allowInvalidDeletionCost: meta !== undefined && !isDeletionCost(meta.annotations?.[deletionCost]),
+    allowUserNamespaceVolumeDevices: old.hostUsers === false && containers.some(({ volumeDevices }) => volumeDevices?.length),
   }
 }
 
-/** As rulesAfter(), for the template of a workload. */
-export const templateRules = (old: PodTemplateSpec | undefined): PodRules => rulesAfter(old?.spec, old ? (old.metadata ?? {}) : undefined)
+/** Returns the options for a workload's Pod template. */
+export const templateValidationOptions = (old: PodTemplateSpec | undefined): PodValidationOptions =>
+  podValidationOptions(old?.spec, old ? (old.metadata ?? {}) : undefined)
 
 export const deletionCost = 'controller.kubernetes.io/pod-deletion-cost'
 
-/** An integer of 32 bits as Go writes it: no plus sign, no leading zeros. */
+/** Accepts a 32-bit integer without a plus sign or leading zeros. */
 export function isDeletionCost(text: string | undefined): boolean {
   if (text === undefined) return true
   return /^(0|-?[1-9]\d*)$/.test(text) && Number(text) >= -(2 ** 31) && Number(text) < 2 ** 31
@@ -96,7 +97,7 @@ function affinityTerms({ affinity }: PodSpec): PodAffinityTerm[] {
   ])
 }
 
-const hasOddValues = (selector: LabelSelector | undefined): boolean =>
+const selectorHasInvalidValues = (selector: LabelSelector | undefined): boolean =>
   (selector?.matchExpressions ?? []).some(({ values }) => (values ?? []).some((value) => isLabelValue(value).length > 0))
 
 function overlaps(selector: LabelSelector | undefined, keys: readonly string[]): boolean {

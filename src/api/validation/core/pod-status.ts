@@ -1,5 +1,4 @@
-/** What may be said of a Pod's state, and what an ended container may not become again. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates updates of a Pod's status. */
 import type {
   Container,
   ContainerStatus,
@@ -11,44 +10,57 @@ import type {
   PodStatus,
   ResourceStatus,
 } from '../../types/core-v1.js'
-import { dnsLabel, dnsSubdomain, each, immutable, inRange, kubeMeta, oneOf, optionally, qualifiedName } from '../checks.js'
+import {
+  dnsLabel,
+  dnsSubdomain,
+  each,
+  immutable,
+  inRange,
+  oneOf,
+  optionalString,
+  qualifiedName,
+  validateKubeFinalizers,
+} from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
 import { parseIp, validateLegacyIp } from '../ip.js'
 import { isDns1123Subdomain } from '../names.js'
-import { podAnnotationsUpdate } from './pod-annotations.js'
-import { rulesAfter } from './pod-rules.js'
+import { validatePodAnnotationsUpdate } from './pod-annotations.js'
+import { podValidationOptions } from './pod-rules.js'
 
 const status = field('status')
 const idMax = 2147483647
 const lists = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const
 
-export function validatePodStatusUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [pod, old] = [object as Pod, before as Pod]
-  const [spec, was] = [pod.spec ?? { containers: [] }, old.spec ?? { containers: [] }]
-  const [is, had] = [pod.status ?? {}, old.status ?? {}]
-  const generation = is.observedGeneration ?? 0
+export function validatePodStatusUpdate(pod: Pod, old: Pod): FieldError[] {
+  const [spec, previous] = [pod.spec ?? { containers: [] }, old.spec ?? { containers: [] }]
+  const [current, oldStatus] = [pod.status ?? {}, old.status ?? {}]
+  const generation = current.observedGeneration ?? 0
   return [
-    ...kubeMeta(pod.metadata),
-    ...podAnnotationsUpdate(pod, old, field('metadata', 'annotations'), rulesAfter(was, old.metadata, true)),
-    ...each(is.conditions, status.child('conditions'), condition),
-    ...(spec.nodeName === was.nodeName ? [] : [forbiddenField(status.child('nodeName'), 'may not be changed directly')]),
-    ...nominatedNode(is, had, was),
+    ...validateKubeFinalizers(pod.metadata),
+    ...validatePodAnnotationsUpdate(pod, old, field('metadata', 'annotations'), podValidationOptions(previous, old.metadata, true)),
+    ...each(current.conditions, status.child('conditions'), validateCondition),
+    ...(spec.nodeName === previous.nodeName ? [] : [forbiddenField(status.child('nodeName'), 'may not be changed directly')]),
+    ...validateNominatedNode(current, oldStatus, previous),
     ...(generation < 0 ? [invalid(status.child('observedGeneration'), generation, 'must be a non-negative integer')] : []),
-    ...immutable(is.qosClass ?? '', had.qosClass ?? '', status.child('qosClass')),
-    ...transitions(is, had, was),
-    ...claimStatuses(is.resourceClaimStatuses, spec, status.child('resourceClaimStatuses')),
-    ...extendedClaim(is.extendedResourceClaimStatus, spec, status.child('extendedResourceClaimStatus')),
-    ...addresses(is.podIPs, had.podIPs, status.child('podIPs')),
-    ...(is.hostIPs?.length && is.hostIPs[0]?.ip !== is.hostIP
-      ? [invalid(status.child('hostIPs').index(0).child('ip'), is.hostIPs[0]?.ip ?? '', 'must be equal to `hostIP`')]
+    ...immutable(current.qosClass ?? '', oldStatus.qosClass ?? '', status.child('qosClass')),
+    ...validateStateTransitions(current, oldStatus, previous),
+    ...validateClaimStatuses(current.resourceClaimStatuses, spec, status.child('resourceClaimStatuses')),
+    ...validateExtendedClaim(current.extendedResourceClaimStatus, spec, status.child('extendedResourceClaimStatus')),
+    ...validateAddresses(current.podIPs, oldStatus.podIPs, status.child('podIPs')),
+    ...(current.hostIPs?.length && current.hostIPs[0]?.ip !== current.hostIP
+      ? [invalid(status.child('hostIPs').index(0).child('ip'), current.hostIPs[0]?.ip ?? '', 'must be equal to `hostIP`')]
       : []),
-    ...addresses(is.hostIPs, had.hostIPs, status.child('hostIPs')),
+    ...validateAddresses(current.hostIPs, oldStatus.hostIPs, status.child('hostIPs')),
     ...lists.flatMap((list) =>
-      each(is[list], status.child(list), ({ user }, at) => containerUser(user, at.child('user', 'linux'), spec.os?.name)),
+      each(current[list], status.child(list), ({ user }, at) => validateContainerUser(user, at.child('user', 'linux'), spec.os?.name)),
     ),
-    ...each(is.containerStatuses, status.child('containerStatuses'), (item, at) => allocated(item, spec.containers, at)),
-    ...each(is.initContainerStatuses, status.child('initContainerStatuses'), (item, at) => allocated(item, spec.initContainers ?? [], at)),
-    ...each(is.ephemeralContainerStatuses, status.child('ephemeralContainerStatuses'), ({ allocatedResourcesStatus: list }, at) =>
+    ...each(current.containerStatuses, status.child('containerStatuses'), (item, at) =>
+      validateAllocatedResources(item, spec.containers, at),
+    ),
+    ...each(current.initContainerStatuses, status.child('initContainerStatuses'), (item, at) =>
+      validateAllocatedResources(item, spec.initContainers ?? [], at),
+    ),
+    ...each(current.ephemeralContainerStatuses, status.child('ephemeralContainerStatuses'), ({ allocatedResourcesStatus: list }, at) =>
       list?.length ? [forbiddenField(at.child('allocatedResourcesStatus'), 'must not be specified in container status')] : [],
     ),
   ]
@@ -56,25 +68,25 @@ export function validatePodStatusUpdate(object: KubeObject, before: KubeObject):
 
 const systemConditions = ['PodScheduled', 'Ready', 'Initialized']
 
-function condition({ type = '', observedGeneration = 0 }: PodCondition, path: FieldPath): FieldError[] {
+function validateCondition({ type = '', observedGeneration = 0 }: PodCondition, path: FieldPath): FieldError[] {
   return [
     ...(observedGeneration < 0 ? [invalid(path.child('observedGeneration'), observedGeneration, 'must be a non-negative integer')] : []),
     ...(systemConditions.includes(type) ? [] : qualifiedName(type, path.child('Type'))),
   ]
 }
 
-function nominatedNode(is: PodStatus, had: PodStatus, was: PodSpec): FieldError[] {
-  const name = is.nominatedNodeName ?? ''
-  if (name === (had.nominatedNodeName ?? '') || name === '') return []
+function validateNominatedNode(current: PodStatus, oldStatus: PodStatus, previous: PodSpec): FieldError[] {
+  const name = current.nominatedNodeName ?? ''
+  if (name === (oldStatus.nominatedNodeName ?? '') || name === '') return []
   const at = status.child('nominatedNodeName')
   return [
-    ...optionally(name, at, isDns1123Subdomain),
-    ...(was.nodeName ? [forbiddenField(at, 'may not be set on pods that are already bound to a node')] : []),
+    ...optionalString(name, at, isDns1123Subdomain),
+    ...(previous.nodeName ? [forbiddenField(at, 'may not be set on pods that are already bound to a node')] : []),
   ]
 }
 
-/** A container that has ended and is not to be restarted stays ended. */
-function transitions(is: PodStatus, had: PodStatus, spec: PodSpec): FieldError[] {
+/** A terminated container must stay terminated unless its restart policy allows a restart. */
+function validateStateTransitions(current: PodStatus, oldStatus: PodStatus, spec: PodSpec): FieldError[] {
   const mayRestart = (policy: string | undefined, exitCode: number): boolean =>
     policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0)
   const main = (name: string, exitCode: number): boolean => {
@@ -91,24 +103,34 @@ function transitions(is: PodStatus, had: PodStatus, spec: PodSpec): FieldError[]
     mayRestart(spec.restartPolicy, exitCode) ||
     (spec.initContainers ?? []).some((known) => known.name === name && known.restartPolicy === 'Always')
   return [
-    ...restarted(is.containerStatuses, had.containerStatuses, status.child('containerStatuses'), main),
-    ...restarted(is.initContainerStatuses, had.initContainerStatuses, status.child('initContainerStatuses'), init),
-    ...restarted(is.ephemeralContainerStatuses, had.ephemeralContainerStatuses, status.child('ephemeralContainerStatuses'), () => false),
+    ...validateStaysTerminated(current.containerStatuses, oldStatus.containerStatuses, status.child('containerStatuses'), main),
+    ...validateStaysTerminated(current.initContainerStatuses, oldStatus.initContainerStatuses, status.child('initContainerStatuses'), init),
+    ...validateStaysTerminated(
+      current.ephemeralContainerStatuses,
+      oldStatus.ephemeralContainerStatuses,
+      status.child('ephemeralContainerStatuses'),
+      () => false,
+    ),
   ]
 }
 
 type Statuses = readonly ContainerStatus[] | undefined
 
-function restarted(is: Statuses, had: Statuses, path: FieldPath, allowed: (name: string, exitCode: number) => boolean): FieldError[] {
-  return each(had, path, ({ name, state }, at) => {
+function validateStaysTerminated(
+  current: Statuses,
+  oldStatus: Statuses,
+  path: FieldPath,
+  allowed: (name: string, exitCode: number) => boolean,
+): FieldError[] {
+  return each(oldStatus, path, ({ name, state }, at) => {
     if (!state?.terminated || allowed(name, state.terminated.exitCode ?? 0)) return []
-    return (is ?? [])
+    return (current ?? [])
       .filter((now) => now.name === name && !now.state?.terminated)
       .map(() => forbiddenField(at.child('state'), 'may not be transitioned to non-terminated state'))
   })
 }
 
-function claimStatuses(
+function validateClaimStatuses(
   list: readonly PodResourceClaimStatus[] | undefined,
   { resourceClaims = [] }: PodSpec,
   path: FieldPath,
@@ -124,17 +146,17 @@ function claimStatuses(
   })
 }
 
-function extendedClaim(claim: PodExtendedResourceClaimStatus | undefined, spec: PodSpec, path: FieldPath): FieldError[] {
+function validateExtendedClaim(claim: PodExtendedResourceClaimStatus | undefined, spec: PodSpec, path: FieldPath): FieldError[] {
   if (!claim) return []
   const containers = new Map([...(spec.initContainers ?? []), ...spec.containers].map((container) => [container.name, container]))
   const seen = new Set<string>()
   const errors = claim.requestMappings?.length ? [] : [required(path.child('requestMappings'), 'at least one request mapping is required')]
   errors.push(
     ...each(claim.requestMappings, path.child('requestMappings'), ({ containerName, resourceName, requestName }, at) => {
-      const wrong: FieldError[] = []
+      const fieldErrors: FieldError[] = []
       const container = containers.get(containerName)
       if (!container)
-        wrong.push(
+        fieldErrors.push(
           invalid(
             at.child('containerName'),
             containerName,
@@ -144,13 +166,14 @@ function extendedClaim(claim: PodExtendedResourceClaimStatus | undefined, spec: 
       else if (container.resources?.requests?.[resourceName] === undefined) {
         const text =
           'must match the extended resource name of an entry in spec.initContainers.resources.requests or spec.containers.resources.requests'
-        wrong.push(invalid(at.child('resourceName'), resourceName, text))
+        fieldErrors.push(invalid(at.child('resourceName'), resourceName, text))
       }
-      wrong.push(...dnsLabel(requestName ?? '', path.child('requestName')))
+      fieldErrors.push(...dnsLabel(requestName ?? '', path.child('requestName')))
       const key = JSON.stringify([containerName, resourceName])
-      if (seen.has(key)) wrong.push(duplicate(at.child('containerName'), containerName), duplicate(at.child('resourceName'), resourceName))
+      if (seen.has(key))
+        fieldErrors.push(duplicate(at.child('containerName'), containerName), duplicate(at.child('resourceName'), resourceName))
       seen.add(key)
-      return wrong
+      return fieldErrors
     }),
   )
   const name = claim.resourceClaimName
@@ -159,8 +182,8 @@ function extendedClaim(claim: PodExtendedResourceClaimStatus | undefined, spec: 
 
 type Addresses = readonly { readonly ip: string }[] | undefined
 
-/** Addresses: at most one of each family. */
-function addresses(list: Addresses, old: Addresses, path: FieldPath): FieldError[] {
+/** Allows at most one address of each IP family. */
+function validateAddresses(list: Addresses, old: Addresses, path: FieldPath): FieldError[] {
   const known = (old ?? []).map(({ ip }) => ip)
   const errors = each(list, path, ({ ip }, at) => validateLegacyIp(at, ip ?? '', known))
   const families = (list ?? []).map(({ ip }) => parseIp(ip ?? '')?.family)
@@ -175,7 +198,7 @@ function addresses(list: Addresses, old: Addresses, path: FieldPath): FieldError
   ]
 }
 
-function containerUser(user: ContainerStatus['user'], path: FieldPath, os = 'linux'): FieldError[] {
+function validateContainerUser(user: ContainerStatus['user'], path: FieldPath, os = 'linux'): FieldError[] {
   const linux = user?.linux
   if (!linux) return []
   if (os === 'windows') return [forbiddenField(path, 'cannot be set for a windows pod')]
@@ -186,29 +209,31 @@ function containerUser(user: ContainerStatus['user'], path: FieldPath, os = 'lin
   ]
 }
 
-function allocated(
+function validateAllocatedResources(
   { name, allocatedResourcesStatus: list }: ContainerStatus,
   containers: readonly Container[],
   path: FieldPath,
 ): FieldError[] {
   const container = containers.find((known) => known.name === name)
   return each(list, path.child('allocatedResourcesStatus'), (resource, at) => [
-    ...(container && !asksFor(container, resource.name) ? [invalid(at.child('name'), resource.name, notAsked(resource.name))] : []),
-    ...health(resource, at.child('resources')),
+    ...(container && !requestsResource(container, resource.name)
+      ? [invalid(at.child('name'), resource.name, notRequestedMessage(resource.name))]
+      : []),
+    ...validateHealth(resource, at.child('resources')),
   ])
 }
 
-const asksFor = ({ resources }: Container, name: string): boolean =>
+const requestsResource = ({ resources }: Container, name: string): boolean =>
   name.startsWith('claim:')
     ? (resources?.claims ?? []).some((claim) => name === `claim:${claim.name}${claim.request ? `/${claim.request}` : ''}`)
     : resources?.requests?.[name] !== undefined
 
-const notAsked = (name: string): string =>
+const notRequestedMessage = (name: string): string =>
   name.startsWith('claim:')
     ? "must match one of the container's resource claims in a format 'claim:<claimName>/<request>' or 'claim:<claimName>' if request is empty"
     : "must match one of the container's resource requests"
 
-function health({ resources }: ResourceStatus, path: FieldPath): FieldError[] {
+function validateHealth({ resources }: ResourceStatus, path: FieldPath): FieldError[] {
   const seen = new Set<string>()
   return each(resources, path, ({ resourceID: id, health: state }, at) => {
     const errors = oneOf(state, at.child('health'), ['Healthy', 'Unhealthy', 'Unknown'])

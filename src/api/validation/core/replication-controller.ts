@@ -1,33 +1,36 @@
-/** ReplicationController and PodTemplate: templates of Pods, and how many there are to be. */
+/** Validates ReplicationControllers and PodTemplates. */
 import { getOwn } from '../../../base/records.js'
-import type { KubeObject } from '../../meta/object.js'
 import type { PodTemplate, PodTemplateSpec, ReplicationController, ReplicationControllerSpec } from '../../types/core-v1.js'
-import { entriesOf, kubeMeta, mapValue, nonNegative } from '../checks.js'
+import { entriesOf, mapValue, nonNegative, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from '../field-path.js'
-import { podTemplate } from './pod-spec.js'
+import { validatePodTemplateSpec } from './pod-spec.js'
 
-const specOf = (object: KubeObject): ReplicationControllerSpec => (object as ReplicationController).spec ?? {}
+const specOf = (object: ReplicationController): ReplicationControllerSpec => object.spec ?? {}
 
-export const validateReplicationController = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...controllerSpec(specOf(object), undefined, field('spec')),
+export const validateReplicationController = (object: ReplicationController): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateControllerSpec(specOf(object), undefined, field('spec')),
 ]
 
-export const validateReplicationControllerUpdate = (object: KubeObject, before: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...controllerSpec(specOf(object), specOf(before), field('spec')),
+export const validateReplicationControllerUpdate = (object: ReplicationController, old: ReplicationController): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateControllerSpec(specOf(object), specOf(old), field('spec')),
 ]
 
-function controllerSpec(spec: ReplicationControllerSpec, old: ReplicationControllerSpec | undefined, path: FieldPath): FieldError[] {
+function validateControllerSpec(
+  spec: ReplicationControllerSpec,
+  old: ReplicationControllerSpec | undefined,
+  path: FieldPath,
+): FieldError[] {
   return [
     ...nonNegative(spec.minReadySeconds, path.child('minReadySeconds')),
     ...(Object.keys(spec.selector ?? {}).length > 0 ? [] : [required(path.child('selector'))]),
     ...(spec.replicas === undefined ? [required(path.child('replicas'))] : nonNegative(spec.replicas, path.child('replicas'))),
-    ...template(spec, old?.template, path.child('template')),
+    ...validateTemplate(spec, old?.template, path.child('template')),
   ]
 }
 
-function template(
+function validateTemplate(
   { selector, template: given }: ReplicationControllerSpec,
   old: PodTemplateSpec | undefined,
   path: FieldPath,
@@ -38,7 +41,7 @@ function template(
   const errors = entriesOf(selector).every(([key, value]) => getOwn(labels, key) === value)
     ? []
     : [invalid(path.child('metadata', 'labels'), mapValue(labels) ?? null, '`selector` does not match template `labels`')]
-  errors.push(...podTemplate(given, path, old))
+  errors.push(...validatePodTemplateSpec(given, path, old))
   if (restartPolicy !== 'Always') errors.push(notSupported(path.child('spec', 'restartPolicy'), restartPolicy, ['Always']))
   if (activeDeadlineSeconds !== undefined)
     errors.push(
@@ -47,8 +50,8 @@ function template(
   return errors
 }
 
-/** Counts of Pods in a status: none negative, none more than there are, and those available among the ready. */
-export function replicaCounts(
+/** Validates a status's replica counts: none is negative or above `replicas`, and availableReplicas is at most readyReplicas. */
+export function validateReplicaCounts(
   counts: {
     readonly replicas?: number | undefined
     readonly observedGeneration?: number | bigint | undefined
@@ -68,17 +71,17 @@ export function replicaCounts(
   ]
 }
 
-export const validateReplicationControllerStatusUpdate = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...replicaCounts({ ...(object as ReplicationController).status }, field('status')),
+export const validateReplicationControllerStatusUpdate = (object: ReplicationController): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateReplicaCounts({ ...object.status }, field('status')),
 ]
 
-export const validatePodTemplate = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...podTemplate((object as unknown as PodTemplate).template, field('template')),
+export const validatePodTemplate = (object: PodTemplate): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validatePodTemplateSpec(object.template, field('template')),
 ]
 
-export const validatePodTemplateUpdate = (object: KubeObject, before: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...podTemplate((object as unknown as PodTemplate).template, field('template'), (before as unknown as PodTemplate).template),
+export const validatePodTemplateUpdate = (object: PodTemplate, old: PodTemplate): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validatePodTemplateSpec(object.template, field('template'), old.template),
 ]

@@ -1,43 +1,42 @@
-/** ResourceQuota: the resources it counts and the scopes that narrow it. */
+/** Validates ResourceQuotas: their resource names and scopes. */
 import { getOwn } from '../../../base/records.js'
-import type { KubeObject } from '../../meta/object.js'
 import type { ResourceQuota, ResourceQuotaSpec, ScopedResourceSelectorRequirement } from '../../types/core-v1.js'
-import { kubeMeta } from '../checks.js'
+import { validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
 import { fieldImmutable } from '../object-meta.js'
-import { isStandardQuotaResource, quotaResourceName, resourceList } from './resources.js'
+import { isStandardQuotaResource, validateQuotaResourceName, validateResourceList } from './resources.js'
 
-const quotaOf = (object: KubeObject): ResourceQuota => object as ResourceQuota
-
-export const validateResourceQuota = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...quotaSpec(quotaOf(object).spec ?? {}, field('spec')),
-  ...quotaStatus(object),
+export const validateResourceQuota = (object: ResourceQuota): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateQuotaSpec(object.spec ?? {}, field('spec')),
+  ...validateQuotaStatus(object),
 ]
 
-export function validateResourceQuotaUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [is, was] = [new Set(quotaOf(object).spec?.scopes), new Set(quotaOf(before).spec?.scopes)]
-  const errors = [...kubeMeta(object.metadata), ...quotaSpec(quotaOf(object).spec ?? {}, field('spec'))]
-  if (is.size === was.size && [...is].every((scope) => was.has(scope))) return errors
-  return [...errors, invalid(field('spec', 'scopes'), quotaOf(object).spec?.scopes ?? null, fieldImmutable)]
+export function validateResourceQuotaUpdate(object: ResourceQuota, old: ResourceQuota): FieldError[] {
+  const [current, previous] = [new Set(object.spec?.scopes), new Set(old.spec?.scopes)]
+  const errors = [...validateKubeFinalizers(object.metadata), ...validateQuotaSpec(object.spec ?? {}, field('spec'))]
+  if (current.size === previous.size && [...current].every((scope) => previous.has(scope))) return errors
+  return [...errors, invalid(field('spec', 'scopes'), object.spec?.scopes ?? null, fieldImmutable)]
 }
 
-export const validateResourceQuotaStatusUpdate = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...quotaStatus(object),
+export const validateResourceQuotaStatusUpdate = (object: ResourceQuota): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateQuotaStatus(object),
 ]
 
-const quotaStatus = (object: KubeObject): FieldError[] =>
-  (['hard', 'used'] as const).flatMap((part) => resourceList(quotaOf(object).status?.[part], field('status', part), quotaResourceName))
+const validateQuotaStatus = (object: ResourceQuota): FieldError[] =>
+  (['hard', 'used'] as const).flatMap((part) =>
+    validateResourceList(object.status?.[part], field('status', part), validateQuotaResourceName),
+  )
 
-const quotaSpec = (spec: ResourceQuotaSpec, path: FieldPath): FieldError[] => [
-  ...resourceList(spec.hard, path.child('hard'), quotaResourceName),
-  ...scopes(spec, path.child('scopes')),
-  ...selector(spec, path.child('scopeSelector', 'matchExpressions')),
+const validateQuotaSpec = (spec: ResourceQuotaSpec, path: FieldPath): FieldError[] => [
+  ...validateResourceList(spec.hard, path.child('hard'), validateQuotaResourceName),
+  ...validateScopes(spec, path.child('scopes')),
+  ...validateSelector(spec, path.child('scopeSelector', 'matchExpressions')),
 ]
 
 const podResources = ['pods', 'cpu', 'memory', 'limits.cpu', 'limits.memory', 'requests.cpu', 'requests.memory']
-/** What each scope can narrow. */
+/** The standard resources that a quota with each scope may limit. */
 const scopeResources: Readonly<Record<string, readonly string[]>> = {
   Terminating: podResources,
   NotTerminating: podResources,
@@ -47,26 +46,26 @@ const scopeResources: Readonly<Record<string, readonly string[]>> = {
   BestEffort: ['pods'],
   VolumeAttributesClass: ['persistentvolumeclaims', 'requests.storage'],
 }
-const isUnfit = (scope: string, resource: string): boolean => {
-  const fit = getOwn(scopeResources, scope)
-  return fit !== undefined && isStandardQuotaResource(resource) && !fit.includes(resource)
+const isUnsupportedForScope = (scope: string, resource: string): boolean => {
+  const supported = getOwn(scopeResources, scope)
+  return supported !== undefined && isStandardQuotaResource(resource) && !supported.includes(resource)
 }
 const resourcesOf = ({ hard }: ResourceQuotaSpec): string[] => Object.keys(hard ?? {}).sort()
 
-function scopes(spec: ResourceQuotaSpec, path: FieldPath): FieldError[] {
+function validateScopes(spec: ResourceQuotaSpec, path: FieldPath): FieldError[] {
   const list = spec.scopes ?? []
   return [
     ...list.flatMap((scope) => [
       ...(getOwn(scopeResources, scope) ? [] : [invalid(path, list, 'unsupported scope')]),
       ...resourcesOf(spec)
-        .filter((resource) => isUnfit(scope, resource))
+        .filter((resource) => isUnsupportedForScope(scope, resource))
         .map(() => invalid(path, list, 'unsupported scope applied to resource')),
     ]),
-    ...conflicts(list, spec, path),
+    ...validateConflicts(list, spec, path),
   ]
 }
 
-function conflicts(given: readonly string[], { scopes: list }: ResourceQuotaSpec, path: FieldPath): FieldError[] {
+function validateConflicts(given: readonly string[], { scopes: list }: ResourceQuotaSpec, path: FieldPath): FieldError[] {
   const pairs = [
     ['BestEffort', 'NotBestEffort'],
     ['Terminating', 'NotTerminating'],
@@ -77,9 +76,9 @@ function conflicts(given: readonly string[], { scopes: list }: ResourceQuotaSpec
 const existsOnly =
   "must be 'Exists' when scope is any of ResourceQuotaScopeTerminating, ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort or ResourceQuotaScopeCrossNamespacePodAffinity"
 
-function selector(spec: ResourceQuotaSpec, path: FieldPath): FieldError[] {
+function validateSelector(spec: ResourceQuotaSpec, path: FieldPath): FieldError[] {
   const list = spec.scopeSelector?.matchExpressions ?? []
-  const shown = {
+  const reported = {
     MatchExpressions: list.map(({ scopeName, operator, values }) => ({ ScopeName: scopeName, Operator: operator, Values: values ?? null })),
   }
   const errors = list.flatMap((item) => {
@@ -87,14 +86,14 @@ function selector(spec: ResourceQuotaSpec, path: FieldPath): FieldError[] {
     return [
       ...(getOwn(scopeResources, scope) ? [] : [invalid(path.child('scopeName'), scope, 'unsupported scope')]),
       ...resourcesOf(spec)
-        .filter((resource) => isUnfit(scope, resource))
-        .map(() => invalid(path, shown, 'unsupported scope applied to resource')),
-      ...requirement(item, path),
+        .filter((resource) => isUnsupportedForScope(scope, resource))
+        .map(() => invalid(path, reported, 'unsupported scope applied to resource')),
+      ...validateRequirement(item, path),
     ]
   })
   return [
     ...errors,
-    ...conflicts(
+    ...validateConflicts(
       list.map(({ scopeName }) => scopeName),
       spec,
       path,
@@ -102,7 +101,7 @@ function selector(spec: ResourceQuotaSpec, path: FieldPath): FieldError[] {
   ]
 }
 
-function requirement({ scopeName, operator, values = [] }: ScopedResourceSelectorRequirement, path: FieldPath): FieldError[] {
+function validateRequirement({ scopeName, operator, values = [] }: ScopedResourceSelectorRequirement, path: FieldPath): FieldError[] {
   const errors: FieldError[] = []
   if (
     ['BestEffort', 'NotBestEffort', 'Terminating', 'NotTerminating', 'CrossNamespacePodAffinity'].includes(scopeName) &&

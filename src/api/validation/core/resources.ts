@@ -1,11 +1,11 @@
 /**
- * Names and amounts of resources: what containers, Pods, quotas, limit ranges and nodes may ask for
- * (pkg/apis/core/helper and validateResourceRequirements).
+ * Validates resource names and quantities in containers, Pods, quotas, limit ranges and Nodes (pkg/apis/core/helper and
+ * validateResourceRequirements).
  */
 import { getOwn } from '../../../base/records.js'
 import { Quantity } from '../../meta/quantity.js'
 import type { ResourceClaim, ResourceRequirements } from '../../types/core-v1.js'
-import { type Check, dnsLabel, each, entriesOf, judged, negativeError, quantityOf } from '../checks.js'
+import { type Check, dnsLabel, each, entriesOf, negativeError, quantityOf, validateString } from '../checks.js'
 import {
   duplicate,
   type FieldError,
@@ -40,23 +40,23 @@ const standardResources = new Set([...quotaResources, 'storage'])
 
 export const isHugePages = (name: string): boolean => name.startsWith('hugepages-')
 const isQuotaHugePages = (name: string): boolean => isHugePages(name) || name.startsWith('requests.hugepages-')
-/** Kubernetes' own: no domain, or kubernetes.io's. */
+/** A native resource has no domain prefix, or one under kubernetes.io. */
 export const isNativeResource = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/')
 export const isExtendedResource = (name: string): boolean =>
   !isNativeResource(name) && !name.startsWith('requests.') && isQualifiedName(`requests.${name}`).length === 0
-/** More may be limited than requested. */
+/** Whether the resource's limit may exceed its request. */
 export const isOvercommitAllowed = (name: string): boolean => isNativeResource(name) && !isHugePages(name)
 export const isStandardQuotaResource = (name: string): boolean => quotaResources.has(name) || isQuotaHugePages(name)
 const isInteger = (name: string): boolean => counted.includes(name) || isExtendedResource(name)
 
-export function resourceName(name: string, path: FieldPath): FieldError[] {
-  const errors = judged(name, path, isQualifiedName)
+export function validateResourceName(name: string, path: FieldPath): FieldError[] {
+  const errors = validateString(name, path, isQualifiedName)
   if (errors.length > 0 || name.includes('/') || standardResources.has(name) || isQuotaHugePages(name)) return errors
   return [invalid(path, name, 'must be a standard resource type or fully qualified')]
 }
 
-export function containerResourceName(name: string, path: FieldPath): FieldError[] {
-  const errors = resourceName(name, path)
+export function validateContainerResourceName(name: string, path: FieldPath): FieldError[] {
+  const errors = validateResourceName(name, path)
   if (!name.includes('/')) {
     if (!compute.includes(name) && !isHugePages(name)) errors.push(invalid(path, name, 'must be a standard resource for containers'))
   } else if (!isNativeResource(name) && !isExtendedResource(name))
@@ -64,89 +64,99 @@ export function containerResourceName(name: string, path: FieldPath): FieldError
   return errors
 }
 
-export function quotaResourceName(name: string, path: FieldPath): FieldError[] {
-  const errors = resourceName(name, path)
+export function validateQuotaResourceName(name: string, path: FieldPath): FieldError[] {
+  const errors = validateResourceName(name, path)
   if (!name.includes('/') && !isStandardQuotaResource(name)) errors.push(invalid(path, name, 'must be a standard resource for quota'))
   return errors
 }
 
-function podResourceName(name: string, path: FieldPath): FieldError[] {
-  const errors = resourceName(name, path)
+function validatePodResourceName(name: string, path: FieldPath): FieldError[] {
+  const errors = validateResourceName(name, path)
   if (errors.length > 0 || name === 'cpu' || name === 'memory' || isHugePages(name)) return errors
   return [notSupported(path, name, ['cpu', 'memory'])]
 }
 
-/** An amount: not negative, and whole where things are counted. */
-export function resourceAmount(name: string, value: string, path: FieldPath): FieldError[] {
+/** A quantity must not be negative, and must be an integer for countable resources. */
+export function validateResourceQuantity(name: string, value: string, path: FieldPath): FieldError[] {
   const amount = quantityOf(value)
   const errors: FieldError[] = amount.sign() < 0 ? [invalid(path, value, negativeError)] : []
   if (isInteger(name) && amount.milliValue() % 1000n !== 0n) errors.push(invalid(path, value, 'must be an integer'))
   return errors
 }
 
-/** Amounts by name, as quotas and nodes have them. */
-export const resourceList = (list: Readonly<Record<string, string>> | undefined, path: FieldPath, name: Check<string>): FieldError[] =>
+/** Validates a ResourceList with the given name validator. */
+export const validateResourceList = (
+  list: Readonly<Record<string, string>> | undefined,
+  path: FieldPath,
+  name: Check<string>,
+): FieldError[] =>
   entriesOf(list).flatMap(([resource, value]) => [
     ...name(resource, path.key(resource)),
-    ...resourceAmount(resource, value, path.key(resource)),
+    ...validateResourceQuantity(resource, value, path.key(resource)),
   ])
 
-/** validateBasicResource: any amount that is not negative. */
-export const basicAmount = (value: string, path: FieldPath): FieldError[] =>
+/** Accepts any non-negative quantity (validateBasicResource). */
+export const validateBasicQuantity = (value: string, path: FieldPath): FieldError[] =>
   quantityOf(value).value() < 0n ? [invalid(path, Number(quantityOf(value).value()), 'must be a valid resource quantity')] : []
 
-/** Huge pages come in whole pages. */
-function hugePages(name: string, value: string, path: FieldPath): FieldError[] {
+/** A huge pages quantity must be a multiple of the page size. */
+function validateHugePages(name: string, value: string, path: FieldPath): FieldError[] {
   if (!isHugePages(name)) return []
   const size = Quantity.tryParse(name.slice('hugepages-'.length))
   const whole = size !== undefined && size.sign() > 0 && size.milliValue() % 1000n === 0n && quantityOf(value).value() % size.value() === 0n
   return whole ? [] : [invalid(path, value, `${value} is not positive integer multiple of ${name}`)]
 }
 
-/** What resources are judged against. */
-export interface RequirementRules {
-  /** The Pod's resourceClaims. */
+export interface ResourceValidationOptions {
+  /** The names in the Pod's resourceClaims. */
   readonly claims: ReadonlySet<string>
-  /** Partial huge pages are accepted because they were there. */
-  readonly partialHugePages?: boolean
+  /** Allows quantities that are not a multiple of the page size, because the old object had one. */
+  readonly allowIndivisibleHugePages?: boolean
 }
 
-/** Limits, requests and claims of a container. */
-export const containerResources = (resources: ResourceRequirements, path: FieldPath, rules: RequirementRules): FieldError[] =>
-  requirements(resources, path, containerResourceName, rules)
-/** As containerResources(), for the Pod as a whole. */
-export const podResources = (resources: ResourceRequirements, path: FieldPath, rules: RequirementRules): FieldError[] =>
-  requirements(resources, path, podResourceName, rules)
+/** Validates a container's limits, requests and claims. */
+export const validateContainerResources = (
+  resources: ResourceRequirements,
+  path: FieldPath,
+  options: ResourceValidationOptions,
+): FieldError[] => validateRequirements(resources, path, validateContainerResourceName, options)
+/** Validates Pod-level resources. */
+export const validatePodResources = (resources: ResourceRequirements, path: FieldPath, options: ResourceValidationOptions): FieldError[] =>
+  validateRequirements(resources, path, validatePodResourceName, options)
 
-function requirements(
+function validateRequirements(
   resources: ResourceRequirements,
   path: FieldPath,
   name: Check<string>,
-  { claims, partialHugePages }: RequirementRules,
+  { claims, allowIndivisibleHugePages }: ResourceValidationOptions,
 ): FieldError[] {
   const errors: FieldError[] = []
   const { limits = {}, requests = {} } = resources
   const [limitsPath, requestsPath] = [path.child('limits'), path.child('requests')]
   for (const [resource, value] of entriesOf(limits)) {
     const at = limitsPath.key(resource)
-    errors.push(...name(resource, at), ...resourceAmount(resource, value, at), ...(partialHugePages ? [] : hugePages(resource, value, at)))
+    errors.push(
+      ...name(resource, at),
+      ...validateResourceQuantity(resource, value, at),
+      ...(allowIndivisibleHugePages ? [] : validateHugePages(resource, value, at)),
+    )
   }
   for (const [resource, value] of entriesOf(requests)) {
     const at = requestsPath.key(resource)
     errors.push(
       ...name(resource, at),
-      ...resourceAmount(resource, value, at),
-      ...requestWithinLimit(resource, value, getOwn(limits, resource), path),
+      ...validateResourceQuantity(resource, value, at),
+      ...validateRequestWithinLimit(resource, value, getOwn(limits, resource), path),
     )
-    if (!partialHugePages) errors.push(...hugePages(resource, value, at))
+    if (!allowIndivisibleHugePages) errors.push(...validateHugePages(resource, value, at))
   }
   const names = [...Object.keys(limits), ...Object.keys(requests)]
   if (names.some(isHugePages) && !names.includes('cpu') && !names.includes('memory'))
     errors.push(forbiddenField(path, 'HugePages require cpu or memory'))
-  return [...errors, ...claimNames(resources.claims, claims, path.child('claims'))]
+  return [...errors, ...validateClaimNames(resources.claims, claims, path.child('claims'))]
 }
 
-function requestWithinLimit(name: string, value: string, limit: string | undefined, path: FieldPath): FieldError[] {
+function validateRequestWithinLimit(name: string, value: string, limit: string | undefined, path: FieldPath): FieldError[] {
   const requests = path.child('requests')
   if (limit === undefined)
     return isOvercommitAllowed(name) ? [] : [required(path.child('limits'), 'Limit must be set for non overcommitable resources')]
@@ -155,7 +165,7 @@ function requestWithinLimit(name: string, value: string, limit: string | undefin
   return order > 0 ? [invalid(requests, value, `must be less than or equal to ${name} limit of ${limit}`)] : []
 }
 
-function claimNames(claims: readonly ResourceClaim[] | undefined, known: ReadonlySet<string>, path: FieldPath): FieldError[] {
+function validateClaimNames(claims: readonly ResourceClaim[] | undefined, known: ReadonlySet<string>, path: FieldPath): FieldError[] {
   const seen = new Set<string>()
   return each(claims, path, ({ name = '', request = '' }, at) => {
     if (name === '') return [required(at)]

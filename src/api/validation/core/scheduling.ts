@@ -1,4 +1,4 @@
-/** Where a Pod may run: affinity, tolerations and taints, topology spread. */
+/** Validates the scheduling fields: affinity, tolerations, taints, topology spread constraints and scheduling gates. */
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { LabelSelector } from '../../meta/object.js'
 import type {
@@ -13,61 +13,61 @@ import type {
 import { dnsLabel, each, oneOf, positive, qualifiedName, same } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { isLabelValue } from '../names.js'
-import { nodeSelector, nodeSelectorTerm } from './node-selector.js'
-import type { PodRules } from './pod-rules.js'
+import { validateNodeSelector, validateNodeSelectorTerm } from './node-selector.js'
+import type { PodValidationOptions } from './pod-rules.js'
 
 const requiredTerms = 'requiredDuringSchedulingIgnoredDuringExecution'
 const preferredTerms = 'preferredDuringSchedulingIgnoredDuringExecution'
 
-export function affinity(given: Affinity | undefined, path: FieldPath, rules: PodRules): FieldError[] {
+export function validateAffinity(affinity: Affinity | undefined, path: FieldPath, options: PodValidationOptions): FieldError[] {
   return [
-    ...nodeAffinity(given?.nodeAffinity, path.child('nodeAffinity'), rules),
-    ...podAffinity(given?.podAffinity, path.child('podAffinity'), rules),
-    ...podAffinity(given?.podAntiAffinity, path.child('podAntiAffinity'), rules),
+    ...validateNodeAffinity(affinity?.nodeAffinity, path.child('nodeAffinity'), options),
+    ...validatePodAffinity(affinity?.podAffinity, path.child('podAffinity'), options),
+    ...validatePodAffinity(affinity?.podAntiAffinity, path.child('podAntiAffinity'), options),
   ]
 }
 
-function nodeAffinity(given: NodeAffinity | undefined, path: FieldPath, rules: PodRules): FieldError[] {
-  const needed = given?.[requiredTerms]
+function validateNodeAffinity(affinity: NodeAffinity | undefined, path: FieldPath, options: PodValidationOptions): FieldError[] {
+  const needed = affinity?.[requiredTerms]
   return [
-    ...(needed ? nodeSelector(needed, path.child(requiredTerms), rules.oddNodeValues) : []),
-    ...each(given?.[preferredTerms], path.child(preferredTerms), ({ weight, preference }, at) => [
-      ...weightRange(weight, at),
-      ...nodeSelectorTerm(preference ?? {}, at.child('preference'), true),
+    ...(needed ? validateNodeSelector(needed, path.child(requiredTerms), options.allowInvalidNodeAffinityValues) : []),
+    ...each(affinity?.[preferredTerms], path.child(preferredTerms), ({ weight, preference }, at) => [
+      ...validateWeightRange(weight, at),
+      ...validateNodeSelectorTerm(preference ?? {}, at.child('preference'), true),
     ]),
   ]
 }
 
-const weightRange = (weight: number | undefined, path: FieldPath): FieldError[] =>
+const validateWeightRange = (weight: number | undefined, path: FieldPath): FieldError[] =>
   (weight ?? 0) < 1 || (weight ?? 0) > 100 ? [invalid(path.child('weight'), weight ?? 0, 'must be in the range 1-100')] : []
 
-function podAffinity(given: PodAffinity | undefined, path: FieldPath, rules: PodRules): FieldError[] {
+function validatePodAffinity(affinity: PodAffinity | undefined, path: FieldPath, options: PodValidationOptions): FieldError[] {
   return [
-    ...each(given?.[requiredTerms], path.child(requiredTerms), (term, at) => affinityTerm(term, at, rules)),
-    ...each(given?.[preferredTerms], path.child(preferredTerms), ({ weight, podAffinityTerm }, at) => [
-      ...weightRange(weight, at),
-      ...affinityTerm(podAffinityTerm ?? { topologyKey: '' }, at.child('podAffinityTerm'), rules),
+    ...each(affinity?.[requiredTerms], path.child(requiredTerms), (term, at) => validateAffinityTerm(term, at, options)),
+    ...each(affinity?.[preferredTerms], path.child(preferredTerms), ({ weight, podAffinityTerm }, at) => [
+      ...validateWeightRange(weight, at),
+      ...validateAffinityTerm(podAffinityTerm ?? { topologyKey: '' }, at.child('podAffinityTerm'), options),
     ]),
   ]
 }
 
-function affinityTerm(term: PodAffinityTerm, path: FieldPath, rules: PodRules): FieldError[] {
+function validateAffinityTerm(term: PodAffinityTerm, path: FieldPath, options: PodValidationOptions): FieldError[] {
   const topologyKey = term.topologyKey ?? ''
   const at = path.child('topologyKey')
   return [
-    ...labelSelector(term.labelSelector, path.child('labelSelector'), rules.oddSelectorValues),
-    ...labelSelector(term.namespaceSelector, path.child('namespaceSelector'), rules.oddSelectorValues),
+    ...validateAffinitySelector(term.labelSelector, path.child('labelSelector'), options.allowInvalidSelectorValues),
+    ...validateAffinitySelector(term.namespaceSelector, path.child('namespaceSelector'), options.allowInvalidSelectorValues),
     ...(term.namespaces ?? []).flatMap((name) => dnsLabel(name, path.child('namespace'))),
-    ...labelKeys(term, path),
+    ...validateLabelKeys(term, path),
     ...(topologyKey ? [] : [required(at, 'can not be empty')]),
     ...qualifiedName(topologyKey, at),
   ]
 }
 
-/** validateLabelSelector() without its word on values, where odd ones are accepted. */
-function labelSelector(selector: LabelSelector | undefined, path: FieldPath, anyValues: boolean): FieldError[] {
+/** Validates a label selector, optionally ignoring invalid values in matchExpressions. */
+function validateAffinitySelector(selector: LabelSelector | undefined, path: FieldPath, allowInvalidValues: boolean): FieldError[] {
   const errors = validateLabelSelector(selector, path)
-  return anyValues ? errors.filter(({ field }) => !/\.matchExpressions\[\d+\]\.values\[\d+\]$/.test(field)) : errors
+  return allowInvalidValues ? errors.filter(({ field }) => !/\.matchExpressions\[\d+\]\.values\[\d+\]$/.test(field)) : errors
 }
 
 interface LabelKeys {
@@ -76,8 +76,13 @@ interface LabelKeys {
   readonly mismatchLabelKeys?: readonly string[] | undefined
 }
 
-/** ValidateMatchLabelKeysAndMismatchLabelKeys: what the server merged into the selector must not have been there. */
-function labelKeys({ labelSelector: selector, matchLabelKeys = [], mismatchLabelKeys = [] }: LabelKeys, path: FieldPath): FieldError[] {
+/**
+ * A key in matchLabelKeys must not have been in the selector before the server merged it in (ValidateMatchLabelKeysAndMismatchLabelKeys).
+ */
+function validateLabelKeys(
+  { labelSelector: selector, matchLabelKeys = [], mismatchLabelKeys = [] }: LabelKeys,
+  path: FieldPath,
+): FieldError[] {
   const errors: FieldError[] = []
   for (const [name, keys] of Object.entries({ matchLabelKeys, mismatchLabelKeys })) {
     if (keys.length === 0) continue
@@ -96,10 +101,10 @@ function labelKeys({ labelSelector: selector, matchLabelKeys = [], mismatchLabel
   return errors
 }
 
-export function topologySpread(
+export function validateTopologySpread(
   constraints: readonly TopologySpreadConstraint[] | undefined,
   path: FieldPath,
-  rules: PodRules,
+  options: PodValidationOptions,
 ): FieldError[] {
   return each(constraints, path, (constraint, at, i) => {
     const { topologyKey, whenUnsatisfiable: action, minDomains, nodeAffinityPolicy, nodeTaintsPolicy } = constraint
@@ -119,13 +124,19 @@ export function topologySpread(
     }
     for (const [name, policy] of Object.entries({ nodeAffinityPolicy, nodeTaintsPolicy }))
       if (policy !== undefined) errors.push(...oneOf(policy, at.child(name), ['Honor', 'Ignore']))
-    errors.push(...(rules.oddSpreadKeys ? spreadKeys(constraint, at.child('matchLabelKeys')) : labelKeys(constraint, at)))
-    return rules.oddSpreadSelectors ? errors : [...errors, ...validateLabelSelector(constraint.labelSelector, at.child('labelSelector'))]
+    errors.push(
+      ...(options.allowOverlappingSpreadKeys
+        ? validateSpreadKeys(constraint, at.child('matchLabelKeys'))
+        : validateLabelKeys(constraint, at)),
+    )
+    return options.allowInvalidSpreadSelectors
+      ? errors
+      : [...errors, ...validateLabelSelector(constraint.labelSelector, at.child('labelSelector'))]
   })
 }
 
-/** The rule from before the keys were merged into the selector (ValidateMatchLabelKeysInTopologySpread). */
-function spreadKeys({ labelSelector: selector, matchLabelKeys = [] }: TopologySpreadConstraint, path: FieldPath): FieldError[] {
+/** The older rule, which predates merging the keys into the selector (ValidateMatchLabelKeysInTopologySpread). */
+function validateSpreadKeys({ labelSelector: selector, matchLabelKeys = [] }: TopologySpreadConstraint, path: FieldPath): FieldError[] {
   const selected = new Set([...Object.keys(selector?.matchLabels ?? {}), ...(selector?.matchExpressions ?? []).map(({ key }) => key)])
   return [
     ...(selector || matchLabelKeys.length === 0 ? [] : [forbiddenField(path, 'must not be specified when labelSelector is not set')]),
@@ -138,7 +149,7 @@ function spreadKeys({ labelSelector: selector, matchLabelKeys = [] }: TopologySp
 
 const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute']
 
-export function tolerations(list: readonly Toleration[] | undefined, path: FieldPath): FieldError[] {
+export function validateTolerations(list: readonly Toleration[] | undefined, path: FieldPath): FieldError[] {
   return each(list, path, ({ key = '', operator = '', value = '', effect = '', tolerationSeconds }, at) => {
     const errors = key ? qualifiedName(key, at.child('key')) : []
     if (!key && operator !== 'Exists')
@@ -148,12 +159,12 @@ export function tolerations(list: readonly Toleration[] | undefined, path: Field
     if (tolerationSeconds !== undefined && effect !== 'NoExecute')
       errors.push(invalid(at.child('effect'), effect, "effect must be 'NoExecute' when `tolerationSeconds` is set"))
     if (operator === 'Equal' || operator === '') {
-      const wrong = isLabelValue(value)
-      if (wrong.length > 0) errors.push(invalid(at.child('operator'), value, wrong.join(';')))
+      const messages = isLabelValue(value)
+      if (messages.length > 0) errors.push(invalid(at.child('operator'), value, messages.join(';')))
     } else if (operator === 'Exists') {
       if (value) errors.push(invalid(at.child('operator'), value, "value must be empty when `operator` is 'Exists'"))
     } else {
-      // To compare numbers is a feature that is off, but named.
+      // The feature gate for Lt and Gt is off, but upstream's message lists them anyway.
       const compares = operator === 'Lt' || operator === 'Gt'
       errors.push(notSupported(at.child('operator'), operator, ['Equal', 'Exists', ...(compares ? ['Lt', 'Gt'] : [])]))
     }
@@ -161,8 +172,8 @@ export function tolerations(list: readonly Toleration[] | undefined, path: Field
   })
 }
 
-/** Tolerations may be added and their seconds changed. */
-export function onlyAddedTolerations(
+/** An update may only add tolerations or change their tolerationSeconds. */
+export function validateOnlyAddedTolerations(
   list: readonly Toleration[] | undefined,
   old: readonly Toleration[] | undefined,
   path: FieldPath,
@@ -171,17 +182,17 @@ export function onlyAddedTolerations(
     if (!(list ?? []).some((toleration) => same({ ...before, tolerationSeconds: toleration.tolerationSeconds }, toleration)))
       return [forbiddenField(path, 'existing toleration can not be modified except its tolerationSeconds')]
   }
-  return tolerations(list, path)
+  return validateTolerations(list, path)
 }
 
-export function taints(list: readonly Taint[] | undefined, path: FieldPath): FieldError[] {
+export function validateTaints(list: readonly Taint[] | undefined, path: FieldPath): FieldError[] {
   const seen = new Set<string>()
   return each(list, path, (taint, at) => {
     const { key = '', value = '', effect = '' } = taint
-    const wrong = isLabelValue(value)
+    const messages = isLabelValue(value)
     const errors = [
       ...qualifiedName(key, at.child('key')),
-      ...(wrong.length > 0 ? [invalid(at.child('value'), value, wrong.join(';'))] : []),
+      ...(messages.length > 0 ? [invalid(at.child('value'), value, messages.join(';'))] : []),
       ...(effect ? oneOf(effect, at.child('effect'), effects) : [required(at.child('effect'))]),
     ]
     const name = JSON.stringify([key, effect])
@@ -194,8 +205,8 @@ export function taints(list: readonly Taint[] | undefined, path: FieldPath): Fie
   })
 }
 
-/** Gates are conditions' names, each once. */
-export function schedulingGates(list: readonly { readonly name: string }[] | undefined, path: FieldPath): FieldError[] {
+/** Gate names must be qualified names and unique. */
+export function validateSchedulingGates(list: readonly { readonly name: string }[] | undefined, path: FieldPath): FieldError[] {
   const seen = new Set<string>()
   return each(list, path, ({ name = '' }, at) => {
     const errors = qualifiedName(name, at)

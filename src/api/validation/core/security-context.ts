@@ -1,4 +1,4 @@
-/** Security contexts of containers and Pods: users, profiles, capabilities, sysctls, Windows. */
+/** Validates container and Pod security contexts: user IDs, seccomp and AppArmor profiles, capabilities, sysctls and Windows options. */
 import type {
   AppArmorProfile,
   PodSecurityContext,
@@ -11,22 +11,25 @@ import type {
 import { each, inRange, oneOf } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, invalid, notSupported, required, tooLong } from '../field-path.js'
 import { byteLength, isDns1123Subdomain } from '../names.js'
-import { localPath } from '../paths.js'
+import { validateLocalPath } from '../paths.js'
 
 const idMax = 2147483647
-const userOrGroup = (id: number | undefined, path: FieldPath): FieldError[] => (id === undefined ? [] : inRange(id, path, 0, idMax))
+const validateUserOrGroup = (id: number | undefined, path: FieldPath): FieldError[] => (id === undefined ? [] : inRange(id, path, 0, idMax))
 
-/** `hostUsers`: the Pod has no user namespace of its own. */
-export function containerSecurity(context: SecurityContext | undefined, path: FieldPath, hostUsers: boolean): FieldError[] {
+/** `hostUsers` is true if the Pod does not have its own user namespace. */
+export function validateSecurityContext(context: SecurityContext | undefined, path: FieldPath, hostUsers: boolean): FieldError[] {
   if (!context) return []
   const { procMount, privileged, allowPrivilegeEscalation, capabilities } = context
-  const errors = [...userOrGroup(context.runAsUser, path.child('runAsUser')), ...userOrGroup(context.runAsGroup, path.child('runAsGroup'))]
+  const errors = [
+    ...validateUserOrGroup(context.runAsUser, path.child('runAsUser')),
+    ...validateUserOrGroup(context.runAsGroup, path.child('runAsGroup')),
+  ]
   if (procMount !== undefined) {
     errors.push(...oneOf(procMount, path.child('procMount'), ['Default', 'Unmasked']))
     if (hostUsers && procMount === 'Unmasked')
       errors.push(invalid(path.child('procMount'), procMount, '`hostUsers` must be false to use `Unmasked`'))
   }
-  errors.push(...seccomp(context.seccompProfile, path.child('seccompProfile')))
+  errors.push(...validateSeccomp(context.seccompProfile, path.child('seccompProfile')))
   if (allowPrivilegeEscalation === false) {
     if (privileged)
       errors.push(invalid(path, goSecurityContext(context), 'cannot set `allowPrivilegeEscalation` to false and `privileged` to true'))
@@ -38,16 +41,16 @@ export function containerSecurity(context: SecurityContext | undefined, path: Fi
   }
   return [
     ...errors,
-    ...windowsOptions(context.windowsOptions, path.child('windowsOptions')),
-    ...appArmor(context.appArmorProfile, path.child('appArmorProfile')),
+    ...validateWindowsOptions(context.windowsOptions, path.child('windowsOptions')),
+    ...validateAppArmor(context.appArmorProfile, path.child('appArmorProfile')),
   ]
 }
 
-/** The context as Go prints it: internal types carry Go's field names, all of them. */
+/** Returns the context as upstream prints its internal type, with all fields under their Go names. */
 function goSecurityContext(context: SecurityContext): unknown {
   const { capabilities, seLinuxOptions: se, windowsOptions: win, seccompProfile, appArmorProfile } = context
-  const profile = (given: SeccompProfile | AppArmorProfile | undefined): unknown =>
-    given ? { Type: given.type, LocalhostProfile: given.localhostProfile ?? null } : null
+  const profile = (profile: SeccompProfile | AppArmorProfile | undefined): unknown =>
+    profile ? { Type: profile.type, LocalhostProfile: profile.localhostProfile ?? null } : null
   return {
     Capabilities: capabilities ? { Add: capabilities.add ?? null, Drop: capabilities.drop ?? null } : null,
     Privileged: context.privileged ?? null,
@@ -73,7 +76,7 @@ function goSecurityContext(context: SecurityContext): unknown {
 
 const profileTypes = ['Localhost', 'RuntimeDefault', 'Unconfined']
 
-function seccomp(profile: SeccompProfile | undefined, path: FieldPath): FieldError[] {
+function validateSeccomp(profile: SeccompProfile | undefined, path: FieldPath): FieldError[] {
   if (!profile) return []
   const { type, localhostProfile } = profile
   const at = path.child('localhostProfile')
@@ -82,7 +85,7 @@ function seccomp(profile: SeccompProfile | undefined, path: FieldPath): FieldErr
     : [required(path.child('type'), 'type is required when seccompProfile is set')]
   if (type === 'Localhost') {
     if (localhostProfile === undefined) return [...errors, required(at, 'must be set when seccomp type is Localhost')]
-    return [...errors, ...localPath(localhostProfile, at)]
+    return [...errors, ...validateLocalPath(localhostProfile, at)]
   }
   if (localhostProfile === undefined) return errors
   return [
@@ -93,7 +96,7 @@ function seccomp(profile: SeccompProfile | undefined, path: FieldPath): FieldErr
 
 const pathBytesMax = 4095
 
-function appArmor(profile: AppArmorProfile | undefined, path: FieldPath): FieldError[] {
+function validateAppArmor(profile: AppArmorProfile | undefined, path: FieldPath): FieldError[] {
   if (!profile) return []
   const { type, localhostProfile } = profile
   const at = path.child('localhostProfile')
@@ -114,21 +117,21 @@ const specBytesMax = 64 * 1024
 const domainBytesMax = 256
 const userBytesMax = 104
 
-function windowsOptions(options: WindowsSecurityContextOptions | undefined, path: FieldPath): FieldError[] {
+function validateWindowsOptions(options: WindowsSecurityContextOptions | undefined, path: FieldPath): FieldError[] {
   const { gmsaCredentialSpecName: name, gmsaCredentialSpec: spec, runAsUserName: user } = options ?? {}
   const errors = name === undefined ? [] : isDns1123Subdomain(name).map((text) => invalid(path.child('gmsaCredentialSpecName'), name, text))
   const specPath = path.child('gmsaCredentialSpec')
   if (spec === '') errors.push(invalid(specPath, spec, 'gmsaCredentialSpec cannot be an empty string'))
   else if (spec !== undefined && byteLength(spec) > specBytesMax)
     errors.push(invalid(specPath, spec, 'gmsaCredentialSpec size must be under 64 KiB'))
-  return user === undefined ? errors : [...errors, ...wrongUserName(user).map((text) => invalid(path.child('runAsUserName'), user, text))]
+  return user === undefined ? errors : [...errors, ...userNameErrors(user).map((text) => invalid(path.child('runAsUserName'), user, text))]
 }
 
 const netBiosName = /^[^\\/:*?"<>|.][^\\/:*?"<>|]{0,14}$/
 const dnsName = /^[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?(?:\.[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?)*$/
 const hasControl = (text: string): boolean => [...text].some((character) => character < ' ' || character === '\u007f')
 
-function wrongUserName(name: string): string[] {
+function userNameErrors(name: string): string[] {
   if (name === '') return ['runAsUserName cannot be an empty string']
   if (hasControl(name)) return ['runAsUserName cannot contain control characters']
   const parts = name.split('\\')
@@ -146,23 +149,26 @@ function wrongUserName(name: string): string[] {
   return errors
 }
 
-/** The Pod's own security context; `hostNetwork` and the like stand in the spec, but belong to it. */
-export function podSecurity(spec: PodSpec, path: FieldPath, acceptHostSysctls: boolean): FieldError[] {
+/**
+ * Validates the Pod's security context. It takes the spec because upstream's internal type has hostNetwork, hostPID and hostIPC in the
+ * context.
+ */
+export function validatePodSecurityContext(spec: PodSpec, path: FieldPath, acceptHostSysctls: boolean): FieldError[] {
   const context: PodSecurityContext | undefined = spec.securityContext
   if (!context) return []
-  const errors = (['fsGroup', 'runAsUser', 'runAsGroup'] as const).flatMap((name) => userOrGroup(context[name], path.child(name)))
-  errors.push(...each(context.supplementalGroups, path.child('supplementalGroups'), (id, at) => userOrGroup(id, at)))
+  const errors = (['fsGroup', 'runAsUser', 'runAsGroup'] as const).flatMap((name) => validateUserOrGroup(context[name], path.child(name)))
+  errors.push(...each(context.supplementalGroups, path.child('supplementalGroups'), (id, at) => validateUserOrGroup(id, at)))
   if (spec.shareProcessNamespace && spec.hostPID)
     errors.push(invalid(path.child('shareProcessNamespace'), true, 'ShareProcessNamespace and HostPID cannot both be enabled'))
-  errors.push(...sysctls(context.sysctls, spec, path.child('sysctls'), acceptHostSysctls))
+  errors.push(...validateSysctls(context.sysctls, spec, path.child('sysctls'), acceptHostSysctls))
   const optional = (value: string | undefined, name: string, supported: readonly string[]): FieldError[] =>
     value === undefined ? [] : oneOf(value, path.child(name), supported)
   return [
     ...errors,
     ...optional(context.fsGroupChangePolicy, 'fsGroupChangePolicy', ['Always', 'OnRootMismatch']),
-    ...seccomp(context.seccompProfile, path.child('seccompProfile')),
-    ...windowsOptions(context.windowsOptions, path.child('windowsOptions')),
-    ...appArmor(context.appArmorProfile, path.child('appArmorProfile')),
+    ...validateSeccomp(context.seccompProfile, path.child('seccompProfile')),
+    ...validateWindowsOptions(context.windowsOptions, path.child('windowsOptions')),
+    ...validateAppArmor(context.appArmorProfile, path.child('appArmorProfile')),
     ...optional(context.supplementalGroupsPolicy, 'supplementalGroupsPolicy', ['Merge', 'Strict']),
     ...optional(context.seLinuxChangePolicy, 'seLinuxChangePolicy', ['Recursive']),
   ]
@@ -172,7 +178,7 @@ const sysctlPattern = '^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-
 const sysctlName = new RegExp(sysctlPattern)
 const sysctlBytesMax = 253
 
-function sysctls(list: readonly Sysctl[] | undefined, spec: PodSpec, path: FieldPath, acceptHostSysctls: boolean): FieldError[] {
+function validateSysctls(list: readonly Sysctl[] | undefined, spec: PodSpec, path: FieldPath, acceptHostSysctls: boolean): FieldError[] {
   const seen = new Set<string>()
   return each(list, path, ({ name = '' }, item) => {
     const at = item.child('name')
@@ -182,12 +188,12 @@ function sysctls(list: readonly Sysctl[] | undefined, spec: PodSpec, path: Field
       errors.push(invalid(at, name, `must have at most ${sysctlBytesMax} characters and match regex ${sysctlPattern}`))
     else if (seen.has(name)) errors.push(duplicate(at, name))
     seen.add(name)
-    return acceptHostSysctls ? errors : [...errors, ...hostSysctl(name, spec, at)]
+    return acceptHostSysctls ? errors : [...errors, ...validateHostSysctl(name, spec, at)]
   })
 }
 
-/** A sysctl of a namespace that the Pod shares with its node would change the node. */
-export function hostSysctl(name: string, spec: PodSpec, path: FieldPath): FieldError[] {
+/** Rejects a sysctl in a namespace that the Pod shares with its node, because it would affect the node. */
+export function validateHostSysctl(name: string, spec: PodSpec, path: FieldPath): FieldError[] {
   const dotted = name.replaceAll('/', '.')
   const isIpc = /^(kernel\.(shm|msg)|kernel\.sem$|fs\.mqueue\.)/.test(dotted)
   if (spec.hostNetwork && dotted.startsWith('net.')) return [invalid(path, name, "may not be specified when 'hostNetwork' is true")]

@@ -1,11 +1,11 @@
-/** ServiceAccount: nothing but its metadata. */
-import type { KubeObject } from '../../meta/object.js'
-import { kubeMeta, wholeMeta } from '../checks.js'
+/** Validates ServiceAccounts. Only the metadata is checked. */
+import type { ApiObject } from '../../meta/object.js'
+import { validateFullMetadata, validateKubeFinalizers } from '../checks.js'
 import type { FieldError } from '../field-path.js'
 
-export const validateServiceAccount = (object: KubeObject): FieldError[] => kubeMeta(object.metadata)
+export const validateServiceAccount = (object: ApiObject): FieldError[] => validateKubeFinalizers(object.metadata)
 
-export const validateServiceAccountUpdate = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...wholeMeta(object.metadata, { namespaced: true }),
+export const validateServiceAccountUpdate = (object: ApiObject): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateFullMetadata(object.metadata, { namespaced: true }),
 ]

@@ -1,4 +1,4 @@
-/** The cluster addresses of a Service and their families: how they fit together, and how they may change. */
+/** Validates a Service's clusterIPs and ipFamilies, and updates of them. */
 import type { ServiceSpec } from '../../types/core-v1.js'
 import { each, oneOf } from '../checks.js'
 import { duplicate, type FieldError, field, invalid, required } from '../field-path.js'
@@ -8,10 +8,9 @@ const clusterIpsPath = field('spec', 'clusterIPs')
 const familiesPath = field('spec', 'ipFamilies')
 const policyPath = field('spec', 'ipFamilyPolicy')
 
-/** No address at all, by wish. */
 export const isHeadless = ({ clusterIPs }: ServiceSpec): boolean => clusterIPs?.length === 1 && clusterIPs[0] === 'None'
 
-export function clusterIps(spec: ServiceSpec, old: ServiceSpec | undefined): FieldError[] {
+export function validateClusterIpFields(spec: ServiceSpec, old: ServiceSpec | undefined): FieldError[] {
   if (spec.type === 'ExternalName') return []
   const { clusterIP = '', clusterIPs: ips = [], ipFamilies: families = [], ipFamilyPolicy: policy } = spec
   const errors: FieldError[] = []
@@ -25,16 +24,16 @@ export function clusterIps(spec: ServiceSpec, old: ServiceSpec | undefined): Fie
     ]),
   )
   if (policy !== undefined) errors.push(...oneOf(policy, policyPath, ['PreferDualStack', 'RequireDualStack', 'SingleStack']))
-  const wrong = each(ips, clusterIpsPath, (ip, at, i) => {
+  const fieldErrors = each(ips, clusterIpsPath, (ip, at, i) => {
     if (i > 0 || ip !== 'None') return validateLegacyIp(at, ip, old?.clusterIPs ?? [])
     return ips.length > 1 ? [invalid(clusterIpsPath, ips, "'None' must be the first and only value")] : []
   })
-  errors.push(...wrong)
+  errors.push(...fieldErrors)
   if (ips.length > 2) errors.push(invalid(clusterIpsPath, ips, 'may only hold up to 2 values'))
-  return wrong.length > 0 ? errors : [...errors, ...familiesFit(spec)]
+  return fieldErrors.length > 0 ? errors : [...errors, ...validateFamiliesMatch(spec)]
 }
 
-function familiesFit(spec: ServiceSpec): FieldError[] {
+function validateFamiliesMatch(spec: ServiceSpec): FieldError[] {
   const { clusterIPs: ips = [], ipFamilies: families = [] } = spec
   const found = ips.map((ip) => parseIp(ip)?.family)
   const errors: FieldError[] = []
@@ -49,38 +48,44 @@ function familiesFit(spec: ServiceSpec): FieldError[] {
   return errors
 }
 
-const once = 'may not change once set'
+const immutableOnceSet = 'may not change once set'
 
-/** The first address stays; the second may come and go, the latter with a policy of one stack. */
-export function clusterIpsUpdate(spec: ServiceSpec, old: ServiceSpec): FieldError[] {
+/** The primary IP is immutable. A secondary IP can be added, or removed if ipFamilyPolicy is SingleStack. */
+export function validateClusterIpsUpdate(spec: ServiceSpec, old: ServiceSpec): FieldError[] {
   if (spec.type === 'ExternalName' || old.type === 'ExternalName' || (isHeadless(old) && isHeadless(spec))) return []
-  const [is, was] = [spec.clusterIPs ?? [], old.clusterIPs ?? []]
-  if (is.length === was.length) return was.flatMap((ip, i) => (ip === is[i] ? [] : [invalid(clusterIpsPath.index(i), is, once)]))
-  const moved = was.length > 0 && is.length > 0 && is[0] !== was[0] ? [invalid(clusterIpsPath.index(0), is, once)] : []
-  if (was.length < is.length) return moved
+  const [current, previous] = [spec.clusterIPs ?? [], old.clusterIPs ?? []]
+  if (current.length === previous.length)
+    return previous.flatMap((ip, i) => (ip === current[i] ? [] : [invalid(clusterIpsPath.index(i), current, immutableOnceSet)]))
+  const moved =
+    previous.length > 0 && current.length > 0 && current[0] !== previous[0]
+      ? [invalid(clusterIpsPath.index(0), current, immutableOnceSet)]
+      : []
+  if (previous.length < current.length) return moved
   return [
-    ...(is.length === 0 ? [invalid(clusterIpsPath.index(0), is, 'primary clusterIP can not be unset')] : []),
+    ...(current.length === 0 ? [invalid(clusterIpsPath.index(0), current, 'primary clusterIP can not be unset')] : []),
     ...moved,
-    ...(is.length === 1 ? singleStack(spec, 'clusterIP') : []),
+    ...(current.length === 1 ? validateSingleStack(spec, 'clusterIP') : []),
   ]
 }
 
-export function ipFamiliesUpdate(spec: ServiceSpec, old: ServiceSpec): FieldError[] {
+export function validateIpFamiliesUpdate(spec: ServiceSpec, old: ServiceSpec): FieldError[] {
   if (spec.type === 'ExternalName' || old.type === 'ExternalName' || isHeadless(spec) || isHeadless(old)) return []
-  const [is, was] = [spec.ipFamilies ?? [], old.ipFamilies ?? []]
+  const [current, previous] = [spec.ipFamilies ?? [], old.ipFamilies ?? []]
   const at = familiesPath.index(0)
-  if (is.length === was.length) return was.flatMap((family, i) => (family === is[i] ? [] : [invalid(at, is, once)]))
-  // The value shown is the addresses, not the families: so upstream.
-  const moved = was.length > 0 && is.length > 0 && is[0] !== was[0] ? [invalid(at, spec.clusterIPs ?? null, once)] : []
-  if (was.length < is.length) return moved
+  if (current.length === previous.length)
+    return previous.flatMap((family, i) => (family === current[i] ? [] : [invalid(at, current, immutableOnceSet)]))
+  // Upstream reports clusterIPs as the invalid value here, not ipFamilies.
+  const moved =
+    previous.length > 0 && current.length > 0 && current[0] !== previous[0] ? [invalid(at, spec.clusterIPs ?? null, immutableOnceSet)] : []
+  if (previous.length < current.length) return moved
   return [
-    ...(spec.clusterIPs?.length ? [] : [invalid(at, is, 'primary ipFamily can not be unset')]),
+    ...(spec.clusterIPs?.length ? [] : [invalid(at, current, 'primary ipFamily can not be unset')]),
     ...moved,
-    ...(is.length === 1 ? singleStack(spec, 'ipFamily') : []),
+    ...(current.length === 1 ? validateSingleStack(spec, 'ipFamily') : []),
   ]
 }
 
-function singleStack({ ipFamilyPolicy: policy }: ServiceSpec, what: string): FieldError[] {
+function validateSingleStack({ ipFamilyPolicy: policy }: ServiceSpec, what: string): FieldError[] {
   return policy === 'SingleStack'
     ? []
     : [invalid(policyPath, policy ?? null, `must be set to 'SingleStack' when releasing the secondary ${what}`)]

@@ -1,23 +1,23 @@
-/** How a container uses its Pod's volumes: as directories (volumeMounts) or as devices (volumeDevices). */
+/** Validates a container's volumeMounts and volumeDevices. */
 import type { SecurityContext, VolumeDevice, VolumeMount } from '../../types/core-v1.js'
 import { each, oneOf } from '../checks.js'
 import { type FieldError, type FieldPath, forbiddenField, invalid, notFoundValue, required } from '../field-path.js'
-import { localPath } from '../paths.js'
+import { validateLocalPath } from '../paths.js'
 import type { KnownVolumes } from './volumes.js'
 
-interface Using {
+interface VolumeConsumer {
   readonly volumeMounts?: readonly VolumeMount[] | undefined
   readonly volumeDevices?: readonly VolumeDevice[] | undefined
   readonly securityContext?: SecurityContext | undefined
 }
 
-export function volumeMounts(
-  { volumeMounts: mounts, volumeDevices: devices = [], securityContext }: Using,
+export function validateVolumeMounts(
+  { volumeMounts: mounts, volumeDevices: devices = [], securityContext }: VolumeConsumer,
   path: FieldPath,
   volumes: KnownVolumes,
 ): FieldError[] {
   const taken = new Set<string>()
-  // Upstream names no item in the paths of all but the first few.
+  // Upstream's error paths omit the item's index for subPath and the fields after it.
   return each(mounts, path, (mount, at) => {
     const { name = '', mountPath = '', subPath = '', subPathExpr = '', mountPropagation } = mount
     const errors: FieldError[] = []
@@ -30,24 +30,24 @@ export function volumeMounts(
       errors.push(invalid(at.child('name'), name, 'must not already exist in volumeDevices'))
     if (devices.some(({ devicePath }) => devicePath === mountPath))
       errors.push(invalid(at.child('mountPath'), mountPath, 'must not already exist as a path in volumeDevices'))
-    if (subPath) errors.push(...localPath(subPath, path.child('subPath')))
+    if (subPath) errors.push(...validateLocalPath(subPath, path.child('subPath')))
     if (subPathExpr) {
       if (subPath) errors.push(invalid(at.child('subPathExpr'), subPathExpr, 'subPathExpr and subPath are mutually exclusive'))
-      errors.push(...localPath(subPathExpr, path.child('subPathExpr')))
+      errors.push(...validateLocalPath(subPathExpr, path.child('subPathExpr')))
     }
     if (mountPropagation !== undefined)
-      errors.push(...propagation(mountPropagation, path.child('mountPropagation'), securityContext?.privileged === true))
-    return [...errors, ...recursiveReadOnly(mount, path.child('recursiveReadOnly'))]
+      errors.push(...validatePropagation(mountPropagation, path.child('mountPropagation'), securityContext?.privileged === true))
+    return [...errors, ...validateRecursiveReadOnly(mount, path.child('recursiveReadOnly'))]
   })
 }
 
-function propagation(mode: string, path: FieldPath, privileged: boolean): FieldError[] {
+function validatePropagation(mode: string, path: FieldPath, privileged: boolean): FieldError[] {
   const errors = oneOf(mode, path, ['Bidirectional', 'HostToContainer', 'None'])
   if (mode !== 'Bidirectional' || privileged) return errors
   return [forbiddenField(path, 'Bidirectional mount propagation is available only to privileged containers')]
 }
 
-function recursiveReadOnly({ recursiveReadOnly: mode, readOnly, mountPropagation }: VolumeMount, path: FieldPath): FieldError[] {
+function validateRecursiveReadOnly({ recursiveReadOnly: mode, readOnly, mountPropagation }: VolumeMount, path: FieldPath): FieldError[] {
   if (mode === undefined || mode === 'Disabled') return []
   if (mode !== 'Enabled' && mode !== 'IfPossible') return oneOf(mode, path, ['Disabled', 'Enabled', 'IfPossible'])
   const propagates = mountPropagation !== undefined && mountPropagation !== 'None'
@@ -57,8 +57,8 @@ function recursiveReadOnly({ recursiveReadOnly: mode, readOnly, mountPropagation
   ]
 }
 
-export function volumeDevices(
-  { volumeDevices: devices, volumeMounts: mounts = [] }: Using,
+export function validateVolumeDevices(
+  { volumeDevices: devices, volumeMounts: mounts = [] }: VolumeConsumer,
   path: FieldPath,
   volumes: KnownVolumes,
 ): FieldError[] {

@@ -1,6 +1,6 @@
 /**
- * The sources of volumes that Pods and PersistentVolumes share, most of them of in-tree drivers of old: what each must
- * have. Those that only Pods have are in volumes.ts.
+ * Validates the volume sources that Pods and PersistentVolumes share, mostly legacy in-tree drivers. The sources that only Pods have are in
+ * volumes.ts.
  */
 import type {
   AzureDiskVolumeSource,
@@ -11,27 +11,27 @@ import type {
   NFSVolumeSource,
   QuobyteVolumeSource,
 } from '../../types/core-v1.js'
-import { type Check, dnsLabel, entriesOf, inRange, judged, oneOf } from '../checks.js'
+import { type Check, dnsLabel, entriesOf, inRange, oneOf, validateString } from '../checks.js'
 import { type FieldError, type FieldPath, invalid, notSupported, required, tooLong } from '../field-path.js'
 import { byteLength, inclusiveRangeError, isDns1123Subdomain } from '../names.js'
-import { isAbsolute, noBacksteps } from '../paths.js'
+import { isAbsolute, validateNoBacksteps } from '../paths.js'
 
-/** The fields that must be there, in the order in which upstream misses them. */
-export const needs =
+/** Returns a validator that requires the named fields. Pass them in upstream's order. */
+export const requiredFields =
   <T extends object>(...names: readonly (keyof T & string)[]): Check<T> =>
   (source, path) =>
     names.filter((name) => isMissing(source[name])).map((name) => required(path.child(name)))
 
 const isMissing = (value: unknown): boolean => value === undefined || value === '' || (Array.isArray(value) && value.length === 0)
 
-/** The mode of a file: at most 0777. */
-export const fileMode = (mode: number | undefined, path: FieldPath): FieldError[] =>
+/** A file mode must be between 0 and 0777. */
+export const validateFileMode = (mode: number | undefined, path: FieldPath): FieldError[] =>
   mode === undefined || (mode >= 0 && mode <= 0o777)
     ? []
     : [invalid(path, mode, 'must be a number between 0 and 0777 (octal), both inclusive')]
 
-/** A reference to a Secret must name it; PersistentVolumes also need its namespace. */
-export const secretRef = (
+/** Requires the given fields of a Secret reference: the name, and in a PersistentVolume also the namespace. */
+export const validateSecretRef = (
   ref: { readonly name?: string | undefined; readonly namespace?: string | undefined } | undefined,
   path: FieldPath,
   ...names: readonly ('name' | 'namespace')[]
@@ -39,13 +39,13 @@ export const secretRef = (
 
 const hostPathTypes = ['', 'BlockDevice', 'CharDevice', 'Directory', 'DirectoryOrCreate', 'File', 'FileOrCreate', 'Socket']
 
-export function hostPath({ path: target = '', type }: HostPathVolumeSource, path: FieldPath): FieldError[] {
+export function validateHostPath({ path: target = '', type }: HostPathVolumeSource, path: FieldPath): FieldError[] {
   const at = path.child('path')
   if (!target) return [required(at)]
-  return [...noBacksteps(target, at), ...(type === undefined ? [] : oneOf(type, path.child('type'), hostPathTypes))]
+  return [...validateNoBacksteps(target, at), ...(type === undefined ? [] : oneOf(type, path.child('type'), hostPathTypes))]
 }
 
-/** gcePersistentDisk and awsElasticBlockStore: 0 is no partition, though the text says otherwise. */
+/** Validates gcePersistentDisk and awsElasticBlockStore. Partition 0 means none and is allowed, although the message says 1 to 255. */
 export const partitioned =
   <K extends string>(name: K): Check<{ readonly [P in K]: string } & { readonly partition?: number | undefined }> =>
   (source, path) => [
@@ -55,8 +55,8 @@ export const partitioned =
       : []),
   ]
 
-export const nfs = (source: NFSVolumeSource, path: FieldPath): FieldError[] => [
-  ...needs<NFSVolumeSource>('server', 'path')(source, path),
+export const validateNfs = (source: NFSVolumeSource, path: FieldPath): FieldError[] => [
+  ...requiredFields<NFSVolumeSource>('server', 'path')(source, path),
   ...(isAbsolute(source.path ?? '') ? [] : [invalid(path.child('path'), source.path ?? '', 'must be an absolute path')]),
 ]
 
@@ -66,8 +66,8 @@ const initiators: readonly (readonly [string, RegExp])[] = [
   ['naa', /^naa.[0-9A-Za-z]{32}$/],
 ]
 
-/** An iSCSI name; its kind of name is told by the first letters. */
-function iscsiName(name: string, path: FieldPath, unknown: string): FieldError[] {
+/** Validates an iSCSI name in the format that its prefix selects. */
+function validateIscsiName(name: string, path: FieldPath, unknown: string): FieldError[] {
   const kind = initiators.find(([prefix]) => name.startsWith(prefix))
   if (!kind) return [invalid(path, name, unknown)]
   return kind[1].test(name) ? [] : [invalid(path, name, 'must be valid format')]
@@ -79,22 +79,26 @@ export const iscsiTooLong = (
   { initiatorName, targetPortal = '' }: ISCSIVolumeSource | ISCSIPersistentVolumeSource,
 ): string | undefined => (initiatorName !== undefined && byteLength(`${name}:${targetPortal}`) > 64 ? portalText : undefined)
 
-export function iscsi(source: ISCSIVolumeSource | ISCSIPersistentVolumeSource, path: FieldPath, persistentName?: string): FieldError[] {
+export function validateIscsi(
+  source: ISCSIVolumeSource | ISCSIPersistentVolumeSource,
+  path: FieldPath,
+  persistentName?: string,
+): FieldError[] {
   const unknown = persistentName === undefined ? 'must be valid format starting with iqn, eui, or naa' : 'must be valid format'
   const tooLongText = persistentName === undefined ? undefined : iscsiTooLong(persistentName, source)
   const { targetPortal, iqn, lun = 0, chapAuthDiscovery, chapAuthSession, secretRef: secret, initiatorName } = source
   return [
     ...(targetPortal ? [] : [required(path.child('targetPortal'))]),
     ...(tooLongText ? [invalid(path.child('targetportal'), targetPortal ?? '', tooLongText)] : []),
-    ...(iqn ? iscsiName(iqn, path.child('iqn'), unknown) : [required(path.child('iqn'))]),
+    ...(iqn ? validateIscsiName(iqn, path.child('iqn'), unknown) : [required(path.child('iqn'))]),
     ...inRange(lun, path.child('lun'), 0, 255),
     ...((chapAuthDiscovery || chapAuthSession) && !secret ? [required(path.child('secretRef'))] : []),
-    ...(persistentName === undefined ? [] : secretRef(secret, path.child('secretRef'), 'name')),
-    ...(initiatorName === undefined ? [] : iscsiName(initiatorName, path.child('initiatorname'), unknown)),
+    ...(persistentName === undefined ? [] : validateSecretRef(secret, path.child('secretRef'), 'name')),
+    ...(initiatorName === undefined ? [] : validateIscsiName(initiatorName, path.child('initiatorname'), unknown)),
   ]
 }
 
-export function fibreChannel({ targetWWNs = [], wwids = [], lun }: FCVolumeSource, path: FieldPath): FieldError[] {
+export function validateFibreChannel({ targetWWNs = [], wwids = [], lun }: FCVolumeSource, path: FieldPath): FieldError[] {
   const at = path.child('targetWWNs')
   const errors: FieldError[] = []
   if (targetWWNs.length === 0 && wwids.length === 0) errors.push(required(at, 'must specify either targetWWNs or wwids, but not both'))
@@ -107,7 +111,7 @@ export function fibreChannel({ targetWWNs = [], wwids = [], lun }: FCVolumeSourc
 
 const isHostPort = (text: string): boolean => /^(\[[^[\]]*\]|[^:[\]]*):[^:]*$/.test(text)
 
-export function quobyte({ registry = '', tenant = '', volume }: QuobyteVolumeSource, path: FieldPath): FieldError[] {
+export function validateQuobyte({ registry = '', tenant = '', volume }: QuobyteVolumeSource, path: FieldPath): FieldError[] {
   const pairs = 'must be a host:port pair or multiple pairs separated by commas'
   const errors: FieldError[] = []
   if (!registry) errors.push(required(path.child('registry'), pairs))
@@ -117,8 +121,8 @@ export function quobyte({ registry = '', tenant = '', volume }: QuobyteVolumeSou
   return volume ? errors : [...errors, required(path.child('volume'))]
 }
 
-/** Who may write to the flex driver's options: not Kubernetes' own namespaces. */
-export const flexVolume: Check<{ readonly driver: string; readonly options?: Record<string, string> | undefined }> = (
+/** Option keys under kubernetes.io and k8s.io are reserved. */
+export const validateFlexVolume: Check<{ readonly driver: string; readonly options?: Record<string, string> | undefined }> = (
   { driver, options },
   path,
 ) => [
@@ -128,7 +132,7 @@ export const flexVolume: Check<{ readonly driver: string; readonly options?: Rec
     .map(([key]) => invalid(path.child('options').key(key), key, 'kubernetes.io and k8s.io namespaces are reserved')),
 ]
 
-export const flocker: Check<{ readonly datasetName?: string | undefined; readonly datasetUUID?: string | undefined }> = (
+export const validateFlocker: Check<{ readonly datasetName?: string | undefined; readonly datasetUUID?: string | undefined }> = (
   { datasetName = '', datasetUUID = '' },
   path,
 ) => [
@@ -140,8 +144,8 @@ export const flocker: Check<{ readonly datasetName?: string | undefined; readonl
 const managedDisk = '/subscriptions/{sub-id}/resourcegroups/{group-name}/providers/microsoft.compute/disks/{disk-id}'
 const blobDisk = 'https://{account-name}.blob.core.windows.net/{container-name}/{disk-name}.vhd'
 
-export function azureDisk({ diskName, diskURI = '', cachingMode, kind }: AzureDiskVolumeSource, path: FieldPath): FieldError[] {
-  const errors = needs<AzureDiskVolumeSource>('diskName', 'diskURI')({ diskName, diskURI }, path)
+export function validateAzureDisk({ diskName, diskURI = '', cachingMode, kind }: AzureDiskVolumeSource, path: FieldPath): FieldError[] {
+  const errors = requiredFields<AzureDiskVolumeSource>('diskName', 'diskURI')({ diskName, diskURI }, path)
   if (cachingMode !== undefined) errors.push(...oneOf(cachingMode, path.child('cachingMode'), ['None', 'ReadOnly', 'ReadWrite']))
   if (kind === undefined) return errors
   errors.push(...oneOf(kind, path.child('kind'), ['Dedicated', 'Managed', 'Shared']))
@@ -160,13 +164,13 @@ export const storageOs =
   ({ volumeName, volumeNamespace, secretRef: secret }, path) => [
     ...(volumeName ? dnsLabel(volumeName, path.child('volumeName')) : [required(path.child('volumeName'))]),
     ...(volumeNamespace ? dnsLabel(volumeNamespace, path.child('volumeNamespace')) : []),
-    ...secretRef(secret, path.child('secretRef'), ...names),
+    ...validateSecretRef(secret, path.child('secretRef'), ...names),
   ]
 
 const driverBytesMax = 63
 
-/** The name of a CSI driver: a DNS subdomain, in whatever case. */
-export function csiDriverName(name: string | undefined, path: FieldPath): FieldError[] {
+/** A CSI driver name is a case-insensitive DNS subdomain. */
+export function validateCsiDriverName(name: string | undefined, path: FieldPath): FieldError[] {
   if (!name) return [required(path)]
   return [
     ...(byteLength(name) > driverBytesMax ? [tooLong(path, driverBytesMax)] : []),
@@ -174,11 +178,11 @@ export function csiDriverName(name: string | undefined, path: FieldPath): FieldE
   ]
 }
 
-/** A reference from a PersistentVolume to a Secret anywhere. */
-export const secretAnywhere: Check<{ readonly name?: string | undefined; readonly namespace?: string | undefined }> = (
+/** Validates a PersistentVolume's reference to a Secret in any namespace. */
+export const validateSecretReference: Check<{ readonly name?: string | undefined; readonly namespace?: string | undefined }> = (
   { name, namespace },
   path,
 ) => [
-  ...(name ? judged(name, path.child('name'), isDns1123Subdomain) : [required(path.child('name'))]),
+  ...(name ? validateString(name, path.child('name'), isDns1123Subdomain) : [required(path.child('name'))]),
   ...(namespace ? dnsLabel(namespace, path.child('namespace')) : [required(path.child('namespace'))]),
 ]

@@ -1,4 +1,4 @@
-/** The volumes of a Pod. The sources that PersistentVolumes have as well are in volume-sources.ts. */
+/** Validates a Pod's volumes. The sources that PersistentVolumes also have are in volume-sources.ts. */
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { ObjectMeta } from '../../meta/object.js'
 import type {
@@ -16,42 +16,52 @@ import type {
   Volume,
   VolumeProjection,
 } from '../../types/core-v1.js'
-import { type Alternatives, demanded, demandedOneOf, dnsSubdomain, each, firstOf, oneOf, quantityOf, selectorValue } from '../checks.js'
-import { userAnnotations } from '../domain-path.js'
+import {
+  dnsSubdomain,
+  each,
+  oneOf,
+  quantityOf,
+  requiredOneOf,
+  requiredString,
+  selectorValue,
+  type UnionValidators,
+  validateUnion,
+} from '../checks.js'
+import { validateUserAnnotations } from '../domain-path.js'
 import { duplicate, type FieldError, type FieldPath, forbiddenField, invalid, required } from '../field-path.js'
 import { isDns1123Label, isDns1123Subdomain } from '../names.js'
-import { localPath, unreservedPath } from '../paths.js'
-import { isClusterTrustBundleName, isKubernetesSigner, signerName, signerOfBundle } from '../signer-name.js'
-import { fieldSelector, resourceSelector, volumeFields } from './downward-api.js'
-import { claimTemplate } from './persistent-volume-claim.js'
-import type { PodRules } from './pod-rules.js'
+import { validateLocalPath, validateUnreservedPath } from '../paths.js'
+import { isClusterTrustBundleName, isKubernetesSigner, signerOfBundle, validateSignerName } from '../signer-name.js'
+import { validateFieldSelector, validateResourceSelector, volumeFields } from './downward-api.js'
+import { validateClaimTemplate } from './persistent-volume-claim.js'
+import type { PodValidationOptions } from './pod-rules.js'
 import {
-  azureDisk,
-  csiDriverName,
-  fibreChannel,
-  fileMode,
-  flexVolume,
-  flocker,
-  hostPath,
-  iscsi,
   iscsiTooLong,
-  needs,
-  nfs,
   partitioned,
-  quobyte,
-  secretRef,
+  requiredFields,
   storageOs,
+  validateAzureDisk,
+  validateCsiDriverName,
+  validateFibreChannel,
+  validateFileMode,
+  validateFlexVolume,
+  validateFlocker,
+  validateHostPath,
+  validateIscsi,
+  validateNfs,
+  validateQuobyte,
+  validateSecretRef,
 } from './volume-sources.js'
 
-/** The good ones among the volumes: those that mounts may name. */
+/** The valid volumes by name. Mounts may refer only to these. */
 export type KnownVolumes = ReadonlyMap<string, Volume>
 
-/** `meta` is that of a Pod: a template's is no name for claims. */
-export function volumes(
+/** `meta` is the Pod's metadata, from which ephemeral claims get their names. It is undefined for a template. */
+export function validateVolumes(
   spec: PodSpec,
   path: FieldPath,
   meta: ObjectMeta | undefined,
-  rules: PodRules,
+  options: PodValidationOptions,
 ): { readonly errors: FieldError[]; readonly known: KnownVolumes } {
   const known = new Map<string, Volume>()
   const created = new Set(
@@ -59,7 +69,7 @@ export function volumes(
   )
   const errors = each(spec.volumes, path, (volume, at) => {
     const { name = '', persistentVolumeClaim: claim } = volume
-    const found = [...volumeSource(volume, at, meta, rules), ...demanded(name, at.child('name'), isDns1123Label)]
+    const found = [...validateVolumeSource(volume, at, meta, options), ...requiredString(name, at.child('name'), isDns1123Label)]
     if (known.has(name)) found.push(duplicate(at.child('name'), name))
     if (found.length === 0) known.set(name, volume)
     if (claim && created.has(claim.claimName))
@@ -75,106 +85,114 @@ export function volumes(
   return { errors, known }
 }
 
-/** Where upstream's paths are not the fields' names. */
-const oddPaths = {
+/** Upstream's error paths where they differ from the field names. */
+const upstreamPaths = {
   gcePersistentDisk: ['persistentDisk', 'gcePersistentDisk'],
   cephfs: ['cephfs', 'cephFS'],
   downwardAPI: ['downwardAPI', 'downwarAPI'],
 } as const
 
-function volumeSource(volume: Volume, path: FieldPath, meta: ObjectMeta | undefined, rules: PodRules): FieldError[] {
+function validateVolumeSource(volume: Volume, path: FieldPath, meta: ObjectMeta | undefined, options: PodValidationOptions): FieldError[] {
   const { name = '' } = volume
-  const { given, errors } = firstOf(volume, path, sources(volume, path, meta, rules), {
-    refusal: 'may not specify more than 1 volume type',
-    paths: oddPaths,
+  const { given, errors } = validateUnion(volume, path, sources(volume, path, meta, options), {
+    extraMemberMessage: 'may not specify more than 1 volume type',
+    paths: upstreamPaths,
   })
   const portal = volume.iscsi && iscsiTooLong(name, volume.iscsi)
   if (portal) errors.push(invalid(path.child('name'), name, portal))
   return given === 0 ? [...errors, required(path, 'must specify a volume type')] : errors
 }
 
-function sources({ name = '' }: Volume, path: FieldPath, meta: ObjectMeta | undefined, rules: PodRules): Alternatives<Volume> {
+function sources(
+  { name = '' }: Volume,
+  path: FieldPath,
+  meta: ObjectMeta | undefined,
+  options: PodValidationOptions,
+): UnionValidators<Volume> {
   return {
     emptyDir: ({ sizeLimit }, at) =>
       sizeLimit !== undefined && quantityOf(sizeLimit).sign() < 0
         ? [forbiddenField(at.child('sizeLimit'), 'SizeLimit field must be a valid resource quantity')]
         : [],
-    hostPath,
+    hostPath: validateHostPath,
     gitRepo: ({ repository, directory = '' }, at) => [
       ...(repository ? [] : [required(at.child('repository'))]),
-      ...localPath(directory, at.child('directory')),
+      ...validateLocalPath(directory, at.child('directory')),
     ],
     gcePersistentDisk: partitioned('pdName'),
     awsElasticBlockStore: partitioned('volumeID'),
-    secret: secretVolume,
-    nfs,
-    iscsi,
-    glusterfs: needs('endpoints', 'path'),
-    flocker,
-    persistentVolumeClaim: needs('claimName'),
-    rbd: needs('monitors', 'image'),
+    secret: validateSecretVolume,
+    nfs: validateNfs,
+    iscsi: validateIscsi,
+    glusterfs: requiredFields('endpoints', 'path'),
+    flocker: validateFlocker,
+    persistentVolumeClaim: requiredFields('claimName'),
+    rbd: requiredFields('monitors', 'image'),
     cinder: (source, at) => [
-      ...needs<typeof source>('volumeID')(source, at),
-      ...secretRef(source.secretRef, at.child('secretRef'), 'name'),
+      ...requiredFields<typeof source>('volumeID')(source, at),
+      ...validateSecretRef(source.secretRef, at.child('secretRef'), 'name'),
     ],
-    cephfs: needs('monitors'),
-    quobyte,
-    downwardAPI: downwardApi,
-    fc: fibreChannel,
-    flexVolume,
-    configMap: configMapVolume,
-    azureFile: needs('secretName', 'shareName'),
-    vsphereVolume: needs('volumePath'),
-    photonPersistentDisk: needs('pdID'),
-    portworxVolume: needs('volumeID'),
-    azureDisk,
+    cephfs: requiredFields('monitors'),
+    quobyte: validateQuobyte,
+    downwardAPI: validateDownwardApi,
+    fc: validateFibreChannel,
+    flexVolume: validateFlexVolume,
+    configMap: validateConfigMapVolume,
+    azureFile: requiredFields('secretName', 'shareName'),
+    vsphereVolume: requiredFields('volumePath'),
+    photonPersistentDisk: requiredFields('pdID'),
+    portworxVolume: requiredFields('volumeID'),
+    azureDisk: validateAzureDisk,
     storageos: storageOs('name'),
-    projected: ({ defaultMode, sources: list }, at) => [...fileMode(defaultMode, at.child('defaultMode')), ...projections(list, at, rules)],
-    scaleIO: needs('gateway', 'system', 'volumeName'),
-    csi,
-    ephemeral: (source, at) => ephemeral(source, at, path, meta?.name && name ? { pod: meta.name, volume: name } : undefined),
+    projected: ({ defaultMode, sources: list }, at) => [
+      ...validateFileMode(defaultMode, at.child('defaultMode')),
+      ...validateProjections(list, at, options),
+    ],
+    scaleIO: requiredFields('gateway', 'system', 'volumeName'),
+    csi: validateCsi,
+    ephemeral: (source, at) => validateEphemeral(source, at, path, meta?.name && name ? { pod: meta.name, volume: name } : undefined),
     image: ({ reference, pullPolicy }, at) => [
-      ...(rules.isPod && !reference ? [required(at.child('reference'))] : []),
-      ...demandedOneOf(pullPolicy, at.child('pullPolicy'), pullPolicies),
+      ...(options.isPod && !reference ? [required(at.child('reference'))] : []),
+      ...requiredOneOf(pullPolicy, at.child('pullPolicy'), pullPolicies),
     ],
   }
 }
 
 export const pullPolicies = ['Always', 'IfNotPresent', 'Never']
 
-const secretVolume = ({ secretName, defaultMode, items }: SecretVolumeSource, path: FieldPath): FieldError[] => [
+const validateSecretVolume = ({ secretName, defaultMode, items }: SecretVolumeSource, path: FieldPath): FieldError[] => [
   ...(secretName ? [] : [required(path.child('secretName'))]),
-  ...fileMode(defaultMode, path.child('defaultMode')),
-  ...each(items, path.child('items'), keyToPath),
+  ...validateFileMode(defaultMode, path.child('defaultMode')),
+  ...each(items, path.child('items'), validateKeyToPath),
 ]
 
-const configMapVolume = ({ name, defaultMode, items }: ConfigMapVolumeSource, path: FieldPath): FieldError[] => [
+const validateConfigMapVolume = ({ name, defaultMode, items }: ConfigMapVolumeSource, path: FieldPath): FieldError[] => [
   ...(name ? [] : [required(path.child('name'))]),
-  ...fileMode(defaultMode, path.child('defaultMode')),
-  ...each(items, path.child('items'), keyToPath),
+  ...validateFileMode(defaultMode, path.child('defaultMode')),
+  ...each(items, path.child('items'), validateKeyToPath),
 ]
 
-const keyToPath = ({ key, path: target = '', mode }: KeyToPath, path: FieldPath): FieldError[] => [
+const validateKeyToPath = ({ key, path: target = '', mode }: KeyToPath, path: FieldPath): FieldError[] => [
   ...(key ? [] : [required(path.child('key'))]),
   ...(target ? [] : [required(path.child('path'))]),
-  ...unreservedPath(target, path.child('path')),
-  ...fileMode(mode, path.child('mode')),
+  ...validateUnreservedPath(target, path.child('path')),
+  ...validateFileMode(mode, path.child('mode')),
 ]
 
-const csi = ({ driver, nodePublishSecretRef: secret }: CSIVolumeSource, path: FieldPath): FieldError[] => [
-  ...csiDriverName(driver, path.child('driver')),
+const validateCsi = ({ driver, nodePublishSecretRef: secret }: CSIVolumeSource, path: FieldPath): FieldError[] => [
+  ...validateCsiDriverName(driver, path.child('driver')),
   ...(secret && !secret.name ? [required(path.child('nodePublishSecretRef', 'name'))] : []),
   ...(secret?.name ? dnsSubdomain(secret.name, path.child('name')) : []),
 ]
 
-function ephemeral(
+function validateEphemeral(
   { volumeClaimTemplate }: EphemeralVolumeSource,
   path: FieldPath,
   volumePath: FieldPath,
   names: { readonly pod: string; readonly volume: string } | undefined,
 ): FieldError[] {
   const errors = volumeClaimTemplate
-    ? claimTemplate(volumeClaimTemplate, path.child('volumeClaimTemplate'))
+    ? validateClaimTemplate(volumeClaimTemplate, path.child('volumeClaimTemplate'))
     : [required(path.child('volumeClaimTemplate'))]
   if (!names) return errors
   const claim = `${names.pod}-${names.volume}`
@@ -186,40 +204,43 @@ function ephemeral(
   ]
 }
 
-/** Upstream names no item: all errors stand at the source itself. */
-const downwardApi = ({ defaultMode, items }: DownwardAPIVolumeSource, path: FieldPath): FieldError[] => [
-  ...fileMode(defaultMode, path.child('defaultMode')),
-  ...(items ?? []).flatMap((file) => downwardApiFile(file, path)),
+/** Upstream reports all errors on the source itself, without an item index. */
+const validateDownwardApi = ({ defaultMode, items }: DownwardAPIVolumeSource, path: FieldPath): FieldError[] => [
+  ...validateFileMode(defaultMode, path.child('defaultMode')),
+  ...(items ?? []).flatMap((file) => validateDownwardApiFile(file, path)),
 ]
 
-function downwardApiFile({ path: target = '', fieldRef, resourceFieldRef, mode }: DownwardAPIVolumeFile, path: FieldPath): FieldError[] {
-  const errors = [...(target ? [] : [required(path.child('path'))]), ...unreservedPath(target, path.child('path'))]
+function validateDownwardApiFile(
+  { path: target = '', fieldRef, resourceFieldRef, mode }: DownwardAPIVolumeFile,
+  path: FieldPath,
+): FieldError[] {
+  const errors = [...(target ? [] : [required(path.child('path'))]), ...validateUnreservedPath(target, path.child('path'))]
   if (fieldRef) {
-    errors.push(...fieldSelector(fieldRef, path.child('fieldRef'), volumeFields))
+    errors.push(...validateFieldSelector(fieldRef, path.child('fieldRef'), volumeFields))
     if (resourceFieldRef) errors.push(invalid(path, 'resource', 'fieldRef and resourceFieldRef can not be specified simultaneously'))
-  } else if (resourceFieldRef) errors.push(...resourceSelector(resourceFieldRef, path.child('resourceFieldRef'), 'volume'))
+  } else if (resourceFieldRef) errors.push(...validateResourceSelector(resourceFieldRef, path.child('resourceFieldRef'), 'volume'))
   else errors.push(required(path, 'one of fieldRef and resourceFieldRef is required'))
-  return [...errors, ...fileMode(mode, path.child('mode'))]
+  return [...errors, ...validateFileMode(mode, path.child('mode'))]
 }
 
-/** Where projected files meet: no two at one path. */
-class Paths {
+/** Detects duplicate file paths across the sources of a projected volume. */
+class ProjectedPaths {
   readonly #taken = new Set<string>()
   readonly #at: FieldPath
   constructor(at: FieldPath) {
     this.#at = at
   }
-  /** `blamed` is the value that upstream shows for a conflict. */
-  take(path: string | undefined, blamed: string): FieldError[] {
+  /** Records a path. `reportedValue` is the value that upstream reports for a conflict. */
+  take(path: string | undefined, reportedValue: string): FieldError[] {
     if (!path) return []
-    if (this.#taken.has(path)) return [invalid(this.#at, blamed, 'conflicting duplicate paths')]
+    if (this.#taken.has(path)) return [invalid(this.#at, reportedValue, 'conflicting duplicate paths')]
     this.#taken.add(path)
     return []
   }
 }
 
-function projections(list: readonly VolumeProjection[] | undefined, path: FieldPath, rules: PodRules): FieldError[] {
-  const paths = new Paths(path)
+function validateProjections(list: readonly VolumeProjection[] | undefined, path: FieldPath, options: PodValidationOptions): FieldError[] {
+  const paths = new ProjectedPaths(path)
   return each(list, path.child('sources'), (source, at) => {
     const errors: FieldError[] = []
     for (const name of ['secret', 'configMap'] as const) {
@@ -227,54 +248,61 @@ function projections(list: readonly VolumeProjection[] | undefined, path: FieldP
       if (!given) continue
       if (!given.name) errors.push(required(at.child(name, 'name')))
       errors.push(
-        ...each(given.items, at.child(name, 'items'), (item, place) => [
-          ...keyToPath(item, place),
+        ...each(given.items, at.child(name, 'items'), (item, itemPath) => [
+          ...validateKeyToPath(item, itemPath),
           ...paths.take(item.path, given.name ?? ''),
         ]),
       )
     }
     for (const file of source.downwardAPI?.items ?? [])
-      errors.push(...downwardApiFile(file, at.child('downwardAPI')), ...paths.take(file.path, file.path))
+      errors.push(...validateDownwardApiFile(file, at.child('downwardAPI')), ...paths.take(file.path, file.path))
     const { serviceAccountToken: token, clusterTrustBundle: bundle, podCertificate: certificate } = source
-    if (token) errors.push(...tokenProjection(token, at.child('serviceAccountToken'), path, rules))
-    if (bundle) errors.push(...bundleProjection(bundle, at.child('clusterTrustBundle')), ...paths.take(bundle.path, bundle.path))
-    if (certificate) errors.push(...certificateProjection(certificate, at.child('podCertificate'), paths))
+    if (token) errors.push(...validateTokenProjection(token, at.child('serviceAccountToken'), path, options))
+    if (bundle) errors.push(...validateBundleProjection(bundle, at.child('clusterTrustBundle')), ...paths.take(bundle.path, bundle.path))
+    if (certificate) errors.push(...validateCertificateProjection(certificate, at.child('podCertificate'), paths))
     const given = [source.secret, source.configMap, source.downwardAPI, token, bundle, certificate].filter(Boolean).length
     return given > 1 ? [...errors, forbiddenField(at, 'may not specify more than 1 volume type per source')] : errors
   })
 }
 
-function tokenProjection(
+function validateTokenProjection(
   { expirationSeconds = 0, path: target }: ServiceAccountTokenProjection,
   path: FieldPath,
   volume: FieldPath,
-  rules: PodRules,
+  options: PodValidationOptions,
 ): FieldError[] {
   const at = path.child('expirationSeconds')
   return [
     ...(expirationSeconds < 600 ? [invalid(at, expirationSeconds, 'may not specify a duration less than 10 minutes')] : []),
     ...(expirationSeconds > 2 ** 32 ? [invalid(at, expirationSeconds, 'may not specify a duration larger than 2^32 seconds')] : []),
-    ...(target ? (rules.tokenPathsAnywhere ? [] : unreservedPath(target, volume.child('path'))) : [required(volume.child('path'))]),
+    ...(target
+      ? options.allowNonLocalTokenPaths
+        ? []
+        : validateUnreservedPath(target, volume.child('path'))
+      : [required(volume.child('path'))]),
   ]
 }
 
-function bundleProjection(bundle: ClusterTrustBundleProjection, path: FieldPath): FieldError[] {
+function validateBundleProjection(bundle: ClusterTrustBundleProjection, path: FieldPath): FieldError[] {
   const { name, signerName: signer, labelSelector, path: target = '' } = bundle
   const errors: FieldError[] = []
   if (name !== undefined && signer !== undefined)
     errors.push(invalid(path, goBundle(bundle), 'only one of name and signerName may be used'))
   else if (name !== undefined) {
     if (name === '') errors.push(required(path.child('name'), 'must be a valid object name'))
-    const wrong = isClusterTrustBundleName(name, name.includes(':') ? signerOfBundle(name) : '')
-    errors.push(...wrong.map((text) => invalid(path.child('name'), name, `not a valid clustertrustbundlename: ${text}`)))
+    const messages = isClusterTrustBundleName(name, name.includes(':') ? signerOfBundle(name) : '')
+    errors.push(...messages.map((text) => invalid(path.child('name'), name, `not a valid clustertrustbundlename: ${text}`)))
     if (labelSelector)
       errors.push(invalid(path.child('labelSelector'), selectorValue(labelSelector), 'labelSelector must be unset if name is specified'))
   } else if (signer !== undefined) {
     if (signer === '') errors.push(required(path.child('signerName'), 'must be a valid signer name'))
-    errors.push(...signerName(signer, path.child('signerName')), ...validateLabelSelector(labelSelector, path.child('labelSelector')))
+    errors.push(
+      ...validateSignerName(signer, path.child('signerName')),
+      ...validateLabelSelector(labelSelector, path.child('labelSelector')),
+    )
   } else errors.push(required(path, 'either name or signerName must be specified'))
   if (!target) errors.push(required(path.child('path')))
-  return [...errors, ...unreservedPath(target, path.child('path'))]
+  return [...errors, ...validateUnreservedPath(target, path.child('path'))]
 }
 
 const goBundle = ({ name, signerName: signer, labelSelector, optional, path }: ClusterTrustBundleProjection): unknown => ({
@@ -287,10 +315,10 @@ const goBundle = ({ name, signerName: signer, labelSelector, optional, path }: C
 
 const keyTypes = ['RSA3072', 'RSA4096', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519']
 
-function certificateProjection(certificate: PodCertificateProjection, path: FieldPath, paths: Paths): FieldError[] {
+function validateCertificateProjection(certificate: PodCertificateProjection, path: FieldPath, paths: ProjectedPaths): FieldError[] {
   const { keyType, maxExpirationSeconds: seconds } = certificate
-  const errors = signerName(certificate.signerName ?? '', path.child('signerName'))
-  errors.push(...userAnnotations(certificate.userAnnotations, path.child('userAnnotations')))
+  const errors = validateSignerName(certificate.signerName ?? '', path.child('signerName'))
+  errors.push(...validateUserAnnotations(certificate.userAnnotations, path.child('userAnnotations')))
   errors.push(...oneOf(keyType, path.child('keyType'), keyTypes))
   if (seconds !== undefined && seconds < 3600)
     errors.push(invalid(path.child('maxExpirationSeconds'), seconds, 'if provided, maxExpirationSeconds must be >= 3600'))
@@ -300,7 +328,7 @@ function certificateProjection(certificate: PodCertificateProjection, path: Fiel
   const names = ['credentialBundlePath', 'keyPath', 'certificateChainPath'] as const
   for (const name of names) {
     const target = certificate[name]
-    if (target) errors.push(...unreservedPath(target, path.child(name)), ...paths.take(target, target))
+    if (target) errors.push(...validateUnreservedPath(target, path.child(name)), ...paths.take(target, target))
   }
   if (!names.some((name) => certificate[name]))
     errors.push(required(path, 'specify at least one of credentialBundlePath, keyPath, and certificateChainPath'))

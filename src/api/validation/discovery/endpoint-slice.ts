@@ -1,20 +1,19 @@
-/** EndpointSlice: endpoints with addresses of one type, and the ports they share. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates EndpointSlices. */
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../types/discovery-v1.js'
 import {
-  demandedOneOf,
   dnsLabel,
   dnsSubdomain,
   each,
   immutable,
-  judged,
-  kubeMeta,
   oneOf,
   qualifiedName,
+  requiredOneOf,
   same,
-  wholeMeta,
+  validateFullMetadata,
+  validateKubeFinalizers,
+  validateString,
 } from '../checks.js'
-import { usableIp } from '../core/endpoints.js'
+import { validateEndpointIp } from '../core/endpoints.js'
 import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required, tooMany } from '../field-path.js'
 import { parseIp, validateLegacyIp } from '../ip.js'
 import { isDns1123Label, isDns1123Subdomain, isLabelValue } from '../names.js'
@@ -26,90 +25,90 @@ const portsMax = 20_000
 const topologyMax = 16
 const hintsMax = 8
 
-const sliceOf = (object: KubeObject): EndpointSlice => object as unknown as EndpointSlice
-
-export const validateEndpointSlice = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...slice(sliceOf(object), undefined),
+export const validateEndpointSlice = (object: EndpointSlice): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateSlice(object, undefined),
 ]
 
-export function validateEndpointSliceUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const old = sliceOf(before)
+export function validateEndpointSliceUpdate(object: EndpointSlice, old: EndpointSlice): FieldError[] {
   return [
-    ...wholeMeta(object.metadata, { namespaced: true }),
-    ...slice(sliceOf(object), old.endpoints),
-    ...immutable(sliceOf(object).addressType ?? '', old.addressType ?? '', field('addressType')),
+    ...validateFullMetadata(object.metadata, { namespaced: true }),
+    ...validateSlice(object, old.endpoints),
+    ...immutable(object.addressType ?? '', old.addressType ?? '', field('addressType')),
   ]
 }
 
-/** Endpoints that are the `old` ones stay, whatever is wrong with them. */
-function slice({ addressType = '', endpoints = [], ports = [] }: EndpointSlice, old: readonly Endpoint[] | undefined): FieldError[] {
-  const errors = demandedOneOf(addressType, field('addressType'), ['FQDN', 'IPv4', 'IPv6'])
+/** Endpoints that are equal to `old` are not validated again. */
+function validateSlice(
+  { addressType = '', endpoints = [], ports = [] }: EndpointSlice,
+  old: readonly Endpoint[] | undefined,
+): FieldError[] {
+  const errors = requiredOneOf(addressType, field('addressType'), ['FQDN', 'IPv4', 'IPv6'])
   const names = new Set<string>()
   if (ports.length > portsMax) errors.push(tooMany(field('ports'), ports.length, portsMax))
-  else errors.push(...each(ports, field('ports'), (one, at) => port(one, at, names)))
+  else errors.push(...each(ports, field('ports'), (item, at) => validatePort(item, at, names)))
   if (old && same(endpoints, old)) return errors
   if (endpoints.length > endpointsMax) return [...errors, tooMany(field('endpoints'), endpoints.length, endpointsMax)]
-  return [...errors, ...each(endpoints, field('endpoints'), (one, at) => endpoint(one, at, addressType))]
+  return [...errors, ...each(endpoints, field('endpoints'), (item, at) => validateEndpoint(item, at, addressType))]
 }
 
-function endpoint(given: Endpoint, path: FieldPath, type: string): FieldError[] {
-  const { addresses = [], nodeName, deprecatedTopology: topology, hostname, hints } = given
+function validateEndpoint(endpoint: Endpoint, path: FieldPath, type: string): FieldError[] {
+  const { addresses = [], nodeName, deprecatedTopology: topology, hostname, hints } = endpoint
   const at = path.child('addresses')
   const errors: FieldError[] = []
   if (addresses.length === 0) errors.push(required(at, 'must contain at least 1 address'))
   else if (addresses.length > addressesMax) errors.push(tooMany(at, addresses.length, addressesMax))
-  errors.push(...each(addresses, at, (one, place) => address(one, place, at, type)))
+  errors.push(...each(addresses, at, (item, itemPath) => validateAddress(item, itemPath, at, type)))
   if (nodeName !== undefined) errors.push(...dnsSubdomain(nodeName, path.child('nodeName')))
-  const place = path.child('deprecatedTopology')
-  if (Object.keys(topology ?? {}).length > topologyMax) errors.push(tooMany(place, Object.keys(topology ?? {}).length, topologyMax))
-  errors.push(...validateLabels(topology, place))
+  const fieldPath = path.child('deprecatedTopology')
+  if (Object.keys(topology ?? {}).length > topologyMax) errors.push(tooMany(fieldPath, Object.keys(topology ?? {}).length, topologyMax))
+  errors.push(...validateLabels(topology, fieldPath))
   if (topology?.['kubernetes.io/hostname'] !== undefined)
-    errors.push(forbiddenField(place.key('kubernetes.io/hostname'), 'may not be set in v1 EndpointSlices; use nodeName'))
+    errors.push(forbiddenField(fieldPath.key('kubernetes.io/hostname'), 'may not be set in v1 EndpointSlices; use nodeName'))
   if (hostname !== undefined) errors.push(...dnsLabel(hostname, path.child('hostname')))
   return [
     ...errors,
-    ...hintList(hints?.forZones, path.child('hints', 'forZones'), isLabelValue),
-    ...hintList(hints?.forNodes, path.child('hints', 'forNodes'), isDns1123Subdomain),
+    ...validateHintList(hints?.forZones, path.child('hints', 'forZones'), isLabelValue),
+    ...validateHintList(hints?.forNodes, path.child('hints', 'forNodes'), isDns1123Subdomain),
   ]
 }
 
-function address(text: string, at: FieldPath, list: FieldPath, type: string): FieldError[] {
-  if (type === 'FQDN') return fullName(text, at)
+function validateAddress(text: string, at: FieldPath, list: FieldPath, type: string): FieldError[] {
+  if (type === 'FQDN') return validateFqdn(text, at)
   if (type !== 'IPv4' && type !== 'IPv6') return []
-  const wrong = validateLegacyIp(at, text)
-  if (wrong.length > 0) return wrong
+  const fieldErrors = validateLegacyIp(at, text)
+  if (fieldErrors.length > 0) return fieldErrors
   const family = type === 'IPv4' ? 4 : 6
   const errors = parseIp(text)?.family === family ? [] : [invalid(list, text, `must be an ${type} address`)]
-  return [...errors, ...usableIp(text, at)]
+  return [...errors, ...validateEndpointIp(text, at)]
 }
 
-/** A domain of at least two labels; a dot at its end is fine. */
-function fullName(text: string, at: FieldPath): FieldError[] {
+/** Requires a domain of at least two labels. A trailing dot is allowed. */
+function validateFqdn(text: string, at: FieldPath): FieldError[] {
   if (text === '') return [required(at)]
   const name = text.replace(/\.$/, '')
-  const wrong = isDns1123Subdomain(name)
-  if (wrong.length > 0) return [invalid(at, name, wrong.join(','))]
+  const messages = isDns1123Subdomain(name)
+  if (messages.length > 0) return [invalid(at, name, messages.join(','))]
   const labels = name.split('.')
   if (labels.length < 2) return [invalid(at, name, 'should be a domain with at least two segments separated by dots')]
-  return labels.flatMap((label) => isDns1123Label(label).map((complaint) => invalid(at, label, complaint)))
+  return labels.flatMap((label) => isDns1123Label(label).map((message) => invalid(at, label, message)))
 }
 
-function hintList(
+function validateHintList(
   list: readonly { readonly name: string }[] | undefined,
   path: FieldPath,
-  judge: (name: string) => string[],
+  rule: (name: string) => string[],
 ): FieldError[] {
   const names = new Set<string>()
   if ((list?.length ?? 0) > hintsMax) return [tooMany(path, list?.length ?? 0, hintsMax)]
   return each(list, path, ({ name = '' }, at) => {
     if (names.has(name)) return [duplicate(at.child('name'), name)]
     names.add(name)
-    return judged(name, at.child('name'), judge)
+    return validateString(name, at.child('name'), rule)
   })
 }
 
-function port({ name = '', protocol, appProtocol }: EndpointPort, path: FieldPath, names: Set<string>): FieldError[] {
+function validatePort({ name = '', protocol, appProtocol }: EndpointPort, path: FieldPath, names: Set<string>): FieldError[] {
   const errors = name ? dnsLabel(name, path.child('name')) : []
   if (names.has(name)) errors.push(duplicate(path.child('name'), name))
   names.add(name)

@@ -1,43 +1,47 @@
-/** IngressClass: its controller stays, its parameters may stand in a namespace. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates IngressClasses. spec.controller is immutable. */
 import type { IngressClass, IngressClassParametersReference } from '../../types/networking-v1.js'
-import { dnsLabel, immutable, kubeMeta, oneOf, wholeMeta } from '../checks.js'
-import { domainPrefixedPath } from '../domain-path.js'
+import { dnsLabel, immutable, oneOf, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
+import { validateDomainPrefixedPath } from '../domain-path.js'
 import { type FieldError, type FieldPath, field, forbiddenField, required, tooLong } from '../field-path.js'
 import { byteLength } from '../names.js'
-import { typedReference } from './ingress.js'
+import { validateTypedReference } from './ingress.js'
 
 const at = field('spec', 'controller')
 const controllerBytesMax = 250
-const controllerOf = (object: KubeObject): string => (object as IngressClass).spec?.controller ?? ''
+const controllerOf = (object: IngressClass): string => object.spec?.controller ?? ''
 
-export const validateIngressClass = (object: KubeObject): FieldError[] => [...kubeMeta(object.metadata), ...body(object)]
-
-export const validateIngressClassUpdate = (object: KubeObject, before: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...immutable(controllerOf(object), controllerOf(before), at),
-  ...wholeMeta(object.metadata, { namespaced: false }),
-  ...body(object),
+export const validateIngressClass = (object: IngressClass): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateIngressClassSpec(object),
 ]
 
-function body(object: KubeObject): FieldError[] {
-  const { parameters } = (object as IngressClass).spec ?? {}
+export const validateIngressClassUpdate = (object: IngressClass, old: IngressClass): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...immutable(controllerOf(object), controllerOf(old), at),
+  ...validateFullMetadata(object.metadata, { namespaced: false }),
+  ...validateIngressClassSpec(object),
+]
+
+function validateIngressClassSpec(object: IngressClass): FieldError[] {
+  const { parameters } = object.spec ?? {}
   const controller = controllerOf(object)
   return [
     ...(byteLength(controller) > controllerBytesMax ? [tooLong(at, controllerBytesMax)] : []),
-    ...domainPrefixedPath(controller, at),
-    ...(parameters ? reference(parameters, field('spec', 'parameters')) : []),
+    ...validateDomainPrefixedPath(controller, at),
+    ...(parameters ? validateReference(parameters, field('spec', 'parameters')) : []),
   ]
 }
 
-function reference(given: IngressClassParametersReference, path: FieldPath): FieldError[] {
-  const { scope, namespace } = given
-  const place = path.child('namespace')
-  const errors = typedReference(given, path)
+function validateReference(reference: IngressClassParametersReference, path: FieldPath): FieldError[] {
+  const { scope, namespace } = reference
+  const fieldPath = path.child('namespace')
+  const errors = validateTypedReference(reference, path)
   if (scope === undefined) return [...errors, required(path.child('scope'))]
   errors.push(...oneOf(scope, path.child('scope'), ['Cluster', 'Namespace']))
   if (scope === 'Namespace')
-    errors.push(...(namespace === undefined ? [required(place, "`parameters.scope` is set to 'Namespace'")] : dnsLabel(namespace, place)))
-  if (scope === 'Cluster' && namespace !== undefined) errors.push(forbiddenField(place, "`parameters.scope` is set to 'Cluster'"))
+    errors.push(
+      ...(namespace === undefined ? [required(fieldPath, "`parameters.scope` is set to 'Namespace'")] : dnsLabel(namespace, fieldPath)),
+    )
+  if (scope === 'Cluster' && namespace !== undefined) errors.push(forbiddenField(fieldPath, "`parameters.scope` is set to 'Cluster'"))
   return errors
 }

@@ -1,5 +1,4 @@
-/** Ingress: hosts, paths and the backends behind them. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates Ingresses: hosts, paths, backends and TLS entries. */
 import type {
   HTTPIngressPath,
   HTTPIngressRuleValue,
@@ -9,118 +8,134 @@ import type {
   IngressSpec,
   IngressTLS,
 } from '../../types/networking-v1.js'
-import { demanded, each, judged, kubeMeta, optionally, portNumber, wholeMeta } from '../checks.js'
+import {
+  each,
+  optionalString,
+  portNumber,
+  requiredString,
+  validateFullMetadata,
+  validateKubeFinalizers,
+  validateString,
+} from '../checks.js'
 import { type FieldError, type FieldPath, field, invalid, notSupported, required } from '../field-path.js'
 import { parseIp, validateLegacyIp } from '../ip.js'
 import { isDns1123Label, isDns1123Subdomain, isPathSegmentName, isPortName, isWildcardDns1123Subdomain } from '../names.js'
 
-const specOf = (object: KubeObject): IngressSpec => (object as Ingress).spec ?? {}
+const specOf = (object: Ingress): IngressSpec => object.spec ?? {}
 const path = field('spec')
 const classAnnotation = 'kubernetes.io/ingress.class'
 
-/** What is accepted because it was there. */
-interface IngressRules {
-  readonly oddSecrets: boolean
-  readonly oddWildcards: boolean
+/** Invalid values that an update may keep because the old object had them. */
+interface IngressValidationOptions {
+  readonly allowInvalidSecretName: boolean
+  readonly allowInvalidWildcardRule: boolean
 }
 
-const strict: IngressRules = { oddSecrets: false, oddWildcards: false }
+const strict: IngressValidationOptions = { allowInvalidSecretName: false, allowInvalidWildcardRule: false }
 
-export function validateIngress(object: KubeObject): FieldError[] {
+export function validateIngress(object: Ingress): FieldError[] {
   const annotation = object.metadata.annotations?.[classAnnotation]
   const { ingressClassName } = specOf(object)
   const clash = annotation !== undefined && ingressClassName !== undefined && annotation !== ingressClassName
   return [
-    ...kubeMeta(object.metadata),
-    ...spec(specOf(object), strict),
+    ...validateKubeFinalizers(object.metadata),
+    ...validateSpec(specOf(object), strict),
     ...(clash ? [invalid(field('annotations', classAnnotation), annotation, 'must match `ingressClassName` when both are specified')] : []),
   ]
 }
 
-export function validateIngressUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const { tls = [], rules = [] } = specOf(before)
-  const known: IngressRules = {
-    oddSecrets: tls.some(({ secretName }) => secretName && isDns1123Subdomain(secretName).length > 0),
-    oddWildcards: rules.some(({ host, http }) => host?.includes('*') && http && httpRule(http, path).length > 0),
+export function validateIngressUpdate(object: Ingress, old: Ingress): FieldError[] {
+  const { tls = [], rules = [] } = specOf(old)
+  const known: IngressValidationOptions = {
+    allowInvalidSecretName: tls.some(({ secretName }) => secretName && isDns1123Subdomain(secretName).length > 0),
+    allowInvalidWildcardRule: rules.some(({ host, http }) => host?.includes('*') && http && validateHttpRule(http, path).length > 0),
   }
-  return [...kubeMeta(object.metadata), ...wholeMeta(object.metadata, { namespaced: true }), ...spec(specOf(object), known)]
+  return [
+    ...validateKubeFinalizers(object.metadata),
+    ...validateFullMetadata(object.metadata, { namespaced: true }),
+    ...validateSpec(specOf(object), known),
+  ]
 }
 
-export function validateIngressStatusUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const addresses = (one: KubeObject) => (one as Ingress).status?.loadBalancer?.ingress
-  const known = (addresses(before) ?? []).flatMap(({ ip }) => ip ?? [])
+export function validateIngressStatusUpdate(object: Ingress, old: Ingress): FieldError[] {
+  const addresses = (item: Ingress) => item.status?.loadBalancer?.ingress
+  const known = (addresses(old) ?? []).flatMap(({ ip }) => ip ?? [])
   return [
-    ...kubeMeta(object.metadata),
+    ...validateKubeFinalizers(object.metadata),
     ...each(addresses(object), field('status', 'loadBalancer', 'ingress'), ({ ip, hostname }, at) => [
       ...(ip ? validateLegacyIp(at.child('ip'), ip, known) : []),
-      ...optionally(hostname, at.child('hostname'), isDns1123Subdomain),
+      ...optionalString(hostname, at.child('hostname'), isDns1123Subdomain),
       ...(hostname && parseIp(hostname) ? [invalid(at.child('hostname'), hostname, 'must be a DNS name, not an IP address')] : []),
     ]),
   ]
 }
 
-function spec({ rules, defaultBackend, tls, ingressClassName }: IngressSpec, known: IngressRules): FieldError[] {
+function validateSpec({ rules, defaultBackend, tls, ingressClassName }: IngressSpec, known: IngressValidationOptions): FieldError[] {
   return [
     ...(!rules?.length && !defaultBackend ? [invalid(path, rules ?? null, 'either `defaultBackend` or `rules` must be specified')] : []),
-    ...(defaultBackend ? ingressBackend(defaultBackend, path.child('defaultBackend')) : []),
-    ...each(rules, path.child('rules'), (rule, at) => ingressRule(rule, at, known)),
-    ...each(tls, path.child('tls'), (one, at) => tlsEntry(one, at, known)),
-    ...(ingressClassName === undefined ? [] : judged(ingressClassName, path.child('ingressClassName'), isDns1123Subdomain)),
+    ...(defaultBackend ? validateIngressBackend(defaultBackend, path.child('defaultBackend')) : []),
+    ...each(rules, path.child('rules'), (rule, at) => validateIngressRule(rule, at, known)),
+    ...each(tls, path.child('tls'), (item, at) => validateTlsEntry(item, at, known)),
+    ...(ingressClassName === undefined ? [] : validateString(ingressClassName, path.child('ingressClassName'), isDns1123Subdomain)),
   ]
 }
 
-const hostName = (host: string, at: FieldPath): FieldError[] =>
-  judged(host, at, host.includes('*') ? isWildcardDns1123Subdomain : isDns1123Subdomain)
+const validateHostName = (host: string, at: FieldPath): FieldError[] =>
+  validateString(host, at, host.includes('*') ? isWildcardDns1123Subdomain : isDns1123Subdomain)
 
-const tlsEntry = ({ hosts, secretName }: IngressTLS, at: FieldPath, { oddSecrets }: IngressRules): FieldError[] => [
-  ...each(hosts, at.child('hosts'), hostName),
-  ...(oddSecrets ? [] : optionally(secretName, at.child('secretName'), isDns1123Subdomain)),
+const validateTlsEntry = (
+  { hosts, secretName }: IngressTLS,
+  at: FieldPath,
+  { allowInvalidSecretName }: IngressValidationOptions,
+): FieldError[] => [
+  ...each(hosts, at.child('hosts'), validateHostName),
+  ...(allowInvalidSecretName ? [] : optionalString(secretName, at.child('secretName'), isDns1123Subdomain)),
 ]
 
-function ingressRule({ host = '', http }: IngressRule, at: FieldPath, known: IngressRules): FieldError[] {
+function validateIngressRule({ host = '', http }: IngressRule, at: FieldPath, known: IngressValidationOptions): FieldError[] {
   const errors: FieldError[] = []
   if (parseIp(host)) errors.push(invalid(at.child('host'), host, 'must be a DNS name, not an IP address'))
-  if (host) errors.push(...hostName(host, at.child('host')))
-  return !http || (host.includes('*') && known.oddWildcards) ? errors : [...errors, ...httpRule(http, at.child('http'))]
+  if (host) errors.push(...validateHostName(host, at.child('host')))
+  return !http || (host.includes('*') && known.allowInvalidWildcardRule) ? errors : [...errors, ...validateHttpRule(http, at.child('http'))]
 }
 
-const httpRule = ({ paths }: HTTPIngressRuleValue, at: FieldPath): FieldError[] => [
+const validateHttpRule = ({ paths }: HTTPIngressRuleValue, at: FieldPath): FieldError[] => [
   ...(paths?.length ? [] : [required(at.child('paths'))]),
-  ...each(paths, at.child('paths'), httpPath),
+  ...each(paths, at.child('paths'), validateHttpPath),
 ]
 
 const sequences = ['//', '/./', '/../', '%2f', '%2F']
 const suffixes = ['/..', '/.']
 
-function httpPath({ pathType, path: target = '', backend }: HTTPIngressPath, at: FieldPath): FieldError[] {
+function validateHttpPath({ pathType, path: target = '', backend }: HTTPIngressPath, at: FieldPath): FieldError[] {
   if (pathType === undefined) return [required(at.child('pathType'), 'pathType must be specified')]
-  const place = at.child('path')
+  const fieldPath = at.child('path')
   const errors: FieldError[] = []
   const relative = !target.startsWith('/')
   if (pathType === 'Exact' || pathType === 'Prefix') {
-    if (relative) errors.push(invalid(place, target, 'must be an absolute path'))
-    for (const part of sequences) if (target.includes(part)) errors.push(invalid(place, target, `must not contain '${part}'`))
-    for (const part of suffixes) if (target.endsWith(part)) errors.push(invalid(place, target, `cannot end with '${part}'`))
+    if (relative) errors.push(invalid(fieldPath, target, 'must be an absolute path'))
+    for (const part of sequences) if (target.includes(part)) errors.push(invalid(fieldPath, target, `must not contain '${part}'`))
+    for (const part of suffixes) if (target.endsWith(part)) errors.push(invalid(fieldPath, target, `cannot end with '${part}'`))
   } else if (pathType === 'ImplementationSpecific') {
-    if (target && relative) errors.push(invalid(place, target, 'must be an absolute path'))
+    if (target && relative) errors.push(invalid(fieldPath, target, 'must be an absolute path'))
   } else errors.push(notSupported(at.child('pathType'), pathType, ['Exact', 'ImplementationSpecific', 'Prefix']))
-  return [...errors, ...ingressBackend(backend ?? {}, at.child('backend'))]
+  return [...errors, ...validateIngressBackend(backend ?? {}, at.child('backend'))]
 }
 
-function ingressBackend({ resource, service }: IngressBackend, at: FieldPath): FieldError[] {
+function validateIngressBackend({ resource, service }: IngressBackend, at: FieldPath): FieldError[] {
   if (resource && service) return [invalid(at, '', 'cannot set both resource and service backends')]
-  if (resource) return typedReference(resource, at.child('resource'))
+  if (resource) return validateTypedReference(resource, at.child('resource'))
   if (!service) return [invalid(at, '', 'resource or service backend is required')]
-  const errors = demanded(service.name, at.child('service', 'name'), isDns1123Label)
+  const errors = requiredString(service.name, at.child('service', 'name'), isDns1123Label)
   const { name, number } = service.port ?? {}
   if (name && number) return [...errors, invalid(at, '', 'cannot set both port name & port number')]
-  if (name) return [...errors, ...judged(name, at.child('service', 'port', 'name'), isPortName)]
+  if (name) return [...errors, ...validateString(name, at.child('service', 'port', 'name'), isPortName)]
   if (number) return [...errors, ...portNumber(number, at.child('service', 'port', 'number'))]
   return [...errors, required(at, 'port name or number is required')]
 }
 
-/** An object of any kind in the same namespace. */
-export const typedReference = (
+/** Validates a reference to an object of any kind in the same namespace. */
+export const validateTypedReference = (
   {
     apiGroup,
     kind,
@@ -128,7 +143,7 @@ export const typedReference = (
   }: { readonly apiGroup?: string | undefined; readonly kind?: string | undefined; readonly name?: string | undefined },
   at: FieldPath,
 ): FieldError[] => [
-  ...(apiGroup === undefined ? [] : judged(apiGroup, at.child('apiGroup'), isDns1123Subdomain)),
-  ...demanded(kind, at.child('kind'), isPathSegmentName),
-  ...demanded(name, at.child('name'), isPathSegmentName),
+  ...(apiGroup === undefined ? [] : validateString(apiGroup, at.child('apiGroup'), isDns1123Subdomain)),
+  ...requiredString(kind, at.child('kind'), isPathSegmentName),
+  ...requiredString(name, at.child('name'), isPathSegmentName),
 ]

@@ -1,34 +1,32 @@
-/** RuntimeClass: its handler stays; what its Pods cost and where they run. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates RuntimeClasses. The handler is immutable. */
 import type { RuntimeClass } from '../../types/node-v1.js'
-import { demanded, each, immutable, same } from '../checks.js'
-import { containerResources } from '../core/resources.js'
-import { tolerations } from '../core/scheduling.js'
+import { each, immutable, requiredString, same } from '../checks.js'
+import { validateContainerResources } from '../core/resources.js'
+import { validateTolerations } from '../core/scheduling.js'
 import { duplicate, type FieldError, field } from '../field-path.js'
 import { isDns1123Label } from '../names.js'
 import { validateLabels } from '../object-meta.js'
 
-const classOf = (object: KubeObject): RuntimeClass => object as unknown as RuntimeClass
-
-export function validateRuntimeClass(object: KubeObject): FieldError[] {
-  const { handler, overhead, scheduling } = classOf(object)
+export function validateRuntimeClass({ handler, overhead, scheduling }: RuntimeClass): FieldError[] {
   const at = field('scheduling', 'tolerations')
   const list = scheduling?.tolerations ?? []
   return [
-    ...demanded(handler, field('handler'), isDns1123Label),
-    ...(overhead ? containerResources({ limits: overhead.podFixed }, field('overhead'), { claims: new Set() }) : []),
+    ...requiredString(handler, field('handler'), isDns1123Label),
+    ...(overhead ? validateContainerResources({ limits: overhead.podFixed }, field('overhead'), { claims: new Set() }) : []),
     ...validateLabels(scheduling?.nodeSelector, field('scheduling', 'nodeSelector')),
-    ...tolerations(list, at),
-    ...each(list, at, (one, place, i) => {
-      const { key = '', operator = '', value = '', effect = '', tolerationSeconds } = one
-      const shown = { Key: key, Operator: operator, Value: value, Effect: effect, TolerationSeconds: tolerationSeconds ?? null }
-      const timeless = { ...one, tolerationSeconds: undefined }
-      return list.slice(0, i).some((other) => same({ ...other, tolerationSeconds: undefined }, timeless)) ? [duplicate(place, shown)] : []
+    ...validateTolerations(list, at),
+    ...each(list, at, (item, itemPath, i) => {
+      const { key = '', operator = '', value = '', effect = '', tolerationSeconds } = item
+      const reported = { Key: key, Operator: operator, Value: value, Effect: effect, TolerationSeconds: tolerationSeconds ?? null }
+      const timeless = { ...item, tolerationSeconds: undefined }
+      return list.slice(0, i).some((other) => same({ ...other, tolerationSeconds: undefined }, timeless))
+        ? [duplicate(itemPath, reported)]
+        : []
     }),
   ]
 }
 
-export const validateRuntimeClassUpdate = (object: KubeObject, before: KubeObject): FieldError[] => [
+export const validateRuntimeClassUpdate = (object: RuntimeClass, old: RuntimeClass): FieldError[] => [
   ...validateRuntimeClass(object),
-  ...immutable(classOf(object).handler ?? '', classOf(before).handler ?? '', field('handler')),
+  ...immutable(object.handler ?? '', old.handler ?? '', field('handler')),
 ]

@@ -1,17 +1,16 @@
-/** PodDisruptionBudget: how many Pods must stay, or may go. */
+/** Validates PodDisruptionBudgets. */
 import { validateLabelSelector } from '../../meta/labels.js'
-import type { KubeObject } from '../../meta/object.js'
 import type { PodDisruptionBudget } from '../../types/policy-v1.js'
-import { kubeMeta, nonNegative, oneOf } from '../checks.js'
-import { conditions } from '../conditions.js'
+import { nonNegative, oneOf, validateKubeFinalizers } from '../checks.js'
+import { validateConditions } from '../conditions.js'
 import { type FieldError, field, invalid } from '../field-path.js'
-import { atMostAll, intOrPercent } from '../int-or-percent.js'
+import { validateAtMost100Percent, validateIntOrPercent } from '../int-or-percent.js'
 
-/** Updates are judged as creates are. */
-export function validatePodDisruptionBudget(object: KubeObject): FieldError[] {
-  const { minAvailable, maxUnavailable, selector, unhealthyPodEvictionPolicy: policy } = (object as PodDisruptionBudget).spec ?? {}
+/** Used for both creates and updates. */
+export function validatePodDisruptionBudget(object: PodDisruptionBudget): FieldError[] {
+  const { minAvailable, maxUnavailable, selector, unhealthyPodEvictionPolicy: policy } = object.spec ?? {}
   const path = field('spec')
-  const shown = {
+  const reported = {
     MinAvailable: minAvailable ?? null,
     Selector: selector ?? null,
     MaxUnavailable: maxUnavailable ?? null,
@@ -19,9 +18,10 @@ export function validatePodDisruptionBudget(object: KubeObject): FieldError[] {
   }
   const errors: FieldError[] = []
   if (minAvailable !== undefined && maxUnavailable !== undefined)
-    errors.push(invalid(path, shown, 'minAvailable and maxUnavailable cannot be both set'))
+    errors.push(invalid(path, reported, 'minAvailable and maxUnavailable cannot be both set'))
   for (const [name, value] of Object.entries({ minAvailable, maxUnavailable }))
-    if (value !== undefined) errors.push(...intOrPercent(value, path.child(name)), ...atMostAll(value, path.child(name)))
+    if (value !== undefined)
+      errors.push(...validateIntOrPercent(value, path.child(name)), ...validateAtMost100Percent(value, path.child(name)))
   errors.push(...validateLabelSelector(selector, path.child('selector')))
   return policy === undefined
     ? errors
@@ -30,12 +30,12 @@ export function validatePodDisruptionBudget(object: KubeObject): FieldError[] {
 
 const counts = ['disruptionsAllowed', 'currentHealthy', 'desiredHealthy', 'expectedPods'] as const
 
-export function validatePodDisruptionBudgetStatusUpdate(object: KubeObject): FieldError[] {
-  const { status } = object as PodDisruptionBudget
+export function validatePodDisruptionBudgetStatusUpdate(object: PodDisruptionBudget): FieldError[] {
+  const { status } = object
   const path = field('status')
   return [
-    ...kubeMeta(object.metadata),
-    ...conditions(status?.conditions, path.child('conditions')),
+    ...validateKubeFinalizers(object.metadata),
+    ...validateConditions(status?.conditions, path.child('conditions')),
     ...counts.flatMap((name) => nonNegative(status?.[name], path.child(name))),
   ]
 }

@@ -1,40 +1,44 @@
-/** RoleBinding and ClusterRoleBinding: a role that stays, and subjects of three kinds. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates RoleBindings and ClusterRoleBindings. roleRef is immutable. */
 import type { RoleBinding, Subject } from '../../types/rbac-v1.js'
-import { demanded, dnsSubdomain, each, kubeMeta, oneOf, same, wholeMeta } from '../checks.js'
+import { dnsSubdomain, each, oneOf, requiredString, same, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, invalid, notSupported, required } from '../field-path.js'
 import { isPathSegmentName } from '../names.js'
 
 const group = 'rbac.authorization.k8s.io'
 const roleRef = field('roleRef')
 
-export const validateRoleBinding = (object: KubeObject): FieldError[] => [...kubeMeta(object.metadata), ...binding(object, true)]
-export const validateClusterRoleBinding = (object: KubeObject): FieldError[] => [...kubeMeta(object.metadata), ...binding(object, false)]
-export const validateRoleBindingUpdate = (object: KubeObject, before: KubeObject): FieldError[] => update(object, before, true)
-export const validateClusterRoleBindingUpdate = (object: KubeObject, before: KubeObject): FieldError[] => update(object, before, false)
+export const validateRoleBinding = (object: RoleBinding): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateBinding(object, true),
+]
+export const validateClusterRoleBinding = (object: RoleBinding): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateBinding(object, false),
+]
+export const validateRoleBindingUpdate = (object: RoleBinding, old: RoleBinding): FieldError[] => validateUpdate(object, old, true)
+export const validateClusterRoleBindingUpdate = (object: RoleBinding, old: RoleBinding): FieldError[] => validateUpdate(object, old, false)
 
-function update(object: KubeObject, before: KubeObject, namespaced: boolean): FieldError[] {
-  const [is, was] = [object, before].map((one) => (one as unknown as RoleBinding).roleRef)
-  const shown = { APIGroup: is?.apiGroup ?? '', Kind: is?.kind ?? '', Name: is?.name ?? '' }
+function validateUpdate(object: RoleBinding, old: RoleBinding, namespaced: boolean): FieldError[] {
+  const [current, previous] = [object, old].map((item) => item.roleRef)
+  const reported = { APIGroup: current?.apiGroup ?? '', Kind: current?.kind ?? '', Name: current?.name ?? '' }
   return [
-    ...kubeMeta(object.metadata),
-    ...wholeMeta(object.metadata, { namespaced, nameRule: 'path-segment' }),
-    ...binding(object, namespaced),
-    ...(same(is, was) ? [] : [invalid(roleRef, shown, 'cannot change roleRef')]),
+    ...validateKubeFinalizers(object.metadata),
+    ...validateFullMetadata(object.metadata, { namespaced, nameRule: 'path-segment' }),
+    ...validateBinding(object, namespaced),
+    ...(same(current, previous) ? [] : [invalid(roleRef, reported, 'cannot change roleRef')]),
   ]
 }
 
-function binding(object: KubeObject, namespaced: boolean): FieldError[] {
-  const { roleRef: ref, subjects } = object as unknown as RoleBinding
+function validateBinding({ roleRef: ref, subjects }: RoleBinding, namespaced: boolean): FieldError[] {
   return [
     ...oneOf(ref?.apiGroup, roleRef.child('apiGroup'), [group]),
     ...oneOf(ref?.kind, roleRef.child('kind'), namespaced ? ['Role', 'ClusterRole'] : ['ClusterRole']),
-    ...demanded(ref?.name, roleRef.child('name'), isPathSegmentName),
-    ...each(subjects, field('subjects'), (one, at) => subject(one, at, namespaced)),
+    ...requiredString(ref?.name, roleRef.child('name'), isPathSegmentName),
+    ...each(subjects, field('subjects'), (item, at) => validateSubject(item, at, namespaced)),
   ]
 }
 
-function subject({ kind = '', name, apiGroup = '', namespace }: Subject, path: FieldPath, namespaced: boolean): FieldError[] {
+function validateSubject({ kind = '', name, apiGroup = '', namespace }: Subject, path: FieldPath, namespaced: boolean): FieldError[] {
   const errors: FieldError[] = name ? [] : [required(path.child('name'))]
   switch (kind) {
     case 'ServiceAccount':

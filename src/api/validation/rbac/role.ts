@@ -1,35 +1,35 @@
-/** Role and ClusterRole: what rules must name. Whether their writer may grant them is for admission. */
+/** Validates Roles and ClusterRoles. Admission checks for privilege escalation. */
 import { validateLabelSelector } from '../../meta/labels.js'
-import type { KubeObject } from '../../meta/object.js'
-import type { ClusterRole, PolicyRule } from '../../types/rbac-v1.js'
-import { each, kubeMeta, wholeMeta } from '../checks.js'
+import type { ClusterRole, PolicyRule, Role } from '../../types/rbac-v1.js'
+import { each, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
 import { queryOf } from '../selectors.js'
 
-const rulesOf = (object: KubeObject): readonly PolicyRule[] | undefined => (object as unknown as ClusterRole).rules
-
-export const validateRole = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...each(rulesOf(object), field('rules'), (rule, at) => policyRule(rule, at, true)),
+export const validateRole = (object: Role): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...each(object.rules, field('rules'), (rule, at) => validatePolicyRule(rule, at, true)),
 ]
 
-export const validateRoleUpdate = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...wholeMeta(object.metadata, { namespaced: true, nameRule: 'path-segment' }),
-  ...each(rulesOf(object), field('rules'), (rule, at) => policyRule(rule, at, true)),
+export const validateRoleUpdate = (object: Role): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateFullMetadata(object.metadata, { namespaced: true, nameRule: 'path-segment' }),
+  ...each(object.rules, field('rules'), (rule, at) => validatePolicyRule(rule, at, true)),
 ]
 
-export const validateClusterRole = (object: KubeObject): FieldError[] => [...kubeMeta(object.metadata), ...clusterRole(object)]
-
-export const validateClusterRoleUpdate = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...wholeMeta(object.metadata, { namespaced: false, nameRule: 'path-segment' }),
-  ...clusterRole(object),
+export const validateClusterRole = (object: ClusterRole): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateClusterRoleFields(object),
 ]
 
-function clusterRole(object: KubeObject): FieldError[] {
-  const errors = each(rulesOf(object), field('rules'), (rule, at) => policyRule(rule, at, false))
-  const { aggregationRule } = object as unknown as ClusterRole
+export const validateClusterRoleUpdate = (object: ClusterRole): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateFullMetadata(object.metadata, { namespaced: false, nameRule: 'path-segment' }),
+  ...validateClusterRoleFields(object),
+]
+
+function validateClusterRoleFields(object: ClusterRole): FieldError[] {
+  const errors = each(object.rules, field('rules'), (rule, at) => validatePolicyRule(rule, at, false))
+  const { aggregationRule } = object
   if (!aggregationRule) return errors
   const path = field('aggregationRule', 'clusterRoleSelectors')
   const selectors = aggregationRule.clusterRoleSelectors ?? []
@@ -43,7 +43,7 @@ function clusterRole(object: KubeObject): FieldError[] {
   ]
 }
 
-function policyRule(rule: PolicyRule, path: FieldPath, namespaced: boolean): FieldError[] {
+function validatePolicyRule(rule: PolicyRule, path: FieldPath, namespaced: boolean): FieldError[] {
   const { verbs = [], nonResourceURLs: urls = [], apiGroups = [], resources = [], resourceNames = [] } = rule
   const errors: FieldError[] = verbs.length === 0 ? [required(path.child('verbs'), 'verbs must contain at least one value')] : []
   const at = path.child('nonResourceURLs')

@@ -1,9 +1,8 @@
 /**
- * What the writer of a claim needs rights for: access to devices that others use, the allocation, and what drivers say of
- * devices (pkg/registry/resource/utils.go).
+ * Authorizes the ResourceClaim fields that need extra permissions: admin access, the allocation, and drivers' device status
+ * (pkg/registry/resource/utils.go).
  */
-import type { WriterRights } from '../../kind.js'
-import type { KubeObject } from '../../meta/object.js'
+import type { WriteAuthorizer } from '../../kind.js'
 import type {
   AllocatedDeviceStatus,
   AllocationResult,
@@ -20,36 +19,43 @@ const adminLabel = 'resource.kubernetes.io/admin-access'
 const nodeNameKey = 'authentication.kubernetes.io/node-name'
 const serviceAccountName = /^system:serviceaccount:[^:]+:[^:]+$/
 
-const statusOf = (object: KubeObject): ResourceClaimStatus => (object as unknown as ResourceClaim).status ?? {}
+const statusOf = (object: ResourceClaim): ResourceClaimStatus => object.status ?? {}
 
-/** For a new claim and, with `old`, for a change of its status. */
-export function judgeClaimWriter(object: KubeObject, old: KubeObject | undefined, rights: WriterRights): FieldError[] {
-  if (!old) return adminRequest((object as unknown as Partial<ResourceClaim>).spec?.devices?.requests, rights)
-  const [is, was] = [statusOf(object), statusOf(old)]
+/** Authorizes a create or, with `old`, a status update. */
+export function authorizeClaimWrite(object: ResourceClaim, old: ResourceClaim | undefined, authorizer: WriteAuthorizer): FieldError[] {
+  if (!old) return authorizeAdminRequests(object.spec?.devices?.requests, authorizer)
+  const [current, previous] = [statusOf(object), statusOf(old)]
   return [
-    ...adminResult(is.allocation, was.allocation, rights),
-    ...binding(is, was, rights),
-    ...(is.allocation ? drivers(is, was, rights) : []),
+    ...authorizeAdminResults(current.allocation, previous.allocation, authorizer),
+    ...authorizeBinding(current, previous, authorizer),
+    ...(current.allocation ? authorizeDriverStatus(current, previous, authorizer) : []),
   ]
 }
 
-export const judgeTemplateWriter = (object: KubeObject, _old: KubeObject | undefined, rights: WriterRights): FieldError[] =>
-  adminRequest((object as unknown as Partial<ResourceClaimTemplate>).spec?.spec?.devices?.requests, rights)
+export const authorizeTemplateWrite = (
+  object: ResourceClaimTemplate,
+  _old: ResourceClaimTemplate | undefined,
+  authorizer: WriteAuthorizer,
+): FieldError[] => authorizeAdminRequests(object.spec?.spec?.devices?.requests, authorizer)
 
-function adminRequest(requests: readonly DeviceRequest[] = [], rights: WriterRights): FieldError[] {
+function authorizeAdminRequests(requests: readonly DeviceRequest[] = [], authorizer: WriteAuthorizer): FieldError[] {
   const first = requests.findIndex(({ exactly }) => exactly?.adminAccess)
-  return first < 0 ? [] : adminAccess(field('spec', 'devices', 'requests').index(first), rights)
+  return first < 0 ? [] : authorizeAdminAccess(field('spec', 'devices', 'requests').index(first), authorizer)
 }
 
-/** What was granted once is granted. */
-function adminResult(is: AllocationResult | undefined, was: AllocationResult | undefined, rights: WriterRights): FieldError[] {
-  const firstOf = (allocation: AllocationResult | undefined): number =>
+/** Admin access that the old allocation already had is not checked again. */
+function authorizeAdminResults(
+  current: AllocationResult | undefined,
+  previous: AllocationResult | undefined,
+  authorizer: WriteAuthorizer,
+): FieldError[] {
+  const firstAdminIndex = (allocation: AllocationResult | undefined): number =>
     allocation?.devices?.results?.findIndex(({ adminAccess: isAdmin }) => isAdmin) ?? -1
-  if (firstOf(was) >= 0 || firstOf(is) < 0) return []
-  return adminAccess(field('status', 'allocation', 'devices', 'results').index(firstOf(is)), rights)
+  if (firstAdminIndex(previous) >= 0 || firstAdminIndex(current) < 0) return []
+  return authorizeAdminAccess(field('status', 'allocation', 'devices', 'results').index(firstAdminIndex(current)), authorizer)
 }
 
-function adminAccess(path: FieldPath, { namespace, namespaceLabels }: WriterRights): FieldError[] {
+function authorizeAdminAccess(path: FieldPath, { namespace, namespaceLabels }: WriteAuthorizer): FieldError[] {
   const at = path.child('adminAccess')
   const labels = namespaceLabels()
   if (!labels) return [internalError(at, `could not retrieve namespace to verify admin access: namespaces "${namespace}" not found`)]
@@ -57,36 +63,47 @@ function adminAccess(path: FieldPath, { namespace, namespaceLabels }: WriterRigh
   return [forbiddenField(at, `admin access to devices requires the \`${adminLabel}: true\` label on the containing namespace`)]
 }
 
-/** Who allocates, or reserves, needs a right that holds for all claims. */
-function binding(is: ResourceClaimStatus, was: ResourceClaimStatus, { verb, refusal }: WriterRights): FieldError[] {
-  if (same(is.allocation, was.allocation) && same(is.reservedFor, was.reservedFor)) return []
-  const why = refusal({ verb, subresource: 'binding', namespace: '', name: '' })
-  if (why === undefined) return []
-  const needs = `requires resource="resourceclaims/binding", verb="${verb}" permission: ${why}`
+/** Changing allocation or reservedFor requires cluster-wide permission on resourceclaims/binding. */
+function authorizeBinding(
+  current: ResourceClaimStatus,
+  previous: ResourceClaimStatus,
+  { verb, denialReason }: WriteAuthorizer,
+): FieldError[] {
+  if (same(current.allocation, previous.allocation) && same(current.reservedFor, previous.reservedFor)) return []
+  const message = denialReason({ verb, subresource: 'binding', namespace: '', name: '' })
+  if (message === undefined) return []
+  const needs = `requires resource="resourceclaims/binding", verb="${verb}" permission: ${message}`
   return [forbiddenField(field('status', 'allocation'), `changing status.allocation or status.reservedFor ${needs}`)]
 }
 
-/** Each driver speaks for its own devices: on its node, or on any. */
-function drivers(is: ResourceClaimStatus, was: ResourceClaimStatus, { namespace, verb, user, refusal }: WriterRights): FieldError[] {
-  const isOnNode = serviceAccountName.test(user.name) && runsOn(user.extra?.[nodeNameKey], nodeOf(is.allocation))
+/**
+ * Changing a driver's device status requires permission on resourceclaims/driver for that driver, either on the associated node or on any
+ * node.
+ */
+function authorizeDriverStatus(
+  current: ResourceClaimStatus,
+  previous: ResourceClaimStatus,
+  { namespace, verb, user, denialReason }: WriteAuthorizer,
+): FieldError[] {
+  const isOnNode = serviceAccountName.test(user.name) && runsOn(user.extra?.[nodeNameKey], nodeOf(current.allocation))
   const verbs = [...(isOnNode ? [`associated-node:${verb}`] : []), `arbitrary-node:${verb}`]
-  return changedDrivers(is.devices, was.devices).flatMap((name) => {
-    const whys = verbs.map((one) => refusal({ verb: one, subresource: 'driver', namespace, name }))
-    if (whys.includes(undefined)) return []
-    const needs = `requires resource="resourceclaims/driver", verb="[${verbs.join(' ')}]" permission: ${whys[0]}`
+  return changedDrivers(current.devices, previous.devices).flatMap((name) => {
+    const denials = verbs.map((item) => denialReason({ verb: item, subresource: 'driver', namespace, name }))
+    if (denials.includes(undefined)) return []
+    const needs = `requires resource="resourceclaims/driver", verb="[${verbs.join(' ')}]" permission: ${denials[0]}`
     return [forbiddenField(field('status', 'devices'), `changing status.devices ${needs}`)]
   })
 }
 
-function changedDrivers(is: readonly AllocatedDeviceStatus[] = [], was: readonly AllocatedDeviceStatus[] = []): string[] {
+function changedDrivers(current: readonly AllocatedDeviceStatus[] = [], previous: readonly AllocatedDeviceStatus[] = []): string[] {
   const idOf = ({ driver, pool, device, shareID = '' }: AllocatedDeviceStatus): string => [driver, pool, device, shareID].join('\n')
-  const [now, then] = [is, was].map((list) => new Map(list.map((one) => [idOf(one), one])))
-  const changed = is.filter((one) => !same(one, then?.get(idOf(one))))
-  const gone = was.filter((one) => !now?.has(idOf(one)))
+  const [now, then] = [current, previous].map((list) => new Map(list.map((item) => [idOf(item), item])))
+  const changed = current.filter((item) => !same(item, then?.get(idOf(item))))
+  const gone = previous.filter((item) => !now?.has(idOf(item)))
   return [...new Set([...changed, ...gone].map(({ driver }) => driver))].sort()
 }
 
-/** The one node on which an allocation can be used, where it says so by name. */
+/** Returns the node's name if the allocation's selector selects exactly one node by name. */
 function nodeOf(allocation: AllocationResult | undefined): string | undefined {
   const [term, ...others] = allocation?.nodeSelector?.nodeSelectorTerms ?? []
   const [only, ...more] = term?.matchFields ?? []

@@ -1,5 +1,4 @@
-/** What a claim got, who uses it, and what drivers say of the devices: judged when the status is written. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates a ResourceClaim's status: the allocation, its consumers, and the device status that drivers report. */
 import { internalForm } from '../../schema/internal.js'
 import type {
   AllocatedDeviceStatus,
@@ -11,30 +10,30 @@ import type {
   ResourceClaimConsumerReference,
   ResourceClaimStatus,
 } from '../../types/resource-v1.js'
-import { demanded, demandedOneOf, dnsLabel, kubeMeta, same } from '../checks.js'
-import { conditions } from '../conditions.js'
-import { nodeSelector } from '../core/node-selector.js'
+import { dnsLabel, requiredOneOf, requiredString, same, validateKubeFinalizers } from '../checks.js'
+import { validateConditions } from '../conditions.js'
+import { validateNodeSelector } from '../core/node-selector.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, tooLong, tooMany } from '../field-path.js'
 import { validateInterfaceAddress } from '../ip.js'
 import { byteLength } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
-import { requestNames, requestReferences } from './device-claim.js'
-import { driverName, poolName, type RequestNames, requestReference, shareId } from './device-names.js'
-import { configuration, configurationsMax, jsonObject } from './selection.js'
-import { atMost, distinct } from './sized.js'
-import { bindingParameters } from './taints.js'
+import { requestNames, validateRequestReferences } from './device-claim.js'
+import { driverName, type RequestNames, validatePoolName, validateRequestReference, validateShareId } from './device-names.js'
+import { configurationsMax, validateConfiguration, validateJsonObject } from './selection.js'
+import { validateSet, validateSlice } from './sized.js'
+import { validateBindingParameters } from './taints.js'
 
-const usersMax = 256
+const consumersMax = 256
 const resultsMax = 32
 const conditionsMax = 8
 const addressesMax = 16
 const interfaceBytesMax = 256
 const hardwareAddressBytesMax = 128
 
-const statusOf = (object: KubeObject): ResourceClaimStatus => (object as unknown as ResourceClaim).status ?? {}
+const statusOf = (object: ResourceClaim): ResourceClaimStatus => object.status ?? {}
 const path = field('status')
 
-/** A device, or the share of one, as upstream writes its id. */
+/** Formats the ID of a device or device share as upstream does. */
 const idOf = ({ driver, pool, device, shareID }: AllocatedDeviceStatus | DeviceRequestAllocationResult): string =>
   [driver, pool, device, ...(shareID ? [shareID] : [])].join('/')
 const shownId = ({ driver, pool, device, shareID = '' }: AllocatedDeviceStatus): unknown => ({
@@ -44,84 +43,88 @@ const shownId = ({ driver, pool, device, shareID = '' }: AllocatedDeviceStatus):
   ShareID: shareID,
 })
 
-export function validateResourceClaimStatusUpdate(object: KubeObject, before: KubeObject): FieldError[] {
+export function validateResourceClaimStatusUpdate(object: ResourceClaim, before: ResourceClaim): FieldError[] {
   const { allocation, reservedFor = [], devices } = statusOf(object)
-  const was = statusOf(before)
+  const previous = statusOf(before)
   const allocated = new Set(allocation?.devices?.results?.map(idOf))
-  const known = requestNames((object as unknown as ResourceClaim).spec?.devices)
+  const known = requestNames(object.spec?.devices)
   const at = path.child('reservedFor')
   const errors = [
-    ...kubeMeta(object.metadata),
-    ...distinct(usersMax, reservedFor, at, { key: ({ uid }) => uid ?? '', check: user }),
-    ...distinct(Number.POSITIVE_INFINITY, devices, path.child('devices'), {
+    ...validateKubeFinalizers(object.metadata),
+    ...validateSet(consumersMax, reservedFor, at, { key: ({ uid }) => uid ?? '', check: validateConsumer }),
+    ...validateSet(Number.POSITIVE_INFINITY, devices, path.child('devices'), {
       key: idOf,
       shown: shownId,
-      check: (device, place) => deviceStatus(device, place, allocated),
+      check: (device, itemPath) => validateDeviceStatus(device, itemPath, allocated),
     }),
   ]
   if (reservedFor.length > 0 && !allocation) errors.push(forbiddenField(at, 'may not be specified when `allocated` is not set'))
-  else if (object.metadata.deletionTimestamp && reservedFor.some((one) => !was.reservedFor?.some((old) => same(one, old))))
+  else if (object.metadata.deletionTimestamp && reservedFor.some((item) => !previous.reservedFor?.some((old) => same(item, old))))
     errors.push(forbiddenField(at, 'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set'))
-  return allocation ? [...errors, ...allocationResult(allocation, was.allocation, known)] : errors
+  return allocation ? [...errors, ...validateAllocationResult(allocation, previous.allocation, known)] : errors
 }
 
-const user = ({ resource, name, uid }: ResourceClaimConsumerReference, at: FieldPath): FieldError[] => [
-  ...demanded(resource, at.child('resource')),
-  ...demanded(name, at.child('name')),
-  ...demanded(uid, at.child('uid')),
+const validateConsumer = ({ resource, name, uid }: ResourceClaimConsumerReference, at: FieldPath): FieldError[] => [
+  ...requiredString(resource, at.child('resource')),
+  ...requiredString(name, at.child('name')),
+  ...requiredString(uid, at.child('uid')),
 ]
 
-/** An allocation is judged once and stays as it is until it is taken back. */
-function allocationResult(allocation: AllocationResult, old: AllocationResult | undefined, known: RequestNames): FieldError[] {
+/** An allocation is validated when it is set. After that it can be removed but not changed. */
+function validateAllocationResult(allocation: AllocationResult, old: AllocationResult | undefined, known: RequestNames): FieldError[] {
   const at = path.child('allocation')
   if (old) return same(allocation, old) ? [] : [invalid(at, internalForm('AllocationResult', allocation), fieldImmutable)]
   const { devices, nodeSelector: nodes } = allocation
   return [
-    ...atMost(resultsMax, devices?.results, at.child('devices', 'results'), (one, place) => result(one, place, known)),
-    ...atMost(2 * configurationsMax, devices?.config, at.child('devices', 'config'), (one, place) => allocated(one, place, known)),
-    ...(nodes ? nodeSelector(nodes, at.child('nodeSelector')) : []),
+    ...validateSlice(resultsMax, devices?.results, at.child('devices', 'results'), (item, itemPath) =>
+      validateResult(item, itemPath, known),
+    ),
+    ...validateSlice(2 * configurationsMax, devices?.config, at.child('devices', 'config'), (item, itemPath) =>
+      validateAllocationConfig(item, itemPath, known),
+    ),
+    ...(nodes ? validateNodeSelector(nodes, at.child('nodeSelector')) : []),
   ]
 }
 
-function result(given: DeviceRequestAllocationResult, at: FieldPath, known: RequestNames): FieldError[] {
-  const { request, driver, pool, device, shareID } = given
+function validateResult(result: DeviceRequestAllocationResult, at: FieldPath, known: RequestNames): FieldError[] {
+  const { request, driver, pool, device, shareID } = result
   return [
-    ...requestReference(request ?? '', at.child('request'), known),
+    ...validateRequestReference(request ?? '', at.child('request'), known),
     ...driverName(driver, at.child('driver')),
-    ...poolName(pool, at.child('pool')),
+    ...validatePoolName(pool, at.child('pool')),
     ...dnsLabel(device, at.child('device')),
-    ...bindingParameters(given, at),
-    ...(shareID === undefined ? [] : shareId(shareID, at.child('shareID'))),
+    ...validateBindingParameters(result, at),
+    ...(shareID === undefined ? [] : validateShareId(shareID, at.child('shareID'))),
   ]
 }
 
-const allocated = (config: DeviceAllocationConfiguration, at: FieldPath, known: RequestNames): FieldError[] => [
-  ...demandedOneOf(config.source, at.child('source'), ['FromClaim', 'FromClass']),
-  ...requestReferences(config.requests, at.child('requests'), known),
-  ...configuration(config, at, false),
+const validateAllocationConfig = (config: DeviceAllocationConfiguration, at: FieldPath, known: RequestNames): FieldError[] => [
+  ...requiredOneOf(config.source, at.child('source'), ['FromClaim', 'FromClass']),
+  ...validateRequestReferences(config.requests, at.child('requests'), known),
+  ...validateConfiguration(config, at, false),
 ]
 
-function deviceStatus(status: AllocatedDeviceStatus, at: FieldPath, known: ReadonlySet<string>): FieldError[] {
+function validateDeviceStatus(status: AllocatedDeviceStatus, at: FieldPath, known: ReadonlySet<string>): FieldError[] {
   const { driver, pool, device, shareID, conditions: list, data, networkData } = status
-  const place = at.child('conditions')
+  const fieldPath = at.child('conditions')
   return [
     ...driverName(driver, at.child('driver')),
-    ...poolName(pool, at.child('pool')),
+    ...validatePoolName(pool, at.child('pool')),
     ...dnsLabel(device, at.child('device')),
-    ...(shareID === undefined ? [] : shareId(shareID, at.child('shareID'))),
+    ...(shareID === undefined ? [] : validateShareId(shareID, at.child('shareID'))),
     ...(known.has(idOf(status)) ? [] : [invalid(at, shownId(status), 'must be an allocated device in the claim')]),
-    ...((list?.length ?? 0) > conditionsMax ? [tooMany(place, list?.length ?? 0, conditionsMax)] : []),
-    ...conditions(list, place),
-    ...(data === undefined || data === null ? [] : jsonObject(data, at.child('data'))),
-    ...(networkData ? network(networkData, at.child('networkData')) : []),
+    ...((list?.length ?? 0) > conditionsMax ? [tooMany(fieldPath, list?.length ?? 0, conditionsMax)] : []),
+    ...validateConditions(list, fieldPath),
+    ...(data === undefined || data === null ? [] : validateJsonObject(data, at.child('data'))),
+    ...(networkData ? validateNetwork(networkData, at.child('networkData')) : []),
   ]
 }
 
-const network = ({ interfaceName = '', hardwareAddress = '', ips }: NetworkDeviceData, at: FieldPath): FieldError[] => [
+const validateNetwork = ({ interfaceName = '', hardwareAddress = '', ips }: NetworkDeviceData, at: FieldPath): FieldError[] => [
   ...(byteLength(interfaceName) > interfaceBytesMax ? [tooLong(at.child('interfaceName'), interfaceBytesMax)] : []),
   ...(byteLength(hardwareAddress) > hardwareAddressBytesMax ? [tooLong(at.child('hardwareAddress'), hardwareAddressBytesMax)] : []),
-  ...distinct(addressesMax, ips, at.child('ips'), {
+  ...validateSet(addressesMax, ips, at.child('ips'), {
     key: (address) => address,
-    check: (address, place) => validateInterfaceAddress(place, address),
+    check: (address, itemPath) => validateInterfaceAddress(itemPath, address),
   }),
 ]

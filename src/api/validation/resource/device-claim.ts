@@ -1,4 +1,4 @@
-/** What a claim asks for: requests, constraints over what they get, and configurations. */
+/** Validates a claim's spec.devices: requests, constraints and configuration. */
 import type {
   DeviceClaim,
   DeviceClaimConfiguration,
@@ -7,15 +7,15 @@ import type {
   DeviceSubRequest,
   ExactDeviceRequest,
 } from '../../types/resource-v1.js'
-import { demanded, dnsLabel, each, notPositiveError } from '../checks.js'
+import { dnsLabel, each, notPositiveError, requiredString } from '../checks.js'
 import { type FieldError, type FieldPath, invalid, notSupported, required } from '../field-path.js'
 import { isDns1123Subdomain } from '../names.js'
-import { fullyQualifiedName, type RequestNames, requestReference } from './device-names.js'
-import { configuration, configurationsMax, selectors } from './selection.js'
-import { atMost, distinct } from './sized.js'
-import { deviceToleration } from './taints.js'
+import { type RequestNames, validateFullyQualifiedName, validateRequestReference } from './device-names.js'
+import { configurationsMax, validateConfiguration, validateSelectors } from './selection.js'
+import { validateSet, validateSlice } from './sized.js'
+import { validateDeviceToleration } from './taints.js'
 
-/** How many requests a claim may have, and how many may be referred to from one place. */
+/** The limit on a claim's requests, and on each list of references to them. */
 const requestsMax = 32
 const constraintsMax = 32
 const alternativesMax = 8
@@ -25,57 +25,65 @@ export function requestNames(claim: DeviceClaim | undefined): RequestNames {
   return new Map(claim?.requests?.map((request) => [request.name, alternatives(request)]))
 }
 
-/** References to requests; none twice. */
-export const requestReferences = (names: readonly string[] | undefined, path: FieldPath, known: RequestNames): FieldError[] =>
-  distinct(requestsMax, names, path, { key: (name) => name, check: (name, at) => requestReference(name, at, known) })
+/** Validates a list of unique references to requests. */
+export const validateRequestReferences = (names: readonly string[] | undefined, path: FieldPath, known: RequestNames): FieldError[] =>
+  validateSet(requestsMax, names, path, { key: (name) => name, check: (name, at) => validateRequestReference(name, at, known) })
 
-export function deviceClaim(claim: DeviceClaim | undefined, path: FieldPath): FieldError[] {
+export function validateDeviceClaim(claim: DeviceClaim | undefined, path: FieldPath): FieldError[] {
   const known = requestNames(claim)
   return [
-    ...distinct(requestsMax, claim?.requests, path.child('requests'), { key: ({ name }) => name, check: deviceRequest }),
-    ...atMost(constraintsMax, claim?.constraints, path.child('constraints'), (one, at) => constraint(one, at, known)),
-    ...atMost(configurationsMax, claim?.config, path.child('config'), (one, at) => claimConfiguration(one, at, known)),
+    ...validateSet(requestsMax, claim?.requests, path.child('requests'), { key: ({ name }) => name, check: validateDeviceRequest }),
+    ...validateSlice(constraintsMax, claim?.constraints, path.child('constraints'), (item, at) => validateConstraint(item, at, known)),
+    ...validateSlice(configurationsMax, claim?.config, path.child('config'), (item, at) => validateClaimConfiguration(item, at, known)),
   ]
 }
 
-function deviceRequest({ name, exactly, firstAvailable }: DeviceRequest, path: FieldPath): FieldError[] {
+function validateDeviceRequest({ name, exactly, firstAvailable }: DeviceRequest, path: FieldPath): FieldError[] {
   const errors = dnsLabel(name, path.child('name'))
   const one = 'exactly one of `exactly` or `firstAvailable` is required'
-  if (!firstAvailable?.length) return [...errors, ...(exactly ? wanted(exactly, path.child('exactly')) : [required(path, one)])]
+  if (!firstAvailable?.length)
+    return [...errors, ...(exactly ? validateRequestedDevices(exactly, path.child('exactly')) : [required(path, one)])]
   if (exactly) return [...errors, invalid(path, null, `${one}, but multiple fields are set`)]
   const check = (request: DeviceSubRequest, at: FieldPath): FieldError[] => [
     ...dnsLabel(request.name, at.child('name')),
-    ...wanted(request, at),
+    ...validateRequestedDevices(request, at),
   ]
-  return [...errors, ...distinct(alternativesMax, firstAvailable, path.child('firstAvailable'), { key: (request) => request.name, check })]
-}
-
-function wanted(request: ExactDeviceRequest | DeviceSubRequest, path: FieldPath): FieldError[] {
-  const { deviceClassName, selectors: chosen, allocationMode: mode = '', count = 0, tolerations } = request
   return [
-    ...demanded(deviceClassName, path.child('deviceClassName'), isDns1123Subdomain),
-    ...selectors(chosen, path.child('selectors')),
-    ...amount(mode, count, path),
-    ...each(tolerations, path.child('tolerations'), deviceToleration),
+    ...errors,
+    ...validateSet(alternativesMax, firstAvailable, path.child('firstAvailable'), { key: (request) => request.name, check }),
   ]
 }
 
-function amount(mode: string, count: number | bigint, path: FieldPath): FieldError[] {
+function validateRequestedDevices(request: ExactDeviceRequest | DeviceSubRequest, path: FieldPath): FieldError[] {
+  const { deviceClassName, selectors: deviceSelectors, allocationMode: mode = '', count = 0, tolerations } = request
+  return [
+    ...requiredString(deviceClassName, path.child('deviceClassName'), isDns1123Subdomain),
+    ...validateSelectors(deviceSelectors, path.child('selectors')),
+    ...validateAllocationMode(mode, count, path),
+    ...each(tolerations, path.child('tolerations'), validateDeviceToleration),
+  ]
+}
+
+function validateAllocationMode(mode: string, count: number | bigint, path: FieldPath): FieldError[] {
   const at = path.child('count')
   if (mode === 'ExactCount') return count <= 0 ? [invalid(at, count, notPositiveError)] : []
   if (mode === 'All') return count === 0 ? [] : [invalid(at, count, "must not be specified when allocationMode is 'All'")]
   return [notSupported(path.child('allocationMode'), mode, ['All', 'ExactCount'])]
 }
 
-function constraint({ requests, matchAttribute, distinctAttribute }: DeviceConstraint, path: FieldPath, known: RequestNames): FieldError[] {
-  const errors = requestReferences(requests, path.child('requests'), known)
-  if (matchAttribute !== undefined) return [...errors, ...fullyQualifiedName(matchAttribute, path.child('matchAttribute'))]
-  if (distinctAttribute !== undefined) return [...errors, ...fullyQualifiedName(distinctAttribute, path.child('distinctAttribute'))]
-  // Upstream's words: nothing is set.
+function validateConstraint(
+  { requests, matchAttribute, distinctAttribute }: DeviceConstraint,
+  path: FieldPath,
+  known: RequestNames,
+): FieldError[] {
+  const errors = validateRequestReferences(requests, path.child('requests'), known)
+  if (matchAttribute !== undefined) return [...errors, ...validateFullyQualifiedName(matchAttribute, path.child('matchAttribute'))]
+  if (distinctAttribute !== undefined) return [...errors, ...validateFullyQualifiedName(distinctAttribute, path.child('distinctAttribute'))]
+  // Upstream's message says "multiple fields are set", although none is.
   return [...errors, required(path, 'exactly one of "matchAttribute" or "distinctAttribute" is required, but multiple fields are set')]
 }
 
-const claimConfiguration = (config: DeviceClaimConfiguration, path: FieldPath, known: RequestNames): FieldError[] => [
-  ...requestReferences(config.requests, path.child('requests'), known),
-  ...configuration(config, path, false),
+const validateClaimConfiguration = (config: DeviceClaimConfiguration, path: FieldPath, known: RequestNames): FieldError[] => [
+  ...validateRequestReferences(config.requests, path.child('requests'), known),
+  ...validateConfiguration(config, path, false),
 ]

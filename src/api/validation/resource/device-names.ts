@@ -1,19 +1,19 @@
-/** Names around devices: of pools, of requests and what they refer to, of attributes and capacities; and ids of shares. */
-import { type Check, dnsLabel, dnsSubdomain, judged } from '../checks.js'
-import { csiDriverName } from '../core/volume-sources.js'
+/** Validates the names that DRA uses: drivers, pools, requests, attributes, capacities and share IDs. */
+import { type Check, dnsLabel, dnsSubdomain, validateString } from '../checks.js'
+import { validateCsiDriverName } from '../core/volume-sources.js'
 import { type FieldError, type FieldPath, invalid, required, tooLong } from '../field-path.js'
 import { byteLength, isCIdentifier } from '../names.js'
 
 const poolNameBytesMax = 253
 const idBytesMax = 32
-/** Of an attribute's or capacity's name with its domain: what paths show. */
+/** The maximum length of an attribute or capacity name with its domain. Error paths truncate longer keys. */
 export const qualifiedBytesMax = 63 + 1 + idBytesMax
 
-/** Drivers are called by the same rules as those of volumes. */
-export const driverName: Check<string | undefined> = csiDriverName
+/** DRA driver names follow the rules of CSI driver names. */
+export const driverName: Check<string | undefined> = validateCsiDriverName
 
-/** DNS subdomains with slashes between them. */
-export function poolName(name: string | undefined, path: FieldPath): FieldError[] {
+/** A pool name consists of DNS subdomains separated by slashes. */
+export function validatePoolName(name: string | undefined, path: FieldPath): FieldError[] {
   if (!name) return [required(path)]
   return [
     ...(byteLength(name) > poolNameBytesMax ? [tooLong(path, poolNameBytesMax)] : []),
@@ -21,10 +21,10 @@ export function poolName(name: string | undefined, path: FieldPath): FieldError[
   ]
 }
 
-/** The id of one of the shares in which a device is allocated: a UUID in lower case. */
-export function shareId(id: string, path: FieldPath): FieldError[] {
-  const wrong = notUuid(id)
-  if (wrong !== undefined) return [invalid(path, id, `error validating uid: ${wrong}`)]
+/** A share ID must be a lower-case UUID. */
+export function validateShareId(id: string, path: FieldPath): FieldError[] {
+  const message = uuidError(id)
+  if (message !== undefined) return [invalid(path, id, `error validating uid: ${message}`)]
   if (id.length === 36 && id === id.toLowerCase()) return []
   const form = '`xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx` with lowercase hexadecimal characters'
   return [invalid(path, id, `uid must be in RFC 4122 normalized form, ${form}`)]
@@ -33,46 +33,46 @@ export function shareId(id: string, path: FieldPath): FieldError[] {
 const uuid = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i
 const urn = 'urn:uuid:'
 
-/** Why a text is no UUID in any form that github.com/google/uuid reads. */
-function notUuid(id: string): string | undefined {
+/** Returns the error of github.com/google/uuid for text that it cannot parse. */
+function uuidError(id: string): string | undefined {
   const wrong = 'invalid UUID format'
   const length = byteLength(id)
   if (length === 32) return /^[0-9a-f]{32}$/i.test(id) ? undefined : wrong
   if (length === 36) return uuid.test(id) ? undefined : wrong
-  // Of what stands in braces or behind a prefix upstream looks at nothing more.
+  // For the URN and braced forms, upstream checks only the prefix or the braces.
   if (length === 36 + urn.length)
     return id.slice(0, urn.length).toLowerCase() === urn ? undefined : `invalid urn prefix: ${JSON.stringify(id.slice(0, urn.length))}`
   if (length === 38) return /^\{.*\}$/s.test(id) ? undefined : 'invalid bracketed UUID format'
   return `invalid UUID length: ${length}`
 }
 
-/** `name` or `domain/name`. Upstream lets through what has more slashes. */
-export function qualifiedName(name: string, path: FieldPath): FieldError[] {
+/** Validates `name` or `domain/name`. As upstream, it accepts any name with more slashes. */
+export function validateQualifiedName(name: string, path: FieldPath): FieldError[] {
   const [first = '', second, ...more] = name.split('/')
-  if (second === undefined) return identifier(first, path)
+  if (second === undefined) return validateIdentifier(first, path)
   if (more.length > 0) return []
   return [
     ...(first === '' ? [invalid(path, '', 'the domain must not be empty')] : driverName(first, path)),
-    ...(second === '' ? [invalid(path, '', 'the name must not be empty')] : identifier(second, path)),
+    ...(second === '' ? [invalid(path, '', 'the name must not be empty')] : validateIdentifier(second, path)),
   ]
 }
 
-/** `domain/name`. */
-export const fullyQualifiedName = (name: string, path: FieldPath): FieldError[] => [
-  ...qualifiedName(name, path),
+/** Requires `domain/name`. */
+export const validateFullyQualifiedName = (name: string, path: FieldPath): FieldError[] => [
+  ...validateQualifiedName(name, path),
   ...(name.includes('/') ? [] : [invalid(path, name, 'a fully qualified name must be a domain and a name separated by a slash')]),
 ]
 
-const identifier = (id: string, path: FieldPath): FieldError[] => [
+const validateIdentifier = (id: string, path: FieldPath): FieldError[] => [
   ...(byteLength(id) > idBytesMax ? [tooLong(path, idBytesMax)] : []),
-  ...judged(id, path, isCIdentifier),
+  ...validateString(id, path, isCIdentifier),
 ]
 
-/** The requests of a claim, with the names of their alternatives. */
+/** Maps the name of each request in a claim to the names of its subrequests. */
 export type RequestNames = ReadonlyMap<string, ReadonlySet<string>>
 
-/** A reference to a request, `name`, or to one of its alternatives, `name/alternative`. */
-export function requestReference(name: string, path: FieldPath, known: RequestNames): FieldError[] {
+/** Validates a reference of the form `request` or `request/subrequest`. */
+export function validateRequestReference(name: string, path: FieldPath, known: RequestNames): FieldError[] {
   const unknown = invalid(
     path,
     name,

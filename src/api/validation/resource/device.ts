@@ -1,4 +1,4 @@
-/** One device of a slice: what is known of it, what it takes of shared counters, and where it can be used. */
+/** Validates a device in a ResourceSlice: attributes, capacity, taints, counter consumption and node selection. */
 import { internalForm } from '../../schema/internal.js'
 import type {
   CounterSet,
@@ -7,15 +7,15 @@ import type {
   DeviceCounterConsumption,
   NodeAllocatableResourceMapping,
 } from '../../types/resource-v1.js'
-import { demanded, dnsLabel, dnsSubdomain, each, entriesOf, quantityOf, same } from '../checks.js'
-import { nodeSelector } from '../core/node-selector.js'
+import { dnsLabel, dnsSubdomain, each, entriesOf, quantityOf, requiredString, same } from '../checks.js'
+import { validateNodeSelector } from '../core/node-selector.js'
 import { isNativeResource } from '../core/resources.js'
 import { type FieldError, type FieldPath, invalid, notFoundValue, required, tooLong } from '../field-path.js'
 import { byteLength, isDns1123Label } from '../names.js'
-import { deviceCapacity } from './device-capacity.js'
-import { qualifiedBytesMax, qualifiedName } from './device-names.js'
-import { atMost, distinct, keyed } from './sized.js'
-import { bindingParameters, deviceTaint } from './taints.js'
+import { validateDeviceCapacity } from './device-capacity.js'
+import { qualifiedBytesMax, validateQualifiedName } from './device-names.js'
+import { validateMap, validateSet, validateSlice } from './sized.js'
+import { validateBindingParameters, validateDeviceTaint } from './taints.js'
 
 const propertiesMax = 32
 const attributeValuesMax = 48
@@ -25,59 +25,67 @@ const consumptionsMax = 2
 const countersMax = 32
 const labelBytesMax = 63
 
-/** `isPlacedAlone`: each device of the slice says which nodes have it. */
-export function device(given: Device, old: Device | undefined, path: FieldPath, isPlacedAlone: boolean): FieldError[] {
-  const { name, attributes = {}, capacity = {}, taints, consumesCounters, nodeAllocatableResourceMappings: mappings } = given
+/** If the slice sets `perDeviceNodeSelection`, each device must select its own nodes. */
+export function validateDevice(device: Device, old: Device | undefined, path: FieldPath, perDeviceNodeSelection: boolean): FieldError[] {
+  const { name, attributes = {}, capacity = {}, taints, consumesCounters, nodeAllocatableResourceMappings: mappings } = device
   const properties = Object.keys(attributes).length + Object.keys(capacity).length
   const values = Object.values(attributes).reduce((sum, attribute) => sum + Math.max(1, listsOf(attribute).flat().length), 0)
-  const isShared = given.allowMultipleAllocations === true
+  const isShared = device.allowMultipleAllocations === true
   return [
     ...dnsLabel(name, path.child('name')),
-    ...bounded(properties, propertiesMax, 'attributes and capacities', path),
-    ...bounded(values, attributeValuesMax, 'attribute values', path),
-    ...keyed(attributes, path.child('attributes'), { keyBytesMax: qualifiedBytesMax }, qualifiedName, deviceAttribute),
-    ...keyed(capacity, path.child('capacity'), { keyBytesMax: qualifiedBytesMax }, qualifiedName, (one, at) =>
-      deviceCapacity(one, at, isShared),
+    ...validateTotal(properties, propertiesMax, 'attributes and capacities', path),
+    ...validateTotal(values, attributeValuesMax, 'attribute values', path),
+    ...validateMap(
+      attributes,
+      path.child('attributes'),
+      { keyBytesMax: qualifiedBytesMax },
+      validateQualifiedName,
+      validateDeviceAttribute,
     ),
-    ...(old && same(old.taints, taints) ? [] : atMost(taintsMax, taints, path.child('taints'), (taint, at) => deviceTaint(taint, at))),
-    ...distinct(consumptionsMax, consumesCounters, path.child('consumesCounters'), {
+    ...validateMap(capacity, path.child('capacity'), { keyBytesMax: qualifiedBytesMax }, validateQualifiedName, (item, at) =>
+      validateDeviceCapacity(item, at, isShared),
+    ),
+    ...(old && same(old.taints, taints)
+      ? []
+      : validateSlice(taintsMax, taints, path.child('taints'), (taint, at) => validateDeviceTaint(taint, at))),
+    ...validateSet(consumptionsMax, consumesCounters, path.child('consumesCounters'), {
       key: ({ counterSet }) => counterSet,
-      check: consumption,
+      check: validateConsumption,
     }),
-    ...(isPlacedAlone ? place(given, path) : unplaced(given, path)),
-    ...bindingParameters(given, path),
+    ...(perDeviceNodeSelection ? validateNodeSelection(device, path) : validateNoNodeSelection(device, path)),
+    ...validateBindingParameters(device, path),
     ...entriesOf(mappings).flatMap(([resource, mapping]) =>
-      allocatable(resource, mapping, capacity, path.child('nodeAllocatableResourceMappings').key(resource)),
+      validateAllocatable(resource, mapping, capacity, path.child('nodeAllocatableResourceMappings').key(resource)),
     ),
   ]
 }
 
-const bounded = (count: number, max: number, what: string, path: FieldPath): FieldError[] =>
+const validateTotal = (count: number, max: number, what: string, path: FieldPath): FieldError[] =>
   count > max ? [invalid(path, count, `the total number of ${what} must not exceed ${max}`)] : []
 
 const listsOf = ({ bools, ints, strings, versions }: DeviceAttribute): readonly (readonly unknown[])[] =>
   [bools, ints, strings, versions].map((list) => list ?? [])
 
-function deviceAttribute(attribute: DeviceAttribute, path: FieldPath): FieldError[] {
+function validateDeviceAttribute(attribute: DeviceAttribute, path: FieldPath): FieldError[] {
   const { bool, int, string, version, bools, ints, strings, versions } = attribute
   const isEmpty = (name: string, list: readonly unknown[] | undefined): FieldError[] =>
     list?.length === 0 ? [invalid(path.child(name), list, 'must not be empty if specified')] : []
   const errors = [
-    ...(string === undefined ? [] : textValue(string, path.child('string'))),
-    ...(version === undefined ? [] : versionValue(version, path.child('version'))),
+    ...(string === undefined ? [] : validateTextValue(string, path.child('string'))),
+    ...(version === undefined ? [] : validateVersionValue(version, path.child('version'))),
     ...isEmpty('bools', bools),
     ...isEmpty('ints', ints),
     ...isEmpty('strings', strings),
-    ...each(strings, path.child('strings'), textValue),
+    ...each(strings, path.child('strings'), validateTextValue),
     ...isEmpty('versions', versions),
-    ...each(versions, path.child('versions'), versionValue),
+    ...each(versions, path.child('versions'), validateVersionValue),
   ]
   const given = [bool, int, string, version, bools, ints, strings, versions].filter((value) => value !== undefined).length
   if (given === 1) return errors
   return [...errors, invalid(path, given === 0 ? '' : internalForm('DeviceAttribute', attribute), 'exactly one value must be specified')]
 }
 
-const textValue = (value: string, path: FieldPath): FieldError[] =>
+const validateTextValue = (value: string, path: FieldPath): FieldError[] =>
   byteLength(value) > attributeBytesMax ? [tooLong(path, attributeBytesMax)] : []
 
 const number = '(0|[1-9]\\d*)'
@@ -85,49 +93,49 @@ const preRelease = '(0|[1-9]\\d*|\\d*[a-zA-Z-][0-9a-zA-Z-]*)'
 const build = '[0-9a-zA-Z-]+'
 const semver = new RegExp(`^${number}\\.${number}\\.${number}(-${preRelease}(\\.${preRelease})*)?(\\+${build}(\\.${build})*)?$`)
 
-const versionValue = (value: string, path: FieldPath): FieldError[] => [
+const validateVersionValue = (value: string, path: FieldPath): FieldError[] => [
   ...(semver.test(value) ? [] : [invalid(path, value, 'must be a string compatible with semver.org spec 2.0.0')]),
-  ...textValue(value, path),
+  ...validateTextValue(value, path),
 ]
 
-const counters = (given: DeviceCounterConsumption['counters'] | undefined, path: FieldPath): FieldError[] =>
-  Object.keys(given ?? {}).length === 0
+const validateCounters = (consumption: DeviceCounterConsumption['counters'] | undefined, path: FieldPath): FieldError[] =>
+  Object.keys(consumption ?? {}).length === 0
     ? [required(path)]
-    : keyed(given, path, { max: countersMax, keyBytesMax: labelBytesMax }, dnsLabel, () => [])
+    : validateMap(consumption, path, { max: countersMax, keyBytesMax: labelBytesMax }, dnsLabel, () => [])
 
-const consumption = ({ counterSet, counters: taken }: DeviceCounterConsumption, path: FieldPath): FieldError[] => [
-  ...demanded(counterSet, path.child('counterSet'), isDns1123Label),
-  ...counters(taken, path.child('counters')),
+const validateConsumption = ({ counterSet, counters: taken }: DeviceCounterConsumption, path: FieldPath): FieldError[] => [
+  ...requiredString(counterSet, path.child('counterSet'), isDns1123Label),
+  ...validateCounters(taken, path.child('counters')),
 ]
 
-/** Counters that devices of one pool share. */
-export const sharedCounters = ({ name, counters: shared }: CounterSet, path: FieldPath): FieldError[] => [
-  ...demanded(name, path.child('name'), isDns1123Label),
-  ...counters(shared, path.child('counters')),
+/** Validates a set of counters that the devices of a pool share. */
+export const validateSharedCounters = ({ name, counters: shared }: CounterSet, path: FieldPath): FieldError[] => [
+  ...requiredString(name, path.child('name'), isDns1123Label),
+  ...validateCounters(shared, path.child('counters')),
 ]
 
-const onlyAlone = '`perDeviceNodeSelection` is set to true in the ResourceSlice spec'
+const perDeviceCondition = '`perDeviceNodeSelection` is set to true in the ResourceSlice spec'
 
-const unplaced = ({ nodeName, nodeSelector: nodes, allNodes }: Device, path: FieldPath): FieldError[] =>
+const validateNoNodeSelection = ({ nodeName, nodeSelector: nodes, allNodes }: Device, path: FieldPath): FieldError[] =>
   nodeName === undefined && nodes === undefined && allNodes === undefined
     ? []
-    : [invalid(path, null, `\`nodeName\`, \`nodeSelector\` and \`allNodes\` can only be set if ${onlyAlone}`)]
+    : [invalid(path, null, `\`nodeName\`, \`nodeSelector\` and \`allNodes\` can only be set if ${perDeviceCondition}`)]
 
-function place({ nodeName, nodeSelector: nodes, allNodes }: Device, path: FieldPath): FieldError[] {
+function validateNodeSelection({ nodeName, nodeSelector: nodes, allNodes }: Device, path: FieldPath): FieldError[] {
   const errors: FieldError[] = []
   const at = path.child('nodeName')
   if (nodeName !== undefined) errors.push(...(nodeName === '' ? [invalid(at, '', 'must not be empty')] : dnsSubdomain(nodeName, at)))
-  if (nodes) errors.push(...nodeSelector(nodes, path.child('nodeSelector')))
+  if (nodes) errors.push(...validateNodeSelector(nodes, path.child('nodeSelector')))
   if (allNodes === false) errors.push(invalid(path.child('allNodes'), false, 'must be either unset or set to true'))
   const given = [...(nodeName ? ['`nodeName`'] : []), ...(nodes ? ['`nodeSelector`'] : []), ...(allNodes ? ['`allNodes`'] : [])]
-  const one = `exactly one of \`nodeName\`, \`nodeSelector\`, or \`allNodes\` is required when ${onlyAlone}`
+  const one = `exactly one of \`nodeName\`, \`nodeSelector\`, or \`allNodes\` is required when ${perDeviceCondition}`
   if (given.length === 0) errors.push(required(path, one))
   if (given.length > 1) errors.push(invalid(path, `{${given.join(', ')}}`, one))
   return errors
 }
 
-/** How much of a node's own resources the device takes. */
-function allocatable(
+/** Validates a mapping from the device to a node allocatable resource. */
+function validateAllocatable(
   resource: string,
   { allocationMultiplier: multiplier, capacityKey: key }: NodeAllocatableResourceMapping,
   capacity: Readonly<Record<string, unknown>>,

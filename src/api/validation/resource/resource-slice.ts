@@ -1,35 +1,34 @@
-/** ResourceSlice: some of the devices of a pool, and which nodes have them. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates ResourceSlices. */
 import { internalForm } from '../../schema/internal.js'
 import type { ResourcePool, ResourceSlice, ResourceSliceSpec } from '../../types/resource-v1.js'
-import { dnsSubdomain, immutable, kubeMeta, notPositiveError } from '../checks.js'
-import { nodeSelector } from '../core/node-selector.js'
+import { dnsSubdomain, immutable, notPositiveError, validateKubeFinalizers } from '../checks.js'
+import { validateNodeSelector } from '../core/node-selector.js'
 import { type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
-import { device, sharedCounters } from './device.js'
-import { driverName, poolName } from './device-names.js'
-import { distinct } from './sized.js'
+import { validateDevice, validateSharedCounters } from './device.js'
+import { driverName, validatePoolName } from './device-names.js'
+import { validateSet } from './sized.js'
 
 const devicesMax = 128
-/** Where devices have taints, counters or lists. */
-const elaborateDevicesMax = 64
+/** The lower limit that applies if any device has taints, consumes counters or has list attributes. */
+const advancedDevicesMax = 64
 const counterSetsMax = 8
 const path = field('spec')
-const specOf = (object: KubeObject): Partial<ResourceSliceSpec> => (object as unknown as Partial<ResourceSlice>).spec ?? {}
+const specOf = (object: ResourceSlice): Partial<ResourceSliceSpec> => object.spec ?? {}
 
-export const validateResourceSlice = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...spec(specOf(object), undefined),
+export const validateResourceSlice = (object: ResourceSlice): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateSpec(specOf(object), undefined),
 ]
 
-export const validateResourceSliceUpdate = (object: KubeObject, before: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...spec(specOf(object), specOf(before)),
+export const validateResourceSliceUpdate = (object: ResourceSlice, old: ResourceSlice): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateSpec(specOf(object), specOf(old)),
 ]
 
-function spec(given: Partial<ResourceSliceSpec>, old: Partial<ResourceSliceSpec> | undefined): FieldError[] {
-  const { driver, pool, devices, sharedCounters: counters } = given
-  const isPlacedAlone = given.perDeviceNodeSelection === true
-  const isElaborate = devices?.some(
+function validateSpec(spec: Partial<ResourceSliceSpec>, old: Partial<ResourceSliceSpec> | undefined): FieldError[] {
+  const { driver, pool, devices, sharedCounters: counters } = spec
+  const selectsNodesPerDevice = spec.perDeviceNodeSelection === true
+  const usesAdvancedFeatures = devices?.some(
     ({ taints, consumesCounters, attributes = {} }) =>
       taints?.length ||
       consumesCounters?.length ||
@@ -37,47 +36,52 @@ function spec(given: Partial<ResourceSliceSpec>, old: Partial<ResourceSliceSpec>
   )
   return [
     ...driverName(driver, path.child('driver')),
-    ...resourcePool(pool, path.child('pool')),
+    ...validateResourcePool(pool, path.child('pool')),
     ...(old
       ? [
           ...immutable(pool?.name ?? '', old.pool?.name ?? '', path.child('pool', 'name')),
           ...immutable(driver ?? '', old.driver ?? '', path.child('driver')),
-          ...immutable(given.nodeName, old.nodeName, path.child('nodeName')),
+          ...immutable(spec.nodeName, old.nodeName, path.child('nodeName')),
         ]
       : []),
-    ...nodes(given),
+    ...validateNodeSelection(spec),
     ...(counters && devices ? [invalid(path, '', 'only one of `sharedCounters` or `devices` is allowed')] : []),
-    ...distinct(isElaborate ? elaborateDevicesMax : devicesMax, devices, path.child('devices'), {
+    ...validateSet(usesAdvancedFeatures ? advancedDevicesMax : devicesMax, devices, path.child('devices'), {
       key: ({ name }) => name,
-      check: (one, at) =>
-        device(
-          one,
-          old?.devices?.find(({ name }) => name === one.name),
+      check: (item, at) =>
+        validateDevice(
+          item,
+          old?.devices?.find(({ name }) => name === item.name),
           at,
-          isPlacedAlone,
+          selectsNodesPerDevice,
         ),
     }),
-    ...distinct(counterSetsMax, counters, path.child('sharedCounters'), { key: ({ name }) => name, check: sharedCounters }),
+    ...validateSet(counterSetsMax, counters, path.child('sharedCounters'), { key: ({ name }) => name, check: validateSharedCounters }),
   ]
 }
 
-const resourcePool = (pool: ResourcePool | undefined, at: FieldPath): FieldError[] => {
-  const { name, resourceSliceCount: count = 0, generation = 0 } = pool ?? ({} as Partial<ResourcePool>)
+const validateResourcePool = (pool: ResourcePool | undefined, at: FieldPath): FieldError[] => {
+  const { name, resourceSliceCount: count = 0, generation = 0 }: Partial<ResourcePool> = pool ?? {}
   return [
-    ...poolName(name, at.child('name')),
+    ...validatePoolName(name, at.child('name')),
     ...(count <= 0 ? [invalid(at.child('resourceSliceCount'), count, notPositiveError)] : []),
     ...(generation < 0 ? [invalid(at.child('generation'), generation, 'must be greater than or equal to zero')] : []),
   ]
 }
 
-/** Which nodes have the devices is said in one way. */
-function nodes({ nodeName, nodeSelector: selector, allNodes, perDeviceNodeSelection }: Partial<ResourceSliceSpec>): FieldError[] {
+/** Exactly one of the node selection fields must be set. */
+function validateNodeSelection({
+  nodeName,
+  nodeSelector: selector,
+  allNodes,
+  perDeviceNodeSelection,
+}: Partial<ResourceSliceSpec>): FieldError[] {
   const errors: FieldError[] = []
   const at = path.child('nodeName')
   if (nodeName === '') errors.push(invalid(at, '', 'must be either unset or set to a non-empty string'))
   else if (nodeName !== undefined) errors.push(...dnsSubdomain(nodeName, at))
   if (selector) {
-    errors.push(...nodeSelector(selector, path.child('nodeSelector')))
+    errors.push(...validateNodeSelector(selector, path.child('nodeSelector')))
     const terms = selector.nodeSelectorTerms ?? []
     if (terms.length !== 1)
       errors.push(

@@ -1,24 +1,24 @@
 /**
- * Lists and maps that may have only so many members. Where there are more nothing else is said of them: what is too long is
- * not gone through (validateSlice, validateSet and validateMap of pkg/apis/resource/validation).
+ * Validators for lists and maps with a size limit (validateSlice, validateSet and validateMap in pkg/apis/resource/validation). An
+ * oversized collection gets only that error, and its items are not validated.
  */
 import { type Check, each, entriesOf } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, tooMany } from '../field-path.js'
 
-/** A list of at most `max` items, each judged. */
-export function atMost<T>(max: number, items: readonly T[] | undefined, path: FieldPath, check: Check<T>): FieldError[] {
+/** Validates each item of a list of at most `max` items. */
+export function validateSlice<T>(max: number, items: readonly T[] | undefined, path: FieldPath, check: Check<T>): FieldError[] {
   const count = items?.length ?? 0
   return count > max ? [tooMany(path, count, max)] : each(items, path, check)
 }
 
-/** As atMost(), and no two items have one key. `shown`: the key as errors print it, where that is not itself. */
-export function distinct<T>(
+/** Like validateSlice(), and keys must be unique. `shown` returns the value to report for a duplicate. It defaults to the key. */
+export function validateSet<T>(
   max: number,
   items: readonly T[] | undefined,
   path: FieldPath,
   { key, shown = key, check }: { readonly key: (item: T) => string; readonly shown?: (item: T) => unknown; readonly check: Check<T> },
 ): FieldError[] {
-  const errors = atMost(max, items, path, check)
+  const errors = validateSlice(max, items, path, check)
   if ((items?.length ?? 0) > max) return errors
   const seen = new Set<string>()
   const repeated = each(items, path, (item, at) => {
@@ -29,8 +29,8 @@ export function distinct<T>(
   return [...errors, ...repeated]
 }
 
-/** A map's keys, judged at the map's own place, and its values. Of long keys paths show `keyBytesMax` letters. */
-export function keyed<T>(
+/** Validates a map's keys and values. Key errors are reported on the map itself. Error paths shorten keys to `keyBytesMax` characters. */
+export function validateMap<T>(
   map: Readonly<Record<string, T>> | undefined,
   path: FieldPath,
   { max = Number.POSITIVE_INFINITY, keyBytesMax }: { readonly max?: number; readonly keyBytesMax: number },
@@ -42,7 +42,7 @@ export function keyed<T>(
   return entries.flatMap(([key, value]) => [...checkKey(key, path), ...check(value, path.key(shortened(key, keyBytesMax)))])
 }
 
-/** The text without its middle when it is too long. */
+/** Replaces the middle of an overlong text with '...'. */
 function shortened(text: string, max: number): string {
   if (text.length <= max) return text
   const left = max - 3

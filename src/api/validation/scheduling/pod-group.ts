@@ -1,64 +1,64 @@
-/** PodGroup: Pods that are scheduled with regard to each other, and by which template of a Workload. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates PodGroups. */
 import type { PodGroup, PodGroupTemplateReference } from '../../types/scheduling-v1alpha2.js'
-import { demanded, kubeMeta, same } from '../checks.js'
-import { conditions } from '../conditions.js'
+import { requiredString, same, validateKubeFinalizers } from '../checks.js'
+import { validateConditions } from '../conditions.js'
 import { type FieldError, type FieldPath, field, forbiddenField } from '../field-path.js'
 import { isLongName, isShortName } from '../names.js'
-import { claimsCount, groupClaimStatuses } from './group-claims.js'
-import { groupSpec } from './group-spec.js'
-import { immutableField, union } from './scheduling-policy.js'
+import { validateClaimsCount, validateGroupClaimStatuses } from './group-claims.js'
+import { validateGroupSpec } from './group-spec.js'
+import { immutableField, validateUnion } from './scheduling-policy.js'
 
 type GatedField = 'schedulingConstraints' | 'disruptionMode' | 'priorityClassName' | 'priority'
 
 const path = field('spec')
-const specOf = (object: KubeObject): Partial<PodGroup['spec']> => (object as unknown as PodGroup).spec ?? {}
+const specOf = (object: PodGroup): Partial<PodGroup['spec']> => object.spec ?? {}
 
-export function validatePodGroup(object: KubeObject): FieldError[] {
+export function validatePodGroup(object: PodGroup): FieldError[] {
   const spec = specOf(object)
   const { podGroupTemplateRef } = spec
   return [
-    ...kubeMeta(object.metadata),
+    ...validateKubeFinalizers(object.metadata),
     ...(podGroupTemplateRef ? referenceErrors(podGroupTemplateRef, path.child('podGroupTemplateRef')) : []),
-    ...groupSpec(spec, path),
+    ...validateGroupSpec(spec, path),
   ]
 }
 
-/** All that it says of scheduling stays. A field whose feature gate is off may go, but not become another. */
-export function validatePodGroupUpdate(object: KubeObject, before: KubeObject, isOn: (field: GatedField) => boolean): FieldError[] {
-  const [is, was] = [specOf(object), specOf(before)]
-  const changed = (name: keyof PodGroup['spec']): FieldError[] => (same(is[name], was[name]) ? [] : [immutableField(path.child(name))])
+/** The spec is immutable, except that a field of a disabled feature gate may be removed. */
+export function validatePodGroupUpdate(object: PodGroup, old: PodGroup, isGateEnabled: (field: GatedField) => boolean): FieldError[] {
+  const [current, previous] = [specOf(object), specOf(old)]
+  const changed = (name: keyof PodGroup['spec']): FieldError[] =>
+    same(current[name], previous[name]) ? [] : [immutableField(path.child(name))]
   const gated = (name: GatedField): FieldError[] => {
-    if (isOn(name)) return changed(name)
-    return is[name] === undefined || same(is[name], was[name]) ? [] : [forbiddenField(path.child(name))]
+    if (isGateEnabled(name)) return changed(name)
+    return current[name] === undefined || same(current[name], previous[name]) ? [] : [forbiddenField(path.child(name))]
   }
   return [
-    ...kubeMeta(object.metadata),
+    ...validateKubeFinalizers(object.metadata),
     ...changed('podGroupTemplateRef'),
     ...changed('schedulingPolicy'),
     ...gated('schedulingConstraints'),
     ...changed('resourceClaims'),
-    ...claimsCount(is.resourceClaims, path.child('resourceClaims')),
+    ...validateClaimsCount(current.resourceClaims, path.child('resourceClaims')),
     ...gated('disruptionMode'),
     ...gated('priorityClassName'),
     ...gated('priority'),
   ]
 }
 
-export function validatePodGroupStatus(object: KubeObject): FieldError[] {
-  const { spec, status } = object as unknown as PodGroup
+export function validatePodGroupStatus(object: PodGroup): FieldError[] {
+  const { spec, status } = object
   return [
-    ...kubeMeta(object.metadata),
-    ...conditions(status?.conditions, field('status', 'conditions')),
-    ...groupClaimStatuses(status?.resourceClaimStatuses, spec.resourceClaims, field('status', 'resourceClaimStatuses')),
+    ...validateKubeFinalizers(object.metadata),
+    ...validateConditions(status?.conditions, field('status', 'conditions')),
+    ...validateGroupClaimStatuses(status?.resourceClaimStatuses, spec.resourceClaims, field('status', 'resourceClaimStatuses')),
   ]
 }
 
 function referenceErrors({ workload }: PodGroupTemplateReference, at: FieldPath): FieldError[] {
-  if (!workload) return union({ workload }, at, ['workload'])
-  const place = at.child('workload')
+  if (!workload) return validateUnion({ workload }, at, ['workload'])
+  const fieldPath = at.child('workload')
   return [
-    ...demanded(workload.workloadName, place.child('workloadName'), isLongName),
-    ...demanded(workload.podGroupTemplateName, place.child('podGroupTemplateName'), isShortName),
+    ...requiredString(workload.workloadName, fieldPath.child('workloadName'), isLongName),
+    ...requiredString(workload.podGroupTemplateName, fieldPath.child('podGroupTemplateName'), isShortName),
   ]
 }

@@ -1,26 +1,25 @@
-/** PriorityClass: the highest values and names are the system's; what was promised stays. */
+/** Validates PriorityClasses. The highest values and the `system-` prefix are reserved. The value and preemption policy are immutable. */
 import { getOwn } from '../../../base/records.js'
-import type { KubeObject } from '../../meta/object.js'
 import type { PriorityClass } from '../../types/scheduling-v1.js'
-import { demandedOneOf, immutable, kubeMeta } from '../checks.js'
+import { immutable, requiredOneOf, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, field, forbiddenField } from '../field-path.js'
 
 const userValueMax = 1_000_000_000
 const systemClasses: Readonly<Record<string, number>> = { 'system-node-critical': 2_000_001_000, 'system-cluster-critical': 2_000_000_000 }
 
-export function validatePriorityClass(object: KubeObject): FieldError[] {
-  const { value = 0, globalDefault = false, preemptionPolicy } = object as unknown as PriorityClass
+export function validatePriorityClass(object: PriorityClass): FieldError[] {
+  const { value = 0, globalDefault = false, preemptionPolicy } = object
   const name = object.metadata.name ?? ''
-  const errors = kubeMeta(object.metadata)
+  const errors = validateKubeFinalizers(object.metadata)
   if (name.startsWith('system-')) {
-    const wrong = systemError(name, value, globalDefault)
+    const message = systemError(name, value, globalDefault)
     const text = "priority class names with 'system-' prefix are reserved for system use only. error: "
-    if (wrong !== undefined) errors.push(forbiddenField(field('metadata', 'name'), `${text}${wrong}`))
+    if (message !== undefined) errors.push(forbiddenField(field('metadata', 'name'), `${text}${message}`))
   } else if (value > userValueMax)
     errors.push(forbiddenField(field('value'), `maximum allowed value of a user defined priority is ${userValueMax}`))
   return preemptionPolicy === undefined
     ? errors
-    : [...errors, ...demandedOneOf(preemptionPolicy, field('preemptionPolicy'), ['PreemptLowerPriority', 'Never'])]
+    : [...errors, ...requiredOneOf(preemptionPolicy, field('preemptionPolicy'), ['PreemptLowerPriority', 'Never'])]
 }
 
 function systemError(name: string, value: number, globalDefault: boolean): string | undefined {
@@ -30,11 +29,10 @@ function systemError(name: string, value: number, globalDefault: boolean): strin
   return globalDefault ? `globalDefault of ${name} PriorityClass must be false` : undefined
 }
 
-export function validatePriorityClassUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [is, was] = [object as unknown as PriorityClass, before as unknown as PriorityClass]
+export function validatePriorityClassUpdate(object: PriorityClass, old: PriorityClass): FieldError[] {
   return [
-    ...kubeMeta(object.metadata),
-    ...((is.value ?? 0) === (was.value ?? 0) ? [] : [forbiddenField(field('value'), 'may not be changed in an update.')]),
-    ...immutable(is.preemptionPolicy ?? null, was.preemptionPolicy ?? null, field('preemptionPolicy')),
+    ...validateKubeFinalizers(object.metadata),
+    ...((object.value ?? 0) === (old.value ?? 0) ? [] : [forbiddenField(field('value'), 'may not be changed in an update.')]),
+    ...immutable(object.preemptionPolicy ?? null, old.preemptionPolicy ?? null, field('preemptionPolicy')),
   ]
 }

@@ -1,20 +1,20 @@
-/** How a group of Pods is scheduled: each by itself, or all or none (scheduling.k8s.io/v1alpha2). Upstream's validation-gen judges it. */
+/** Validates a PodGroup's schedulingPolicy, basic or gang (scheduling.k8s.io/v1alpha2), with the messages of upstream's validation-gen. */
 import type { PodGroupSchedulingPolicy } from '../../types/scheduling-v1alpha2.js'
 import { type FieldError, type FieldPath, invalid, required } from '../field-path.js'
 
-/** What stands in Go's errors for a value that may not change. */
+/** validation-gen's error for a changed immutable field, which shows null as the value. */
 export const immutableField = (path: FieldPath): FieldError => invalid(path, null, 'field is immutable')
 
-/** Exactly one of these members is to be given. */
-export function union(object: object | undefined, path: FieldPath, members: readonly string[]): FieldError[] {
+/** Requires exactly one of the members to be set. */
+export function validateUnion(object: object | undefined, path: FieldPath, members: readonly string[]): FieldError[] {
   const all = members.map((name) => `\`${name}\``).join(', ')
   const given = members.filter((name) => (object as Readonly<Record<string, unknown>> | undefined)?.[name] !== undefined)
   if (given.length === 0) return [invalid(path, '', `must specify one of: ${all}`)]
   return given.length === 1 ? [] : [invalid(path, `{${given.join(', ')}}`, `must specify exactly one of: ${all}`)]
 }
 
-export function schedulingPolicy(policy: PodGroupSchedulingPolicy | undefined, path: FieldPath): FieldError[] {
-  const errors = union(policy, path, ['basic', 'gang'])
+export function validateSchedulingPolicy(policy: PodGroupSchedulingPolicy | undefined, path: FieldPath): FieldError[] {
+  const errors = validateUnion(policy, path, ['basic', 'gang'])
   const at = path.child('gang', 'minCount')
   if (!policy?.gang) return errors
   const { minCount } = policy.gang

@@ -1,41 +1,40 @@
-/** Workload: templates of the groups of Pods that something is made of. Once made, it says the same for ever. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates Workloads, which hold the templates of PodGroups. The spec is immutable. */
 import type { PodGroupTemplate, TypedLocalObjectReference, Workload } from '../../types/scheduling-v1alpha2.js'
-import { demanded, each, kubeMeta, optionally, same } from '../checks.js'
+import { each, optionalString, requiredString, same, validateKubeFinalizers } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, field, required, tooMany } from '../field-path.js'
 import { isLongName, isPathSegmentName, isShortName } from '../names.js'
-import { groupSpec } from './group-spec.js'
+import { validateGroupSpec } from './group-spec.js'
 import { immutableField } from './scheduling-policy.js'
 
 const templatesMax = 8
 const path = field('spec')
-const specOf = (object: KubeObject): Partial<Workload['spec']> => (object as unknown as Workload).spec ?? {}
+const specOf = (object: Workload): Partial<Workload['spec']> => object.spec ?? {}
 
-export function validateWorkload(object: KubeObject): FieldError[] {
+export function validateWorkload(object: Workload): FieldError[] {
   const { controllerRef, podGroupTemplates: templates = [] } = specOf(object)
   return [
-    ...kubeMeta(object.metadata),
+    ...validateKubeFinalizers(object.metadata),
     ...(controllerRef ? referenceErrors(controllerRef, path.child('controllerRef')) : []),
     ...templateErrors(templates, path.child('podGroupTemplates')),
   ]
 }
 
-export function validateWorkloadUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [is, was] = [specOf(object), specOf(before)]
+export function validateWorkloadUpdate(object: Workload, old: Workload): FieldError[] {
+  const [current, previous] = [specOf(object), specOf(old)]
   const templatesAt = path.child('podGroupTemplates')
   return [
-    ...kubeMeta(object.metadata),
-    ...(same(is.controllerRef, was.controllerRef) ? [] : [immutableField(path.child('controllerRef'))]),
-    ...(same(is.podGroupTemplates, was.podGroupTemplates)
+    ...validateKubeFinalizers(object.metadata),
+    ...(same(current.controllerRef, previous.controllerRef) ? [] : [immutableField(path.child('controllerRef'))]),
+    ...(same(current.podGroupTemplates, previous.podGroupTemplates)
       ? []
-      : [immutableField(templatesAt), ...countErrors(is.podGroupTemplates ?? [], templatesAt)]),
+      : [immutableField(templatesAt), ...countErrors(current.podGroupTemplates ?? [], templatesAt)]),
   ]
 }
 
 const referenceErrors = ({ apiGroup, kind, name }: TypedLocalObjectReference, at: FieldPath): FieldError[] => [
-  ...optionally(apiGroup, at.child('apiGroup'), isLongName),
-  ...demanded(kind, at.child('kind'), isPathSegmentName),
-  ...demanded(name, at.child('name'), isPathSegmentName),
+  ...optionalString(apiGroup, at.child('apiGroup'), isLongName),
+  ...requiredString(kind, at.child('kind'), isPathSegmentName),
+  ...requiredString(name, at.child('name'), isPathSegmentName),
 ]
 
 function countErrors(templates: readonly PodGroupTemplate[], at: FieldPath): FieldError[] {
@@ -48,13 +47,18 @@ function templateErrors(templates: readonly PodGroupTemplate[], at: FieldPath): 
   if (errors.length > 0) return errors
   const names = templates.map(({ name }) => name)
   return [
-    ...each(templates, at, (template, place, i) => (names.indexOf(template.name) < i ? [duplicate(place, published(template))] : [])),
-    ...each(templates, at, ({ name, ...spec }, place) => [...demanded(name, place.child('name'), isShortName), ...groupSpec(spec, place)]),
+    ...each(templates, at, (template, itemPath, i) =>
+      names.indexOf(template.name) < i ? [duplicate(itemPath, goTemplate(template))] : [],
+    ),
+    ...each(templates, at, ({ name, ...spec }, itemPath) => [
+      ...requiredString(name, itemPath.child('name'), isShortName),
+      ...validateGroupSpec(spec, itemPath),
+    ]),
   ]
 }
 
-/** A template as Go writes it: its fields in order, and one that is never left out. */
-const published = ({ name, schedulingPolicy, schedulingConstraints, resourceClaims = [], ...rest }: PodGroupTemplate): unknown => ({
+/** Returns a template as Go marshals it: fields in order, and schedulingConstraints even if null. */
+const goTemplate = ({ name, schedulingPolicy, schedulingConstraints, resourceClaims = [], ...rest }: PodGroupTemplate): unknown => ({
   name,
   schedulingPolicy,
   schedulingConstraints: schedulingConstraints ?? null,

@@ -1,12 +1,10 @@
-/** CSIDriver, CSINode and CSIStorageCapacity: what drivers say of themselves, of nodes and of room. */
+/** Validates CSIDrivers, CSINodes and CSIStorageCapacities. */
 import { validateLabelSelector } from '../../meta/labels.js'
-import type { KubeObject } from '../../meta/object.js'
 import type { CSIDriver, CSIDriverSpec, CSINode, CSINodeDriver, CSIStorageCapacity } from '../../types/storage-v1.js'
 import {
   dnsSubdomain,
   each,
   immutable,
-  kubeMeta,
   negativeError,
   nonNegative,
   oneOf,
@@ -14,34 +12,35 @@ import {
   quantityOf,
   same,
   selectorValue,
-  wholeMeta,
+  validateFullMetadata,
+  validateKubeFinalizers,
 } from '../checks.js'
-import { csiDriverName } from '../core/volume-sources.js'
+import { validateCsiDriverName } from '../core/volume-sources.js'
 import { duplicate, type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
 import { byteLength } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
 
-const driverOf = (object: KubeObject): Partial<CSIDriverSpec> => (object as unknown as CSIDriver).spec ?? {}
+const driverOf = (object: CSIDriver): Partial<CSIDriverSpec> => object.spec ?? {}
 
-export const validateCsiDriver = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...csiDriverName(object.metadata.name, field('metadata', 'name')).filter(({ reason }) => reason === 'FieldValueTooLong'),
-  ...driver(driverOf(object), field('spec')),
+export const validateCsiDriver = (object: CSIDriver): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateCsiDriverName(object.metadata.name, field('metadata', 'name')).filter(({ reason }) => reason === 'FieldValueTooLong'),
+  ...validateDriver(driverOf(object), field('spec')),
 ]
 
-export function validateCsiDriverUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [is, was] = [driverOf(object), driverOf(before)]
+export function validateCsiDriverUpdate(object: CSIDriver, old: CSIDriver): FieldError[] {
+  const [current, previous] = [driverOf(object), driverOf(old)]
   return [
-    ...kubeMeta(object.metadata),
-    ...driver(is, field('spec')),
-    ...immutable(is.attachRequired ?? null, was.attachRequired ?? null, field('spec', 'attachedRequired')),
-    ...immutable(is.volumeLifecycleModes ?? null, was.volumeLifecycleModes ?? null, field('spec', 'volumeLifecycleModes')),
+    ...validateKubeFinalizers(object.metadata),
+    ...validateDriver(current, field('spec')),
+    ...immutable(current.attachRequired ?? null, previous.attachRequired ?? null, field('spec', 'attachedRequired')),
+    ...immutable(current.volumeLifecycleModes ?? null, previous.volumeLifecycleModes ?? null, field('spec', 'volumeLifecycleModes')),
   ]
 }
 
 const updateSecondsMin = 10
 
-function driver(spec: Partial<CSIDriverSpec>, path: FieldPath): FieldError[] {
+function validateDriver(spec: Partial<CSIDriverSpec>, path: FieldPath): FieldError[] {
   const missing = (['attachRequired', 'podInfoOnMount', 'storageCapacity'] as const).filter((name) => spec[name] === undefined)
   const {
     fsGroupPolicy: policy,
@@ -60,9 +59,10 @@ function driver(spec: Partial<CSIDriverSpec>, path: FieldPath): FieldError[] {
       audiences.add(audience)
       if (expirationSeconds === undefined) return []
       const errors: FieldError[] = []
-      const place = at.child('expirationSeconds')
-      if (expirationSeconds < 600) errors.push(invalid(place, expirationSeconds, 'may not specify a duration less than 10 minutes'))
-      if (expirationSeconds > 2 ** 32) errors.push(invalid(place, expirationSeconds, 'may not specify a duration larger than 2^32 seconds'))
+      const fieldPath = at.child('expirationSeconds')
+      if (expirationSeconds < 600) errors.push(invalid(fieldPath, expirationSeconds, 'may not specify a duration less than 10 minutes'))
+      if (expirationSeconds > 2 ** 32)
+        errors.push(invalid(fieldPath, expirationSeconds, 'may not specify a duration larger than 2^32 seconds'))
       return errors
     }),
     ...(modes ?? []).flatMap((mode) => oneOf(mode, path.child('volumeLifecycleModes'), ['Persistent', 'Ephemeral'])),
@@ -82,16 +82,19 @@ function driver(spec: Partial<CSIDriverSpec>, path: FieldPath): FieldError[] {
   ]
 }
 
-const driversOf = (object: KubeObject): CSINodeDriver[] => (object as unknown as CSINode).spec?.drivers ?? []
+const driversOf = (object: CSINode): CSINodeDriver[] => object.spec?.drivers ?? []
 
-export const validateCsiNode = (object: KubeObject): FieldError[] => [...kubeMeta(object.metadata), ...nodeDrivers(driversOf(object))]
+export const validateCsiNode = (object: CSINode): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateNodeDrivers(driversOf(object)),
+]
 
 const nodeIdBytesMax = 256
 
-function nodeDrivers(list: readonly CSINodeDriver[]): FieldError[] {
+function validateNodeDrivers(list: readonly CSINodeDriver[]): FieldError[] {
   const names = new Set<string>()
   return each(list, field('spec', 'drivers'), ({ name = '', nodeID = '', topologyKeys, allocatable }, at) => {
-    const errors = csiDriverName(name, at.child('name'))
+    const errors = validateCsiDriverName(name, at.child('name'))
     if (nodeID === '') errors.push(required(at.child('nodeID')))
     if (byteLength(nodeID) > nodeIdBytesMax)
       errors.push(invalid(at.child('nodeID'), nodeID, `must be ${nodeIdBytesMax} characters or less`))
@@ -109,46 +112,43 @@ function nodeDrivers(list: readonly CSINodeDriver[]): FieldError[] {
   })
 }
 
-/** A driver that is there stays as it is. */
-export function validateCsiNodeUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const old = new Map(driversOf(before).map((one) => [one.name, one]))
-  // How many volumes fit may change.
-  const fixed = (one: CSINodeDriver | undefined): unknown => ({ ...one, allocatable: undefined })
-  const changed = driversOf(object).filter((one) => old.has(one.name) && !same(fixed(one), fixed(old.get(one.name))))
+/** An existing driver entry is immutable. */
+export function validateCsiNodeUpdate(object: CSINode, before: CSINode): FieldError[] {
+  const old = new Map(driversOf(before).map((item) => [item.name, item]))
+  // The allocatable volume count may change.
+  const fixed = (item: CSINodeDriver | undefined): unknown => ({ ...item, allocatable: undefined })
+  const changed = driversOf(object).filter((item) => old.has(item.name) && !same(fixed(item), fixed(old.get(item.name))))
   return [
-    ...wholeMeta(object.metadata, { namespaced: false }),
-    ...nodeDrivers(driversOf(object)),
+    ...validateFullMetadata(object.metadata, { namespaced: false }),
+    ...validateNodeDrivers(driversOf(object)),
     ...changed.map(({ name, nodeID, topologyKeys }) => {
-      const shown = { Name: name, NodeID: nodeID ?? '', TopologyKeys: topologyKeys ?? null, Allocatable: null }
-      return invalid(field('spec', 'drivers'), shown, fieldImmutable)
+      const reported = { Name: name, NodeID: nodeID ?? '', TopologyKeys: topologyKeys ?? null, Allocatable: null }
+      return invalid(field('spec', 'drivers'), reported, fieldImmutable)
     }),
   ]
 }
 
-const capacityOf = (object: KubeObject): CSIStorageCapacity => object as unknown as CSIStorageCapacity
-
-export const validateCsiStorageCapacity = (object: KubeObject): FieldError[] => [
-  ...kubeMeta(object.metadata),
-  ...capacity(capacityOf(object)),
+export const validateCsiStorageCapacity = (object: CSIStorageCapacity): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateCapacity(object),
 ]
 
-function capacity({ nodeTopology, storageClassName, capacity: room }: CSIStorageCapacity): FieldError[] {
+function validateCapacity({ nodeTopology, storageClassName, capacity: quantity }: CSIStorageCapacity): FieldError[] {
   return [
     ...validateLabelSelector(nodeTopology, field('nodeTopology')),
     ...dnsSubdomain(storageClassName, field('storageClassName')),
-    ...(room !== undefined && quantityOf(room).sign() < 0 ? [invalid(field('capacity'), room, negativeError)] : []),
+    ...(quantity !== undefined && quantityOf(quantity).sign() < 0 ? [invalid(field('capacity'), quantity, negativeError)] : []),
   ]
 }
 
-export function validateCsiStorageCapacityUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [is, was] = [capacityOf(object), capacityOf(before)]
+export function validateCsiStorageCapacityUpdate(object: CSIStorageCapacity, old: CSIStorageCapacity): FieldError[] {
   return [
-    ...kubeMeta(object.metadata),
-    ...wholeMeta(object.metadata, { namespaced: true }),
-    ...capacity(is),
-    ...(JSON.stringify(selectorValue(is.nodeTopology)) === JSON.stringify(selectorValue(was.nodeTopology))
+    ...validateKubeFinalizers(object.metadata),
+    ...validateFullMetadata(object.metadata, { namespaced: true }),
+    ...validateCapacity(object),
+    ...(JSON.stringify(selectorValue(object.nodeTopology)) === JSON.stringify(selectorValue(old.nodeTopology))
       ? []
-      : [invalid(field('nodeTopology'), selectorValue(is.nodeTopology) ?? null, fieldImmutable)]),
-    ...immutable(is.storageClassName ?? '', was.storageClassName ?? '', field('storageClassName')),
+      : [invalid(field('nodeTopology'), selectorValue(object.nodeTopology) ?? null, fieldImmutable)]),
+    ...immutable(object.storageClassName ?? '', old.storageClassName ?? '', field('storageClassName')),
   ]
 }

@@ -1,36 +1,47 @@
-/** StorageClass and VolumeAttributesClass: what volumes of a class are made of, which stays. */
-import type { KubeObject } from '../../meta/object.js'
+/** Validates StorageClasses and VolumeAttributesClasses. Their driver and parameters are immutable. */
 import type { TopologySelectorTerm } from '../../types/core-v1.js'
 import type { StorageClass, VolumeAttributesClass } from '../../types/storage-v1.js'
-import { each, entriesOf, immutable, judged, kubeMeta, mapValue, oneOf, same, wholeMeta } from '../checks.js'
-import { topologySelectorTerm } from '../core/node-selector.js'
+import {
+  each,
+  entriesOf,
+  immutable,
+  mapValue,
+  oneOf,
+  same,
+  validateFullMetadata,
+  validateKubeFinalizers,
+  validateString,
+} from '../checks.js'
+import { validateTopologySelectorTerm } from '../core/node-selector.js'
 import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required, tooLong } from '../field-path.js'
 import { byteLength, isQualifiedName } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
 
-const classOf = (object: KubeObject): StorageClass => object as unknown as StorageClass
 const parametersMax = 512
 const parametersBytesMax = 256 * 1024
 
-export const validateStorageClass = (object: KubeObject): FieldError[] => [...kubeMeta(object.metadata), ...body(object)]
+export const validateStorageClass = (object: StorageClass): FieldError[] => [
+  ...validateKubeFinalizers(object.metadata),
+  ...validateStorageClassFields(object),
+]
 
-function body(object: KubeObject): FieldError[] {
-  const { provisioner = '', parameters: given, reclaimPolicy: policy, volumeBindingMode: mode, allowedTopologies } = classOf(object)
+function validateStorageClassFields(object: StorageClass): FieldError[] {
+  const { provisioner = '', parameters: given, reclaimPolicy: policy, volumeBindingMode: mode, allowedTopologies } = object
   return [
-    ...driver(provisioner, field('provisioner')),
-    ...parameters(given, field('parameters')),
+    ...validateDriver(provisioner, field('provisioner')),
+    ...validateParameters(given, field('parameters')),
     ...(policy ? oneOf(policy, field('reclaimPolicy'), ['Delete', 'Retain']) : []),
     ...(mode === undefined
       ? [required(field('volumeBindingMode'))]
       : oneOf(mode, field('volumeBindingMode'), ['Immediate', 'WaitForFirstConsumer'])),
-    ...topologies(allowedTopologies, field('allowedTopologies')),
+    ...validateTopologies(allowedTopologies, field('allowedTopologies')),
   ]
 }
 
-const driver = (name: string | undefined, path: FieldPath): FieldError[] =>
-  name ? judged(name.toLowerCase(), path, isQualifiedName) : [required(path)]
+const validateDriver = (name: string | undefined, path: FieldPath): FieldError[] =>
+  name ? validateString(name.toLowerCase(), path, isQualifiedName) : [required(path)]
 
-function parameters(given: Readonly<Record<string, string>> | undefined, path: FieldPath): FieldError[] {
+function validateParameters(given: Readonly<Record<string, string>> | undefined, path: FieldPath): FieldError[] {
   const entries = entriesOf(given)
   if (entries.length > parametersMax) return [tooLong(path, parametersMax)]
   const size = entries.reduce((sum, [key, value]) => sum + byteLength(key) + byteLength(value), 0)
@@ -40,8 +51,8 @@ function parameters(given: Readonly<Record<string, string>> | undefined, path: F
   ]
 }
 
-/** Upstream compares each term with as many empty ones as there are terms, so that an empty term is a duplicate. */
-function topologies(terms: readonly TopologySelectorTerm[] | undefined, path: FieldPath): FieldError[] {
+/** Upstream's list of seen terms starts with one empty entry per term, so an empty term is reported as a duplicate. */
+function validateTopologies(terms: readonly TopologySelectorTerm[] | undefined, path: FieldPath): FieldError[] {
   const mapOf = ({ matchLabelExpressions: list }: TopologySelectorTerm): string =>
     JSON.stringify((list ?? []).map(({ key, values }) => [key, [...new Set(values ?? [])].sort()]).sort())
   const seen = (terms ?? []).map(() => '[]')
@@ -49,40 +60,38 @@ function topologies(terms: readonly TopologySelectorTerm[] | undefined, path: Fi
     const map = mapOf(term)
     const repeated = seen.filter((other) => other === map).map(() => duplicate(at.child('matchLabelExpressions'), ''))
     seen.push(map)
-    return [...topologySelectorTerm(term, at), ...repeated]
+    return [...validateTopologySelectorTerm(term, at), ...repeated]
   })
 }
 
-export function validateStorageClassUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [is, was] = [classOf(object), classOf(before)]
+export function validateStorageClassUpdate(object: StorageClass, old: StorageClass): FieldError[] {
   return [
-    ...wholeMeta(object.metadata, { namespaced: false }),
-    ...body(object),
-    ...kubeMeta(object.metadata),
-    ...(same(is.parameters, was.parameters) ? [] : [invalid(field('parameters'), mapValue(is.parameters) ?? null, fieldImmutable)]),
-    ...immutable(is.provisioner ?? '', was.provisioner ?? '', field('provisioner')),
-    ...immutable(is.reclaimPolicy ?? null, was.reclaimPolicy ?? null, field('reclaimPolicy')),
-    ...immutable(is.volumeBindingMode ?? null, was.volumeBindingMode ?? null, field('volumeBindingMode')),
+    ...validateFullMetadata(object.metadata, { namespaced: false }),
+    ...validateStorageClassFields(object),
+    ...validateKubeFinalizers(object.metadata),
+    ...(same(object.parameters, old.parameters) ? [] : [invalid(field('parameters'), mapValue(object.parameters) ?? null, fieldImmutable)]),
+    ...immutable(object.provisioner ?? '', old.provisioner ?? '', field('provisioner')),
+    ...immutable(object.reclaimPolicy ?? null, old.reclaimPolicy ?? null, field('reclaimPolicy')),
+    ...immutable(object.volumeBindingMode ?? null, old.volumeBindingMode ?? null, field('volumeBindingMode')),
   ]
 }
 
-export function validateVolumeAttributesClass(object: KubeObject): FieldError[] {
-  const { driverName, parameters: given } = object as unknown as VolumeAttributesClass
+export function validateVolumeAttributesClass(object: VolumeAttributesClass): FieldError[] {
+  const { driverName, parameters: given } = object
   return [
-    ...kubeMeta(object.metadata),
-    ...driver(driverName, field('driverName')),
+    ...validateKubeFinalizers(object.metadata),
+    ...validateDriver(driverName, field('driverName')),
     ...(Object.keys(given ?? {}).length === 0
       ? [required(field('parameters'), 'must contain at least one key/value pair')]
-      : parameters(given, field('parameters'))),
+      : validateParameters(given, field('parameters'))),
   ]
 }
 
-export function validateVolumeAttributesClassUpdate(object: KubeObject, before: KubeObject): FieldError[] {
-  const [is, was] = [object as unknown as VolumeAttributesClass, before as unknown as VolumeAttributesClass]
+export function validateVolumeAttributesClassUpdate(object: VolumeAttributesClass, old: VolumeAttributesClass): FieldError[] {
   return [
-    ...kubeMeta(object.metadata),
-    ...(is.driverName === was.driverName ? [] : [forbiddenField(field('driverName'), 'updates to driverName are forbidden.')]),
-    ...(same(is.parameters, was.parameters) ? [] : [forbiddenField(field('parameters'), 'updates to parameters are forbidden.')]),
+    ...validateKubeFinalizers(object.metadata),
+    ...(object.driverName === old.driverName ? [] : [forbiddenField(field('driverName'), 'updates to driverName are forbidden.')]),
+    ...(same(object.parameters, old.parameters) ? [] : [forbiddenField(field('parameters'), 'updates to parameters are forbidden.')]),
     ...validateVolumeAttributesClass(object),
   ]
 }

@@ -1,4 +1,4 @@
-/** Which admission policies concern a request, with their bindings and parameters (policy/generic and policy/matching). */
+/** Finds the admission policies that match a request, with their bindings and parameters (policy/generic and policy/matching). */
 import type { Kind } from '../../../api/kind.js'
 import { labelSelectorQuery, matchesLabels } from '../../../api/meta/labels.js'
 import type { KubeObject } from '../../../api/meta/object.js'
@@ -7,15 +7,15 @@ import type { MatchResources, ParamKind, ParamRef } from '../../../api/types/adm
 import { messageOf } from '../../../base/errors.js'
 import type { Attributes } from '../attributes.js'
 import type { ExpressionPorts } from '../expressions.js'
-import type { AdmissionWorld } from '../plugin.js'
-import { matchingKind, meetsObject, namespaceVerdict } from '../webhook/match.js'
+import type { AdmissionContext } from '../plugin.js'
+import { matchesObject, matchingKind, namespaceVerdict } from '../webhook/match.js'
 
-/** What one binding's expressions may cost together. */
+/** The total CEL cost budget of one binding's expressions. */
 export const policyBudget = 10_000_000
 const group = 'admissionregistration.k8s.io'
 const own = new Set(['validating', 'mutating'].flatMap((kind) => [`${kind}admissionpolicies`, `${kind}admissionpolicybindings`]))
 
-/** Policies do not judge policies: a mistake in one could not be mended. */
+/** Policies and bindings are exempt from policies. Otherwise a bad policy could block its own repair. */
 export const isPolicy = ({ kind }: Attributes): boolean => kind.group === group && own.has(kind.plural)
 
 interface PolicySpec {
@@ -28,17 +28,17 @@ interface BindingSpec {
   readonly matchResources?: MatchResources | undefined
   readonly paramRef?: ParamRef | undefined
 }
-export type Policy<Spec> = KubeObject & { readonly spec: Spec }
+type Policy<Spec> = KubeObject & { readonly spec: Spec }
 
-/** A policy that is to be asked, once for each of the binding's parameters. */
+/** A matching policy and binding, to be evaluated once for each of `params`. */
 export interface Invocation<P, B> {
   readonly policy: Policy<P>
   readonly binding: Policy<B>
-  /** In whose version the policy wants to see the request. */
+  /** The kind, and so the API version, that the policy matched. */
   readonly kind: Kind
   readonly params: readonly (KubeObject | undefined)[]
 }
-/** A policy or binding that makes no sense for the request; what that means is the policy's failurePolicy's to say. */
+/** A policy or binding that cannot be evaluated for this request. The policy's failurePolicy decides the outcome. */
 export interface Misconfigured<P, B> {
   readonly policy: Policy<P>
   readonly binding?: Policy<B>
@@ -47,21 +47,24 @@ export interface Misconfigured<P, B> {
 
 export const isMisconfigured = <P, B>(one: Invocation<P, B> | Misconfigured<P, B>): one is Misconfigured<P, B> => 'problem' in one
 
-/** All that concerns the request, in order of the policies' and bindings' names. */
+/** Returns the matches, ordered by policy name and then binding name. */
 export async function hooksFor<P extends PolicySpec, B extends BindingSpec>(
   plural: 'validating' | 'mutating',
   attributes: Attributes,
-  world: AdmissionWorld,
+  context: AdmissionContext,
   ports: ExpressionPorts,
 ): Promise<(Invocation<P, B> | Misconfigured<P, B>)[]> {
-  const policies = world.lookup.list({ group, resource: `${plural}admissionpolicies` }) as readonly unknown[] as readonly Policy<P>[]
+  const policies = context.lookup.list<Policy<P>>({ group, resource: `${plural}admissionpolicies` })
   const found: (Invocation<P, B> | Misconfigured<P, B>)[] = []
   if (policies.length === 0) return found
-  const bindings = world.lookup.list({ group, resource: `${plural}admissionpolicybindings` }) as readonly unknown[] as readonly Policy<B>[]
+  const bindings = context.lookup.list<Policy<B>>({
+    group,
+    resource: `${plural}admissionpolicybindings`,
+  })
   for (const policy of policies) {
     const bound = bindings.filter(({ spec }) => spec.policyName === policy.metadata.name)
     if (bound.length === 0) continue
-    const kind = await matches(policy.spec.matchConstraints, attributes, world, ports)
+    const kind = await matches(policy.spec.matchConstraints, attributes, context, ports)
     if (typeof kind === 'string') found.push({ policy, problem: `failed to configure policy: ${kind}` })
     if (!kind || typeof kind === 'string') continue
     const source = paramSource(policy.spec.paramKind, ports)
@@ -70,8 +73,8 @@ export async function hooksFor<P extends PolicySpec, B extends BindingSpec>(
       continue
     }
     for (const binding of bound) {
-      const isMatch = await matches(binding.spec.matchResources, attributes, world, ports)
-      const params = isMatch && typeof isMatch !== 'string' ? paramsOf(source, binding.spec.paramRef, attributes, world) : isMatch
+      const isMatch = await matches(binding.spec.matchResources, attributes, context, ports)
+      const params = isMatch && typeof isMatch !== 'string' ? paramsOf(source, binding.spec.paramRef, attributes, context) : isMatch
       if (typeof params === 'string') found.push({ policy, binding, problem: `failed to configure binding: ${params}` })
       else if (params) found.push({ policy, binding, kind, params })
     }
@@ -79,17 +82,17 @@ export async function hooksFor<P extends PolicySpec, B extends BindingSpec>(
   return found
 }
 
-/** In whose version the request is concerned; undefined when it is not, a text where that cannot be told. */
+/** Returns the matching kind, undefined if there is no match, or an error message. */
 async function matches(
   resources: MatchResources | undefined,
   attributes: Attributes,
-  { lookup }: AdmissionWorld,
+  { lookup }: AdmissionContext,
   { registry }: ExpressionPorts,
 ): Promise<Kind | string | undefined> {
   if (!resources) return attributes.kind
   const { namespaceSelector, objectSelector, resourceRules = [], excludeResourceRules = [], matchPolicy } = resources
   const inNamespace = await namespaceVerdict(attributes, labelSelectorQuery(namespaceSelector), lookup)
-  if (inNamespace === false || !meetsObject(attributes, labelSelectorQuery(objectSelector))) return undefined
+  if (inNamespace === false || !matchesObject(attributes, labelSelectorQuery(objectSelector))) return undefined
   const named = (rules: typeof resourceRules): typeof resourceRules =>
     rules.filter(({ resourceNames }) => !resourceNames?.length || resourceNames.includes(attributes.name))
   if (matchingKind(attributes, { rules: named(excludeResourceRules), matchPolicy }, registry)) return undefined
@@ -98,7 +101,7 @@ async function matches(
   return kind && inNamespace instanceof ApiError ? messageOf(inNamespace) : kind
 }
 
-/** The kind of a policy's parameters; undefined when it has none, a text when there is no such kind. */
+/** Resolves paramKind. Returns undefined if the policy has none, or an error message if the kind is unknown. */
 function paramSource(paramKind: ParamKind | undefined, { registry }: ExpressionPorts): Kind | string | undefined {
   if (!paramKind) return undefined
   const { apiVersion = '', kind = '' } = paramKind
@@ -107,16 +110,16 @@ function paramSource(paramKind: ParamKind | undefined, { registry }: ExpressionP
   return found ?? `failed to find resource referenced by paramKind: '${apiVersion}, Kind=${kind}'`
 }
 
-/** The parameters that a binding chooses; none where it may do without, a text where it may not. */
+/** Returns the parameter objects that a binding selects, which may be none, or an error message. */
 function paramsOf(
   source: Kind | undefined,
   ref: ParamRef | undefined,
-  { namespace: asked }: Attributes,
-  { lookup }: AdmissionWorld,
+  { namespace: requestNamespace }: Attributes,
+  { lookup }: AdmissionContext,
 ): readonly (KubeObject | undefined)[] | string {
   if (!source || !ref) return [undefined]
   const resource = { group: source.group, resource: source.plural }
-  const namespace = source.namespaced ? ref.namespace || asked : ''
+  const namespace = source.namespaced ? ref.namespace || requestNamespace : ''
   if (source.namespaced && namespace === '') return 'cannot use namespaced paramRef in policy binding that matches cluster-scoped resources'
   if (!source.namespaced && ref.namespace) return 'paramRef.namespace must not be provided for a cluster-scoped `paramKind`'
   const one = ref.name ? lookup.get(resource, namespace, ref.name) : undefined

@@ -1,11 +1,8 @@
-/**
- * MutatingAdmissionPolicy: policies change what is written. Each mutation sees what those before it have left
- * (policy/mutating/dispatcher.go).
- */
-import { Asking } from '../../../api/cel/admission.js'
-import { MadeObject, misplacedIn, toJson } from '../../../api/cel/makeable.js'
+/** The MutatingAdmissionPolicy plugin. Each mutation sees the result of the previous ones (policy/mutating/dispatcher.go). */
+import { Evaluator } from '../../../api/cel/admission.js'
+import { ConstructedObject, toJson, typeNameErrors } from '../../../api/cel/mutation-types.js'
 import { type CompiledMutation, compileMutatingPolicy, type MutatingPolicy } from '../../../api/cel/policy.js'
-import { Fault, List, type Value } from '../../../api/cel/values.js'
+import { CelError, List, type Value } from '../../../api/cel/values.js'
 import type { Kind } from '../../../api/kind.js'
 import { apiVersionOf, type KubeObject } from '../../../api/meta/object.js'
 import { ApiError } from '../../../api/meta/status.js'
@@ -16,12 +13,12 @@ import { typedErrors } from '../../../api/patch/typed-validate.js'
 import { typeOf } from '../../../api/patch/typed-value.js'
 import type { ObjectSchema } from '../../../api/schema/types.js'
 import type { MutatingAdmissionPolicyBindingSpec, MutatingAdmissionPolicySpec } from '../../../api/types/admissionregistration-v1.js'
-import { whenAnswered } from '../../authz/unanswered.js'
+import { retryWhenResolved } from '../../authz/pending-decision.js'
 import type { Attributes } from '../attributes.js'
 import { changeObject, Reinvocation } from '../changes.js'
 import { type ExpressionPorts, namespaceFor, subjectOf, viewOf, wireOf } from '../expressions.js'
 import { forbiddenBy } from '../forbidden-by.js'
-import type { AdmissionPlugin, AdmissionWorld, Round } from '../plugin.js'
+import type { AdmissionContext, AdmissionPlugin, Round } from '../plugin.js'
 import { conditionsHold } from './conditions.js'
 import { hooksFor, type Invocation, isMisconfigured, isPolicy, policyBudget } from './hooks.js'
 
@@ -36,23 +33,23 @@ const compiledOf = (policy: MutatingInvocation['policy']): MutatingPolicy => {
   return known
 }
 
-/** A mutation that gives nothing to apply, or something that does not fit: the policy's failurePolicy says what that means. */
-class Unfit extends Error {}
+/** A mutation failed to evaluate or to apply. The policy's failurePolicy decides the outcome. */
+class MutationError extends Error {}
 
 export function mutatingPolicies(ports: ExpressionPorts): AdmissionPlugin {
   return {
     name: pluginName,
-    judgesUnstored: true,
-    admit(attributes, world, round) {
-      if (attributes.ownWrite || attributes.operation === 'DELETE' || isPolicy(attributes)) return
-      return admit({ attributes, world, ports }, round)
+    handlesUnstored: true,
+    admit(attributes, context, round) {
+      if (attributes.isInternal || attributes.operation === 'DELETE' || isPolicy(attributes)) return
+      return admit({ attributes, context, ports }, round)
     },
   }
 }
 
 interface Admission {
   readonly attributes: Attributes
-  readonly world: AdmissionWorld
+  readonly context: AdmissionContext
   readonly ports: ExpressionPorts
 }
 interface Denial {
@@ -61,8 +58,8 @@ interface Denial {
 }
 
 async function admit(admission: Admission, round: Round): Promise<void> {
-  const { attributes, world, ports } = admission
-  const hooks = await hooksFor<MutatingAdmissionPolicySpec, MutatingAdmissionPolicyBindingSpec>('mutating', attributes, world, ports)
+  const { attributes, context, ports } = admission
+  const hooks = await hooksFor<MutatingAdmissionPolicySpec, MutatingAdmissionPolicyBindingSpec>('mutating', attributes, context, ports)
   if (hooks.length === 0) return
   const reinvocation = Reinvocation.of(pluginName, round, attributes)
   const unusable: Denial[] = []
@@ -72,7 +69,7 @@ async function admit(admission: Admission, round: Round): Promise<void> {
     const { policy, binding } = hook
     const ignores = policy.spec.failurePolicy === 'Ignore'
     const deny = (list: Denial[], why: string, reason: string): void => {
-      if (!ignores) list.push({ message: `${whoIs(policy, binding)} denied request: ${why}`, reason })
+      if (!ignores) list.push({ message: `${describe(policy, binding)} denied request: ${why}`, reason })
     }
     if (isMisconfigured(hook)) deny(unusable, hook.problem, 'Forbidden')
     else
@@ -82,7 +79,7 @@ async function admit(admission: Admission, round: Round): Promise<void> {
         anyApplied ||= isApplied
       }
   }
-  // Even who made the last change sees it again, if it asks for that.
+  // With reinvocationPolicy IfNeeded, even the policy that made the last change is reinvoked.
   if (anyApplied) reinvocation.changed()
   reinvocation.leave(attributes)
   const denials = [...unusable, ...failed]
@@ -92,32 +89,32 @@ async function admit(admission: Admission, round: Round): Promise<void> {
   throw new ApiError(403, first.reason, first.message, { ...details, causes: denials.map(({ message }) => ({ message })) })
 }
 
-const whoIs = (policy: KubeObject, binding: KubeObject | undefined): string =>
+const describe = (policy: KubeObject, binding: KubeObject | undefined): string =>
   binding ? `policy '${policy.metadata.name}' with binding '${binding.metadata.name}'` : `policy "${policy.metadata.name}"`
 
 interface Outcome {
-  /** Why mutations failed. */
+  /** The error messages of the mutations that failed. */
   readonly failures: readonly string[]
-  /** Whether one did not. */
+  /** Whether any mutation succeeded. */
   readonly isApplied: boolean
 }
 
-/** Runs the policy with one of its parameters. */
+/** Runs the policy with one parameter object. */
 async function mutate(
-  { attributes, world, ports }: Admission,
+  { attributes, context, ports }: Admission,
   { policy, binding, kind }: MutatingInvocation,
   param: KubeObject | undefined,
   reinvocation: Reinvocation,
 ): Promise<Outcome> {
   const { conditions, variables, mutations } = compiledOf(policy)
-  const namespace = await namespaceFor(attributes, world.lookup)
+  const namespace = await namespaceFor(attributes, context.lookup)
   const params = param && wireOf(param, ports.registry)
-  const look = async () => {
+  const snapshot = async () => {
     const view = await viewOf(attributes, kind, ports)
     return { view, subject: { ...subjectOf(view, ports, namespace), params } }
   }
-  const first = await look()
-  const holds = await whenAnswered(() => conditionsHold(conditions, first.subject, policy.spec.failurePolicy === 'Ignore'))
+  const first = await snapshot()
+  const holds = await retryWhenResolved(() => conditionsHold(conditions, first.subject, policy.spec.failurePolicy === 'Ignore'))
   if (typeof holds === 'object') return { failures: [holds.error], isApplied: false }
   const id = [policy, binding, param].map((one) => `${one?.metadata.namespace ?? ''}/${one?.metadata.name ?? ''}`).join(' ')
   if (!holds || !reinvocation.isDue(id)) return { failures: [], isApplied: false }
@@ -125,10 +122,10 @@ async function mutate(
   let changed = false
   let isApplied = false
   for (const mutation of mutations) {
-    const { view, subject } = await look()
+    const { view, subject } = await snapshot()
     try {
-      const value = await whenAnswered(() => new Asking(subject, policyBudget, variables.byName).ask(mutation.change))
-      if (value instanceof Fault) throw new Unfit(value.message)
+      const value = await retryWhenResolved(() => new Evaluator(subject, policyBudget, variables.byName).evaluate(mutation.change))
+      if (value instanceof CelError) throw new MutationError(value.message)
       if (await changeObject(view, (before, schema) => applied(mutation, value, before, { schema, kind }), ports)) changed = true
       isApplied = true
     } catch (error) {
@@ -141,44 +138,45 @@ async function mutate(
   return { failures, isApplied }
 }
 
-/** What the request's body is: an object of the kind, or of a subresource's. */
+/** The request's kind, and the schema of its body, which for a subresource may be of another kind. */
 interface Body {
   readonly schema: ObjectSchema
   readonly kind: Kind
 }
 
-/** The object with the mutation done. Throws Unfit. */
+/** Returns the mutated object. Throws MutationError. */
 const applied = ({ mutation }: CompiledMutation, value: Value, before: Fields, body: Body): unknown =>
   mutation.patchType === 'JSONPatch' ? patched(value, before) : merged(value, before, body)
 
-function checkPlaces(values: readonly (Value | undefined)[]): void {
-  const wrong = values.flatMap(misplacedIn)
-  if (wrong.length > 0) throw new Unfit(`type mismatch: ${wrong.join('\n')}`)
+function checkTypeNames(values: readonly (Value | undefined)[]): void {
+  const wrong = values.flatMap(typeNameErrors)
+  if (wrong.length > 0) throw new MutationError(`type mismatch: ${wrong.join('\n')}`)
 }
 
 function patched(value: Value, before: Fields): unknown {
   const operations = value instanceof List ? [...value] : []
-  checkPlaces(operations.map((operation) => (operation instanceof MadeObject ? operation.fields.get('value') : undefined)))
+  checkTypeNames(operations.map((operation) => (operation instanceof ConstructedObject ? operation.fields.get('value') : undefined)))
   try {
     return applyJsonPatch(before, operations.map(toJson))
   } catch (error) {
     if (!(error instanceof ApiError) || !(error.cause instanceof Error)) throw error
     if (error.cause instanceof TestFailed) return before
-    throw new Unfit(`JSON Patch: ${error.cause.message}`)
+    throw new MutationError(`JSON Patch: ${error.cause.message}`)
   }
 }
 
 function merged(value: Value, { apiVersion, kind, ...before }: Fields, body: Body): unknown {
-  checkPlaces([value])
-  const unfit = (why: string): Unfit => new Unfit(`error applying patch: ${why}`)
+  checkTypeNames([value])
+  const patchError = (why: string): MutationError => new MutationError(`error applying patch: ${why}`)
   const type = typeOf(body.schema)
   const configuration = { ...(toJson(value) as Fields), apiVersion, kind }
-  // A body of another group, as Scale is, is not published with that group's kinds, where its type is looked up.
+  // Upstream looks the type up in the OpenAPI document of the resource's group, which lacks a foreign kind such as Scale.
   if (apiVersion !== apiVersionOf(body.kind))
-    throw unfit(`failed to convert patch object to typed object: no corresponding type for ${apiVersion}, Kind=${kind}`)
+    throw patchError(`failed to convert patch object to typed object: no corresponding type for ${apiVersion}, Kind=${kind}`)
   const errors = typedErrors(type, configuration)
-  if (errors) throw unfit(`failed to convert patch object to typed object: ${errors}`)
+  if (errors) throw patchError(`failed to convert patch object to typed object: ${errors}`)
   const atomics = atomicPaths(type, configuration)
-  if (atomics.length > 0) throw unfit(`invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomics.join(', ')}`)
+  if (atomics.length > 0)
+    throw patchError(`invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomics.join(', ')}`)
   return mergeTyped(type, { ...before, apiVersion, kind }, configuration)
 }

@@ -1,18 +1,18 @@
-/** ValidatingAdmissionPolicy: policies judge what is written and deny, warn or note it (policy/validating). */
+/** The ValidatingAdmissionPolicy plugin. A failed validation denies the request, warns or adds an audit annotation (policy/validating). */
 
-import { Asking, type Subject } from '../../../api/cel/admission.js'
+import { type AdmissionInput, Evaluator } from '../../../api/cel/admission.js'
 import { type CompiledValidation, compileValidatingPolicy, type ValidatingPolicy } from '../../../api/cel/policy.js'
-import { Fault, type Value } from '../../../api/cel/values.js'
+import { CelError, type Value } from '../../../api/cel/values.js'
 import type { KubeObject } from '../../../api/meta/object.js'
 import { ApiError } from '../../../api/meta/status.js'
 import type { ValidatingAdmissionPolicyBindingSpec, ValidatingAdmissionPolicySpec } from '../../../api/types/admissionregistration-v1.js'
 import { byteLength } from '../../../api/validation/names.js'
 import { getOwn } from '../../../base/records.js'
-import { whenAnswered } from '../../authz/unanswered.js'
+import { retryWhenResolved } from '../../authz/pending-decision.js'
 import type { Attributes } from '../attributes.js'
 import { type ExpressionPorts, namespaceFor, subjectOf, viewOf, wireOf } from '../expressions.js'
 import { forbiddenBy } from '../forbidden-by.js'
-import type { AdmissionPlugin, AdmissionWorld } from '../plugin.js'
+import type { AdmissionContext, AdmissionPlugin } from '../plugin.js'
 import { conditionsHold } from './conditions.js'
 import { hooksFor, type Invocation, isMisconfigured, isPolicy, policyBudget } from './hooks.js'
 
@@ -25,12 +25,12 @@ type ValidatingInvocation = Invocation<ValidatingAdmissionPolicySpec, Validating
 interface Decision {
   readonly message: string
   readonly reason: string
-  /** The place of the validation. */
+  /** The validation's index in the policy. */
   readonly index: number
 }
 interface Verdict {
   readonly denials: readonly Decision[]
-  /** Errors of audit annotations: they deny whatever the binding does with denials. */
+  /** Errors from auditAnnotations expressions. They deny the request regardless of the binding's validationActions. */
   readonly failures: readonly string[]
   readonly annotations: readonly (readonly [string, string])[]
 }
@@ -45,25 +45,30 @@ const compiledOf = (policy: ValidatingInvocation['policy']): ValidatingPolicy =>
 export function validatingPolicies(ports: ExpressionPorts): AdmissionPlugin {
   return {
     name: 'ValidatingAdmissionPolicy',
-    judgesUnstored: true,
-    validate(attributes, world) {
-      if (attributes.ownWrite || isPolicy(attributes)) return
-      return validate(attributes, world, ports)
+    handlesUnstored: true,
+    validate(attributes, context) {
+      if (attributes.isInternal || isPolicy(attributes)) return
+      return validate(attributes, context, ports)
     },
   }
 }
 
-/** Why a request is denied, by whom. */
+/** `who` names the policy and binding. */
 interface Denial {
   readonly who: string
   readonly message: string
   readonly reason: string
 }
 
-async function validate(attributes: Attributes, world: AdmissionWorld, ports: ExpressionPorts): Promise<void> {
+async function validate(attributes: Attributes, context: AdmissionContext, ports: ExpressionPorts): Promise<void> {
   const denials: Denial[] = []
-  const notes = new Map<string, Set<string>>()
-  const hooks = await hooksFor<ValidatingAdmissionPolicySpec, ValidatingAdmissionPolicyBindingSpec>('validating', attributes, world, ports)
+  const auditAnnotations = new Map<string, Set<string>>()
+  const hooks = await hooksFor<ValidatingAdmissionPolicySpec, ValidatingAdmissionPolicyBindingSpec>(
+    'validating',
+    attributes,
+    context,
+    ports,
+  )
   for (const hook of hooks) {
     const { policy, binding } = hook
     const who = `ValidatingAdmissionPolicy '${policy.metadata.name}'${binding ? ` with binding '${binding.metadata.name}'` : ''}`
@@ -71,16 +76,16 @@ async function validate(attributes: Attributes, world: AdmissionWorld, ports: Ex
       if (policy.spec.failurePolicy !== 'Ignore') denials.push({ who, message: hook.problem, reason: 'Invalid' })
       continue
     }
-    for (const verdict of await verdictsOf(hook, attributes, world, ports)) {
-      for (const decision of verdict.denials) denials.push(...enforced(decision, hook, attributes, who))
+    for (const verdict of await verdictsOf(hook, attributes, context, ports)) {
+      for (const decision of verdict.denials) denials.push(...applyActions(decision, hook, attributes, who))
       for (const message of verdict.failures) denials.push({ who, message, reason: 'Invalid' })
       for (const [key, value] of verdict.annotations) {
         const name = `${policy.metadata.name}/${key}`
-        notes.set(name, (notes.get(name) ?? new Set()).add(value.slice(0, annotationLengthMax)))
+        auditAnnotations.set(name, (auditAnnotations.get(name) ?? new Set()).add(value.slice(0, annotationLengthMax)))
       }
     }
   }
-  for (const [name, values] of notes) attributes.annotate?.(name, [...values].join(', '))
+  for (const [name, values] of auditAnnotations) attributes.annotate?.(name, [...values].join(', '))
   const [first] = denials
   if (!first) return
   const message = `${first.who} denied request: ${first.message}`
@@ -88,8 +93,8 @@ async function validate(attributes: Attributes, world: AdmissionWorld, ports: Ex
   throw new ApiError(getOwn(codes, first.reason) ?? 422, first.reason, whole, { ...status.details, causes: [{ message }] })
 }
 
-/** Does what the binding wants of a denial; gives it back where the request is to be denied. */
-function enforced(decision: Decision, { policy, binding }: ValidatingInvocation, attributes: Attributes, who: string): Denial[] {
+/** Applies the binding's validationActions to a failed validation. Returns a denial if they include Deny. */
+function applyActions(decision: Decision, { policy, binding }: ValidatingInvocation, attributes: Attributes, who: string): Denial[] {
   const { message, reason, index } = decision
   const actions = binding.spec.validationActions ?? []
   if (actions.includes('Warn')) attributes.warn(`Validation failed for ${who}: ${message}`)
@@ -106,65 +111,74 @@ function enforced(decision: Decision, { policy, binding }: ValidatingInvocation,
   return actions.includes('Deny') ? [{ who, message, reason }] : []
 }
 
-/** One verdict for each of the binding's parameters. */
+/** Returns one verdict for each of the binding's parameter objects. */
 async function verdictsOf(
   { policy, kind, params }: ValidatingInvocation,
   attributes: Attributes,
-  world: AdmissionWorld,
+  context: AdmissionContext,
   ports: ExpressionPorts,
 ): Promise<Verdict[]> {
   const own = compiledOf(policy)
   const view = await viewOf(attributes, kind, ports)
-  const shown = subjectOf(view, ports, await namespaceFor(attributes, world.lookup))
+  const shown = subjectOf(view, ports, await namespaceFor(attributes, context.lookup))
   const ignores = policy.spec.failurePolicy === 'Ignore'
   const verdicts: Verdict[] = []
   for (const param of params) {
     const subject = { ...shown, params: param && wireOf(param, ports.registry) }
-    verdicts.push(await whenAnswered(() => verdictOf(own, subject, ignores)))
+    verdicts.push(await retryWhenResolved(() => verdictOf(own, subject, ignores)))
   }
   return verdicts
 }
 
 const nothing: Verdict = { denials: [], failures: [], annotations: [] }
 
-function verdictOf(policy: ValidatingPolicy, subject: Subject, ignores: boolean): Verdict {
+function verdictOf(policy: ValidatingPolicy, subject: AdmissionInput, ignores: boolean): Verdict {
   const failed = (message: string): Verdict => (ignores ? nothing : { ...nothing, denials: [{ message, reason: 'Invalid', index: 0 }] })
   const holds = conditionsHold(policy.conditions, subject, ignores)
   if (typeof holds === 'object') return failed(holds.error)
   if (!holds) return nothing
   const { byName } = policy.variables
   try {
-    const asking = new Asking(subject, policyBudget, byName)
-    const denials = policy.validations.flatMap((one, index) => judged(one, index, asking, ignores))
-    return { denials, ...annotated(policy, new Asking(subject, policyBudget, byName), ignores) }
+    const evaluator = new Evaluator(subject, policyBudget, byName)
+    const denials = policy.validations.flatMap((one, index) => evaluateValidation(one, index, evaluator, ignores))
+    return { denials, ...evaluateAnnotations(policy, new Evaluator(subject, policyBudget, byName), ignores) }
   } catch (error) {
-    // Asking ends with an error when nothing is left of the budget.
+    // The evaluator throws when its cost budget is exhausted.
     if (error instanceof Error) return failed(error.message)
     throw error
   }
 }
 
-function judged({ validation, rule, message }: CompiledValidation, index: number, asking: Asking, ignores: boolean): Decision[] {
-  const value = asking.ask(rule)
+function evaluateValidation(
+  { validation, rule, message }: CompiledValidation,
+  index: number,
+  evaluator: Evaluator,
+  ignores: boolean,
+): Decision[] {
+  const value = evaluator.evaluate(rule)
   if (value === true) return []
-  if (value instanceof Fault) return ignores ? [] : [{ message: value.message, reason: 'Invalid', index }]
-  const said =
-    (message && textIn(asking.ask(message))) || validation.message?.trim() || `failed expression: ${validation.expression.trim()}`
-  return [{ message: said, reason: validation.reason ?? 'Invalid', index }]
+  if (value instanceof CelError) return ignores ? [] : [{ message: value.message, reason: 'Invalid', index }]
+  const failureMessage =
+    (message && textIn(evaluator.evaluate(message))) || validation.message?.trim() || `failed expression: ${validation.expression.trim()}`
+  return [{ message: failureMessage, reason: validation.reason ?? 'Invalid', index }]
 }
 
-/** A message that is of use: one line, and not too long. */
+/** Returns the result of a messageExpression, or '' unless it is a single line within the size limit. */
 function textIn(value: Value): string {
   const text = typeof value === 'string' ? value.trim() : ''
   return text.includes('\n') || byteLength(text) > messageBytesMax ? '' : text
 }
 
-function annotated({ annotations }: ValidatingPolicy, asking: Asking, ignores: boolean): Pick<Verdict, 'annotations' | 'failures'> {
+function evaluateAnnotations(
+  { annotations }: ValidatingPolicy,
+  evaluator: Evaluator,
+  ignores: boolean,
+): Pick<Verdict, 'annotations' | 'failures'> {
   const failures: string[] = []
   const found: [string, string][] = []
   for (const { annotation, value: expression } of annotations) {
-    const value = asking.ask(expression)
-    if (value instanceof Fault) {
+    const value = evaluator.evaluate(expression)
+    if (value instanceof CelError) {
       if (!ignores) failures.push(value.message)
     } else if (typeof value === 'string' && value.trim()) found.push([annotation.key, value.trim()])
   }

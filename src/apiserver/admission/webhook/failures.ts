@@ -1,10 +1,10 @@
-/** The two ways in which a webhook does not let a request through: it says no, or it could not be asked. */
+/** The two errors of an admission webhook: a failed call and a denial. */
 import { ApiError } from '../../../api/meta/status.js'
 import type { Hook } from './hooks.js'
 
-/** The webhook could not be asked, or its answer makes no sense: what that means is its failurePolicy's to say. */
+/** The call failed or the response was invalid. The webhook's failurePolicy decides the outcome. */
 export class CallFailure extends Error {
-  /** As HTTP has it: the webhook's own, or 503. */
+  /** The webhook's HTTP status, or 503. */
   readonly code: number
   constructor({ webhook }: Hook, reason: string, code = 503) {
     super(`failed calling webhook ${JSON.stringify(webhook.name)}: ${reason}`)
@@ -12,7 +12,7 @@ export class CallFailure extends Error {
   }
 }
 
-/** The webhook's own Status, made an error whatever it says (webhook/errors ToStatusErr). */
+/** Wraps the webhook's Status. A code below 400 becomes 400 (webhook/errors ToStatusErr). */
 export class Denial extends ApiError {
   constructor(name: string, { code = 0, message = '', reason = '', details }: Partial<ApiError['status']> = {}) {
     const why = message || reason

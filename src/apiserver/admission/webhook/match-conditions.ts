@@ -1,28 +1,30 @@
 /**
- * The seam to the language of match conditions (CEL): whether a webhook is to be asked is decided by expressions over the
- * request, after its rules and selectors (apiserver/pkg/admission/plugin/webhook/matchconditions).
+ * The interface between webhooks and CEL. matchConditions are evaluated after a webhook's rules and selectors have matched
+ * (apiserver/pkg/admission/plugin/webhook/matchconditions).
  */
 import type { Kind } from '../../../api/kind.js'
 import type { KubeObject } from '../../../api/meta/object.js'
 import type { MatchCondition } from '../../../api/types/admissionregistration-v1.js'
 import type { Attributes } from '../attributes.js'
 
-export interface ConditionInput {
+interface ConditionInput {
   readonly conditions: readonly MatchCondition[]
   readonly attributes: Attributes
-  /** In whose version the expressions see the objects. */
+  /** The kind, and so the API version, of `object` and `old`. */
   readonly kind: Kind
   readonly object: KubeObject | undefined
   readonly old: KubeObject | undefined
 }
 
-/** What one condition comes to: a truth value, or the text of the error that evaluating it ended in. */
+/** A condition's value, or its evaluation error. */
 export type ConditionResult = boolean | { readonly error: string }
 
 /** Evaluates every condition, in order. */
 export type EvaluateConditions = (input: ConditionInput) => readonly ConditionResult[]
 
-/** Whether to ask: one false is enough not to; else an error refuses the request, or with `ignores` the question. */
+/**
+ * Combines the results. Any false condition skips the hook. Otherwise an error rejects the request, or skips the hook if `ignores` is set.
+ */
 export function verdictOfConditions(results: readonly ConditionResult[], ignores: boolean): boolean | { readonly error: string } {
   if (results.includes(false)) return false
   const errors = results.flatMap((one) => (typeof one === 'object' ? [one.error] : []))

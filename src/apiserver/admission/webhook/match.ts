@@ -1,5 +1,5 @@
 /**
- * Whether a request concerns a webhook or policy: its rules, its selectors, and in which version it wants to see the object
+ * Matches a request against the rules and selectors of a webhook or policy, and picks the API version to present
  * (apiserver/pkg/admission/plugin/webhook/predicates and generic/webhook.go ShouldCallHook).
  */
 import type { Kind } from '../../../api/kind.js'
@@ -13,31 +13,31 @@ import { namespaceOf } from './subject.js'
 
 const namespaces = { group: '', resource: 'namespaces' }
 
-/** Nobody is asked about the objects that say who is asked: a mistake there could not be mended. */
+/** Admission configuration is exempt from webhooks. Otherwise a bad webhook could block its own repair. */
 export function isExempt({ kind }: Attributes): boolean {
   return kind.group === 'admissionregistration.k8s.io'
 }
 
 export interface RuleSet {
   readonly rules: readonly RuleWithOperations[]
-  /** 'Equivalent' when the same object in another version or group counts too. */
+  /** With 'Equivalent', a rule also matches other versions and groups of the same resource. */
   readonly matchPolicy: string | undefined
 }
 
-/** The kind in whose version the request is to be seen; undefined when no rule is about it. */
+/** Returns the kind, and so the version, that a rule matches, or undefined if none does. */
 export function matchingKind(attributes: Attributes, { rules, matchPolicy }: RuleSet, registry: Registry): Kind | undefined {
   const { kind, subresource } = attributes
-  if (rules.some((rule) => meetsRule(attributes, kind, rule))) return kind
+  if (rules.some((rule) => matchesRule(attributes, kind, rule))) return kind
   if (matchPolicy === 'Exact') return undefined
   const others = equivalentsOf(kind, subresource, registry)
   for (const rule of rules) {
-    const found = others.find((other) => meetsRule(attributes, other, rule))
+    const found = others.find((other) => matchesRule(attributes, other, rule))
     if (found) return found
   }
   return undefined
 }
 
-/** Other kinds that show the same stored objects, and have this subresource. */
+/** Returns the other kinds that share this kind's storage and have the subresource. */
 function equivalentsOf(kind: Kind, subresource: string, registry: Registry): Kind[] {
   const found: Kind[] = []
   for (const other of registry.kinds())
@@ -53,7 +53,7 @@ function equivalentsOf(kind: Kind, subresource: string, registry: Registry): Kin
 const includes = (list: readonly string[] | undefined, wanted: string): boolean =>
   list?.some((one) => one === '*' || one === wanted) ?? false
 
-function meetsRule(
+function matchesRule(
   attributes: Attributes,
   kind: Kind,
   { operations, apiGroups, apiVersions, resources = [], scope }: RuleWithOperations,
@@ -69,10 +69,10 @@ function meetsRule(
 }
 
 /**
- * Whether the selector takes the namespace that the request is in; all that is in none. A Namespace that is written is
- * judged by what it is to be. Throws the 404 of a namespace that is not there.
+ * Evaluates namespaceSelector. Cluster-scoped resources always match, except that a Namespace is matched by its own labels, the new ones on
+ * create and update. Throws 404 if the namespace does not exist.
  */
-async function meetsNamespaces(attributes: Attributes, query: LabelQuery, lookup: Lookup): Promise<boolean> {
+async function matchesNamespace(attributes: Attributes, query: LabelQuery, lookup: Lookup): Promise<boolean> {
   const namespace = namespaceOf(attributes)
   const { kind, operation, subresource, object } = attributes
   const isNamespace = kind.group === '' && kind.plural === 'namespaces'
@@ -88,18 +88,18 @@ async function meetsNamespaces(attributes: Attributes, query: LabelQuery, lookup
   return matchesLabels(query, found.metadata.labels)
 }
 
-/** Whether the selector takes the object, as it is or as it is to be. What has no labels meets only an empty selector. */
-export function meetsObject({ object, old }: Attributes, query: LabelQuery): boolean {
+/** Evaluates objectSelector, which may match the new or the old object. An object without metadata matches only an empty selector. */
+export function matchesObject({ object, old }: Attributes, query: LabelQuery): boolean {
   if (query !== 'nothing' && query.length === 0) return true
   const matches = (one: { readonly metadata?: { readonly labels?: Labels | undefined } } | undefined): boolean =>
     one?.metadata !== undefined && matchesLabels(query, one.metadata.labels)
   return matches(object) || matches(old)
 }
 
-/** A namespace that is missing matters only to a hook that the request concerns otherwise. */
+/** Returns a lookup error instead of throwing it, because it matters only if the rest of the hook matches. */
 export async function namespaceVerdict(attributes: Attributes, query: LabelQuery, lookup: Lookup): Promise<boolean | ApiError> {
   try {
-    return await meetsNamespaces(attributes, query, lookup)
+    return await matchesNamespace(attributes, query, lookup)
   } catch (error) {
     if (error instanceof ApiError) return error
     throw error

@@ -1,24 +1,24 @@
 /**
- * What is counted about admission webhooks, under kube-apiserver's names (apiserver/pkg/admission/metrics). The time that a
- * webhook takes to answer is also noted with the request, whose latency objective leaves it out.
+ * Admission webhook metrics, with kube-apiserver's names (apiserver/pkg/admission/metrics). A webhook's latency is also added to the
+ * request's wait time, which the SLI latency metric excludes.
  */
 import type { Context } from '../../../kernel/context.js'
 import type { Attributes } from '../attributes.js'
 import { CallFailure, Denial } from './failures.js'
 import type { Hook } from './hooks.js'
 
-/** What upstream calls the two kinds of webhooks there. */
+/** Upstream's values for the `type` label. */
 export type WebhookType = 'admit' | 'validating'
 
 export interface WebhookMetrics {
-  /** Does one webhook's part of a request, and counts how it ends. */
-  counted<T>(type: WebhookType, hook: Hook, attributes: Attributes, part: () => Promise<T>): Promise<T>
-  /** Asks the webhook, and notes how long it takes. */
-  asked<T>(type: WebhookType, attributes: Attributes, call: () => Promise<T>): Promise<T>
+  /** Runs one webhook's part of admission and records the outcome. */
+  observe<T>(type: WebhookType, hook: Hook, attributes: Attributes, part: () => Promise<T>): Promise<T>
+  /** Runs the HTTP call and adds its duration to the request's wait time. */
+  timeCall<T>(type: WebhookType, attributes: Attributes, call: () => Promise<T>): Promise<T>
 }
 
 const seconds = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25]
-/** Larger codes are told as this one, so that there are not too many series. */
+/** Larger status codes are reported as this one, to bound the number of series. */
 const codeMax = 600
 const prefix = 'apiserver_admission_webhook_'
 
@@ -41,7 +41,7 @@ export function createWebhookMetrics({ metrics, clock }: Pick<Context, 'metrics'
     'Admission webhook fail open count, identified by name and broken out for each admission type (validating or admit).',
   )
   return {
-    async counted(type, { webhook }, { operation, caller }, part) {
+    async observe(type, { webhook }, { operation, caller }, part) {
       const started = clock.monotonic()
       const labels = { name: webhook.name, type, operation }
       const ended = (code: number, rejected: boolean): void => {
@@ -55,7 +55,7 @@ export function createWebhookMetrics({ metrics, clock }: Pick<Context, 'metrics'
       } catch (error) {
         const { type: error_type, code } = outcomeOf(error)
         const ignored = error instanceof CallFailure && webhook.failurePolicy === 'Ignore'
-        // Whose client has left was not refused by the webhook.
+        // A call that failed because the client disconnected is not a rejection.
         const left = error instanceof CallFailure && caller?.signal.aborted
         if (ignored && !left) open.add(1, { name: webhook.name, type })
         if (!ignored && !left) rejections.add(1, { ...labels, error_type, rejection_code: String(Math.min(code, codeMax)) })
@@ -63,14 +63,14 @@ export function createWebhookMetrics({ metrics, clock }: Pick<Context, 'metrics'
         throw error
       }
     },
-    async asked(type, { caller }, call) {
+    async timeCall(type, { caller }, call) {
       const started = clock.monotonic()
       try {
         return await call()
       } finally {
         const waits = caller?.waits
         const elapsed = clock.monotonic() - started
-        // Those that change are asked in turn, those that judge all at once.
+        // Mutating webhooks run in sequence, and validating webhooks in parallel.
         if (waits && type === 'admit') waits.mutating += elapsed
         else if (waits) waits.validating = Math.max(waits.validating, elapsed)
       }

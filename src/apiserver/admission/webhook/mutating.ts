@@ -1,3 +1,4 @@
+/** MutatingAdmissionWebhook: calls the matching webhooks in sequence and applies their patches (webhook/mutating/dispatcher.go). */
 import { exact, exactJson } from '../../../api/codec/exact-json.js'
 import { parseJson } from '../../../api/codec/json-text.js'
 import { internalError, timeout } from '../../../api/meta/status.js'
@@ -5,10 +6,10 @@ import { applyJsonPatch } from '../../../api/patch/json-patch.js'
 import { messageOf } from '../../../base/errors.js'
 import type { Attributes } from '../attributes.js'
 import { changeObject, Reinvocation } from '../changes.js'
-import type { AdmissionPlugin, AdmissionWorld, Round } from '../plugin.js'
-import { ask, type Invocation, invocationOf, type WebhookPorts } from './ask.js'
+import type { AdmissionContext, AdmissionPlugin, Round } from '../plugin.js'
 import { CallFailure } from './failures.js'
-import { type Hook, hooksOf, mayConcern } from './hooks.js'
+import { type Hook, hooksOf, mayMatch } from './hooks.js'
+import { type Invocation, invocationOf, invoke, type WebhookPorts } from './invoke.js'
 import { isExempt } from './match.js'
 
 const prefix = 'mutation.webhook.admission.k8s.io/'
@@ -18,59 +19,59 @@ const pluginName = 'MutatingAdmissionWebhook'
 export function mutatingWebhooks(ports: WebhookPorts): AdmissionPlugin {
   return {
     name: pluginName,
-    asksOutside: ({ lookup }, kind) => mayConcern(hooksOf(lookup, 'mutatingwebhookconfigurations'), kind),
-    judgesUnstored: true,
-    admit(attributes, world, round) {
-      const hooks = hooksOf(world.lookup, 'mutatingwebhookconfigurations')
-      if (hooks.length === 0 || attributes.ownWrite || isExempt(attributes)) return
-      return mutate({ attributes, world, round, ports }, hooks)
+    callsWebhooks: ({ lookup }, kind) => mayMatch(hooksOf(lookup, 'mutatingwebhookconfigurations'), kind),
+    handlesUnstored: true,
+    admit(attributes, context, round) {
+      const hooks = hooksOf(context.lookup, 'mutatingwebhookconfigurations')
+      if (hooks.length === 0 || attributes.isInternal || isExempt(attributes)) return
+      return mutate({ attributes, context, round, ports }, hooks)
     },
   }
 }
 
 interface Admission {
   readonly attributes: Attributes
-  readonly world: AdmissionWorld
+  readonly context: AdmissionContext
   readonly round: Round
   readonly ports: WebhookPorts
 }
 
 async function mutate(admission: Admission, hooks: readonly Hook[]): Promise<void> {
-  const { attributes, world, round, ports } = admission
+  const { attributes, context, round, ports } = admission
   const reinvocation = Reinvocation.of(pluginName, round, attributes)
   for (const [i, hook] of hooks.entries()) {
-    const invocation = await invocationOf(hook, attributes, world, ports)
+    const invocation = await invocationOf(hook, attributes, context, ports)
     if (!invocation || !reinvocation.isDue(hook.id)) continue
-    const changed = await changedBy(admission, invocation, i)
+    const changed = await invokeAndPatch(admission, invocation, i)
     if (changed) reinvocation.changed()
     if (hook.webhook.reinvocationPolicy === 'IfNeeded') reinvocation.saw(hook.id)
   }
   reinvocation.leave(attributes)
 }
 
-/** Asks and does what the answer wants; whether that changed the object. Throws ApiError. */
-async function changedBy({ attributes, world, round, ports }: Admission, invocation: Invocation, index: number): Promise<boolean> {
+/** Calls the webhook and applies its patch. Returns whether the object changed. Throws ApiError. */
+async function invokeAndPatch({ attributes, context, round, ports }: Admission, invocation: Invocation, index: number): Promise<boolean> {
   const { configuration, webhook } = invocation.hook
-  const place = `round_${round.number}_index_${index}`
-  const note = (mutated: boolean): void =>
-    attributes.annotate?.(`${prefix}${place}`, JSON.stringify({ configuration, webhook: webhook.name, mutated }))
+  const suffix = `round_${round.number}_index_${index}`
+  const annotateMutation = (mutated: boolean): void =>
+    attributes.annotate?.(`${prefix}${suffix}`, JSON.stringify({ configuration, webhook: webhook.name, mutated }))
   try {
-    const { changed, operations } = await ports.metrics.counted('admit', invocation.hook, attributes, async () => {
-      const { patch } = await ask(invocation, attributes, world, ports, 'admit')
+    const { changed, operations } = await ports.metrics.observe('admit', invocation.hook, attributes, async () => {
+      const { patch } = await invoke(invocation, attributes, context, ports, 'admit')
       const operations = patch ? operationsIn(invocation.hook, patch) : []
       return { operations, changed: operations.length > 0 && (await apply(operations, invocation, attributes, ports)) }
     })
-    note(changed)
+    annotateMutation(changed)
     if (operations.length > 0) {
       const value = exactJson({ configuration, webhook: webhook.name, patch: operations, patchType: 'JSONPatch' })
-      attributes.annotate?.(`${patchPrefix}${place}`, value, 'Request')
+      attributes.annotate?.(`${patchPrefix}${suffix}`, value, 'Request')
     }
     return changed
   } catch (error) {
-    note(false)
+    annotateMutation(false)
     if (!(error instanceof CallFailure)) throw error
     if (webhook.failurePolicy !== 'Ignore') throw internalError(error.message)
-    attributes.annotate?.(`failed-open.${prefix}${place}`, webhook.name)
+    attributes.annotate?.(`failed-open.${prefix}${suffix}`, webhook.name)
     if (attributes.caller?.signal.aborted) throw timeout('request did not complete within requested timeout', 0)
     return false
   }
@@ -84,7 +85,7 @@ function operationsIn(hook: Hook, patch: string): readonly unknown[] {
   }
 }
 
-/** Applies the patch to the object as the webhook saw it, and takes the outcome over, with its defaults. */
+/** Applies the patch to the object in the webhook's version, then defaults the result and stores it in the attributes. */
 function apply(
   operations: readonly unknown[],
   { hook, kind, object, old }: Invocation,

@@ -1,4 +1,7 @@
-/** AdmissionReview, the question and the answer (admission.k8s.io/v1 and v1beta1; apiserver/pkg/admission/plugin/webhook/request). */
+/**
+ * Builds AdmissionReview requests and validates their responses (admission.k8s.io/v1 and v1beta1;
+ * apiserver/pkg/admission/plugin/webhook/request).
+ */
 import { toWire } from '../../../api/codec/encode.js'
 import type { Kind } from '../../../api/kind.js'
 import type { KubeObject } from '../../../api/meta/object.js'
@@ -9,29 +12,29 @@ import type { Review } from '../../egress/webhook-client.js'
 import type { Attributes } from '../attributes.js'
 import { bodyKind, nameOf, namespaceOf, resourceOfKind } from './subject.js'
 
-/** The versions that are spoken. */
+/** The supported AdmissionReview versions. */
 const versions = ['v1', 'v1beta1']
 
-export interface Question {
+export interface ReviewInput {
   readonly attributes: Attributes
-  /** In whose version the webhook sees the request. */
+  /** The kind, and so the API version, that the webhook matched. */
   readonly kind: Kind
   readonly uid: string
-  /** Both in that version. */
+  /** `object` and `old` are in that version. */
   readonly object: KubeObject | undefined
   readonly old: KubeObject | undefined
 }
 
-/** The question in the first version that the webhook accepts and the server speaks; undefined when there is none. */
-export function reviewOf(question: Question, accepted: readonly string[], registry: Registry): Review | undefined {
+/** Builds the review in the first of the webhook's versions that the server supports. Returns undefined if there is none. */
+export function reviewOf(input: ReviewInput, accepted: readonly string[], registry: Registry): Review | undefined {
   const version = accepted.find((one) => versions.includes(one))
   if (version === undefined) return undefined
-  return { kind: 'AdmissionReview', apiVersion: `admission.k8s.io/${version}`, request: requestOf(question, registry) }
+  return { kind: 'AdmissionReview', apiVersion: `admission.k8s.io/${version}`, request: requestOf(input, registry) }
 }
 
-/** An AdmissionRequest; fields that would be empty are not there. */
-export function requestOf(question: Question, registry: Registry): Readonly<Record<string, unknown>> {
-  const { attributes, kind, uid, object, old } = question
+/** Builds an AdmissionRequest, omitting empty fields. */
+export function requestOf(input: ReviewInput, registry: Registry): Readonly<Record<string, unknown>> {
+  const { attributes, kind, uid, object, old } = input
   const { subresource, operation, user, dryRun, options } = attributes
   const [name, namespace] = [nameOf(attributes), namespaceOf(attributes)]
   const body = bodyKind(kind, subresource)
@@ -61,7 +64,7 @@ export function requestOf(question: Question, registry: Registry): Readonly<Reco
 export interface Verdict {
   readonly allowed: boolean
   readonly status: Partial<Status> | undefined
-  /** Operations of a JSON patch, as JSON; '' for none. */
+  /** The text of a JSON patch, or '' if there is none. */
   readonly patch: string
   readonly warnings: readonly string[]
   readonly auditAnnotations: Readonly<Record<string, string>>
@@ -77,11 +80,11 @@ interface Response {
   readonly auditAnnotations?: Readonly<Record<string, string>>
 }
 
-/** Reads the answer to a review. Throws an Error that says what is wrong with it; v1beta1 lets most of it pass. */
-export function verdictOf(answer: Review, uid: string, sent: Review, mutating: boolean): Verdict {
-  const response = answer['response'] as Response | null | undefined
+/** Parses the webhook's response. Throws an Error if it is invalid. Most checks apply only to v1. */
+export function verdictOf(received: Review, uid: string, sent: Review, mutating: boolean): Verdict {
+  const response = received['response'] as Response | null | undefined
   if (!response) throw new Error('webhook response was absent')
-  if (sent.apiVersion === 'admission.k8s.io/v1') checkStrictly(response, answer, uid, mutating)
+  if (sent.apiVersion === 'admission.k8s.io/v1') checkStrictly(response, received, uid, mutating)
   const { allowed = false, status, patch, warnings, auditAnnotations } = response
   return {
     allowed,

@@ -1,10 +1,10 @@
-/** ValidatingAdmissionWebhook: everybody concerned is asked at once about the finished object (webhook/validating/dispatcher.go). */
+/** ValidatingAdmissionWebhook: calls all matching webhooks in parallel with the final object (webhook/validating/dispatcher.go). */
 import { internalError, timeout } from '../../../api/meta/status.js'
 import type { Attributes } from '../attributes.js'
-import type { AdmissionPlugin, AdmissionWorld } from '../plugin.js'
-import { ask, type Invocation, invocationOf, type WebhookPorts } from './ask.js'
+import type { AdmissionContext, AdmissionPlugin } from '../plugin.js'
 import { CallFailure } from './failures.js'
-import { type Hook, hooksOf, mayConcern } from './hooks.js'
+import { type Hook, hooksOf, mayMatch } from './hooks.js'
+import { type Invocation, invocationOf, invoke, type WebhookPorts } from './invoke.js'
 import { isExempt } from './match.js'
 
 const prefix = 'validating.webhook.admission.k8s.io/'
@@ -12,20 +12,20 @@ const prefix = 'validating.webhook.admission.k8s.io/'
 export function validatingWebhooks(ports: WebhookPorts): AdmissionPlugin {
   return {
     name: 'ValidatingAdmissionWebhook',
-    asksOutside: ({ lookup }, kind) => mayConcern(hooksOf(lookup, 'validatingwebhookconfigurations'), kind),
-    judgesUnstored: true,
-    validate(attributes, world) {
-      const hooks = hooksOf(world.lookup, 'validatingwebhookconfigurations')
-      if (hooks.length === 0 || attributes.ownWrite || isExempt(attributes)) return
-      return validate(hooks, attributes, world, ports)
+    callsWebhooks: ({ lookup }, kind) => mayMatch(hooksOf(lookup, 'validatingwebhookconfigurations'), kind),
+    handlesUnstored: true,
+    validate(attributes, context) {
+      const hooks = hooksOf(context.lookup, 'validatingwebhookconfigurations')
+      if (hooks.length === 0 || attributes.isInternal || isExempt(attributes)) return
+      return validate(hooks, attributes, context, ports)
     },
   }
 }
 
-async function validate(hooks: readonly Hook[], attributes: Attributes, world: AdmissionWorld, ports: WebhookPorts): Promise<void> {
+async function validate(hooks: readonly Hook[], attributes: Attributes, context: AdmissionContext, ports: WebhookPorts): Promise<void> {
   const invocations: Invocation[] = []
   for (const hook of hooks) {
-    const invocation = await invocationOf(hook, attributes, world, ports)
+    const invocation = await invocationOf(hook, attributes, context, ports)
     if (invocation) invocations.push(invocation)
   }
   if (invocations.length === 0) return
@@ -34,8 +34,8 @@ async function validate(hooks: readonly Hook[], attributes: Attributes, world: A
   await Promise.all(
     invocations.map(async (invocation, i) => {
       try {
-        await ports.metrics.counted('validating', invocation.hook, attributes, () =>
-          ask(invocation, attributes, world, ports, 'validating'),
+        await ports.metrics.observe('validating', invocation.hook, attributes, () =>
+          invoke(invocation, attributes, context, ports, 'validating'),
         )
       } catch (error) {
         if (!(error instanceof CallFailure)) errors.push(error)

@@ -1,8 +1,9 @@
-/** Everything becomes what it is asked to be, within a bound, once no fault is in force. */
+/** With no active fault, every workload reaches its desired state within a time limit. */
+
 import type { KubeObject } from '../../../api/meta/object.js'
-import type { DaemonSet, Deployment, ReplicaSet, StatefulSet } from '../../../api/types/apps-v1.js'
+import { describeObject, groupKindOf, uidOf } from '../cluster-state.js'
 import { type Invariant, Overdue } from '../invariant.js'
-import { describeObject, groupKindOf, uidOf } from '../world.js'
+import { ofKind } from '../kinds.js'
 import { observedGenerationOf } from './specs.js'
 
 export const convergence: Invariant = {
@@ -13,54 +14,43 @@ export const convergence: Invariant = {
   begin({ convergenceMs }) {
     const overdue = new Overdue(convergenceMs)
     return {
-      observe({ type, object, previous }, world) {
+      observe({ type, object, previous }, cluster) {
         const key = uidOf(object)
-        // What is asked for is new: the time is, too.
+        // A new generation restarts the time limit.
         const isNew = previous?.metadata.generation !== object.metadata.generation
         if (type === 'DELETED' || isNew) overdue.restart(key)
         if (type === 'DELETED') return undefined
         const wrong = unconverged(object)
-        overdue.mark(key, world, wrong === undefined ? undefined : { objects: [describeObject(object)], message: wrong })
+        overdue.mark(key, cluster, wrong === undefined ? undefined : { objects: [describeObject(object)], message: wrong })
         return undefined
       },
-      tick: (world) => overdue.due(world),
+      tick: (cluster) => overdue.due(cluster),
       pending: () => overdue.pending(),
     }
   },
 }
 
-/** What an object still lacks, in words; undefined when it is as it is asked to be. */
-export function unconverged(object: KubeObject): string | undefined {
-  // Namespaces have an invariant of their own; leases of nodes and the like are never deleted slowly.
+/** Describes how an object differs from its desired state, or returns undefined if it has converged. */
+function unconverged(object: KubeObject): string | undefined {
+  // Namespace deletion has its own invariant.
   if (object.metadata.deletionTimestamp) return groupKindOf(object) === 'Namespace' ? undefined : 'deletion has not finished'
-  switch (groupKindOf(object)) {
-    case 'apps/Deployment': {
-      const { spec, status } = object as unknown as Deployment
-      const replicas = spec?.replicas ?? 1
-      if (spec?.paused) return undefined
-      return (
-        unobserved(object) ??
-        lacks(replicas, { replicas: status?.replicas, updated: status?.updatedReplicas, available: status?.availableReplicas })
-      )
-    }
-    case 'apps/ReplicaSet': {
-      const { spec, status } = object as unknown as ReplicaSet
-      return unobserved(object) ?? lacks(spec?.replicas ?? 1, { replicas: status?.replicas, available: status?.availableReplicas })
-    }
-    case 'apps/StatefulSet': {
-      const { spec, status } = object as unknown as StatefulSet
-      return unobserved(object) ?? lacks(spec?.replicas ?? 1, { replicas: status?.replicas, available: status?.availableReplicas })
-    }
-    case 'apps/DaemonSet': {
-      const { status } = object as unknown as DaemonSet
-      return (
-        unobserved(object) ??
-        lacks(status?.desiredNumberScheduled ?? 0, { scheduled: status?.currentNumberScheduled, available: status?.numberAvailable })
-      )
-    }
-    default:
-      return undefined
+  const deployment = ofKind('apps/Deployment', object)
+  if (deployment) {
+    const { spec, status } = deployment
+    if (spec?.paused) return undefined
+    const counts = { replicas: status?.replicas, updated: status?.updatedReplicas, available: status?.availableReplicas }
+    return unobserved(object) ?? lacks(spec?.replicas ?? 1, counts)
   }
+  const set = ofKind('apps/ReplicaSet', object) ?? ofKind('apps/StatefulSet', object)
+  if (set) {
+    const { spec, status } = set
+    return unobserved(object) ?? lacks(spec?.replicas ?? 1, { replicas: status?.replicas, available: status?.availableReplicas })
+  }
+  const daemonSet = ofKind('apps/DaemonSet', object)
+  if (!daemonSet) return undefined
+  const { status } = daemonSet
+  const counts = { scheduled: status?.currentNumberScheduled, available: status?.numberAvailable }
+  return unobserved(object) ?? lacks(status?.desiredNumberScheduled ?? 0, counts)
 }
 
 function unobserved(object: KubeObject): string | undefined {

@@ -1,9 +1,9 @@
-/** A DaemonSet has one pod on a node; two for a moment, and for as long as a surge asks for it. */
+/** A DaemonSet has one pod per node. It may have two briefly, or if it allows a surge. */
 import { controllerOf } from '../../../api/meta/owner-references.js'
 import type { DaemonSet } from '../../../api/types/apps-v1.js'
 import type { Pod } from '../../../api/types/core-v1.js'
+import { type ClusterState, describeObject, groupKindOf } from '../cluster-state.js'
 import { type Invariant, Overdue } from '../invariant.js'
-import { describeObject, groupKindOf, type World } from '../world.js'
 import { isActive } from './pods.js'
 
 export const daemonSetPerNode: Invariant = {
@@ -12,32 +12,36 @@ export const daemonSetPerNode: Invariant = {
   source: 'Kubernetes docs, "DaemonSet"; pkg/controller/daemon (podsShouldBeOnNode)',
   begin({ reactionMs }) {
     const overdue = new Overdue(reactionMs)
-    const judge = (uid: string, node: string, world: World): void => {
-      const set = world.byUid<DaemonSet>(uid)
+    const check = (uid: string, node: string, cluster: ClusterState): void => {
+      const set = cluster.byUid<DaemonSet>(uid)
       const key = `${uid} ${node}`
       if (!set || set.metadata.deletionTimestamp) return overdue.restart(key)
-      const pods = world.dependents<Pod>(uid, 'Pod').filter((pod) => isActive(pod) && nodeOf(pod) === node)
+      const pods = cluster.dependents<Pod>(uid, 'Pod').filter((pod) => isActive(pod) && nodeOf(pod) === node)
       const surges = ![undefined, 0, '0', '0%'].includes(set.spec?.updateStrategy?.rollingUpdate?.maxSurge)
       const objects = [describeObject(set), `Node ${node}`]
-      overdue.mark(key, world, pods.length > (surges ? 2 : 1) ? { objects, message: `${pods.length} active pods on one node` } : undefined)
+      overdue.mark(
+        key,
+        cluster,
+        pods.length > (surges ? 2 : 1) ? { objects, message: `${pods.length} active pods on one node` } : undefined,
+      )
     }
     return {
-      observe({ object, previous }, world) {
+      observe({ object, previous }, cluster) {
         if (groupKindOf(object) !== 'Pod') return undefined
         for (const version of [previous, object] as (Pod | undefined)[]) {
           const owner = version && controllerOf(version)
           const node = version && nodeOf(version)
-          if (owner?.kind === 'DaemonSet' && node) judge(owner.uid, node, world)
+          if (owner?.kind === 'DaemonSet' && node) check(owner.uid, node, cluster)
         }
         return undefined
       },
-      tick: (world) => overdue.due(world),
+      tick: (cluster) => overdue.due(cluster),
       pending: () => overdue.pending(),
     }
   },
 }
 
-/** The node a pod is on, or is meant for by its affinity, as the controller writes it. */
+/** Returns the node that a pod is bound to, or else the node in the affinity that the DaemonSet controller sets. */
 function nodeOf({ spec }: Pod): string | undefined {
   if (spec?.nodeName) return spec.nodeName
   const terms = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []

@@ -1,12 +1,14 @@
 /**
- * Evictions are paid for. The Eviction API takes one disruption from the pod's budget, and writes the pod's name there, before the pod
- * goes; so the budget's own writes show whether each was allowed when it was made.
+ * Checks evictions against PodDisruptionBudgets. Before it deletes a pod, the Eviction API decrements disruptionsAllowed and adds the pod
+ * to disruptedPods. The budget's history therefore shows whether each eviction was allowed.
  */
+
 import { labelSelectorQuery, matchesLabels } from '../../../api/meta/labels.js'
 import type { Pod } from '../../../api/types/core-v1.js'
 import type { PodDisruptionBudget } from '../../../api/types/policy-v1.js'
+import { type ClusterState, describeObject, uidOf } from '../cluster-state.js'
 import type { Finding, Invariant } from '../invariant.js'
-import { describeObject, groupKindOf, uidOf, type World } from '../world.js'
+import { ofKind } from '../kinds.js'
 import { isReady, isTerminal } from './pods.js'
 
 export const evictionsBudgeted: Invariant = {
@@ -14,19 +16,19 @@ export const evictionsBudgeted: Invariant = {
   description: 'A ready pod is evicted only if its PodDisruptionBudget allows a disruption, and the budget is decremented first.',
   source: 'Kubernetes docs, "Disruptions"; pkg/registry/core/pod/storage/eviction.go',
   begin() {
-    /** Names of pods that were paid for, by budget. */
-    const paid = new Map<string, Set<string>>()
+    /** The names of the pods that each budget has listed in disruptedPods. */
+    const disrupted = new Map<string, Set<string>>()
     return {
-      observe({ type, object, previous }, world) {
-        const groupKind = groupKindOf(object)
-        if (groupKind === 'policy/PodDisruptionBudget' && type !== 'DELETED')
-          return judgeBudget(object as unknown as PodDisruptionBudget, previous as unknown as PodDisruptionBudget | undefined, paid)
-        if (groupKind !== 'Pod' || type === 'DELETED' || !previous) return undefined
-        const [pod, before] = [object, previous] as unknown as [Pod, Pod]
+      observe({ type, object, previous }, cluster) {
+        if (type === 'DELETED') return undefined
+        const budget = ofKind('policy/PodDisruptionBudget', object)
+        if (budget) return checkBudget(budget, ofKind('policy/PodDisruptionBudget', previous), disrupted)
+        const [pod, before] = [ofKind('Pod', object), ofKind('Pod', previous)]
+        if (!pod || !before) return undefined
         if (!isEvicted(pod) || isEvicted(before) || !isReady(before) || isTerminal(before) || before.metadata.deletionTimestamp)
           return undefined
-        return budgetsOf(pod, world)
-          .filter((budget) => !paid.get(uidOf(budget))?.has(pod.metadata.name))
+        return budgetsOf(pod, cluster)
+          .filter((budget) => !disrupted.get(uidOf(budget))?.has(pod.metadata.name))
           .map((budget) => ({
             objects: [describeObject(budget), describeObject(pod)],
             message: 'evicted without decrementing its disruption budget',
@@ -36,11 +38,11 @@ export const evictionsBudgeted: Invariant = {
   },
 }
 
-function judgeBudget(budget: PodDisruptionBudget, before: PodDisruptionBudget | undefined, paid: Map<string, Set<string>>): Finding[] {
+function checkBudget(budget: PodDisruptionBudget, before: PodDisruptionBudget | undefined, disrupted: Map<string, Set<string>>): Finding[] {
   const objects = [describeObject(budget)]
   const names = Object.keys(budget.status?.disruptedPods ?? {})
-  const known = paid.get(uidOf(budget)) ?? new Set<string>()
-  paid.set(uidOf(budget), known)
+  const known = disrupted.get(uidOf(budget)) ?? new Set<string>()
+  disrupted.set(uidOf(budget), known)
   const added = names.filter((name) => !(name in (before?.status?.disruptedPods ?? {})))
   for (const name of names) known.add(name)
   const allowed = budget.status?.disruptionsAllowed ?? 0
@@ -53,7 +55,7 @@ function judgeBudget(budget: PodDisruptionBudget, before: PodDisruptionBudget | 
   return found
 }
 
-/** Evicted through the API: preemption and taints do not ask budgets, or not to the end. */
+/** Only the Eviction API is bound by budgets. Taint eviction ignores them, and preemption respects them only where it can. */
 function isEvicted({ status }: Pod): boolean {
   return (
     status?.conditions?.some(
@@ -62,8 +64,8 @@ function isEvicted({ status }: Pod): boolean {
   )
 }
 
-function budgetsOf({ metadata }: Pod, world: World): PodDisruptionBudget[] {
-  return world
+function budgetsOf({ metadata }: Pod, cluster: ClusterState): PodDisruptionBudget[] {
+  return cluster
     .all<PodDisruptionBudget>('policy/PodDisruptionBudget')
     .filter(
       (budget) =>

@@ -1,9 +1,10 @@
 /**
- * An object with finalizers waits for them: its deletion begins with a deletionTimestamp, and no finalizer comes after that. The last
- * finalizer and the object go in one write, so that the last version seen may still carry it.
+ * An object with finalizers gets a deletionTimestamp before it is removed, and gains no finalizer after that. The write that removes the
+ * last finalizer also removes the object, so its last observed version may still have one.
  */
+
+import { describeObject } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
-import { describeObject } from '../world.js'
 
 export const finalizers: Invariant = {
   name: 'FinalizersAwaited',

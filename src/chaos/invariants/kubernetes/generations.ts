@@ -1,11 +1,11 @@
-/** metadata.generation counts changes of what is asked for, and observedGeneration follows it. */
+/** metadata.generation counts the changes of desired state, and observedGeneration follows it. */
 import type { KubeObject } from '../../../api/meta/object.js'
+import { describeObject, groupKindOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
-import { describeObject, groupKindOf } from '../world.js'
 import { isSame } from './same.js'
 import { observedGenerationOf } from './specs.js'
 
-/** Kinds whose generation rises with every change of their spec (each one's strategy.go, PrepareForUpdate). */
+/** The kinds whose generation increases with every spec change (PrepareForUpdate in each kind's strategy.go). */
 const counting = new Set([
   'apps/Deployment',
   'apps/ReplicaSet',
@@ -54,11 +54,11 @@ function wrongGeneration(object: KubeObject, before: KubeObject): string[] {
     return isMissed ? [`the spec changed, but generation is still ${now}`] : []
   }
   if (object.metadata.deletionTimestamp !== before.metadata.deletionTimestamp) return []
-  // The strategy of Deployments counts annotations as well.
+  // A Deployment's generation also increases when its annotations change.
   if (groupKind === 'apps/Deployment' && !isSame(object.metadata.annotations, before.metadata.annotations)) return []
-  // Kinds that do not count by their spec have other fields that ask for something; a status may count where it is no subresource.
-  const { metadata: _, status: own, ...asked } = object
-  const { metadata: __, status: other, ...askedBefore } = before
-  const changes = !isSame(asked, askedBefore) || (!counting.has(groupKind) && !isSame(own, other))
+  // Other kinds may keep desired state outside `spec`, and their status counts if it is not a subresource.
+  const { metadata: _, status: own, ...desired } = object
+  const { metadata: __, status: other, ...desiredBefore } = before
+  const changes = !isSame(desired, desiredBefore) || (!counting.has(groupKind) && !isSame(own, other))
   return changes ? [] : [`generation increased from ${was} to ${now} without a spec change`]
 }

@@ -1,7 +1,7 @@
-/** Nobody writes to one object without end, nor writes what is there already. */
+/** Detects objects that are written too often, or written repeatedly without a change. */
 import type { KubeObject } from '../../../api/meta/object.js'
+import { describeObject, uidOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
-import { describeObject, uidOf } from '../world.js'
 import { isSame } from './same.js'
 
 const minuteMs = 60_000
@@ -35,7 +35,7 @@ export const hotLoop: Invariant = {
   },
 }
 
-/** The API server writes nothing when nothing changes, so such a write differs in its bookkeeping alone. */
+/** Reports whether two versions differ only in resourceVersion and managedFields. The API server never stores an identical object. */
 function isEmptyWrite(object: KubeObject, previous: KubeObject): boolean {
   return object.metadata.uid === previous.metadata.uid && isSame(withoutBookkeeping(object), withoutBookkeeping(previous))
 }

@@ -1,11 +1,12 @@
-/** When all is as it should be and every controller looks at everything again, nothing is written: heartbeats excepted. */
+/** Once the cluster has converged, reconciling everything again must cause no writes other than heartbeats. */
+
 import { conditionIs } from '../../../api/meta/conditions.js'
 import type { KubeObject } from '../../../api/meta/object.js'
-import type { Node } from '../../../api/types/core-v1.js'
+import { describeObject, groupKindOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
-import { describeObject, groupKindOf } from '../world.js'
+import { ofKind } from '../kinds.js'
 
-/** Written whether or not anything happens. */
+/** The kinds that are written even in an idle cluster. */
 const heartbeats = new Set(['coordination.k8s.io/Lease', 'Event', 'events.k8s.io/Event'])
 
 export const idempotence: Invariant = {
@@ -22,5 +23,5 @@ export const idempotence: Invariant = {
 }
 
 function isHealthyNode(object: KubeObject): boolean {
-  return groupKindOf(object) === 'Node' && conditionIs((object as unknown as Node).status?.conditions, 'Ready', 'True')
+  return conditionIs(ofKind('Node', object)?.status?.conditions, 'Ready', 'True')
 }

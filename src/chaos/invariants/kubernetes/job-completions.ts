@@ -1,8 +1,10 @@
-/** A Job counts every completion once, none too many, and stops when it is done. */
+/** A Job counts each completion exactly once, never exceeds `completions`, and stays finished. */
+
 import { conditionIs } from '../../../api/meta/conditions.js'
 import type { Job } from '../../../api/types/batch-v1.js'
+import { describeObject } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
-import { describeObject, groupKindOf } from '../world.js'
+import { ofKind } from '../kinds.js'
 
 export const jobCompletions: Invariant = {
   name: 'JobCompletesOnce',
@@ -10,9 +12,10 @@ export const jobCompletions: Invariant = {
   source: 'Kubernetes docs, "Jobs"; KEP-2307 (tracking with finalizers), KEP-2214 (indexed Job)',
   begin: () => ({
     observe({ type, object, previous }) {
-      if (type === 'DELETED' || groupKindOf(object) !== 'batch/Job') return undefined
-      const before = previous?.metadata.uid === object.metadata.uid ? (previous as Job | undefined) : undefined
-      return wrongs(object as Job, before).map((message) => ({ objects: [describeObject(object)], message }))
+      const job = ofKind('batch/Job', object)
+      if (type === 'DELETED' || !job) return undefined
+      const before = previous?.metadata.uid === object.metadata.uid ? ofKind('batch/Job', previous) : undefined
+      return wrongs(job, before).map((message) => ({ objects: [describeObject(object)], message }))
     },
   }),
 }
@@ -47,13 +50,13 @@ function wrongIndexes(job: Job, before: Job | undefined): string[] {
   if (unique.size !== (job.status?.succeeded ?? 0))
     found.push(`${job.status?.succeeded ?? 0} succeeded, but ${unique.size} indexes are completed`)
   const lost = indexesIn(before?.status?.completedIndexes).find((index) => !unique.has(index))
-  // An elastic Job that was made smaller forgets the indexes above (KEP-3715).
+  // An elastic Job that was scaled down drops the indexes that are out of range (KEP-3715).
   if (lost !== undefined && lost < completions) found.push(`index ${lost} is no longer marked completed`)
   return found
 }
 
-/** The numbers of `0-2,5`. */
-export function indexesIn(text: string | undefined): number[] {
+/** Expands an index list such as `0-2,5`. */
+function indexesIn(text: string | undefined): number[] {
   if (!text) return []
   return text.split(',').flatMap((part) => {
     const [low = 0, high = low] = part.split('-').map(Number)

@@ -1,24 +1,26 @@
 /**
- * A Lease passes from one holder to another only when the first has let it go or let it run out. Leases give no mutual exclusion to those
- * who use them; but a lease itself is taken over by these rules, or nobody could rely on anything.
+ * A Lease changes holder only after it is released or expires. This checks the takeover rule of leader election. It does not imply mutual
+ * exclusion, which Leases do not guarantee.
  */
-import type { Lease } from '../../../api/types/coordination-v1.js'
+
+import { describeObject, uidOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
-import { describeObject, groupKindOf, uidOf } from '../world.js'
+import { ofKind } from '../kinds.js'
 
 export const leaseHolder: Invariant = {
   name: 'LeaseOneHolder',
   description: 'A Lease changes holder only after it is released or expires. leaseTransitions then increases by one, and never decreases.',
   source: 'Kubernetes docs, "Leases"; client-go tools/leaderelection (tryAcquireOrRenew)',
   begin({ leaseToleranceMs }) {
-    /** When its holder was last seen to renew, by the observer's clock: holders' clocks may be wrong. */
+    /** The time of each Lease's last renewal, by the observer's clock, because a holder's clock may be skewed. */
     const renewedMs = new Map<string, number>()
     return {
       observe({ type, object, previous, timeMs, isInitial }) {
-        if (isInitial || groupKindOf(object) !== 'coordination.k8s.io/Lease') return undefined
+        const lease = ofKind('coordination.k8s.io/Lease', object)
+        if (isInitial || !lease) return undefined
         const uid = uidOf(object)
         const last = renewedMs.get(uid)
-        const [{ spec }, before] = [object as unknown as Lease, (previous as unknown as Lease | undefined)?.spec]
+        const [{ spec }, before] = [lease, ofKind('coordination.k8s.io/Lease', previous)?.spec]
         if (type === 'DELETED') {
           renewedMs.delete(uid)
           return undefined

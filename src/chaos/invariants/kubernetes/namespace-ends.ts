@@ -1,6 +1,7 @@
-/** A namespace that is deleted goes, and takes everything in it along. */
+/** A deleted namespace is eventually removed, together with all its objects. */
+
+import { describeObject, groupKindOf, uidOf } from '../cluster-state.js'
 import { type Invariant, Overdue } from '../invariant.js'
-import { describeObject, groupKindOf, uidOf } from '../world.js'
 
 export const namespaceEnds: Invariant = {
   name: 'NamespaceEnds',
@@ -10,11 +11,11 @@ export const namespaceEnds: Invariant = {
     const overdue = new Overdue(convergenceMs)
     const gone = new Set<string>()
     return {
-      observe({ type, object }, world) {
+      observe({ type, object }, cluster) {
         if (groupKindOf(object) !== 'Namespace') {
           const { namespace } = object.metadata
-          // Only of a namespace that was seen is it known that it is gone.
-          return type === 'ADDED' && namespace && gone.has(namespace) && !world.get('Namespace', undefined, namespace)
+          // A namespace is known to be gone only if its deletion was observed.
+          return type === 'ADDED' && namespace && gone.has(namespace) && !cluster.get('Namespace', undefined, namespace)
             ? [{ objects: [describeObject(object)], message: `created in deleted namespace ${namespace}` }]
             : undefined
         }
@@ -24,14 +25,14 @@ export const namespaceEnds: Invariant = {
           gone.delete(name)
           overdue.mark(
             key,
-            world,
+            cluster,
             deletionTimestamp ? { objects: [describeObject(object)], message: 'deletion has not finished' } : undefined,
           )
           return undefined
         }
         gone.add(name)
         overdue.restart(key)
-        const left = world.everything().filter(({ metadata }) => metadata.namespace === name)
+        const left = cluster.everything().filter(({ metadata }) => metadata.namespace === name)
         if (left.length === 0) return undefined
         return [
           {
@@ -40,7 +41,7 @@ export const namespaceEnds: Invariant = {
           },
         ]
       },
-      tick: (world) => overdue.due(world),
+      tick: (cluster) => overdue.due(cluster),
       pending: () => overdue.pending(),
     }
   },

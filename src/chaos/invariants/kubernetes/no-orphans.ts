@@ -1,10 +1,10 @@
 /**
- * What is owned goes with its owners. A cascade that spares the dependents takes the reference out of them before the owner goes, so an
- * object all of whose owners are gone is an orphan that nobody wanted. The collector may take its time, up to a bound.
+ * The garbage collector must delete an object whose owners are all gone, within `reactionMs`. An orphaning delete removes the
+ * ownerReference before the owner goes, so it does not trigger this check.
  */
 import type { KubeObject } from '../../../api/meta/object.js'
+import { type ClusterState, describeObject, uidOf } from '../cluster-state.js'
 import { type Invariant, Overdue } from '../invariant.js'
-import { describeObject, uidOf, type World } from '../world.js'
 
 export const noOrphans: Invariant = {
   name: 'NoOrphans',
@@ -12,27 +12,27 @@ export const noOrphans: Invariant = {
   source: 'Kubernetes docs, "Garbage Collection"; pkg/controller/garbagecollector',
   begin({ reactionMs }) {
     const overdue = new Overdue(reactionMs)
-    const judge = (object: KubeObject, world: World): void => {
+    const check = (object: KubeObject, cluster: ClusterState): void => {
       const owners = object.metadata.ownerReferences ?? []
-      const isOrphan = owners.length > 0 && owners.every(({ uid }) => world.goneAtMs(uid) !== undefined && !world.byUid(uid))
+      const isOrphan = owners.length > 0 && owners.every(({ uid }) => cluster.goneAtMs(uid) !== undefined && !cluster.byUid(uid))
       const names = owners.map(({ kind, name }) => `${kind} ${name}`).join(' and ')
-      // One that waits for finalizers of its own is on its way.
+      // An object that is waiting for its own finalizers has already been deleted.
       const isLeft = isOrphan && object.metadata.deletionTimestamp === undefined
       overdue.mark(
         uidOf(object),
-        world,
+        cluster,
         isLeft ? { objects: [describeObject(object)], message: `still exists after its owner ${names} was deleted` } : undefined,
       )
     }
     return {
-      observe({ type, object }, world) {
+      observe({ type, object }, cluster) {
         if (type === 'DELETED') {
           overdue.restart(uidOf(object))
-          for (const dependent of world.dependents(uidOf(object))) judge(dependent, world)
-        } else judge(object, world)
+          for (const dependent of cluster.dependents(uidOf(object))) check(dependent, cluster)
+        } else check(object, cluster)
         return undefined
       },
-      tick: (world) => overdue.due(world),
+      tick: (cluster) => overdue.due(cluster),
       pending: () => overdue.pending(),
     }
   },

@@ -1,11 +1,13 @@
 /**
- * Pods that the scheduler puts on a node fit: judged at each binding, because later the node itself may shrink. Pods that were made
- * with a node's name never met the scheduler and are not counted. Pods that a kubelet had started before monitoring began are.
+ * The pods that the scheduler binds to a node must fit. The check runs at each binding, because a node can shrink later. Pods created with
+ * a nodeName bypass the scheduler and are not counted. Pods that had started before monitoring began are counted.
  */
+
 import { Quantity } from '../../../api/meta/quantity.js'
 import type { Container, Node, Pod } from '../../../api/types/core-v1.js'
+import { type ClusterState, describeObject, uidOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
-import { describeObject, groupKindOf, uidOf, type World } from '../world.js'
+import { ofKind } from '../kinds.js'
 import { isTerminal } from './pods.js'
 
 export const nodeCapacity: Invariant = {
@@ -15,24 +17,24 @@ export const nodeCapacity: Invariant = {
   begin() {
     const bound = new Set<string>()
     return {
-      observe({ object, previous, isInitial }, world) {
-        if (groupKindOf(object) !== 'Pod') return undefined
-        const pod = object as Pod
+      observe({ object, previous, isInitial }, cluster) {
+        const pod = ofKind('Pod', object)
+        if (!pod) return undefined
         const node = pod.spec?.nodeName
         if (isInitial && pod.status?.startTime) bound.add(uidOf(object))
-        if (!node || !previous || (previous as Pod).spec?.nodeName) return undefined
+        if (!node || !previous || ofKind('Pod', previous)?.spec?.nodeName) return undefined
         bound.add(uidOf(object))
-        return overcommitted(node, pod, world, bound).map((message) => ({ objects: [`Node ${node}`, describeObject(object)], message }))
+        return overcommitted(node, pod, cluster, bound).map((message) => ({ objects: [`Node ${node}`, describeObject(object)], message }))
       },
     }
   },
 }
 
 /** Like the scheduler, it checks only the resources that the added pod requests. */
-function overcommitted(node: string, added: Pod, world: World, bound: ReadonlySet<string>): string[] {
-  const allocatable = world.get<Node>('Node', undefined, node)?.status?.allocatable
+function overcommitted(node: string, added: Pod, cluster: ClusterState, bound: ReadonlySet<string>): string[] {
+  const allocatable = cluster.get<Node>('Node', undefined, node)?.status?.allocatable
   if (!allocatable) return []
-  const pods = world.all<Pod>('Pod').filter((pod) => pod.spec?.nodeName === node && !isTerminal(pod) && bound.has(uidOf(pod)))
+  const pods = cluster.all<Pod>('Pod').filter((pod) => pod.spec?.nodeName === node && !isTerminal(pod) && bound.has(uidOf(pod)))
   const sums = new Map<string, Quantity>([['pods', Quantity.of(pods.length)]])
   for (const pod of pods)
     for (const [resource, amount] of podRequests(pod)) sums.set(resource, (sums.get(resource) ?? Quantity.zero).add(amount))
@@ -45,10 +47,10 @@ function overcommitted(node: string, added: Pod, world: World, bound: ReadonlySe
 }
 
 /**
- * What a pod asks for: the larger of all that runs together and of each init container beside the sidecars started before it, and its
- * overhead; requests of the pod as a whole go before those of its containers (resourcehelper.PodRequests).
+ * Returns a pod's effective requests (resourcehelper.PodRequests): the maximum of all long-running containers together and of each init
+ * container with the sidecars before it, plus overhead. Pod-level requests override those of the containers.
  */
-export function podRequests({ spec }: Pod): Map<string, Quantity> {
+function podRequests({ spec }: Pod): Map<string, Quantity> {
   const together = new Map<string, Quantity>()
   const peak = new Map<string, Quantity>()
   for (const container of spec?.initContainers ?? []) {

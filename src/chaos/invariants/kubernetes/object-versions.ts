@@ -1,6 +1,7 @@
-/** An object's resourceVersion rises with every change; what identifies it stays; and its deletion, once begun, is not taken back. */
+/** An object's resourceVersion increases with every change, its identity never changes, and its deletion is never undone. */
+
+import { describeObject } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
-import { describeObject } from '../world.js'
 
 export const objectVersions: Invariant = {
   name: 'ObjectVersionsRise',

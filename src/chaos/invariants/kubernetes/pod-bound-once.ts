@@ -1,7 +1,8 @@
-/** A pod is bound to a node once, and stays there. */
-import type { Pod } from '../../../api/types/core-v1.js'
+/** A pod's node never changes once it is bound. */
+
+import { describeObject } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
-import { describeObject, groupKindOf } from '../world.js'
+import { ofKind } from '../kinds.js'
 
 export const podBoundOnce: Invariant = {
   name: 'PodBoundOnce',
@@ -9,9 +10,9 @@ export const podBoundOnce: Invariant = {
   source: 'core/v1 Binding; pkg/registry/core/pod/storage (assignPod refuses a pod that is assigned)',
   begin: () => ({
     observe({ type, object, previous }) {
-      if (type !== 'MODIFIED' || groupKindOf(object) !== 'Pod' || previous?.metadata.uid !== object.metadata.uid) return undefined
-      const before = (previous as Pod | undefined)?.spec?.nodeName
-      const now = (object as Pod).spec?.nodeName
+      if (type !== 'MODIFIED' || previous?.metadata.uid !== object.metadata.uid) return undefined
+      const before = ofKind('Pod', previous)?.spec?.nodeName
+      const now = ofKind('Pod', object)?.spec?.nodeName
       if (!before || before === now) return undefined
       return [{ objects: [describeObject(object)], message: `bound to node ${before}, then ${now ? `to node ${now}` : 'unbound'}` }]
     },

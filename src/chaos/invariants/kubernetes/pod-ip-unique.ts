@@ -1,7 +1,8 @@
-/** No two live pods have the same address, but for those on their node's own network. */
-import type { Pod } from '../../../api/types/core-v1.js'
+/** No two live pods share an IP address, except pods on the host network. */
+
+import { describeObject, uidOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
-import { describeObject, groupKindOf, uidOf } from '../world.js'
+import { ofKind } from '../kinds.js'
 import { isTerminal } from './pods.js'
 
 export const podIpUnique: Invariant = {
@@ -13,8 +14,8 @@ export const podIpUnique: Invariant = {
     const held = new Map<string, readonly string[]>()
     return {
       observe({ type, object }) {
-        if (groupKindOf(object) !== 'Pod') return undefined
-        const pod = object as unknown as Pod
+        const pod = ofKind('Pod', object)
+        if (!pod) return undefined
         const uid = uidOf(pod)
         for (const ip of held.get(uid) ?? []) holders.get(ip)?.delete(uid)
         held.delete(uid)

@@ -1,9 +1,9 @@
-/** A ReplicaSet may have too many pods for a moment, when it was scaled or adopted some; not for long. */
+/** A ReplicaSet may have surplus pods briefly, after a scale-down or an adoption, but not for longer than `reactionMs`. */
 import { controllerOf } from '../../../api/meta/owner-references.js'
 import type { ReplicaSet } from '../../../api/types/apps-v1.js'
 import type { Pod } from '../../../api/types/core-v1.js'
+import { type ClusterState, describeObject, groupKindOf } from '../cluster-state.js'
 import { type Invariant, Overdue } from '../invariant.js'
-import { describeObject, groupKindOf, type World } from '../world.js'
 import { isActive } from './pods.js'
 
 export const replicaSetSurplus: Invariant = {
@@ -12,26 +12,26 @@ export const replicaSetSurplus: Invariant = {
   source: 'Kubernetes docs, "ReplicaSet"; pkg/controller/replicaset (manageReplicas)',
   begin({ reactionMs }) {
     const overdue = new Overdue(reactionMs)
-    const judge = (uid: string, world: World): void => {
-      const set = world.byUid<ReplicaSet>(uid)
+    const check = (uid: string, cluster: ClusterState): void => {
+      const set = cluster.byUid<ReplicaSet>(uid)
       if (!set || set.metadata.deletionTimestamp) return overdue.restart(uid)
-      const active = world.dependents<Pod>(uid, 'Pod').filter(isActive).length
+      const active = cluster.dependents<Pod>(uid, 'Pod').filter(isActive).length
       const replicas = set.spec?.replicas ?? 1
       const finding = { objects: [describeObject(set)], message: `${active} active pods for ${replicas} replicas` }
-      overdue.mark(uid, world, active > replicas ? finding : undefined)
+      overdue.mark(uid, cluster, active > replicas ? finding : undefined)
     }
     return {
-      observe({ object, previous }, world) {
+      observe({ object, previous }, cluster) {
         const groupKind = groupKindOf(object)
-        if (groupKind === 'apps/ReplicaSet') judge(object.metadata.uid ?? '', world)
+        if (groupKind === 'apps/ReplicaSet') check(object.metadata.uid ?? '', cluster)
         if (groupKind !== 'Pod') return undefined
         for (const version of [previous, object]) {
           const owner = version && controllerOf(version)
-          if (owner?.kind === 'ReplicaSet') judge(owner.uid, world)
+          if (owner?.kind === 'ReplicaSet') check(owner.uid, cluster)
         }
         return undefined
       },
-      tick: (world) => overdue.due(world),
+      tick: (cluster) => overdue.due(cluster),
       pending: () => overdue.pending(),
     }
   },

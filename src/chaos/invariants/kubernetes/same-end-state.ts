@@ -1,21 +1,21 @@
 /**
- * Faults leave no trace: a run with faults ends in the state that the same run without them ends in (Sieve, OSDI 2022; Acto, SOSP 2023).
- * What differs between any two runs is masked: names that were generated, uids, times, versions, addresses, placement and restarts.
+ * A run with faults must end in the same state as the same run without faults (Sieve, OSDI 2022; Acto, SOSP 2023). Values that differ
+ * between any two runs are masked: generated names, uids, times, versions, addresses, placement and restarts.
  *
- * Objects are compared as a bag: each by its kind, its namespace, and its name, or that of its owner with `*` when its name was made up.
+ * Objects are compared as a multiset, keyed by kind, namespace and name. A generated name is replaced by the owner's name followed by `-*`.
  */
 
 import type { KubeObject } from '../../../api/meta/object.js'
 import type { IPAddress } from '../../../api/types/networking-v1.js'
+import { groupKindOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
-import { groupKindOf } from '../world.js'
 import { maskGenerated, withoutGenerated } from './generated-values.js'
 import { isSame } from './same.js'
 
 export interface EndStateMask {
-  /** Kinds that are not compared. */
+  /** Kinds to ignore. */
   readonly kinds: ReadonlySet<string>
-  /** Paths that are not compared, in any kind: `spec.nodeName`, with `*` for any one step. */
+  /** Field paths to ignore in every kind, such as `spec.nodeName`. `*` matches any one segment. */
   readonly paths: readonly string[]
 }
 
@@ -30,7 +30,7 @@ export const defaultMask: EndStateMask = {
     'metadata.name',
     'metadata.ownerReferences.*.uid',
     'metadata.ownerReferences.*.name',
-    // The uid of a Job, as its pods are selected by it.
+    // A Job selects its pods by its uid.
     'metadata.labels.controller-uid',
     'metadata.labels.batch.kubernetes.io/controller-uid',
     'spec.selector.matchLabels.batch.kubernetes.io/controller-uid',
@@ -70,55 +70,55 @@ export const defaultMask: EndStateMask = {
   ],
 }
 
-/** The end state of this run is that of the other one, whose objects at its end are given. */
+/** Returns an invariant that compares the final state with `reference`, the final objects of the reference run. */
 export function sameEndState(reference: readonly KubeObject[], mask: EndStateMask = defaultMask): Invariant {
   return {
     name: 'SameEndState',
     description: 'A run with faults ends in the same state as the run without faults, ignoring values that differ in every run.',
     source: 'Sieve (OSDI 2022); Acto (SOSP 2023), differential oracle',
     begin: () => ({
-      finish: (world) =>
-        compareEndStates(reference, world.everything(), mask).map(({ object, message }) => ({ objects: [object], message })),
+      finish: (cluster) =>
+        compareEndStates(reference, cluster.everything(), mask).map(({ object, message }) => ({ objects: [object], message })),
     }),
   }
 }
 
 export interface Difference {
-  /** `Pod default/web-*`. */
+  /** Such as `Pod default/web-*`. */
   readonly object: string
   readonly message: string
 }
 
-/** What the end of one run has and the other has not, and what differs in what both have. */
+/** Lists the objects whose count or content differs between two final states. */
 export function compareEndStates(
   reference: readonly KubeObject[],
   actual: readonly KubeObject[],
   mask: EndStateMask = defaultMask,
 ): Difference[] {
-  const [wanted, found] = [bags(reference, mask), bags(actual, mask)]
+  const [wanted, found] = [groupByName(reference, mask), groupByName(actual, mask)]
   return [...new Set([...wanted.keys(), ...found.keys()])].sort().flatMap((object): Difference[] => {
     const [want = [], have = []] = [wanted.get(object), found.get(object)]
     if (want.length !== have.length)
       return [{ object, message: `found ${have.length} at the end, but ${want.length} in the run without faults` }]
     const rest = [...want]
-    const strange = have.filter((one) => {
+    const unmatched = have.filter((one) => {
       const at = rest.findIndex((other) => isSame(one, other))
       if (at >= 0) rest.splice(at, 1)
       return at < 0
     })
-    const path = strange.length > 0 ? firstDifference(rest[0], strange[0], '') : undefined
+    const path = unmatched.length > 0 ? firstDifference(rest[0], unmatched[0], '') : undefined
     return path ? [{ object, message: `differs from the run without faults: ${path}` }] : []
   })
 }
 
-function bags(objects: readonly KubeObject[], mask: EndStateMask): Map<string, unknown[]> {
+function groupByName(objects: readonly KubeObject[], mask: EndStateMask): Map<string, unknown[]> {
   const byUid = new Map(objects.map((object) => [object.metadata.uid ?? '', object]))
   const found = new Map<string, unknown[]>()
   for (const object of objects) {
     if (mask.kinds.has(groupKindOf(object))) continue
     const { namespace } = object.metadata
     const key = `${object.kind} ${namespace ? `${namespace}/` : ''}${maskGenerated(stableName(object, byUid))}`
-    const masked = withoutGenerated(withoutPaths(object, mask.paths.map(steps)))
+    const masked = withoutGenerated(withoutPaths(object, mask.paths.map(segments)))
     const known = found.get(key)
     if (known) known.push(masked)
     else found.set(key, [masked])
@@ -126,7 +126,10 @@ function bags(objects: readonly KubeObject[], mask: EndStateMask): Map<string, u
   return found
 }
 
-/** The name, or that of the first owner whose name was not made up, with `*`; of an address, whose it is. */
+/**
+ * Returns a name that is the same in every run. A generated name becomes the owner's stable name plus `-*`, and an IPAddress is named after
+ * its parent.
+ */
 function stableName(object: KubeObject, byUid: ReadonlyMap<string, KubeObject>): string {
   const { metadata } = object
   if (groupKindOf(object) === 'networking.k8s.io/IPAddress') {
@@ -139,8 +142,8 @@ function stableName(object: KubeObject, byUid: ReadonlyMap<string, KubeObject>):
   return `${known ? stableName(known, byUid) : metadata.generateName.replace(/-$/, '')}-*`
 }
 
-/** Keys with dots in them stand whole at the end of a path. */
-function steps(path: string): string[] {
+/** Splits a path into segments. A label, annotation or data key may contain dots, and stays one segment. */
+function segments(path: string): string[] {
   const keyed = /^((?:spec\.template\.)?metadata\.(?:annotations|labels)|spec\.selector\.matchLabels|data)\.(.+)$/.exec(path)
   return keyed ? [...(keyed[1] ?? '').split('.'), keyed[2] ?? ''] : path.split('.')
 }
@@ -157,7 +160,7 @@ function withoutPaths(value: unknown, paths: readonly (readonly string[])[]): un
   )
 }
 
-/** Where two values differ first, with both. */
+/** Describes the first path at which two values differ. */
 function firstDifference(a: unknown, b: unknown, path: string): string | undefined {
   if (isSame(a, b)) return undefined
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null)

@@ -1,4 +1,4 @@
-/** Whether two plain values say the same, whatever the order of their fields. An absent field is as good as an undefined one. */
+/** Deep equality of plain values. It ignores field order, and treats an absent field as undefined. */
 export function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null || Array.isArray(a) !== Array.isArray(b)) return false

@@ -1,27 +1,30 @@
 /**
- * What is asked of a controller, as far as it can know: it may be acting on any version of the spec that is no older than the one it
- * last reported (status.observedGeneration), so it must be judged by the most lenient of these.
+ * Tracks the versions of a spec that a controller may be acting on: all that are no older than status.observedGeneration. A checker must
+ * allow whatever the most lenient of them allows.
  */
+
 import type { KubeObject } from '../../../api/meta/object.js'
-import { groupKindOf, uidOf } from '../world.js'
+import { uidOf } from '../cluster-state.js'
+import { type Kinds, ofKind } from '../kinds.js'
 
-export class Specs<T> {
-  readonly #groupKind: string
-  readonly #versions = new Map<string, KubeObject[]>()
+export class Specs<K extends keyof Kinds> {
+  readonly #groupKind: K
+  readonly #versions = new Map<string, (KubeObject & Kinds[K])[]>()
 
-  constructor(groupKind: string) {
+  constructor(groupKind: K) {
     this.#groupKind = groupKind
   }
 
-  /** Takes a version in; true when it is of this kind. */
+  /** Records a version of an object. Returns false if the object is of another kind. */
   see(object: KubeObject): boolean {
-    if (groupKindOf(object) !== this.#groupKind) return false
+    const version = ofKind(this.#groupKind, object)
+    if (!version) return false
     const versions = this.#versions.get(uidOf(object)) ?? []
     const observed = observedGenerationOf(object)
     const relevant = versions.filter(
       ({ metadata }) => (metadata.generation ?? 0) >= observed && metadata.generation !== object.metadata.generation,
     )
-    this.#versions.set(uidOf(object), [...relevant, object])
+    this.#versions.set(uidOf(object), [...relevant, version])
     return true
   }
 
@@ -29,13 +32,13 @@ export class Specs<T> {
     this.#versions.delete(uidOf(object))
   }
 
-  /** One version for each generation that the controller may be acting on; the newest last. */
-  of(uid: string): readonly T[] {
-    return (this.#versions.get(uid) ?? []) as unknown as readonly T[]
+  /** Returns one version for each generation that the controller may be acting on, oldest first. */
+  of(uid: string): readonly Kinds[K][] {
+    return this.#versions.get(uid) ?? []
   }
 }
 
-/** 0 when it has none. */
+/** Returns status.observedGeneration, or 0 if it is unset. */
 export function observedGenerationOf(object: KubeObject): number {
   const status = object['status'] as { readonly observedGeneration?: number } | undefined
   return status?.observedGeneration ?? 0

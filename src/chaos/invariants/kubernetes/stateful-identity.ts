@@ -1,11 +1,13 @@
 /**
- * A StatefulSet's pod is the only one of its name that runs. The API gives a name to one object at a time; what can go wrong is that an
- * object is taken away while its containers still run, and its successor starts.
+ * At most one pod with a given StatefulSet identity runs at a time. Names are unique in the API, but a pod object can be removed while its
+ * containers still run, and its replacement can then start.
  */
+
 import { controllerOf } from '../../../api/meta/owner-references.js'
-import type { Node, Pod } from '../../../api/types/core-v1.js'
+import type { Node } from '../../../api/types/core-v1.js'
+import { type ClusterState, describeObject, uidOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
-import { describeObject, groupKindOf, uidOf, type World } from '../world.js'
+import { ofKind } from '../kinds.js'
 import { hasRunningContainer, isTerminal } from './pods.js'
 
 export const statefulIdentity: Invariant = {
@@ -13,24 +15,24 @@ export const statefulIdentity: Invariant = {
   description: 'At most one pod per StatefulSet ordinal has running containers.',
   source: 'Kubernetes docs, "Force Delete StatefulSet Pods" (at most one semantics)',
   begin() {
-    /** By identity: uid and node of each pod whose containers may run. */
+    /** For each identity, the uid and node of every pod whose containers may be running. */
     const running = new Map<string, Map<string, string>>()
     return {
-      observe({ type, object }, world) {
-        if (groupKindOf(object) !== 'Pod' || controllerOf(object)?.kind !== 'StatefulSet') return undefined
-        const pod = object as Pod
+      observe({ type, object }, cluster) {
+        const pod = ofKind('Pod', object)
+        if (!pod || controllerOf(object)?.kind !== 'StatefulSet') return undefined
         const identity = describeObject(object)
         const own = running.get(identity) ?? new Map<string, string>()
         running.set(identity, own)
         const uid = uidOf(object)
         if (isTerminal(pod) || !hasRunningContainer(pod)) {
-          // Of a pod that goes without ever having told of its containers' end, they may still run.
+          // Only this branch forgets a pod. One that is deleted without reporting its containers' exit may still be running.
           own.delete(uid)
           return undefined
         }
         own.set(uid, pod.spec?.nodeName ?? '')
         if (type === 'DELETED') return undefined
-        forgetNodes(own, uid, world)
+        forgetNodes(own, uid, cluster)
         if (own.size < 2) return undefined
         return [{ objects: [identity], message: `${own.size} instances are running, with uids ${[...own.keys()].join(' and ')}` }]
       },
@@ -38,9 +40,9 @@ export const statefulIdentity: Invariant = {
   },
 }
 
-/** What ran on a node that is gone runs no more, as far as the cluster is concerned. */
-function forgetNodes(own: Map<string, string>, uid: string, world: World): void {
-  const nodes = world.all<Node>('Node')
+/** Pods on a deleted node are assumed to have stopped. */
+function forgetNodes(own: Map<string, string>, uid: string, cluster: ClusterState): void {
+  const nodes = cluster.all<Node>('Node')
   if (nodes.length === 0) return
   for (const [other, node] of own) if (other !== uid && !nodes.some(({ metadata }) => metadata.name === node)) own.delete(other)
 }

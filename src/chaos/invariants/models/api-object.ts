@@ -1,18 +1,18 @@
 /**
- * Objects of the Kubernetes API as clients use them: made, read, replaced and deleted, each object a part of its own. A precondition on
- * resourceVersion is given as the value that the client had read there, so every write must carry a value of its own.
- * For objects that nobody else writes, such as ConfigMaps made for the purpose.
+ * A model of Kubernetes objects under create, get, update and delete, with one partition per object. A resourceVersion precondition is
+ * expressed as the value that the client read at that version, so every write must have a unique value. Use it only for objects that have
+ * no other writers, such as ConfigMaps created for the test.
  */
 import type { Model } from '../model.js'
 
 export type ApiObjectInput =
   | { readonly type: 'get'; readonly key: string }
   | { readonly type: 'create'; readonly key: string; readonly value: string }
-  /** `expected`: the value of the resourceVersion sent along; absent: none was. */
+  /** `expected` is the value at the resourceVersion that was sent. Absent if the request had no precondition. */
   | { readonly type: 'update'; readonly key: string; readonly value: string; readonly expected?: string }
   | { readonly type: 'delete'; readonly key: string; readonly expected?: string }
 
-/** What a get gave; how a write ended, by the Status' reason. */
+/** The value of a get, the success of a write, or the reason of an error Status. */
 export type ApiObjectOutput =
   | { readonly type: 'value'; readonly value: string }
   | { readonly type: 'done' }
@@ -21,7 +21,7 @@ export type ApiObjectOutput =
 const done: ApiObjectOutput = { type: 'done' }
 const error = (reason: 'NotFound' | 'AlreadyExists' | 'Conflict'): ApiObjectOutput => ({ type: 'error', reason })
 
-/** The state is the object's value; null: there is none. */
+/** The state is the object's value, or null if it does not exist. */
 export const apiObjectModel: Model<string | null, ApiObjectInput, ApiObjectOutput> = {
   name: 'api-object',
   initial: null,

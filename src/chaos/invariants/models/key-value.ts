@@ -1,11 +1,11 @@
-/** Keys with texts that are put, appended to and read; every key holds the empty text at first. Each key is a part of its own. */
+/** A model of string keys under get, put and append, with one partition per key. Every key starts as the empty string. */
 import type { Model } from '../model.js'
 
 export type KeyValueInput =
   | { readonly type: 'get'; readonly key: string }
   | { readonly type: 'put' | 'append'; readonly key: string; readonly value: string }
 
-/** What a get saw; null of a put and of an append. */
+/** The value for a get, and null for a put or an append. */
 export type KeyValueOutput = string | null
 
 export const keyValueModel: Model<string, KeyValueInput, KeyValueOutput> = {

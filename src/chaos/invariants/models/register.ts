@@ -1,4 +1,4 @@
-/** One register that is read, written, and compared and set; nothing is in it at first. The model of Jepsen's etcd tests. */
+/** A model of one initially empty register under read, write and compare-and-swap, as in Jepsen's etcd tests. */
 import type { Model } from '../model.js'
 
 export type RegisterInput =
@@ -6,7 +6,7 @@ export type RegisterInput =
   | { readonly type: 'write'; readonly value: number }
   | { readonly type: 'cas'; readonly from: number; readonly to: number }
 
-/** What a read saw (null: nothing), or whether a cas took place; a write answers 'done'. */
+/** The value of a read (null if the register is empty), the success of a compare-and-swap, or 'done' for a write. */
 export type RegisterOutput =
   | { readonly type: 'value'; readonly value: number | null }
   | { readonly type: 'swapped'; readonly swapped: boolean }

@@ -1,10 +1,10 @@
 /**
- * The store: a key space with revisions and transactions, as etcd's. Revisions belong to the whole key space, so it is one part; they
- * also tell where nearly every operation must stand, so that the search stays short however many clients there are.
+ * A model of the store: etcd's key space, with revisions and transactions. Revisions are global, so there is one partition. They also fix
+ * the position of nearly every operation, which keeps the search short for any number of clients.
  *
- * Written from the protocol, not from the store's own code, whose mistakes it must not repeat. Every writer has to be recorded: one
- * that is not looks like a revision out of nowhere. Serializable reads and reads at a revision make no promise about when they
- * take place: they are not given to this model, but to store-reads.ts. Leases are kept with a key and never run out.
+ * The model is written from the protocol and shares no code with the store, so that it does not repeat the store's bugs. Every writer must
+ * be recorded, or its revisions cannot be explained. Serializable reads and reads at a past revision are not linearizable, and
+ * check-store.ts checks them separately. Leases are stored with their keys and never expire.
  */
 import { compareKeys, isInRange, type KeyRange } from '../key-range.js'
 import type { Model, Step } from '../model.js'
@@ -19,26 +19,26 @@ import type {
   StoreOutput,
 } from '../store-history.js'
 
-/** The key space at one revision. Never changed once made. */
+/** The key space at one revision. Immutable. */
 export interface StoreState {
   readonly revision: number
   /** A hash of all items. */
   readonly hash: number
-  /** Items by key, spread over a few maps so that a write copies little. */
+  /** The items by key, sharded so that a write copies only a small map. */
   readonly shards: readonly ReadonlyMap<string, RecordedItem>[]
 }
 
 const shardsCount = 64
 const emptyShards: readonly ReadonlyMap<string, RecordedItem>[] = Array.from({ length: shardsCount }, () => new Map())
 
-/** The key space that holds `items` at `revision`: what was there before the history began. */
+/** Returns the key space that holds `items` at `revision`, for use as an initial state. */
 export function storeState(revision: number, items: readonly RecordedItem[] = []): StoreState {
   const draft = new Draft({ revision, hash: 0, shards: emptyShards })
   for (const item of items) draft.set(item.key, item)
   return { ...draft.state(), revision }
 }
 
-/** The store, from a known state on. An empty store is at revision 1 (etcd's is, too). */
+/** Creates the model. An empty store is at revision 1, as in etcd. */
 export function createStoreModel(
   initial: StoreState = storeState(1),
   permits?: (before: StoreState, after: StoreState) => boolean,
@@ -50,7 +50,7 @@ export function createStoreModel(
     apply: (state, input) =>
       input.type === 'range' ? { state, output: { type: 'range', ...rangeOf(state, input) } } : applyTxn(state, input),
     accepts,
-    // The revision is that of the store, and unchanged, when nothing was written: such a transaction has only ranges, or found nothing to delete.
+    // A transaction counts as read-only if the branch that ran has only ranges.
     changesNothing: (input, output) =>
       output.type === 'range' ||
       (input.type === 'txn' && (output.succeeded ? input.success : input.failure).every(({ type }) => type === 'range')),
@@ -65,7 +65,7 @@ export function createStoreModel(
   }
 }
 
-/** The items of a range in a state, ordered by key. */
+/** Returns the items of a range, ordered by key. */
 export function rangeOf(
   state: StoreState,
   range: KeyRange & { readonly limit?: number; readonly keysOnly?: boolean; readonly countOnly?: boolean },
@@ -86,7 +86,7 @@ export function rangeOf(
   }
 }
 
-/** What changed between a state and the one that a single transaction makes of it. */
+/** Returns the events of the single transaction that leads from `before` to `after`. */
 export function changesBetween(before: StoreState, after: StoreState): RecordedEvent[] {
   const events: RecordedEvent[] = []
   for (const [at, shard] of after.shards.entries()) {
@@ -126,7 +126,7 @@ function applyOperation(draft: Draft, operation: RecordedOperation): RecordedRes
   }
 }
 
-/** An absent key has version and revisions 0, and no value: a comparison with that fails. */
+/** An absent key has version and revisions 0. Any comparison with its value fails. */
 function holds(item: RecordedItem | undefined, { target, is, value }: RecordedCompare): boolean {
   const own = target === 'value' ? item?.value : (item?.[target] ?? 0)
   if (own === undefined) return false
@@ -135,7 +135,7 @@ function holds(item: RecordedItem | undefined, { target, is, value }: RecordedCo
   return is === '<' ? own < value : own > value
 }
 
-/** A state being changed by one transaction: all its writes have the next revision. */
+/** The state during one transaction, whose writes all get the next revision. */
 class Draft {
   readonly revision: number
   readonly #before: StoreState
@@ -165,7 +165,7 @@ class Draft {
     this.#shards[at] = shard
   }
 
-  /** What a range in the transaction sees: its own writes, and the revision they will have. */
+  /** Returns the state that a range inside the transaction sees, which includes the transaction's writes and their revision. */
   now(): StoreState {
     return this.#shards ? { revision: this.revision, hash: this.#hash, shards: this.#shards } : this.#before
   }
@@ -187,7 +187,7 @@ function isSameResult(expected: RecordedResult, seen: RecordedResult | undefined
   return seen?.type === 'delete' && seen.deleted === expected.deleted && areSameItems(expected.previous, seen.previous)
 }
 
-/** An answer may be cut off where it grows too large; it then says that there is more. */
+/** A response that grows too large may be truncated, and then has `more` set. */
 function isSameRange(expected: RecordedRange, seen: RecordedRange): boolean {
   if (seen.revision !== expected.revision || seen.count !== expected.count) return false
   if (seen.more && seen.items.length > 0 && seen.items.length < expected.items.length)

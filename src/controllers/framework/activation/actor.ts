@@ -10,24 +10,18 @@
 
 import type { Timer } from '../../../base/clock.js'
 import { type Client, createClient } from '../../../client/client.js'
-import { type Election, whileLeading } from '../../../client/leadership.js'
+import { whileLeading } from '../../../client/leadership.js'
 import { createReflector } from '../../../client/reflector.js'
 import { type ApiObject, keyOf } from '../../../client/resources.js'
 import { createActorTransport } from '../../../client/transport-actor.js'
 import type { Behaviour } from '../../../kernel/behaviour.js'
 import type { Context } from '../../../kernel/context.js'
 import type { NoProtocol } from '../../../kernel/protocol.js'
+import type { ActivatorConfig } from './config.js'
 import type { ControllerProtocol } from './idle.js'
 import { fingerprint, readsOnlyMetadata, type Trigger } from './trigger.js'
 
-export interface ActivatorConfig {
-  /** By the name of the controller's actor. */
-  readonly triggers: Readonly<Record<string, readonly Trigger[]>>
-  /** Actors that stay dormant until this host wins the election. */
-  readonly elected?: { readonly election: Election; readonly names: readonly string[] }
-}
-
-/** How often an active controller that no object holds is asked whether it is idle. */
+/** How often to check whether an active controller is idle. The check is skipped while an object matches one of its triggers. */
 export const idleCheckMs = 10_000
 
 /** A trigger with the fingerprints of the objects that match it, by key. */
@@ -38,11 +32,11 @@ interface Matches {
   isListed: boolean
 }
 
-/** Whether one controller is needed. */
+/** Tracks whether one controller needs to run. */
 class Demand {
   readonly name: string
   readonly matches: readonly Matches[]
-  /** This host does not lead, so the controller has no work. */
+  /** This host is not the leader, so the controller has no work. */
   isStandby = false
   readonly #context: Context
   /** The last request to the supervisor was to activate. */
@@ -105,7 +99,7 @@ function replace(matches: Matches, items: readonly ApiObject[]): void {
   if (matches.trigger.onChange) matches.demand.fire()
 }
 
-/** One watch for triggers with the same resource and selection. It keeps no objects. */
+/** Starts one watch for all triggers with the same resource and selectors. It caches no objects. */
 function watch(context: Context, client: Client, group: readonly [Matches, ...Matches[]]): void {
   const { resource, select } = group[0].trigger
   const { clock, random, log, signal } = context

@@ -1,4 +1,4 @@
-/** A trigger describes, as data, objects that give a controller work. cluster/controller-triggers.ts has those of each controller. */
+/** A trigger describes, as data, objects that give a controller work. Each controller's definition.ts lists its triggers. */
 import type { ListOptions } from '../../../client/client.js'
 import type { ApiObject, ResourceType } from '../../../client/resources.js'
 

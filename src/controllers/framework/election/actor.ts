@@ -1,4 +1,5 @@
 /** The elector: competes for Leases on behalf of its host's actors. Their side is client/leadership.ts. */
+
 import type { LeaseTerm } from '../../../api/meta/lease-term.js'
 import { sleep } from '../../../base/clock.js'
 import { messageOf } from '../../../base/errors.js'
@@ -9,11 +10,7 @@ import type { Behaviour } from '../../../kernel/behaviour.js'
 import type { Context } from '../../../kernel/context.js'
 import type { Stream } from '../../../kernel/stream.js'
 import { Candidate } from './candidate.js'
-
-export interface ElectorConfig {
-  /** This host's holderIdentity. */
-  readonly identity: string
-}
+import type { ElectorConfig } from './config.js'
 
 type Member = Stream<never, LeaseTerm>
 

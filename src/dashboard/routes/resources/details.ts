@@ -1,9 +1,9 @@
 /** What the details panel shows of one object. */
 import type { Pod } from '../../../api/types/core-v1.js'
 import { events, pathOf } from '../../../client/resources.js'
-import type { Unstructured } from '../../../cluster/testing/kinds.js'
-import { listAll } from '../../../cluster/testing/list-watch.js'
-import { defaultContainer } from '../../../cluster/testing/pod-streams.js'
+import type { Unstructured } from '../../../cluster/handle/kinds.js'
+import { listAll } from '../../../cluster/handle/list-watch.js'
+import { defaultContainer } from '../../../cluster/handle/pod-streams.js'
 import type { ObjectDetails, ObjectEvent } from '../../protocol/resources.js'
 import { yamlOf } from './edit.js'
 import { hasRevisions } from './rollout.js'

@@ -1,10 +1,12 @@
 /** YAML editing. Only the fields that the user changed are written, so masked values and other writers' fields are kept. */
+
 import { exactJson } from '../../../api/codec/exact-json.js'
 import { parseYamlDocuments } from '../../../api/codec/yaml.js'
 import { toYaml } from '../../../api/codec/yaml-text.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
+import { isRecord } from '../../../base/records.js'
 import { pathOf } from '../../../client/resources.js'
-import type { Unstructured } from '../../../cluster/testing/kinds.js'
+import type { Unstructured } from '../../../cluster/handle/kinds.js'
 import type { Edit, Review } from '../../protocol/resources.js'
 import { requireText } from '../route.js'
 import type { Scope } from './scope.js'
@@ -16,13 +18,11 @@ export function yamlOf(object: Unstructured, reveal: boolean, before = object): 
   return toYaml({ ...shown, metadata })
 }
 
-const isMap = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null && !Array.isArray(value)
-
 function parse(text: string): Unstructured {
   try {
     const [document, second] = parseYamlDocuments(text)
     if (document?.strict[0]) throw new Error(document.strict[0])
-    if (second || !isMap(document?.value) || !isMap(document.value['metadata'])) throw new Error('expected one object with metadata')
+    if (second || !isRecord(document?.value) || !isRecord(document.value['metadata'])) throw new Error('expected one object with metadata')
     return document.value as Unstructured
   } catch (error) {
     throw new CodedError('BadRequest', messageOf(error))
@@ -32,8 +32,8 @@ function parse(text: string): Unstructured {
 /** A three-way merge. An edited list replaces the current one. */
 function merge(current: unknown, original: unknown, edited: unknown): unknown {
   if (exactJson({ value: original }) === exactJson({ value: edited })) return current
-  if (!isMap(current) || !isMap(edited)) return edited
-  const field = (map: unknown, key: string) => (isMap(map) && Object.hasOwn(map, key) ? map[key] : undefined)
+  if (!isRecord(current) || !isRecord(edited)) return edited
+  const field = (map: unknown, key: string) => (isRecord(map) && Object.hasOwn(map, key) ? map[key] : undefined)
   const entries = Object.keys({ ...current, ...edited }).map((key) => [
     key,
     merge(field(current, key), field(original, key), field(edited, key)),

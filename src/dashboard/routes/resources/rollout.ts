@@ -4,7 +4,7 @@ import type { ControllerRevision, ReplicaSet } from '../../../api/types/apps-v1.
 import type { PodTemplateSpec } from '../../../api/types/core-v1.js'
 import { CodedError } from '../../../base/errors.js'
 import { type ApiObject, controllerRevisions, type ResourceType, replicaSets } from '../../../client/resources.js'
-import { listAll } from '../../../cluster/testing/list-watch.js'
+import { listAll } from '../../../cluster/handle/list-watch.js'
 import type { Revision } from '../../protocol/resources.js'
 import type { Scope } from './scope.js'
 

@@ -3,8 +3,8 @@ import { CodedError } from '../../../base/errors.js'
 import { type DiscoveredResource, discover } from '../../../client/discovery.js'
 import type { ResourceType } from '../../../client/resources.js'
 import { apiErrorOf } from '../../../client/status-error.js'
-import { Connection } from '../../../cluster/testing/connection.js'
-import type { Unstructured } from '../../../cluster/testing/kinds.js'
+import { Connection } from '../../../cluster/handle/connection.js'
+import type { Unstructured } from '../../../cluster/handle/kinds.js'
 import type { Backend } from '../route.js'
 
 /** One request about one object. */

@@ -1,7 +1,7 @@
 /** Secrets are masked here, so their values do not reach the page until it asks for them. */
 import type { Secret } from '../../../api/types/core-v1.js'
 import { CodedError } from '../../../base/errors.js'
-import type { Unstructured } from '../../../cluster/testing/kinds.js'
+import type { Unstructured } from '../../../cluster/handle/kinds.js'
 
 type Values = Readonly<Record<string, string>>
 

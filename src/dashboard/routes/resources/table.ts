@@ -3,7 +3,7 @@ import { sleep } from '../../../base/clock.js'
 import { type ApiObject, pathOf, type ResourceType } from '../../../client/resources.js'
 import { isExpired, reasonOf } from '../../../client/status-error.js'
 import { decodeWatch } from '../../../client/watch-stream.js'
-import type { Connection } from '../../../cluster/testing/connection.js'
+import type { Connection } from '../../../cluster/handle/connection.js'
 import type { Column, Row, TableUpdate } from '../../protocol/resources.js'
 import { openStream } from './scope.js'
 

@@ -1,4 +1,4 @@
-/** DNS messages on a TCP connection: each behind its length in two bytes (RFC 1035, 4.2.2). */
+/** Framing of DNS messages over TCP: each has a two-byte length prefix (RFC 1035, 4.2.2). */
 import type { Socket } from 'node:net'
 
 export function frameOf(message: Uint8Array): Buffer {
@@ -7,15 +7,15 @@ export function frameOf(message: Uint8Array): Buffer {
   return Buffer.concat([length, message])
 }
 
-/** Calls `take` with every message that comes. No more than one unfinished message is kept, 64 KiB. */
-export function readFrames(socket: Socket, take: (message: Uint8Array) => void): void {
-  let kept: Buffer = Buffer.alloc(0)
+/** Calls back with each received message. Buffers at most one incomplete message, which is at most 64 KiB. */
+export function readFrames(socket: Socket, onMessage: (message: Uint8Array) => void): void {
+  let buffered: Buffer = Buffer.alloc(0)
   socket.on('data', (chunk: Buffer) => {
-    kept = kept.length > 0 ? Buffer.concat([kept, chunk]) : chunk
-    while (kept.length >= 2 && kept.length >= 2 + kept.readUInt16BE(0)) {
-      const end = 2 + kept.readUInt16BE(0)
-      take(kept.subarray(2, end))
-      kept = kept.subarray(end)
+    buffered = buffered.length > 0 ? Buffer.concat([buffered, chunk]) : chunk
+    while (buffered.length >= 2 && buffered.length >= 2 + buffered.readUInt16BE(0)) {
+      const end = 2 + buffered.readUInt16BE(0)
+      onMessage(buffered.subarray(2, end))
+      buffered = buffered.subarray(end)
     }
   })
 }

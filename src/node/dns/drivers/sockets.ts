@@ -1,43 +1,44 @@
-/** The NameSockets port on ordinary sockets. */
+/** The NameSockets port on UDP and TCP sockets. */
 
 import { randomInt } from 'node:crypto'
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { createServer, type Server, type Socket } from 'node:net'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { nodeTransport } from '../../../client/drivers/node-kubeconfig.js'
+import { findEngineHost } from '../../network/drivers/engine-host.js'
 import type { DnsPorts } from '../actor.js'
-import { type Answer, onlyCode } from '../message.js'
+import { type DnsResponse, emptyResponse } from '../message.js'
 import type { NameSockets, Query } from '../sockets.js'
 import { frameOf, readFrames } from './frames.js'
-import { askResolvers, type ResolversOptions } from './resolvers.js'
-import { readAnswer, readQuery, writeAnswer, writeQuery } from './wire.js'
+import { queryResolvers, type ResolversOptions } from './resolvers.js'
+import { readQuery, readResponse, writeQuery, writeResponse } from './wire.js'
 
-/** Questions that are being answered; who asks more is told to come again. */
-const questionsMax = 1_000
+/** The maximum number of queries in flight. Further queries get SERVFAIL. */
+const queriesMax = 1_000
 const connectionsMax = 256
 const idleMs = 10_000
 
-type AnswerQuery = (query: Query) => Promise<Answer | Uint8Array>
+type QueryHandler = (query: Query) => Promise<DnsResponse | Uint8Array>
 
-/** `servers`: see ResolversOptions. */
-export function createNameSockets(servers?: ResolversOptions['servers']): NameSockets {
+/** `servers` overrides the host's resolvers. */
+export function createNameSockets(servers?: ResolversOptions['servers'], podNetwork?: ResolversOptions['podNetwork']): NameSockets {
   const closing: (() => void)[] = []
-  const except: string[] = []
-  const resolvers = () => ({ except, ...(servers ? { servers } : {}) })
-  let questions = 0
+  const except: { ip: string; port: number }[] = []
+  const resolvers = { except, servers, podNetwork }
+  let inFlight = 0
 
-  /** The message that answers this one; undefined for none. */
-  async function respond(answer: AnswerQuery, bytes: Uint8Array, protocol: Query['protocol']): Promise<Uint8Array | undefined> {
+  /** Returns the encoded response to a message, or undefined if it gets none. */
+  async function respond(answer: QueryHandler, bytes: Uint8Array, protocol: Query['protocol']): Promise<Uint8Array | undefined> {
     const query = readQuery(bytes)
     if (!query) return undefined
     const { question, refusal } = query
-    if (!question || questions >= questionsMax) return writeAnswer(query, onlyCode(refusal), protocol)
-    questions++
+    if (!question || inFlight >= queriesMax) return writeResponse(query, emptyResponse(refusal), protocol)
+    inFlight++
     try {
       const found = await answer({ question, protocol, bytes })
-      return found instanceof Uint8Array ? found : writeAnswer(query, found, protocol)
+      return found instanceof Uint8Array ? found : writeResponse(query, found, protocol)
     } finally {
-      questions--
+      inFlight--
     }
   }
   return {
@@ -47,32 +48,35 @@ export function createNameSockets(servers?: ResolversOptions['servers']): NameSo
         udp.close()
         throw error
       })
-      except.push(ip)
+      except.push({ ip, port })
       closing.push(
         () => udp.close(),
         () => tcp.close(),
       )
     },
-    async forward({ bytes, protocol }) {
-      // A number of our own: that of the client is known to whoever sees its question.
+    async forward({ bytes, protocol }, upstreams) {
+      // Use a new random ID, because anyone who saw the client's query knows its ID.
       const own = Buffer.from(bytes)
       own.writeUInt16BE(randomInt(65_536), 0)
-      const answer = await askResolvers(own, protocol, resolvers())
+      const answer = await queryResolvers(own, protocol, upstreams.servers, resolvers)
       if (!answer) return undefined
       const result = Buffer.from(answer)
       result.set(bytes.subarray(0, 2), 0)
       return result
     },
-    async ask(question) {
+    async resolve(question, { servers: upstreams, isTcp }) {
       const query = writeQuery(randomInt(65_536), question)
-      const answer = await askResolvers(query, 'udp', resolvers())
-      return answer && readAnswer(answer)
+      let answer = await queryResolvers(query, isTcp ? 'tcp' : 'udp', upstreams, resolvers)
+      if (answer && isTruncated(answer)) answer = await queryResolvers(query, 'tcp', upstreams, resolvers)
+      return answer && readResponse(answer)
     },
     async close() {
       for (const close of closing.splice(0)) close()
     },
   }
 }
+
+const isTruncated = (response: Uint8Array): boolean => ((response[2] ?? 0) & 0x02) !== 0
 
 const cannotListen = (error: NodeJS.ErrnoException): CodedError =>
   new CodedError(error.code ?? 'Unknown', messageOf(error), { cause: error })
@@ -86,13 +90,13 @@ function listenUdp(ip: string, port: number, respond: (bytes: Uint8Array) => Pro
     if (answer && isOpen) socket.send(answer, from.port, from.address, () => {})
   })
   return new Promise((resolve, reject) => {
-    const refused = (error: NodeJS.ErrnoException) => {
+    const onBindError = (error: NodeJS.ErrnoException) => {
       socket.close()
       reject(cannotListen(error))
     }
-    socket.once('error', refused)
+    socket.once('error', onBindError)
     socket.bind({ address: ip, port, exclusive: true }, () => {
-      socket.off('error', refused).on('error', () => {})
+      socket.off('error', onBindError).on('error', () => {})
       resolve(socket)
     })
   })
@@ -112,10 +116,10 @@ function listenTcp(ip: string, port: number, respond: (bytes: Uint8Array) => Pro
   })
   server.maxConnections = connectionsMax
   return new Promise((resolve, reject) => {
-    const refused = (error: NodeJS.ErrnoException) => reject(cannotListen(error))
-    server.once('error', refused)
+    const onBindError = (error: NodeJS.ErrnoException) => reject(cannotListen(error))
+    server.once('error', onBindError)
     server.listen({ host: ip, port, exclusive: true }, () => {
-      server.off('error', refused).on('error', () => {})
+      server.off('error', onBindError).on('error', () => {})
       resolve({
         close() {
           server.close()
@@ -126,4 +130,8 @@ function listenTcp(ip: string, port: number, respond: (bytes: Uint8Array) => Pro
   })
 }
 
-export const dnsPorts: DnsPorts = { transport: nodeTransport, sockets: () => createNameSockets() }
+export const dnsPorts: DnsPorts = {
+  transport: nodeTransport,
+  sockets: ({ podNetwork }) => createNameSockets(undefined, podNetwork),
+  engineHost: findEngineHost,
+}

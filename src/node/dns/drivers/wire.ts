@@ -1,46 +1,44 @@
-/** DNS messages as bytes, by dns-packet: what a query asks, an answer that fits, and what another resolver said. */
+/** Encodes and decodes DNS messages with dns-packet. */
 import packet from 'dns-packet'
-import type { Answer, DnsRecord, Question, RecordData, ResponseCode } from '../message.js'
+import { type DnsRecord, type DnsResponse, type Question, type RecordData, type ResponseCode, responseCodes } from '../message.js'
 
-/** In the order of their numbers. */
-const codes: readonly ResponseCode[] = ['NOERROR', 'FORMERR', 'SERVFAIL', 'NXDOMAIN', 'NOTIMP', 'REFUSED']
-/** What every receiver of a datagram takes, and what we send at most (RFC 1035, 6891). */
+/** The UDP payload size that every client accepts, and the largest that this server sends (RFC 1035, 6891). */
 const datagramBytesMin = 512
 const datagramBytesMax = 4_096
 const messageBytesMax = 65_535
 
-/** Labels that are written as they were read; '.' is the root. */
+/** Names whose labels survive decoding and encoding unchanged. '.' is the root. */
 const namePattern = /^(\.|[!-\-/-~]+(\.[!-\-/-~]+)*)$/
 
 export interface ReadQuery {
   readonly id: number
   readonly flags: number
-  /** Absent when nothing can be answered but `refusal`. */
+  /** Absent if the query is rejected with the code `refusal`. */
   readonly question?: Question
   readonly refusal: ResponseCode
-  /** Bytes of a datagram that the client takes, where it says so. */
+  /** The client's EDNS UDP payload size, if it sent one. */
   readonly datagramBytes?: number
 }
 
-/** Undefined for what is no query at all: it gets no answer, so that two servers never answer each other. */
+/** Parses a query. Returns undefined for a truncated header or a response. These are ignored, so that two servers cannot loop. */
 export function readQuery(bytes: Uint8Array): ReadQuery | undefined {
   const buffer = asBuffer(bytes)
   if (buffer.length < 12 || buffer.readUInt16BE(2) & 0x8000) return undefined
   const id = buffer.readUInt16BE(0)
   const flags = buffer.readUInt16BE(2)
   if ((flags >> 11) & 0xf) return { id, flags, refusal: 'NOTIMP' }
-  // One question, nothing in the next two sections, perhaps an OPT record: longer lists are not even begun.
+  // Expect one question, no answer or authority records, and at most four additional ones. Reject other counts before decoding.
   if (buffer.readUInt16BE(4) !== 1 || buffer.readUInt32BE(6) !== 0 || buffer.readUInt16BE(10) > 4) return { id, flags, refusal: 'FORMERR' }
   try {
     const { questions = [], additionals = [] } = packet.decode(buffer)
-    const [asked] = questions
-    if (!asked || !namePattern.test(asked.name)) return { id, flags, refusal: 'FORMERR' }
-    if (asked.class !== 'IN') return { id, flags, refusal: 'REFUSED' }
+    const [first] = questions
+    if (!first || !namePattern.test(first.name)) return { id, flags, refusal: 'FORMERR' }
+    if (first.class !== 'IN') return { id, flags, refusal: 'REFUSED' }
     const option = additionals.find((one) => one.type === 'OPT')
     return {
       id,
       flags,
-      question: { name: asked.name === '.' ? '' : asked.name, type: asked.type },
+      question: { name: first.name === '.' ? '' : first.name, type: first.type },
       refusal: 'SERVFAIL',
       ...(option && 'udpPayloadSize' in option ? { datagramBytes: option.udpPayloadSize } : {}),
     }
@@ -49,15 +47,18 @@ export function readQuery(bytes: Uint8Array): ReadQuery | undefined {
   }
 }
 
-/** The answer to a query: all of it by TCP, as much as the client takes by UDP, which is then marked as cut. */
-export function writeAnswer(query: ReadQuery, answer: Answer, protocol: 'udp' | 'tcp'): Uint8Array {
+/**
+ * Encodes the response to a query. Records that exceed the size limit of the transport are dropped, and the response is marked as
+ * truncated.
+ */
+export function writeResponse(query: ReadQuery, response: DnsResponse, protocol: 'udp' | 'tcp'): Uint8Array {
   const { id, flags, question, datagramBytes } = query
   const limit =
     protocol === 'tcp' ? messageBytesMax : Math.min(datagramBytesMax, Math.max(datagramBytesMin, datagramBytes ?? datagramBytesMin))
   const option = datagramBytes === undefined ? [] : [optionRecord]
   const questions = question ? [{ name: question.name || '.', type: question.type as packet.RecordType }] : []
   let left = limit - packet.encodingLength({ questions, additionals: option })
-  /** As many as there is room for. */
+  /** Returns as many records as still fit. */
   const fitting = (records: readonly DnsRecord[]): packet.Answer[] => {
     const chosen: packet.Answer[] = []
     for (const record of records) {
@@ -68,23 +69,23 @@ export function writeAnswer(query: ReadQuery, answer: Answer, protocol: 'udp' | 
     }
     return chosen
   }
-  const answers = fitting(answer.answers)
-  const authorities = fitting(answer.authorities)
-  const isCut = answers.length < answer.answers.length || authorities.length < answer.authorities.length
+  const answers = fitting(response.answers)
+  const authorities = fitting(response.authorities)
+  const isTruncated = answers.length < response.answers.length || authorities.length < response.authorities.length
   return packet.encode({
     type: 'response',
     id,
     flags:
-      codes.indexOf(answer.code) |
+      responseCodes.indexOf(response.code) |
       (flags & packet.RECURSION_DESIRED) |
       packet.RECURSION_AVAILABLE |
-      (answer.authoritative ? packet.AUTHORITATIVE_ANSWER : 0) |
-      (isCut ? packet.TRUNCATED_RESPONSE : 0),
+      (response.authoritative ? packet.AUTHORITATIVE_ANSWER : 0) |
+      (isTruncated ? packet.TRUNCATED_RESPONSE : 0),
     questions,
     answers,
     authorities,
-    // What nobody asked for may be missing without a word.
-    additionals: [...fitting(answer.additionals), ...option],
+    // Dropping additional records does not count as truncation.
+    additionals: [...fitting(response.additionals), ...option],
   })
 }
 
@@ -110,7 +111,9 @@ function toPacket({ name, ttl, data }: DnsRecord): packet.Answer {
     case 'PTR':
       return { name, ttl, type: data.type, data: data.target }
     case 'TXT':
-      return { name, ttl, type: 'TXT', data: data.text }
+      return { name, ttl, type: 'TXT', data: textChunks(data.text) }
+    case 'opaque':
+      return { name, ttl, type: data.recordType, data: data.value } as packet.Answer
     case 'SRV': {
       const { priority, weight, port, target } = data
       return { name, ttl, type: 'SRV', data: { priority, weight, port, target } }
@@ -122,7 +125,13 @@ function toPacket({ name, ttl, data }: DnsRecord): packet.Answer {
   }
 }
 
-/** A question as a query of this number. */
+/** A TXT record consists of strings of at most 255 bytes. */
+function textChunks(text: string): Buffer[] {
+  const bytes = Buffer.from(text)
+  return Array.from({ length: Math.max(1, Math.ceil(bytes.length / 255)) }, (_, i) => bytes.subarray(i * 255, (i + 1) * 255))
+}
+
+/** Encodes a query with this ID. */
 export function writeQuery(id: number, { name, type }: Question): Uint8Array {
   return packet.encode({
     type: 'query',
@@ -133,13 +142,13 @@ export function writeQuery(id: number, { name, type }: Question): Uint8Array {
   })
 }
 
-/** What a resolver answered; records of kinds that nobody here speaks of are left out. Undefined when it cannot be read. */
-export function readAnswer(bytes: Uint8Array): Answer | undefined {
+/** Decodes a resolver's response. Returns undefined if it is malformed. */
+export function readResponse(bytes: Uint8Array): DnsResponse | undefined {
   try {
     const buffer = asBuffer(bytes)
-    const { answers = [], flag_aa: authoritative } = packet.decode(buffer)
-    const code = codes[buffer.readUInt16BE(2) & 0xf] ?? 'SERVFAIL'
-    return { code, authoritative, answers: answers.flatMap(fromPacket), authorities: [], additionals: [] }
+    const { answers = [], authorities = [], flag_aa: authoritative } = packet.decode(buffer)
+    const code = responseCodes[buffer.readUInt16BE(2) & 0xf] ?? 'SERVFAIL'
+    return { code, authoritative, answers: answers.flatMap(fromPacket), authorities: authorities.flatMap(fromPacket), additionals: [] }
   } catch {
     return undefined
   }
@@ -159,14 +168,14 @@ function dataOf(record: packet.Answer): RecordData | undefined {
     case 'NS':
     case 'PTR':
       return { type: record.type, target: record.data }
-    case 'TXT':
-      return { type: 'TXT', text: [record.data].flat().map(String).join('') }
     case 'SRV': {
       const { priority = 0, weight = 0, port, target } = record.data
       return { type: 'SRV', priority, weight, port, target }
     }
-    default:
+    case 'OPT':
       return undefined
+    default:
+      return { type: 'opaque', recordType: record.type, value: record.data }
   }
 }
 

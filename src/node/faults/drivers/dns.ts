@@ -5,8 +5,8 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { DnsEffect } from '../../../base/pod-effects.js'
 import { frameOf, readFrames } from '../../dns/drivers/frames.js'
-import { readQuery, writeAnswer } from '../../dns/drivers/wire.js'
-import { type Answer, onlyCode, type Question } from '../../dns/message.js'
+import { readQuery, writeResponse } from '../../dns/drivers/wire.js'
+import { type DnsResponse, emptyResponse, type Question } from '../../dns/message.js'
 import type { Address } from '../../network/protocol.js'
 import { matchesWildcard } from '../wildcard.js'
 import type { FaultScope } from './scope.js'
@@ -57,11 +57,11 @@ function falsify(bytes: Uint8Array, { action, patterns = [] }: DnsEffect, protoc
   if (!query?.question) return undefined
   const name = query.question.name.toLowerCase()
   if (patterns.length > 0 && !patterns.some((pattern) => matchesWildcard(pattern.toLowerCase().replace(/\.$/, ''), name))) return undefined
-  return writeAnswer(query, action === 'error' ? onlyCode('SERVFAIL') : randomAnswer(query.question), protocol)
+  return writeResponse(query, action === 'error' ? emptyResponse('SERVFAIL') : randomAnswer(query.question), protocol)
 }
 
-function randomAnswer({ name, type }: Question): Answer {
-  if (type !== 'A' && type !== 'AAAA') return onlyCode('NOERROR')
+function randomAnswer({ name, type }: Question): DnsResponse {
+  if (type !== 'A' && type !== 'AAAA') return emptyResponse('NOERROR')
   const address = type === 'A' ? randomBytes(4).join('.') : Array.from({ length: 8 }, () => randomBytes(2).toString('hex')).join(':')
-  return { ...onlyCode('NOERROR'), answers: [{ name, ttl: 0, data: { type, address } }] }
+  return { ...emptyResponse('NOERROR'), answers: [{ name, ttl: 0, data: { type, address } }] }
 }

@@ -1,10 +1,12 @@
 /** Redirects connections to a pod's port through an HTTP/1 proxy, which applies abort, delay, replace and patch, in that order. */
+
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse, request as send } from 'node:http'
 import type { Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { mergePatch } from '../../../api/patch/merge-patch.js'
+import { readAtMost } from '../../../base/bytes.js'
 import type { HttpEffect } from '../../../base/pod-effects.js'
 import { matchesWildcard } from '../wildcard.js'
 import type { FaultScope } from './scope.js'
@@ -106,14 +108,9 @@ async function transform(message: IncomingMessage, effect: HttpEffect | undefine
 }
 
 async function readBody(message: IncomingMessage): Promise<Buffer> {
-  const chunks: Buffer[] = []
-  let size = 0
-  for await (const chunk of message) {
-    size += chunk.length
-    if (size > patchedBytesMax) throw new Error('the body is too large to patch')
-    chunks.push(chunk)
-  }
-  return Buffer.concat(chunks)
+  const body = await readAtMost(message, patchedBytesMax)
+  if (!body) throw new Error('the body is too large to patch')
+  return Buffer.from(body.buffer)
 }
 
 function jsonOrNull(bytes: Buffer) {

@@ -1,6 +1,6 @@
 /** The other ends of a packet fault, as nftables matches. Only parsed addresses and numbers get into a rule. */
 import { lookup } from 'node:dns/promises'
-import { canonicalCidr, canonicalIPv4, contains, parseCidr } from '../../network/ipam.js'
+import { canonicalCidr, canonicalIPv4, contains, ipv4Range } from '../../network/ipam.js'
 
 export interface Peer {
   /** An IPv4 address or range. */
@@ -21,7 +21,7 @@ export async function resolvePeers(peers: readonly string[] | undefined): Promis
 }
 
 export function isPeer(peers: readonly Peer[], address: string): boolean {
-  return peers.some(({ range }) => (range.includes('/') ? contains(parseCidr(range), address) : range === address))
+  return peers.some(({ range }) => (range.includes('/') ? contains(ipv4Range(range), address) : range === address))
 }
 
 const hasPort = 'meta l4proto { 6, 17 }'

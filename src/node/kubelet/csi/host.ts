@@ -1,5 +1,6 @@
-/** The port through which the kubelet reaches CSI drivers and its own records of their mounts. */
+/** The port through which the kubelet reaches CSI and DRA drivers, their files, and its own records of their mounts. */
 import type { Call, ServiceTable } from '../../runtime/message-table.js'
+import type { CdiSpecs } from '../dra/cdi.js'
 
 /** What may have been done for one volume of one pod. Paths are relative to the kubelet's directory. */
 export interface MountRecord {
@@ -20,6 +21,8 @@ export interface CsiHost {
   save(key: string, record: MountRecord | undefined): Promise<void>
   /** Removes a directory and its parent, each only if it is empty. */
   prune(path: string): Promise<void>
+  /** The CDI specs in these directories, in order. */
+  cdiSpecs(directories: readonly string[]): Promise<CdiSpecs>
   sha256(text: string): string
 }
 

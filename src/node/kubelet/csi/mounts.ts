@@ -7,14 +7,16 @@ import { codeOf, messageOf } from '../../../base/errors.js'
 import type { EventRecorder } from '../../../client/events.js'
 import { csiDrivers } from '../../../client/resources.js'
 import type { Attachments } from '../attachments.js'
+import { completeResize } from '../expansion.js'
+import type { PluginRegistry } from '../plugin-registry.js'
 import { type PodState, podReference } from '../pod-state.js'
-import type { VolumePlace } from '../volumes.js'
-import { expandIfPending } from './expansion.js'
+import type { MountedVolume } from '../volumes.js'
 import type { CsiHost, MountRecord } from './host.js'
 import type { NodeParts } from './node-info.js'
 import { Plugins } from './plugins.js'
 import {
   checkLifecycleMode,
+  commonFields,
   describeVolume,
   needsOwnership,
   type Publication,
@@ -41,14 +43,14 @@ export class CsiMounts {
   /** The last operation on each volume. CSI allows one at a time. */
   readonly #operations = new Map<string, Promise<void>>()
 
-  constructor(parts: CsiParts, host: CsiHost) {
-    this.plugins = new Plugins(parts, host)
+  constructor(parts: CsiParts, host: CsiHost, registry: PluginRegistry) {
+    this.plugins = new Plugins(parts, host, registry)
     this.#parts = parts
     this.#host = host
     this.#records = new Map(host.inherited)
   }
 
-  async setUp(state: PodState, podVolume: Volume, persistent: PersistentVolume | undefined): Promise<VolumePlace> {
+  async setUp(state: PodState, podVolume: Volume, persistent: PersistentVolume | undefined): Promise<MountedVolume> {
     const { objects, attachments, config } = this.#parts
     const described = describeVolume(state.pod, podVolume, persistent, this.#host)
     const { source, target } = described
@@ -111,11 +113,21 @@ export class CsiMounts {
     const volume = this.#published.get(key)
     if (!volume) return
     const plugin = await this.plugins.get(volume.source.driver)
-    const warn = (reason: string) => (error: unknown) =>
-      this.#parts.recorder.event(podReference(volume.pod), 'Warning', reason, `Volume "${volume.source.volumeHandle}": ${messageOf(error)}`)
+    const warn = (error: unknown) =>
+      this.#parts.recorder.event(
+        podReference(volume.pod),
+        'Warning',
+        'FailedMount',
+        `Volume "${volume.source.volumeHandle}": ${messageOf(error)}`,
+      )
     const republish = async () => plugin.call('NodePublishVolume', await publishRequestOf(this.#parts, volume, plugin))
-    if (volume.driverSpec.requiresRepublish) await republish().catch(warn('FailedMount'))
-    await expandIfPending(this.#parts, volume, plugin).catch(warn('VolumeResizeFailed'))
+    if (volume.driverSpec.requiresRepublish) await republish().catch(warn)
+    if (!volume.persistent || volume.readOnly || !plugin.supports('expand')) return
+    const grow = async (requiredBytes: number) => {
+      const common = await commonFields(this.#parts, volume, plugin, volume.source.nodeExpandSecretRef)
+      await plugin.call('NodeExpandVolume', { ...common, capacity: { requiredBytes } })
+    }
+    await completeResize(this.#parts, volume.pod, volume.persistent, 'resizer', grow)
   }
 
   /** A first call that the driver has refused needs no undoing, so the pod can be deleted even if the driver would refuse that too. */

@@ -1,9 +1,11 @@
 /** The CsiHost port on unix sockets and files. gRPC is loaded when the first driver appears. */
+
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
-import { lstat, mkdir, open, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises'
+import { lstat, mkdir, open, readdir, rm, rmdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
+import { writeAtomically } from '../../../kernel/drivers/atomic-write.js'
 import type { Call, ServiceTable } from '../../runtime/message-table.js'
 import type { CsiHost } from '../csi/host.js'
 
@@ -20,8 +22,7 @@ export function createCsiHost(directory: string): CsiHost {
     async save(key, record) {
       const file = join(records, `${key}.json`)
       if (!record) return rm(file, { force: true })
-      await writeFile(`${file}.new`, JSON.stringify(record), { flush: true })
-      await rename(`${file}.new`, file)
+      await writeAtomically(file, JSON.stringify(record), { flush: true })
       // A staging path whose mount is broken cannot be examined. Its driver must get the chance to repair it.
       for (const path of [record.staging, record.target && dirname(record.target)])
         if (path) await mkdir(join(directory, path), directoryOptions).catch(() => {})
@@ -29,6 +30,7 @@ export function createCsiHost(directory: string): CsiHost {
     async prune(path) {
       for (const each of [path, dirname(path)]) await rmdir(join(directory, each)).catch(() => {})
     },
+    cdiSpecs: async (directories) => (await import('./cdi-specs.js')).readCdiSpecs(directories),
     sha256: (text) => createHash('sha256').update(text).digest('hex'),
   }
 }

@@ -1,7 +1,7 @@
-/** Makes the keys of Pods that ask for certificates, and PKCS #10 requests (RFC 2986) which show that they are theirs. */
+/** Generates keys for podCertificate volumes, with PKCS #10 requests (RFC 2986) as proof of possession. */
 import { generateKeyPair, sign } from 'node:crypto'
 import { promisify } from 'node:util'
-import { derBits, derExplicit, derInteger, derOid, derSequence, derValue } from '../../../base/der.js'
+import { derBits, derExplicit, derInteger, derOid, derSequence, derValue } from '../../../pki/der.js'
 import type { CreatePodKey } from '../pod-certificates.js'
 
 const generate = promisify(generateKeyPair)
@@ -18,7 +18,7 @@ const ecdsa = (namedCurve: string, digest: string, oid: string) => ({
   algorithm: derSequence(derOid(oid)),
 })
 
-/** By their names in podCertificate volumes. */
+/** Keyed by the volume's keyType. */
 const kinds = {
   RSA3072: rsa(3072),
   RSA4096: rsa(4096),

@@ -1,4 +1,4 @@
-/** The real ports of a kubelet, as its configuration asks for them. */
+/** The kubelet's real dependencies, selected by its configuration. */
 
 import { networkSocketOf } from '../../../base/network-socket.js'
 import { nodeTransport } from '../../../client/drivers/node-kubeconfig.js'

@@ -7,7 +7,7 @@ import { put } from '../../../base/records.js'
 import { relayedSocket } from '../../../kernel/drivers/relayed-socket.js'
 import { type Dial, dialHost } from '../../network/drivers/dial.js'
 import type { Address } from '../../network/protocol.js'
-import type { Answer, HttpRequest, Prober } from '../probes.js'
+import type { HttpRequest, ProbeResult, Prober } from '../probes.js'
 
 const redirectsMax = 10
 const bodyBytesMax = 10 * 1024
@@ -15,30 +15,32 @@ const userAgent = 'kube-probe/1.36'
 
 type Connect = (address: Address) => Promise<Socket>
 
-/** A Prober whose connections are made by `dial`. It never rejects: every error is a failed check. */
+/** Creates a Prober that connects through `dial`. It never rejects: every error is a failed check. */
 export function createProber(dial: Dial = dialHost): Prober {
   /** Runs a check under its deadline, then closes its connections. */
   async function attempt(
     { host, port, timeoutMs }: Address & { readonly timeoutMs: number },
     messages: { readonly timeout: string; readonly errorPrefix: string },
-    check: (connect: Connect) => Promise<Answer>,
-  ): Promise<Answer> {
-    const over = new AbortController()
+    check: (connect: Connect) => Promise<ProbeResult>,
+  ): Promise<ProbeResult> {
+    const finished = new AbortController()
     const connect: Connect = async (address) => {
-      const socket = await dial(address, over.signal)
-      if (over.signal.aborted) socket.destroy()
-      over.signal.addEventListener('abort', () => socket.destroy())
+      const socket = await dial(address, finished.signal)
+      if (finished.signal.aborted) socket.destroy()
+      finished.signal.addEventListener('abort', () => socket.destroy())
       return socket
     }
     let timer: NodeJS.Timeout | undefined
-    const late = new Promise<Answer>((resolve) => (timer = setTimeout(resolve, timeoutMs, { ok: false, message: messages.timeout })))
+    const timedOut = new Promise<ProbeResult>(
+      (resolve) => (timer = setTimeout(resolve, timeoutMs, { ok: false, message: messages.timeout })),
+    )
     try {
-      return await Promise.race([check(connect), late])
+      return await Promise.race([check(connect), timedOut])
     } catch (error) {
       return { ok: false, message: messages.errorPrefix + dialError(error as Error, host, port) }
     } finally {
       clearTimeout(timer)
-      over.abort()
+      finished.abort()
     }
   }
   return {
@@ -61,7 +63,7 @@ export function createProber(dial: Dial = dialHost): Prober {
 
 const urlOf = ({ scheme, host, port, path }: HttpRequest): string => `${scheme}://${host}:${port}${path}`
 
-async function checkHttp(connect: Connect, first: HttpRequest): Promise<Answer> {
+async function checkHttp(connect: Connect, first: HttpRequest): Promise<ProbeResult> {
   let target = first
   for (let redirects = 0; redirects < redirectsMax; redirects++) {
     const response = await get(connect, target)
@@ -106,7 +108,7 @@ function healthCheckRequest(service: string): Buffer {
   return message
 }
 
-async function checkGrpc(connect: Connect, { host, port, service }: Address & { readonly service: string }): Promise<Answer> {
+async function checkGrpc(connect: Connect, { host, port, service }: Address & { readonly service: string }): Promise<ProbeResult> {
   const http2 = await import('node:http2')
   const socket = await connect({ host, port })
   const session = http2.connect(`http://${host}:${port}`, { createConnection: () => relayedSocket(socket) }).on('error', () => {})

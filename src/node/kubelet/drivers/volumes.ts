@@ -1,14 +1,16 @@
 /**
- * The Volumes port on files. Generated volumes are written as upstream's atomic writer does (pkg/volume/util/atomic_writer.go):
- * a new timestamped directory, then one rename of the `..data` link, so that a reader never sees half an update.
+ * The Volumes port on the local file system. Generated volumes are written like upstream's atomic writer
+ * (pkg/volume/util/atomic_writer.go): a new timestamped directory, then one rename of the `..data` link, so that a reader never sees a
+ * partial update.
  */
 import { randomBytes } from 'node:crypto'
 import { chmod, chown, lstat, mkdir, readdir, readFile, readlink, realpath, rename, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { removeTree } from '../../../kernel/drivers/user-namespace.js'
+import { prepareHostPath } from '../../runtime/drivers/host-path.js'
+import { locateNodePath } from '../../runtime/drivers/node-files.js'
 import type { VolumeFile, Volumes } from '../volumes.js'
 
-/** Volumes on this machine's file system. */
 export function createFileVolumes(): Volumes {
   return {
     async setUp(directory, content) {
@@ -18,8 +20,7 @@ export function createFileVolumes(): Volumes {
         case 'csi':
           throw new Error('this node has no driver for volumes of type csi: CSI drivers need the oci or cri runtime')
         case 'host':
-          if (content.managed && content.hostType === 'DirectoryOrCreate') await makeRoot(content.path, 0o777)
-          else await prepareHostPath(content.path, content.hostType)
+          await prepareHostPath(content.path, { type: content.hostType, shared: content.managed })
           // An attached cloud disk is a symbolic link.
           return content.managed && content.hostType === 'Directory' ? realpath(content.path) : content.path
         case 'empty':
@@ -28,7 +29,7 @@ export function createFileVolumes(): Volumes {
         case 'files':
           await makeRoot(directory, content.mode ?? 0o1777)
           await writeAtomically(directory, content.files, content.fsGroup)
-          // A file of the volume may already be there, to be mounted over.
+          // This fails harmlessly if the mount point is one of the volume's files.
           for (const path of content.mountPoints ?? []) await mkdir(join(directory, path), { recursive: true }).catch(() => {})
           return directory
       }
@@ -37,6 +38,11 @@ export function createFileVolumes(): Volumes {
       await mkdir(dirname(path), { recursive: true, mode: 0o750 })
       await writeFile(path, text)
       await chmod(path, 0o644)
+    },
+    locate: locateNodePath,
+    async link(path, target) {
+      await mkdir(dirname(path), { recursive: true, mode: 0o755 })
+      await symlink(target, path)
     },
     readFile: (path) => readFile(path, 'utf8').catch(() => ''),
     remove: removeTree,
@@ -55,37 +61,6 @@ async function makeReadable(path: string): Promise<void> {
   for (let at = path; first !== undefined && at.length >= first.length; at = dirname(at)) {
     const { mode } = await stat(at)
     if ((mode & 0o755) !== 0o755) await chmod(at, mode | 0o755)
-  }
-}
-
-/** What each hostPath type wants to find or has made (core/v1 HostPathType). */
-async function prepareHostPath(path: string, type: string): Promise<void> {
-  const found = await stat(path).catch(() => undefined)
-  const fail = (what: string) => {
-    throw new Error(`hostPath type check failed: ${path} is not a ${what}`)
-  }
-  switch (type) {
-    case 'DirectoryOrCreate':
-      if (!found) await mkdir(path, { recursive: true, mode: 0o755 })
-      else if (!found.isDirectory()) fail('directory')
-      return
-    case 'FileOrCreate':
-      if (!found) await writeFile(path, '', { mode: 0o644 })
-      else if (!found.isFile()) fail('file')
-      return
-    case 'Directory':
-      return found?.isDirectory() ? undefined : fail('directory')
-    case 'File':
-      return found?.isFile() ? undefined : fail('file')
-    case 'Socket':
-      return found?.isSocket() ? undefined : fail('socket file')
-    case 'CharDevice':
-      return found?.isCharacterDevice() ? undefined : fail('character device')
-    case 'BlockDevice':
-      return found?.isBlockDevice() ? undefined : fail('block device')
-    default:
-      // As container runtimes do for a source that is not there.
-      if (!found) await mkdir(path, { recursive: true, mode: 0o755 })
   }
 }
 
@@ -122,7 +97,7 @@ async function tryChown(path: string, user: number, group = -1): Promise<boolean
   )
 }
 
-/** The names a user sees are links through ..data: made for new ones, removed for those that are gone. */
+/** Creates the user-visible links through ..data for new names, and removes the links of deleted names. */
 async function linkVisible(directory: string, names: ReadonlySet<string>): Promise<void> {
   for (const name of names) await symlink(join('..data', name), join(directory, name)).catch(() => {})
   for (const name of await readdir(directory)) {

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { keepAlive } from '../../../base/keep-alive.js'
 import type { PodRoute } from '../../../base/pod-route.js'
-import { contains, parseCidr } from '../ipam.js'
+import { contains, ipv4Range } from '../ipam.js'
 import type { Address } from '../protocol.js'
 import { dialPodNetwork } from './client.js'
 import { openPortMap } from './port-map.js'
@@ -39,7 +39,7 @@ export function nodeDialer(socket: string, node: string): Dial {
 export function controlPlaneDialer(route: PodRoute): Dial {
   if ('portMap' in route) return loopbackDialer(route.portMap)
   const { socket, ranges } = route
-  const cidrs = ranges.map(parseCidr)
+  const cidrs = ranges.map(ipv4Range)
   return async ({ host, port }, signal) => {
     const inside = (await lookup(host, { all: true })).find(({ address }) => cidrs.some((cidr) => contains(cidr, address)))
     return inside ? dialPodNetwork(socket, { host: inside.address, port }, signal) : dialHost({ host, port }, signal)

@@ -3,9 +3,11 @@
  * host needs no route or firewall rule. Neither is allowed to reach the host's loopback.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { accessSync, constants } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { messageOf } from '../../../base/errors.js'
+import { findTool, toolPath } from '../../../kernel/drivers/host-tools.js'
 import { ip } from './commands.js'
 
 export const uplink = 'uplink'
@@ -21,7 +23,7 @@ const programs: Readonly<Record<string, (namespace: string) => string[]>> = {
     uplink,
   ],
   pasta: (namespace) => [
-    ...`--foreground --quiet --stderr --runas 0 -4 -I ${uplink} -a ${subnet}.100 -n 24 -g ${subnet}.2 --no-map-gw --no-dhcp`.split(' '),
+    ...`--foreground --quiet --runas 0 -4 -I ${uplink} -a ${subnet}.100 -n 24 -g ${subnet}.2 --no-map-gw --no-dhcp`.split(' '),
     ...'-t none -u none -T none -U none --no-netns-quit --netns-only --netns'.split(' '),
     namespace,
   ],
@@ -41,7 +43,8 @@ export async function openEgress(namespace: string): Promise<Egress> {
   }
   const problems: string[] = []
   for (const [program, argsFor] of Object.entries(programs)) {
-    const launch = () => start(namespace, program, argsFor(namespace))
+    const startAt = (path: string) => start(namespace, program, argsFor(path))
+    const launch = () => (program === 'pasta' ? withProcPath(namespace, startAt) : startAt(namespace))
     try {
       return keepRunning(await launch(), launch)
     } catch (error) {
@@ -49,6 +52,23 @@ export async function openEgress(namespace: string): Promise<Egress> {
     }
   }
   return { problem: problems.join('; ') || 'neither slirp4netns nor pasta is installed', close() {} }
+}
+
+/**
+ * The AppArmor profile of pasta lets it open a namespace as /proc/PID/ns/net, but not in the data directory. The process must have no
+ * capabilities, because older versions of pasta cannot inspect one that has more than they keep.
+ */
+async function withProcPath<T>(namespace: string, use: (path: string) => Promise<T>): Promise<T> {
+  if (!findTool('setpriv')) return use(namespace)
+  const command = ['setpriv', '--bounding-set=-all', '--inh-caps=-all', 'sh', '-c', 'echo; read line']
+  const holder = spawn('nsenter', [`--net=${namespace}`, ...command], { stdio: 'pipe', env: { PATH: toolPath() } })
+  try {
+    const hasEntered = await Promise.race([once(holder.stdout, 'data').then(() => true), once(holder, 'close').then(() => false)])
+    if (!hasEntered) throw new Error('cannot enter the network namespace of the router')
+    return await use(`/proc/${holder.pid}/ns/net`)
+  } finally {
+    holder.kill('SIGKILL')
+  }
 }
 
 function keepRunning(first: ChildProcess, launch: () => Promise<ChildProcess>): Egress {

@@ -2,9 +2,9 @@
  * One node's network namespace. Each pod has a routed veth pair with a /32 address. There is no bridge, so all pod traffic
  * passes the node's nftables rules without the br_netfilter module.
  */
-import { nodeTable, type PodPorts, shortHash } from '../node-tables.js'
+import { loadBalancerRange, nodeTable, type PodPorts, shortHash } from '../node-tables.js'
 import type { BindFailure, NodeAddresses, NodeRules } from '../protocol.js'
-import { batched, createNamespace, ip, tableWriter } from './commands.js'
+import { batched, createNamespace, ip, runIn, tableWriter } from './commands.js'
 import { type ComponentPortsOptions, openComponentPorts } from './component-ports.js'
 import { clearStaleFlows, type UdpEndpoints } from './conntrack.js'
 import { healthCheckServer } from './health-checks.js'
@@ -40,6 +40,13 @@ const childEnd = (address: string, gateway: string): string[] => [
   `neigh replace ${gateway} lladdr ${parentMac} dev eth0 nud permanent`,
   `route add default via ${gateway} dev eth0 onlink`,
 ]
+
+/** The route to the load balancers is more specific than the pod's own 127.0.0.0/8, and needs route_localnet. */
+async function configurePod(namespace: string, address: string, nodeIp: string): Promise<void> {
+  const commands = [...childEnd(address, nodeIp), `route add table local ${loadBalancerRange} via ${nodeIp} dev eth0 onlink src ${address}`]
+  const script = 'echo 1 >/proc/sys/net/ipv4/conf/eth0/route_localnet && exec ip -batch -'
+  await runIn(namespace, ['sh', '-c', script], `${commands.join('\n')}\n`)
+}
 
 /** Adds veth pairs in batches. If a batch fails, each pair is retried alone, replacing a link that a predecessor left. */
 function linkAdder(namespace: string): (link: string, commands: string[]) => Promise<void> {
@@ -80,7 +87,7 @@ export async function openNodeNetwork(directory: string, router: Router, address
     sockets,
     async connectPod(podLink, address, pid) {
       await addLink(podLink, parentEnd(podLink, addresses.ip, address, pid))
-      await ip(`/proc/${pid}/ns/net`, childEnd(address, addresses.ip))
+      await configurePod(`/proc/${pid}/ns/net`, address, addresses.ip)
       // The helper's start must not count against the timeout of the pod's first probe.
       sockets.prepare()
     },

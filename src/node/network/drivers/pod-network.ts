@@ -5,12 +5,14 @@
 import { EventEmitter, once } from 'node:events'
 import { mkdir } from 'node:fs/promises'
 import type { Socket } from 'node:net'
+import { hostName } from '../../../base/cluster-names.js'
 import type { SandboxConfig } from '../../runtime/runtime.js'
-import { canonicalIPv4, contains, parseCidr } from '../ipam.js'
+import { canonicalIPv4, contains, ipv4Range } from '../ipam.js'
 import { isAnyAddress, podInterface } from '../node-tables.js'
 import type {
   BindFailure,
   DialTarget,
+  NetworkQueries,
   NetworkRequests,
   NodeAddresses,
   NodeRules,
@@ -19,6 +21,7 @@ import type {
   PortMapping,
   PublishedPort,
 } from '../protocol.js'
+import { IngressPorts } from './ingress-ports.js'
 import { type NamespaceSockets, namespaceSockets } from './namespace-sockets.js'
 import { type NodeNetwork, openNodeNetwork } from './node-network.js'
 import { createPublishedPorts } from './published-ports.js'
@@ -64,11 +67,15 @@ export class PodNetwork {
   readonly #down = new Set<string>()
   readonly #pods = new Map<string, AttachedPod>()
   readonly #published = createPublishedPorts((target) => this.#socketsFor(target))
+  readonly #ingress: IngressPorts
   readonly #events = new EventEmitter().setMaxListeners(0)
   readonly #handlers: NetworkHandlers = {
     rules: (rules) => this.#setRules(rules),
     nodeDown: ({ node }) => this.#setDown(node),
     hostPorts: (params) => this.#setHostPorts(params),
+    ingressPorts: ({ ports }) => this.#ingress.set(ports).then(() => []),
+    ingressClient: async ({ sourcePort }) => this.#ingress.clientOf(sourcePort),
+    exchange: (params) => this.#exchange(params),
   }
   #server: { close(): void } | undefined
 
@@ -76,7 +83,15 @@ export class PodNetwork {
     this.#directory = directory
     this.#config = config
     this.#router = router
-    this.warnings = router.egressProblem ? [`Pods cannot reach addresses outside the cluster: ${router.egressProblem}`] : []
+    this.#ingress = new IngressPorts({
+      router,
+      nodes: () => this.nodes(),
+      hasHostNetworkPods: (node) => [...this.#pods.values()].some(({ config }) => config.node === node && config.hostNetwork),
+    })
+    this.warnings = [
+      ...(router.egressProblem ? [`Pods cannot reach addresses outside the cluster: ${router.egressProblem}`] : []),
+      ...(router.hostProblem ? [`Pods cannot reach ${hostName}: ${router.hostProblem}`] : []),
+    ]
   }
 
   async start(): Promise<void> {
@@ -164,6 +179,7 @@ export class PodNetwork {
   /** The namespaces themselves go away with the server's mounts. */
   async close(): Promise<void> {
     this.#server?.close()
+    this.#ingress.close()
     this.#router.close()
     for (const { sockets } of this.#pods.values()) sockets.close()
     await Promise.all([this.#published, ...this.#nodes.values()].map((part) => part.close()))
@@ -171,8 +187,23 @@ export class PodNetwork {
 
   #socketsFor({ node, host }: DialTarget): NamespaceSockets {
     // Only nodes translate Service addresses.
-    const name = node ?? (contains(parseCidr(this.#config.serviceCidr), host) ? this.#firstLiveNode() : undefined)
+    const name = node ?? (contains(ipv4Range(this.#config.serviceCidr), host) ? this.#firstLiveNode() : undefined)
     return (this.#nodes.get(name ?? '') ?? this.#router).sockets
+  }
+
+  async #exchange({ host, port, datagram, timeoutMs }: NetworkQueries['exchange']): Promise<string> {
+    const { sockets } = this.#nodes.get(this.#firstLiveNode() ?? '') ?? this.#router
+    const socket = await sockets.bindUdp({ host: '0.0.0.0', port: 0 })
+    try {
+      const signal = AbortSignal.timeout(timeoutMs)
+      socket.connect(port, host)
+      await once(socket, 'connect', { signal })
+      socket.send(Buffer.from(datagram, 'base64'))
+      const [reply] = await once(socket, 'message', { signal })
+      return reply.toString('base64')
+    } finally {
+      socket.close()
+    }
   }
 
   #firstLiveNode(): string | undefined {
@@ -194,7 +225,7 @@ export class PodNetwork {
     })
     if (this.#nodes.get(name) === node) return node
     this.#nodes.set(name, node)
-    await Promise.all([...this.#nodeListeners].map((listener) => listener(node)))
+    await Promise.all([this.#ingress.sync(), ...[...this.#nodeListeners].map((listener) => listener(node))])
     return node
   }
 

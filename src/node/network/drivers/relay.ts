@@ -2,25 +2,38 @@
 
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { connect, createServer, type Socket } from 'node:net'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { keepAlive } from '../../../base/keep-alive.js'
 import { resetSocket, wasReset } from '../../../base/tcp-reset.js'
 import type { Address } from '../protocol.js'
 import type { NamespaceSockets } from './namespace-sockets.js'
 
-type Sockets = Omit<NamespaceSockets, 'prepare' | 'close'>
+interface Sockets extends Pick<NamespaceSockets, 'listen' | 'bindUdp'> {
+  /** Only the host's sockets can choose their `source` address. */
+  connect(address: Address, source?: string): Promise<Socket>
+}
 
-/** Where a relay leads at the moment. */
-export type Destination = () => { readonly sockets: Sockets; readonly address: Address }
+export interface RelayTarget {
+  readonly sockets: Sockets
+  readonly address: Address
+  readonly source?: string
+}
+
+/** Where a relay leads for this client at the moment. Undefined refuses the client. */
+export type Destination = (client: Address) => RelayTarget | undefined | Promise<RelayTarget | undefined>
 
 export interface Relay {
   close(): void
 }
 
+interface BoundRelay extends Relay {
+  readonly port: number
+}
+
 /** The namespace of this process. */
 export const hostSockets: Sockets = {
-  async connect({ host, port }) {
-    const socket = connect({ host, port, allowHalfOpen: true, noDelay: true })
+  async connect({ host, port }, source) {
+    const socket = connect({ host, port, allowHalfOpen: true, noDelay: true, ...(source ? { localAddress: source } : {}) })
     await once(socket, 'connect')
     return socket
   },
@@ -62,19 +75,21 @@ export function splice(a: Socket, b: Socket): void {
   copy(b, a)
 }
 
-export async function relayTcp(from: Sockets, at: Address, destination: Destination): Promise<Relay> {
+export async function relayTcp(from: Sockets, at: Address, destination: Destination): Promise<BoundRelay> {
   const server = await from.listen(at)
-  return server.on('connection', async (client) => {
+  server.on('connection', async (client) => {
     client.allowHalfOpen = true
     client.setNoDelay(true)
     client.on('error', () => {})
     try {
-      const { sockets, address } = destination()
-      splice(client, await sockets.connect(address))
+      const to = await destination({ host: client.remoteAddress ?? '', port: client.remotePort ?? 0 })
+      if (to) splice(client, await to.sockets.connect(to.address, to.source))
+      else resetSocket(client)
     } catch {
       resetSocket(client)
     }
   })
+  return { port: (server.address() as AddressInfo).port, close: () => void server.close() }
 }
 
 const udpIdleMs = 60_000
@@ -88,16 +103,17 @@ interface Flow {
 }
 
 /** With `oneReply`, as for DNS, a flow ends as soon as each of its datagrams has a reply. */
-export async function relayUdp(from: Sockets, at: Address, destination: Destination, { oneReply = false } = {}): Promise<Relay> {
+export async function relayUdp(from: Sockets, at: Address, destination: Destination, { oneReply = false } = {}): Promise<BoundRelay> {
   const server = await from.bindUdp(at)
   const flows = new Map<string, Flow>()
+  let isClosed = false
   function drop(key: string): void {
     const flow = flows.get(key)
     flows.delete(key)
     clearTimeout(flow?.idle)
     flow?.socket.then((socket) => socket.close()).catch(() => {})
   }
-  function start(key: string, client: RemoteInfo, { sockets, address }: ReturnType<Destination>): Flow {
+  function start(key: string, client: RemoteInfo, { sockets, address, source }: RelayTarget): Flow {
     if (flows.size >= udpFlowsMax) drop(flows.keys().next().value as string)
     const reply = (message: Buffer) => {
       if (flows.get(key) !== flow) return
@@ -105,24 +121,27 @@ export async function relayUdp(from: Sockets, at: Address, destination: Destinat
       flow.idle.refresh()
       if (--flow.unanswered === 0 && oneReply) drop(key)
     }
-    const bound = sockets.bindUdp({ host: address.host.startsWith('127.') ? '127.0.0.1' : '0.0.0.0', port: 0 })
+    const bound = sockets.bindUdp({ host: source ?? (address.host.startsWith('127.') ? '127.0.0.1' : '0.0.0.0'), port: 0 })
     const idle = setTimeout(drop, udpIdleMs, key).unref()
     const flow: Flow = { socket: bound.then((socket) => socket.on('message', reply)), idle, unanswered: 0 }
     flows.set(key, flow)
     return flow
   }
-  server.on('message', (message, client) => {
+  server.on('message', async (message, client) => {
     // Source port 0 is legal, but sending to it throws.
     if (client.port === 0) return
     const key = `${client.address}:${client.port}`
-    const to = destination()
+    const to = await Promise.resolve(destination({ host: client.address, port: client.port })).catch(() => undefined)
+    if (!to || isClosed) return
     const flow = flows.get(key) ?? start(key, client, to)
     flow.unanswered++
     flow.idle.refresh()
     flow.socket.then((socket) => socket.send(message, to.address.port, to.address.host, () => {})).catch(() => drop(key))
   })
   return {
+    port: server.address().port,
     close() {
+      isClosed = true
       for (const key of flows.keys()) drop(key)
       server.close()
     },

@@ -1,7 +1,10 @@
 /** The router: the network namespace that connects the nodes to each other, to the control plane on the host, and to the outside. */
+import { routerAddresses } from '../../../base/cluster-names.js'
+import { messageOf } from '../../../base/errors.js'
 import type { Address, PodNetworkConfig } from '../protocol.js'
 import { createNamespace, ip, tableWriter } from './commands.js'
 import { openEgress, uplink } from './egress.js'
+import { openHostAccess } from './host-access.js'
 import { type NamespaceSockets, namespaceSockets } from './namespace-sockets.js'
 import { type Destination, hostSockets, relayTcp, relayUdp } from './relay.js'
 
@@ -12,17 +15,20 @@ export interface Router {
   readonly apiServers: readonly Address[]
   readonly sockets: NamespaceSockets
   readonly egressProblem: string | undefined
+  /** Why pods cannot reach the host. */
+  readonly hostProblem: string | undefined
   close(): void
 }
 
 /** Routers do not forward link-local addresses. This also keeps pods from a cloud host's metadata service. */
 const linkLocal = '169.254.0.0/16'
 
-export async function openRouter(namespace: string, { gateway, ranges, apiServers, dns }: PodNetworkConfig): Promise<Router> {
+export async function openRouter(namespace: string, config: PodNetworkConfig): Promise<Router> {
+  const { gateway, ranges, apiServers, dns, hostLoopbackPorts = [] } = config
   await createNamespace(namespace)
   await ip(namespace, [
     'link set lo up',
-    ...[gateway, ...(dns ? [dns.ip] : [])].map((address) => `addr add ${address}/32 dev lo`),
+    ...[gateway, routerAddresses.ingress, ...(dns ? [dns.ip] : [])].map((address) => `addr add ${address}/32 dev lo`),
     ...[...ranges, linkLocal].map((range) => `route replace unreachable ${range} metric 1000`),
   ])
   const sockets = namespaceSockets(namespace)
@@ -44,14 +50,21 @@ export async function openRouter(namespace: string, { gateway, ranges, apiServer
       chains: { 'nat-postrouting': { hook: 'nat hook postrouting priority 100', rules: [`oifname "${uplink}" masquerade`] } },
     }),
   ])
+  // It chooses free ports, so it comes after the fixed ones.
+  let hostProblem: string | undefined
+  const hostRelays = await openHostAccess(namespace, sockets, hostLoopbackPorts).catch((error) => {
+    hostProblem = messageOf(error)
+    return []
+  })
   return {
     namespace,
     gateway,
     apiServers,
     sockets,
     egressProblem: egress.problem,
+    hostProblem,
     close() {
-      for (const part of [egress, sockets, ...relays]) part.close()
+      for (const part of [egress, sockets, ...relays, ...hostRelays]) part.close()
     },
   }
 }

@@ -8,10 +8,12 @@ import { createServer } from 'node:http'
 import type { Socket } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { messageOf } from '../../../base/errors.js'
-import type { BindFailure, DialTarget, NetworkRequests } from '../protocol.js'
+import type { BindFailure, DialTarget, NetworkQueries, NetworkRequests } from '../protocol.js'
 import { afterEnd, splice } from './relay.js'
 
-export type NetworkHandlers = { readonly [Name in keyof NetworkRequests]: (params: NetworkRequests[Name]) => Promise<BindFailure[]> }
+export type NetworkHandlers = { readonly [Name in keyof NetworkRequests]: (params: NetworkRequests[Name]) => Promise<BindFailure[]> } & {
+  readonly [Name in keyof NetworkQueries]: (params: NetworkQueries[Name]) => Promise<string>
+}
 
 export async function serveNetwork(
   path: string,
@@ -21,7 +23,7 @@ export async function serveNetwork(
   const server = createServer(async (request, response) => {
     if (request.method === 'GET') return response.flushHeaders()
     try {
-      const handler = handlers[request.url?.slice(1) as keyof NetworkRequests]
+      const handler = handlers[request.url?.slice(1) as keyof NetworkHandlers]
       response.end(JSON.stringify(await handler((await json(request)) as never)))
     } catch (error) {
       response.writeHead(500).end(messageOf(error))

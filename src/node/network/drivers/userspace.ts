@@ -1,7 +1,7 @@
 /**
- * The Forwarder port with ordinary sockets: a listener for each address of the table, a second connection for each
- * accepted one. Works without root and everywhere; costs two copies through this thread. A client's address is kept when
- * it is a loopback address, as all addresses of this network are.
+ * The Forwarder port as a userspace proxy: one listener for each address in the table, and one outgoing connection for each accepted one.
+ * It needs no root and works on every OS, at the cost of two copies through this thread. The client's source address is preserved if it is
+ * a loopback address, as all addresses of this network are.
  */
 
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
@@ -17,7 +17,7 @@ import { splice } from './relay.js'
 const connectTimeoutMs = 5_000
 const attemptsMax = 3
 const udpIdleMs = 60_000
-/** UDP clients of one address at a time; more are dropped, as a full conntrack table does. */
+/** The maximum number of UDP clients per address. Datagrams from further clients are dropped, as with a full conntrack table. */
 const udpClientsMax = 4_096
 
 interface Listener {
@@ -28,7 +28,7 @@ interface Listener {
 }
 
 export interface UserspaceOptions {
-  /** Milliseconds, monotonic. */
+  /** A monotonic clock in milliseconds. */
   readonly now: () => number
   /** Directory of the port map, on hosts that need one. */
   readonly portMap?: string | undefined
@@ -121,7 +121,7 @@ async function listenTcp(forward: Forward, routing: Routing, connections: Set<So
   return listener
 }
 
-/** Connects to an endpoint, to another when that fails, and joins the two. */
+/** Connects to an endpoint, trying others on failure, and splices it to the client. */
 async function serveTcp(client: Socket, listener: Listener, { balancer, now, ports }: Routing): Promise<void> {
   const clientIp = client.remoteAddress ?? ''
   const failed = new Set<Target>()
@@ -178,7 +178,7 @@ async function listenUdp(forward: Forward, { balancer, now, ports }: Routing): P
   const listener: Listener = {
     forward,
     boundPort: () => server.address().port,
-    /** A client whose endpoint is gone goes to another with its next datagram (upstream clears conntrack for that). */
+    /** Drops clients whose endpoint is gone, so that their next datagram picks a new one. Upstream clears conntrack entries for this. */
     update() {
       for (const [key, { target }] of clients)
         if (!listener.forward.targets.some(({ ip, port }) => ip === target.ip && port === target.port)) drop(key)

@@ -1,4 +1,4 @@
-/** The real port of a proxy, as its configuration asks for it. */
+/** The proxy's real dependencies, selected by its configuration. */
 import { nodeTransport } from '../../../client/drivers/node-kubeconfig.js'
 import { connectNetwork } from '../../network/drivers/client.js'
 import { createUserspaceForwarder } from '../../network/drivers/userspace.js'

@@ -1,4 +1,4 @@
-/** The Runtime that a kubelet's configuration names; a thread loads that one only. */
+/** Opens the runtime that a kubelet's configuration selects. Only that runtime's modules are loaded. */
 import type { Clock } from '../../../base/clock.js'
 import type { Random } from '../../../base/random.js'
 import type { Runtime } from '../runtime.js'

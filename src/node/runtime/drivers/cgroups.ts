@@ -1,15 +1,15 @@
 /**
- * Control groups (v1 and v2) for the CPU and memory limits of pods and containers. They need root, or a cgroup v2 subtree that systemd
- * has delegated. The groups of one runtime server are below a directory named after its process, so that leftovers can be found.
+ * Control groups (v1 and v2) for the CPU, memory and process limits of pods and containers. They need root, or a cgroup v2 subtree that
+ * systemd has delegated. The groups of one runtime server are below a directory named after its process, so that leftovers can be found.
  */
 import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
-import type { ContainerResources, ContainerStats, Mount } from '../runtime.js'
-import { anchorGroup, groupsOf, removeDeadGroups, removeGroup } from './stragglers.js'
+import type { ContainerResources, ContainerStats, Mount, SandboxConfig } from '../runtime.js'
+import { anchorGroup, removeDeadGroups, removeGroup, serverGroupName } from './stragglers.js'
 
-type Controller = 'cpu' | 'cpuacct' | 'memory'
+type Controller = 'cpu' | 'cpuacct' | 'memory' | 'pids' | 'io'
 type Setting = readonly [Controller, string, string | number]
 type Usage = Omit<ContainerStats, 'id' | 'podUid' | 'name'>
 /** Reads the number in a file, or the one that follows `key` in it. */
@@ -18,7 +18,7 @@ type Counter = (controller: Controller, file: string, key?: string) => number
 /** The files that differ between cgroup versions. */
 interface Version {
   readonly members: string
-  settings(resources: ContainerResources): readonly Setting[]
+  settings(resources: ContainerResources, weightOf: (shares: number) => number): readonly Setting[]
   /** Written where the kernel has them: no swap, and an OOM kill takes the whole container, as under upstream's kubelet. */
   readonly defaults: readonly Setting[]
   readonly events: string
@@ -31,9 +31,13 @@ export interface Hierarchy {
   readonly places: readonly { readonly controller: Controller; readonly directory: string; readonly mountPoint: string }[]
 }
 
+export type PodLimits = Pick<SandboxConfig, 'resources' | 'pidsLimit'>
+
 export interface ControlGroups {
-  /** Creates a child group. */
+  /** Creates a container's group. */
   make(id: string, resources: ContainerResources): ContainerGroup
+  /** Creates a group for those of a pod's containers. */
+  makePod(id: string, limits: PodLimits): ContainerGroup
 }
 
 /** A container's group, or a pod's with those of its containers below it. */
@@ -63,6 +67,16 @@ export const sharesOf = ({ cpuRequestMillis = 0 }: ContainerResources): number =
 export const quotaOf = ({ cpuLimitMillis }: ContainerResources): number | undefined =>
   cpuLimitMillis === undefined ? undefined : Math.max((cpuLimitMillis * periodMicroseconds) / 1000, 1000)
 
+/** Shares as a cgroup v2 weight from 1 to 10000. The kubelet converts those of a pod linearly. */
+export const podWeightOf = (shares: number): number => 1 + Math.floor(((shares - sharesMin) * 9999) / (sharesMax - sharesMin))
+
+/** runc and crun use a curve that also maps the default of 1024 shares to the default weight of 100. */
+export function containerWeightOf(shares: number): number {
+  if (shares <= sharesMin || shares >= sharesMax) return podWeightOf(shares)
+  const bits = Math.log2(shares)
+  return Math.ceil(10 ** ((bits * (bits + 125)) / 612 - 7 / 34))
+}
+
 const versions: Readonly<Record<1 | 2, Version>> = {
   1: {
     // Unlike cgroup.procs, this takes no machine-wide lock when a thread moves itself.
@@ -84,9 +98,8 @@ const versions: Readonly<Record<1 | 2, Version>> = {
   },
   2: {
     members: 'cgroup.procs',
-    settings: (resources) => [
-      // Shares of 2 to 262144 as weights of 1 to 10000.
-      ['cpu', 'cpu.weight', 1 + Math.floor(((sharesOf(resources) - sharesMin) * 9999) / (sharesMax - sharesMin))],
+    settings: (resources, weightOf) => [
+      ['cpu', 'cpu.weight', weightOf(sharesOf(resources))],
       ['cpu', 'cpu.max', `${quotaOf(resources) ?? 'max'} ${periodMicroseconds}`],
       ['memory', 'memory.max', resources.memoryLimitBytes ?? 'max'],
     ],
@@ -113,7 +126,7 @@ export function findHierarchy(subtree = '/'): Hierarchy | undefined {
     .split('\n')
     .map((line) => line.split(' '))
   const own = readText('/proc/self/cgroup')
-  const places = (['memory', 'cpu', 'cpuacct'] as const).flatMap((controller) => {
+  const places = (['memory', 'cpu', 'cpuacct', 'pids'] as const).flatMap((controller) => {
     const mountPoint = mounts.find(([, , type, flags]) => type === 'cgroup' && flags?.split(',').includes(controller))?.[1]
     if (mountPoint === undefined) return []
     const below = join(mountPoint, new RegExp(`^\\d+:(?:[^:]*,)?${controller}(?:,[^:]*)?:(.*)$`, 'm').exec(own)?.[1] ?? '')
@@ -125,7 +138,8 @@ export function findHierarchy(subtree = '/'): Hierarchy | undefined {
   if (mountPoint === undefined) return undefined
   const directory = join(mountPoint, subtree)
   const offered = readText(join(directory, 'cgroup.controllers')).split(/\s/)
-  const controllers = (['memory', 'cpu'] as const).filter((controller) => offered.includes(controller))
+  // io sets no limit here. It only counts disk operations.
+  const controllers = (['memory', 'cpu', 'pids', 'io'] as const).filter((controller) => offered.includes(controller))
   if (!controllers.includes('memory')) return undefined
   return { version: 2, places: controllers.map((controller) => ({ controller, directory, mountPoint })) }
 }
@@ -148,23 +162,27 @@ function writeSettings(group: Hierarchy, settings: readonly Setting[]): void {
     if (existsSync(pathIn(group, controller, file))) writeFileSync(pathIn(group, controller, file), String(value))
 }
 
-function createGroup(parent: Hierarchy, id: string, resources: ContainerResources): ContainerGroup {
+const pidsSetting = (limit: number | undefined): Setting => ['pids', 'pids.max', limit ?? 'max']
+
+/** A parent group holds other groups, and no processes. */
+function createGroup(parent: Hierarchy, id: string, { resources = {}, pidsLimit }: PodLimits, isParent: boolean): ContainerGroup {
+  const weightOf = isParent ? podWeightOf : containerWeightOf
   const own = createChild(parent, id)
   const version = versions[own.version]
   const distinct = [...new Map(own.places.map((place) => [place.directory, place])).values()]
   const read: Counter = (controller, file, key) =>
     Number(new RegExp(`^${key ? `${key} ` : ''}(\\d+)`, 'm').exec(readText(pathIn(own, controller, file)))?.[1] ?? 0)
   const write = (settings: readonly Setting[]) => writeSettings(own, settings)
-  write([...version.defaults, ...version.settings(resources)])
+  // An OOM kill takes only one container.
+  const defaults = version.defaults.filter(([, file]) => !isParent || file !== 'memory.oom.group')
+  write([...defaults, ...version.settings(resources, weightOf), pidsSetting(pidsLimit)])
   return {
     joining: distinct.map(({ directory }) => join(directory, version.members)),
     mounts: distinct.map(({ directory, mountPoint }) => ({ hostPath: directory, containerPath: mountPoint, readOnly: true })),
-    make(name, limits) {
-      // This is a pod's group, and an OOM kill takes only one of its containers.
-      write([['memory', 'memory.oom.group', 0]])
-      return createGroup(own, name, limits)
-    },
-    update: (wanted) => write(version.settings(wanted)),
+    // A container sees only its own group, so the pod's pids limit is repeated there.
+    make: (name, limits) => createGroup(own, name, { resources: limits, pidsLimit }, false),
+    makePod: (name, limits) => createGroup(own, name, limits, true),
+    update: (wanted) => write(version.settings(wanted, weightOf)),
     hasKilled: () => read('memory', version.events, 'oom_kill') > 0,
     usage: () => version.usage(read),
     remove() {
@@ -174,16 +192,16 @@ function createGroup(parent: Hierarchy, id: string, resources: ContainerResource
 }
 
 /** Creates or updates a group whose children another program manages. */
-export function configureParentGroup(parent: Hierarchy, name: string, resources: ContainerResources): Hierarchy {
+export function configureParentGroup(parent: Hierarchy, name: string, { resources = {}, pidsLimit }: PodLimits): Hierarchy {
   const own = createChild(parent, name)
-  writeSettings(own, versions[own.version].settings(resources))
+  writeSettings(own, [...versions[own.version].settings(resources, podWeightOf), pidsSetting(pidsLimit)])
   return own
 }
 
 /** Creates the top group of the server whose pid on the host is `owner`. Throws if the hierarchy is not writable. */
 export function createControlGroups(hierarchy: Hierarchy, owner: number): ControlGroups {
   // With the default weight, all pods together would compete like one thread on a busy machine.
-  return createGroup(hierarchy, groupsOf(owner), { cpuRequestMillis: availableParallelism() * 1000 })
+  return createGroup(hierarchy, serverGroupName(owner), { resources: { cpuRequestMillis: availableParallelism() * 1000 } }, true)
 }
 
 /** Control groups for a server in the host's PID namespace; undefined where it cannot create any. */

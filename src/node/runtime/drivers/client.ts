@@ -1,6 +1,6 @@
 /**
- * The Runtime port over the runtime server's socket: what a kubelet's thread holds. It reconnects by itself; while nobody
- * answers, calls fail as RuntimeDown, and 'up' tells the kubelet to look again at what is there.
+ * The kubelet's client for the runtime server's socket. It implements the Runtime port and reconnects automatically. While the server is
+ * unreachable, calls fail with RuntimeDown. After a reconnect, an 'up' event makes the kubelet relist.
  */
 import { connect, type Socket } from 'node:net'
 import { CodedError, fromWire, messageOf, type WireError } from '../../../base/errors.js'
@@ -22,7 +22,7 @@ interface Pending {
 
 const reconnectDelayMs = 100
 
-/** A Runtime that speaks to the server at this socket on behalf of one node. */
+/** Connects to the runtime server on behalf of one node. */
 export function connectRuntime({ socket: path, node }: RuntimeClientOptions): Runtime {
   const listeners = new Set<(event: RuntimeEvent) => void>()
   const emit = (event: RuntimeEvent) => {
@@ -43,9 +43,13 @@ export function connectRuntime({ socket: path, node }: RuntimeClientOptions): Ru
     listImages: () => call('listImages', {}),
     updateSandbox: async (id, resources) => void (await call('updateSandbox', { id, resources })),
     diskUsage: (containers, directories) => call('diskUsage', { containers, directories }),
+    prepareHostPath: (path, options) => call('prepareHostPath', { path, options }),
     readVolumeFile: (volume, path) => call('readVolumeFile', { volume, path }),
     runSandbox: (config) => call('runSandbox', { config }),
     mountMemory: (directory, options) => call('mountMemory', { directory, options }),
+    mountLocal: (volume) => call('mountLocal', { volume }),
+    releaseLocal: async (directory) => void (await call('releaseLocal', { directory })),
+    expandLocal: async (volume) => void (await call('expandLocal', { volume })),
     stopSandbox: async (id) => void (await call('stopSandbox', { id })),
     removeSandbox: async (id) => void (await call('removeSandbox', { id })),
     createContainer: (sandbox, config) => call('createContainer', { sandbox, config }),
@@ -68,12 +72,14 @@ export function connectRuntime({ socket: path, node }: RuntimeClientOptions): Ru
     readLog: readLogFile,
     removeLogs,
     stats: () => call('stats', {}),
+    measure: () => call('measure', {}),
+    fileSystems: (directories) => call('fileSystems', { directories }),
     close: () => control.close(),
   }
 }
 
 /** The control connection to the runtime server: calls and events. It reconnects after start(). */
-export function openControl(path: string, node: string, emit: (event: RuntimeEvent) => void) {
+function openControl(path: string, node: string, emit: (event: RuntimeEvent) => void) {
   const pending = new Map<number, Pending>()
   let socket: Socket | undefined
   let opening: Promise<Socket> | undefined
@@ -91,20 +97,20 @@ export function openControl(path: string, node: string, emit: (event: RuntimeEve
   }
   const open = (): Promise<Socket> =>
     (opening ??= new Promise((resolve, reject) => {
-      const made = connect(path)
+      const connection = connect(path)
       let reason = 'the connection was closed'
-      made.once('connect', () => {
-        socket = made
-        sendFrame(made, { type: 'control', node } satisfies Hello)
-        resolve(made)
+      connection.once('connect', () => {
+        socket = connection
+        sendFrame(connection, { type: 'control', node } satisfies Hello)
+        resolve(connection)
         emit({ type: 'up' })
       })
-      made.on('error', (error) => {
+      connection.on('error', (error) => {
         reason = error.message
         reject(new CodedError('RuntimeDown', `Cannot reach the container runtime: ${reason}`))
       })
-      made.once('close', () => down(reason))
-      readFrames(made, ({ header }) => {
+      connection.once('close', () => down(reason))
+      readFrames(connection, ({ header }) => {
         if (header['type'] === 'event') return emit(header['event'] as RuntimeEvent)
         const waiting = pending.get(header['id'] as number)
         pending.delete(header['id'] as number)
@@ -149,10 +155,10 @@ async function openSession(path: string, hello: Hello): Promise<Session> {
   }
 }
 
-/** The frames of a session as items; a bounded few wait, then the socket is paused. */
+/** Yields a session's output frames. The socket is paused while more than 32 items are queued. */
 async function* sessionOutput(socket: Socket): AsyncGenerator<SessionOutput> {
   const queue: SessionOutput[] = []
-  let over = false
+  let isClosed = false
   let wake = () => {}
   readFrames(socket, ({ header, payload }) => {
     const type = header['type']
@@ -164,7 +170,7 @@ async function* sessionOutput(socket: Socket): AsyncGenerator<SessionOutput> {
   })
   socket.on('error', () => {})
   socket.once('close', () => {
-    over = true
+    isClosed = true
     wake()
   })
   try {
@@ -174,7 +180,7 @@ async function* sessionOutput(socket: Socket): AsyncGenerator<SessionOutput> {
         if (queue.length < 8) socket.resume()
         yield item
         if (item.type === 'exit') return
-      } else if (over) return yield { type: 'exit', code: 137, message: 'the container runtime went away' }
+      } else if (isClosed) return yield { type: 'exit', code: 137, message: 'the container runtime went away' }
       else await new Promise<void>((resolve) => (wake = resolve))
     }
   } finally {
@@ -183,7 +189,7 @@ async function* sessionOutput(socket: Socket): AsyncGenerator<SessionOutput> {
 }
 
 export async function dialTcp(host: string, port: number, tls: boolean): Promise<Connection> {
-  // Few pods are spoken to by TLS, and every kubelet's start would pay for the module.
+  // TLS is loaded on demand, because few pods need it and it would slow every kubelet's start.
   const socket = tls
     ? (await import('node:tls')).connect({ host, port, rejectUnauthorized: false })
     : connect({ host, port, allowHalfOpen: true })

@@ -1,6 +1,6 @@
 /**
- * The sandboxes and containers of all nodes of one cluster, and their life cycle. It holds everything a restarted kubelet needs to find
- * its pods. Each runtime extends it with the way it starts and enters a container.
+ * The sandboxes and containers of all nodes in one cluster, with their lifecycle. A restarted kubelet recovers its pods from this table.
+ * Each runtime subclasses it to implement starting a container and executing in one.
  */
 import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -35,11 +35,11 @@ export interface ContainerEntry {
   state: ContainerState
   process?: ContainerProcess
   user?: ContainerUser
-  /** Settles when a start that is under way has succeeded or failed. */
+  /** Settles when the start in progress has succeeded or failed. */
   starting?: Promise<void>
   log?: LogFile
   group?: ContainerGroup
-  /** Set when it was killed for the memory it used. */
+  /** Set when the container was killed for exceeding its memory limit. */
   outOfMemory?: boolean
   ended: Promise<void>
 }
@@ -48,7 +48,7 @@ export interface SandboxEntry {
   readonly id: string
   config: SandboxConfig
   readonly createdAt: number
-  /** Present for pods that request resources. */
+  /** Present where the machine has control groups. */
   group?: ContainerGroup | undefined
   ready: boolean
 }
@@ -161,7 +161,7 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
     if (this.containers.delete(id)) await this.discard(entry)
   }
 
-  /** The entry, which must run. */
+  /** Returns the entry of a running container. Throws NotFound otherwise. */
   running(id: string): Entry {
     const entry = this.get(id)
     if (entry.state.type !== 'running') throw new CodedError('NotFound', `container "${id}" is not running`)
@@ -230,7 +230,7 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
     })
   }
 
-  /** A termination message for a failed container that left none, given the end of its log. */
+  /** Derives a termination message from the log tail, for a failed container that wrote none. */
   protected explainFailure(_logTail: string): string {
     return ''
   }
@@ -253,7 +253,7 @@ export const messageFileOf = (entry: Pick<ContainerEntry, 'directory'>): string 
 export function createMessageFile(entry: Pick<ContainerEntry, 'directory'>): string {
   const messageFile = messageFileOf(entry)
   writeFileSync(messageFile, '')
-  // Whoever the container runs as, and whatever the umask says.
+  // The file must be writable by any container user, regardless of the umask.
   chmodSync(messageFile, 0o666)
   return messageFile
 }
@@ -276,7 +276,7 @@ function describe(entry: ContainerEntry): Container {
   }
 }
 
-/** The text a container leaves: its message file (4 KiB), or the end of its log when that is empty and it failed. */
+/** Returns up to 4 KiB of the termination message file. With FallbackToLogsOnError, an empty file and a failure, returns the log tail. */
 function terminationMessage(config: ContainerConfig, file: string, log: LogFile, code: number): string {
   let message = ''
   try {

@@ -1,11 +1,11 @@
 /**
- * How the runtime server and its clients talk over a unix socket: frames of a JSON header and raw bytes. Not the kernel's
- * codec, because the server is no actor: it must start fast, import little, and outlive every kubelet.
+ * The wire protocol between the runtime server and its clients, over a unix socket. It does not use the kernel's codec, because the server
+ * is not an actor: it must start fast, import little, and outlive every kubelet. Each frame is:
  *
- *   u32 length of what follows | u32 length of the header | header, JSON | payload
+ * u32 length of the rest, u32 length of the header, JSON header, raw payload
  *
- * A connection begins with a hello. A 'control' connection then carries calls, their results and events; a 'session'
- * connection is one exec or attach, so that a slow reader holds up its own session only.
+ * A connection starts with a Hello. A 'control' connection then carries calls, results and events. Each exec or attach session has its own
+ * connection, so that a slow reader blocks only that session.
  */
 import type { Socket } from 'node:net'
 
@@ -35,12 +35,12 @@ export function encodeFrame(header: object, payload: Uint8Array = new Uint8Array
   return Buffer.concat([head, text, payload])
 }
 
-/** Sends a frame; false when the socket asks to wait for 'drain'. */
+/** Sends a frame. Returns false if the caller should wait for 'drain'. */
 export function sendFrame(socket: Socket, header: object, payload?: Uint8Array): boolean {
   return socket.destroyed ? true : socket.write(encodeFrame(header, payload))
 }
 
-/** Calls `receive` with each whole frame of the socket; a frame over the bound destroys it. */
+/** Calls `receive` with each complete frame. A frame with an invalid length destroys the socket. */
 export function readFrames(socket: Socket, receive: (frame: Frame) => void): void {
   let rest: Buffer = Buffer.alloc(0)
   socket.on('data', (chunk: Buffer) => {

@@ -1,10 +1,11 @@
 /**
- * A container's log in CRI's format (`<RFC 3339 nano> <stream> <F|P> <text>`), written by the runtime server so that a
- * log does not miss a line while its kubelet is away. Lines over 16 KiB are cut into partial ones; the file is rotated at
- * 10 MiB and five are kept (kubelet's containerLogMaxSize and containerLogMaxFiles).
+ * Writes a container's log in CRI's format, `<RFC 3339 nano> <stream> <F|P> <text>`. The runtime server writes it, so no line is lost while
+ * the kubelet is down. Lines over 16 KiB are split into partial lines. The file is rotated at 10 MiB, and five files are kept (the
+ * kubelet's containerLogMaxSize and containerLogMaxFiles).
  */
 import { closeSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { basename, dirname } from 'node:path'
+import { entriesOf } from './placeholders.js'
 
 const lineBytesMax = 16 * 1024
 export const fileBytesMax = 10 * 1024 * 1024
@@ -12,13 +13,13 @@ export const filesMax = 5
 
 export interface LogFile {
   write(stream: 'stdout' | 'stderr', chunk: Buffer): void
-  /** Writes what is left of unfinished lines and closes the file. */
+  /** Flushes incomplete lines and closes the file. */
   close(): void
   /** The last bytes written, at most 80 lines and 2 KiB (termination message fallback). */
   tail(): string
 }
 
-/** Opens (appending) the log at `path`, making its directory. */
+/** Opens the log for appending, and creates its directory. */
 export function openLogFile(path: string): LogFile {
   mkdirSync(dirname(path), { recursive: true })
   let file = openSync(path, 'a', 0o640)
@@ -28,10 +29,16 @@ export function openLogFile(path: string): LogFile {
   const partial = { stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) }
 
   const rotate = () => {
-    closeSync(file)
-    shiftLogFiles(path)
-    file = openSync(path, 'a', 0o640)
+    rotateLogFile(path)
     size = 0
+    try {
+      mkdirSync(dirname(path), { recursive: true })
+      const full = file
+      file = openSync(path, 'a', 0o640)
+      closeSync(full)
+    } catch {
+      // Keep the old file. An exception here would end the server and every container.
+    }
   }
   const line = (stream: string, tag: 'F' | 'P', text: Buffer) => {
     const record = Buffer.concat([Buffer.from(`${timestamp()} ${stream} ${tag} `), text, Buffer.from('\n')])
@@ -39,7 +46,7 @@ export function openLogFile(path: string): LogFile {
     try {
       writeSync(file, record)
     } catch {
-      // A full disk loses log lines, never the container.
+      // On a full disk, drop the line and keep the container running.
     }
     size += record.length
   }
@@ -68,22 +75,38 @@ export function openLogFile(path: string): LogFile {
   }
 }
 
-/** Renames the log to `.1`, `.1` to `.2` and so on, and drops the oldest. */
-export function shiftLogFiles(path: string): void {
-  for (let i = filesMax - 1; i >= 1; i--) {
-    try {
-      if (i === filesMax - 1) rmSync(`${path}.${i}`, { force: true })
-      renameSync(i === 1 ? path : `${path}.${i - 1}`, `${path}.${i}`)
-    } catch {}
+const stampPattern = /^(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)$/
+
+/** A log's rotated files, newest first. Numbered ones come from earlier releases, where `.1` is the newest. */
+export function rotatedFiles(path: string): string[] {
+  const prefix = `${basename(path)}.`
+  const suffixes = entriesOf(dirname(path)).flatMap((name) => (name.startsWith(prefix) ? [name.slice(prefix.length)] : []))
+  const stamped = suffixes.filter((suffix) => stampPattern.test(suffix))
+  const numbered = suffixes.filter((suffix) => /^\d$/.test(suffix))
+  return [...stamped.sort().reverse(), ...numbered.sort()].map((suffix) => `${path}.${suffix}`)
+}
+
+/** Renames the log to `PATH.YYYYMMDD-HHMMSS` (pkg/kubelet/logs), and drops the oldest files. */
+export function rotateLogFile(path: string): void {
+  const rotated = rotatedFiles(path)
+  // Names must ascend, also with two rotations in one second or after the clock was set back.
+  const newest = rotated[0]?.slice(path.length + 1) ?? ''
+  const last = stampPattern.test(newest) ? Date.parse(newest.replace(stampPattern, '$1-$2-$3T$4:$5:$6Z')) || 0 : 0
+  const stamp = new Date(Math.max(Date.now(), last + 1000)).toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, 15)
+  try {
+    for (const old of rotated.slice(filesMax - 2)) rmSync(old, { force: true })
+    renameSync(path, `${path}.${stamp}`)
+  } catch {
+    // A pod with the node's /var/log has removed the file.
   }
 }
 
-/** Implements Runtime.removeLogs. A log's rotated files go with it. */
+/** Implements Runtime.removeLogs. Also removes the log's rotated files. */
 export async function removeLogs(path: string): Promise<void> {
-  for (let i = 0; i < filesMax; i++) rmSync(i === 0 ? path : `${path}.${i}`, { recursive: true, force: true })
+  for (const each of [path, ...rotatedFiles(path)]) rmSync(each, { recursive: true, force: true })
 }
 
-/** Now as RFC 3339 with nine digits; microseconds are as far as the clock goes. */
+/** Returns the current time as RFC 3339 with nine fractional digits. The clock has only microsecond precision. */
 function timestamp(): string {
   const micros = Math.round((performance.timeOrigin + performance.now()) * 1000)
   const iso = new Date(Math.floor(micros / 1000)).toISOString()

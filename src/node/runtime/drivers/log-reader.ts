@@ -2,7 +2,7 @@
 import type { Stats } from 'node:fs'
 import { type FileHandle, open, stat } from 'node:fs/promises'
 import type { Runtime } from '../runtime.js'
-import { filesMax } from './log-file.js'
+import { filesMax, rotatedFiles } from './log-file.js'
 
 const chunkBytes = 64 * 1024
 /** A quiet log is polled less and less often, because the logs add-on follows every container. */
@@ -58,16 +58,20 @@ async function openNewer(path: string, known: OpenLog | undefined): Promise<Open
 /** Opens the log and its rotated files, back to the first that is not wanted. Returns them oldest first. */
 async function openNewest(path: string, isWanted: (stats: Stats, isRotated: boolean) => boolean): Promise<OpenLog[]> {
   const files: OpenLog[] = []
-  for (let i = 0; i < filesMax; i++) {
-    const handle = await open(i === 0 ? path : `${path}.${i}`, 'r').catch(() => undefined)
-    if (!handle) continue
+  /** Returns whether older files are of interest. */
+  const add = async (name: string): Promise<boolean> => {
+    const handle = await open(name, 'r').catch(() => undefined)
+    if (!handle) return true
     const stats = await handle.stat()
-    const wanted = isWanted(stats, i > 0)
-    // A rotation during this loop shows a file twice.
-    if (wanted && !files.some((file) => file.stats.ino === stats.ino)) files.unshift({ handle, stats, position: 0 })
+    const wanted = isWanted(stats, name !== path)
+    // The log has been rotated since it was opened. The files after it are left for the next call.
+    const isRepeated = stats.ino === files.at(-1)?.stats.ino
+    if (isRepeated) for (const newer of files.splice(0, files.length - 1)) await newer.handle.close()
+    if (wanted && !isRepeated) files.unshift({ handle, stats, position: 0 })
     else await handle.close()
-    if (!wanted) break
+    return wanted
   }
+  if (await add(path)) for (const name of rotatedFiles(path)) if (!(await add(name))) break
   return files
 }
 

@@ -2,9 +2,12 @@
 import { execFile } from 'node:child_process'
 import { existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { dirname, join } from 'node:path'
 import { readMounts } from '../../../kernel/drivers/mounts.js'
 import type { MemoryOptions } from '../runtime.js'
+
+/** Reports whether an absolute path is the directory itself or lies below it. */
+export const isWithin = (path: string, directory: string): boolean => join(path, '/').startsWith(join(directory, '/'))
 
 /** Runs a system program. Rejects with its error output. */
 export function runTool(program: string, ...args: string[]): Promise<void> {

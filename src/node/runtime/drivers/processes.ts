@@ -3,6 +3,7 @@ import type { ChildProcess } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import type { Readable, Writable } from 'node:stream'
+import { listParents, needsPs } from '../../../kernel/drivers/process-table.js'
 
 export interface ContainerProcess {
   readonly stdin: Writable | undefined
@@ -44,8 +45,9 @@ export function killTree(pid: number): void {
 /** Descendants of a process, parents before children. */
 export function descendants(pid: number): number[] {
   const found: number[] = []
+  const table = needsPs() ? listParents() : undefined
   const visit = (parent: number) => {
-    for (const child of childrenOf(parent)) {
+    for (const child of table?.filter((one) => one.parent === parent).map((one) => one.pid) ?? childrenOf(parent)) {
       found.push(child)
       visit(child)
     }

@@ -2,9 +2,20 @@
 import { chmodSync, rmSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
 import { CodedError, toWire } from '../../../base/errors.js'
-import type { Container, ContainerConfig, ContainerResources, ContainerStats, SandboxConfig } from '../runtime.js'
+import type {
+  Container,
+  ContainerConfig,
+  ContainerResources,
+  ContainerStats,
+  HostPathOptions,
+  NodePath,
+  SandboxConfig,
+} from '../runtime.js'
 import type { ContainerTable } from './container-table.js'
 import { type Frame, type Hello, readFrames, sendFrame } from './frames.js'
+import { measureContainer } from './measure-container.js'
+import { measureFileSystems } from './measure-disks.js'
+import { expandNodeMounts, prepareNodePath } from './node-files.js'
 import { execSync, serveSession } from './sessions.js'
 import { containerUsage } from './usage.js'
 
@@ -59,6 +70,8 @@ function serveControl(node: string, socket: Socket, containers: ContainerTable, 
   }
 }
 
+const localNode = { ownsVarLog: true }
+
 function commonCalls(containers: ContainerTable): Calls {
   return {
     list: (_, node) => containers.list(node),
@@ -66,7 +79,11 @@ function commonCalls(containers: ContainerTable): Calls {
     updateSandbox: ({ id, resources }) => containers.updateSandbox(id as string, resources as ContainerResources),
     stopSandbox: ({ id }) => containers.stopSandbox(id as string),
     removeSandbox: ({ id }) => containers.removeSandbox(id as string),
-    createContainer: ({ sandbox, config }) => containers.create(sandbox as string, config as ContainerConfig),
+    createContainer: ({ sandbox, config }) => {
+      const given = config as ContainerConfig
+      return containers.create(sandbox as string, { ...given, mounts: expandNodeMounts(given.mounts, localNode) })
+    },
+    prepareHostPath: ({ path, options }) => prepareNodePath(path as NodePath, options as HostPathOptions, localNode),
     startContainer: ({ id }) => containers.start(id as string),
     updateContainer: ({ id, resources }) => containers.update(id as string, resources as ContainerResources),
     stopContainer: ({ id, graceMs }) => containers.stop(id as string, graceMs as number),
@@ -75,6 +92,14 @@ function commonCalls(containers: ContainerTable): Calls {
       const { code, stdout, stderr, timedOut } = await execSync(containers, id as string, command as string[], timeoutMs as number)
       return { code, timedOut, stdout: Buffer.from(stdout).toString('base64'), stderr: Buffer.from(stderr).toString('base64') }
     },
+    fileSystems: ({ directories }) => measureFileSystems(directories as string[]),
+    measure: (_, node) =>
+      Promise.all(
+        containers.all().flatMap(({ id, sandbox, state, process, group, directory }) => {
+          const pid = sandbox.config.node === node && state.type === 'running' ? process?.init() : undefined
+          return pid ? measureContainer({ id, pid, directory, group: group?.mounts.map(({ hostPath }) => hostPath) }) : []
+        }),
+      ),
     stats: (_, node): ContainerStats[] =>
       containers.all().flatMap((entry) => {
         if (entry.sandbox.config.node !== node || entry.state.type !== 'running') return []

@@ -1,4 +1,4 @@
-/** Exec and attach sessions of the runtime server: one connection each, output as fast as the reader takes it. */
+/** The runtime server's exec and attach sessions. Each has its own connection, and exec output follows the reader's backpressure. */
 import type { Socket } from 'node:net'
 import type { Readable } from 'node:stream'
 import { messageOf } from '../../../base/errors.js'
@@ -101,7 +101,7 @@ function serveAttach(hello: Extract<Hello, { type: 'attach' }>, socket: Socket, 
 
 const outputBytesMax = 16 * 1024 * 1024
 
-/** Runs a command to its end, or kills it when its time is up. */
+/** Runs a command to completion, and kills it after the timeout. */
 export async function execSync(containers: ContainerTable, id: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
   const { child, kill } = await Promise.resolve().then(() => containers.exec(containers.running(id), { command, stdin: false, tty: false }))
   return new Promise((resolve, reject) => {

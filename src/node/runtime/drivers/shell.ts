@@ -1,2 +1,2 @@
-/** A word for a shell that stands for exactly this text. */
+/** Quotes text as one shell word. */
 export const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`

@@ -1,15 +1,17 @@
 /**
- * Finding what a container or a whole cluster left behind: processes by the marker in their environment, control groups by the
- * process that made them. Linux only; where there is no /proc there is nothing to find and the process group has to do.
+ * Finds what a container or a cluster left behind: processes by a marker in their environment, and control groups by the id of the process
+ * that created them. Without /proc, ps finds the processes.
  */
 import { existsSync, readdirSync, readFileSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { findByEnvironment, needsPs } from '../../../kernel/drivers/process-table.js'
 
-/** The variable every container's process carries: `<cluster>/<container id>`. */
+/** The environment variable that every container process has, with the value `<cluster>/<container id>`. */
 export const markerVariable = 'TROUPE_CONTAINER'
 
 /** Processes whose marker starts with `prefix`. */
 export function findMarked(prefix: string): number[] {
+  if (needsPs()) return findByEnvironment(`${markerVariable}=${prefix}`).filter((pid) => pid !== process.pid)
   const wanted = Buffer.from(`${markerVariable}=${prefix}`)
   let pids: string[] = []
   try {
@@ -29,7 +31,7 @@ export function findMarked(prefix: string): number[] {
     .filter((pid) => pid !== process.pid)
 }
 
-/** Kills them, again until none is left (a process may fork while it is being looked for); returns how many there were. */
+/** Kills the marked processes and returns their number. Repeats up to five times, because a process may fork during the search. */
 export function killMarked(prefix: string): number {
   let killed = 0
   for (let round = 0; round < 5; round++) {
@@ -45,19 +47,22 @@ export function killMarked(prefix: string): number {
   return killed
 }
 
-/** Where a runtime server makes the control groups of its containers, below its own. */
-export const groupsOf = (pid: number): string => `troupe-${pid}`
+/** Returns the name of the group, below a runtime server's own, that holds its containers' control groups. */
+export const serverGroupName = (pid: number): string => `troupe-${pid}`
 
-/** A child group that holds a process while its server lives. From another PID namespace, that is the only sign of life. */
+/**
+ * A child group that holds a process while its server lives. From another PID namespace, that is the only way to see that the server is
+ * alive.
+ */
 export const anchorGroup = 'anchor'
 
-/** Removes the control groups of dead runtime servers; false when one still has processes that are about to end. */
+/** Removes the control groups of dead runtime servers. Returns false if one still has exiting processes. */
 export function removeDeadGroups(): boolean {
   let isClean = true
   for (const base of controlGroups())
     for (const name of readdirSync(base)) {
       const pid = Number(/^troupe-(\d+)$/.exec(name)?.[1])
-      if (name !== groupsOf(pid) || existsSync(`/proc/${pid}`)) continue
+      if (name !== serverGroupName(pid) || existsSync(`/proc/${pid}`)) continue
       removeGroup(join(base, name, anchorGroup))
       if (existsSync(join(base, name, anchorGroup))) continue
       removeGroup(join(base, name))
@@ -74,7 +79,9 @@ export function removeGroup(path: string): void {
   } catch {}
 }
 
-/** The groups that this process is in, of every hierarchy, and the hierarchies' roots: in a container one may pass for the other. */
+/**
+ * Returns this process's group in every hierarchy, and the hierarchies' roots, because in a container its own group can appear as the root.
+ */
 function controlGroups(): Set<string> {
   const [mounts = [], own = []] = ['/proc/self/mounts', '/proc/self/cgroup'].map((path) =>
     existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n') : [],

@@ -3,7 +3,7 @@
  * symbolic links are never trusted: files are opened first, and then checked and changed through their descriptors.
  */
 import { constants, type Stats } from 'node:fs'
-import { type FileHandle, lstat, open, readdir, realpath } from 'node:fs/promises'
+import { type FileHandle, lchown, lstat, open, readdir, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { VolumeOwnership } from '../runtime.js'
 
@@ -57,15 +57,19 @@ export async function applyOwnership(volume: string, ownership: VolumeOwnership)
 }
 
 async function ownTree(path: string, ownership: VolumeOwnership): Promise<void> {
-  const file = await open(path, readFlags).catch(ignoreVanished)
+  const file = await open(path, readFlags).catch(ignoreUnchangeable)
   if (!file) return
   try {
     const stats = await file.stat()
     const entries = stats.isDirectory() ? await readdir(pathOf(file, path), { withFileTypes: true }) : []
-    for (const entry of entries) if (entry.isFile() || entry.isDirectory()) await ownTree(join(pathOf(file, path), entry.name), ownership)
+    for (const entry of entries) {
+      const child = join(pathOf(file, path), entry.name)
+      if (entry.isFile() || entry.isDirectory()) await ownTree(child, ownership)
+      else await lchown(child, -1, ownership.fsGroup).catch(ignoreUnchangeable)
+    }
     if (isOwned(stats, ownership)) return
-    await file.chown(-1, ownership.fsGroup)
-    await file.chmod((stats.mode & 0o7777) | groupMode(stats, ownership))
+    await file.chown(-1, ownership.fsGroup).catch(ignoreUnchangeable)
+    await file.chmod((stats.mode & 0o7777) | groupMode(stats, ownership)).catch(ignoreUnchangeable)
   } finally {
     await file.close()
   }
@@ -83,6 +87,11 @@ function isOwned(stats: Stats, ownership: VolumeOwnership): boolean {
 /** A path that keeps naming the open file when its ancestors are replaced. Only Linux has one, and only Linux isolates containers. */
 function pathOf(file: FileHandle, path: string): string {
   return process.platform === 'linux' ? `/proc/self/fd/${file.fd}` : path
+}
+
+/** As upstream, a file that cannot be changed, such as on NFS with root_squash, does not keep the pod from starting. */
+function ignoreUnchangeable(error: NodeJS.ErrnoException): undefined {
+  return ['EPERM', 'EACCES', 'EROFS', 'ENOTSUP'].includes(error.code ?? '') ? undefined : ignoreVanished(error)
 }
 
 function ignoreVanished(error: NodeJS.ErrnoException): undefined {

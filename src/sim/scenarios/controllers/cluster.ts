@@ -70,7 +70,7 @@ async function storageMigration(user: User): Promise<void> {
   const spec = { resource: { group: 'storage.k8s.io', resource: 'storageclasses' } }
   await user.retry('StorageVersionMigration classes succeeds', async () => {
     await user.create(api.storageVersionMigrations, 'classes', { spec })
-    const { status } = await user.hand.client.get(api.storageVersionMigrations, 'classes')
+    const { status } = await user.sim.client.get(api.storageVersionMigrations, 'classes')
     if (conditionIs(status?.conditions, 'Failed', 'True')) await user.delete(api.storageVersionMigrations, 'classes')
     return conditionIs(status?.conditions, 'Succeeded', 'True')
   })

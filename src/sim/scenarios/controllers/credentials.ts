@@ -2,10 +2,10 @@
 
 import { invalidSinceLabel, trackingConfigMap } from '../../../api/meta/secret-tokens.js'
 import { sleep } from '../../../base/clock.js'
-import { derBits, derInteger, derOid, derSequence, derTags, derValue, pemOfDer } from '../../../base/der.js'
-import { writeCertificate } from '../../../base/x509.js'
 import * as api from '../../../client/resources.js'
-import type { SigningPair } from '../../../cluster/options.js'
+import type { SigningPair } from '../../../cluster/config/options.js'
+import { derBits, derInteger, derOid, derSequence, derTags, derValue, pemOfDer } from '../../../pki/der.js'
+import { writeCertificate } from '../../../pki/x509.js'
 import { createStoreClient } from '../../../store/client.js'
 import { longAgo, namespace, type User } from './user.js'
 
@@ -53,7 +53,7 @@ async function oldPodCertificateRequest(user: User): Promise<void> {
   const value = encoder.encode(
     JSON.stringify({ apiVersion: 'certificates.k8s.io/v1beta1', kind: 'PodCertificateRequest', metadata, spec: {} }),
   )
-  const store = createStoreClient(user.hand.context, user.hand.replicas)
+  const store = createStoreClient(user.sim.context, user.sim.replicas)
   const key = `/registry/podcertificaterequests/${namespace}/old`
   await user.retry(`put ${key}`, () => store.txn({ compare: [], success: [{ type: 'put', key, value }], failure: [] }))
   await user.expectGone(api.podCertificateRequests, 'old')
@@ -79,17 +79,17 @@ async function legacyToken(user: User): Promise<void> {
   await user.retry('create a token with a current date', async () => {
     const annotations = { 'kubernetes.io/service-account.name': 'robot' }
     await user.create(api.secrets, 'robot', { type: 'kubernetes.io/service-account-token' }, { annotations })
-    const { metadata } = await user.hand.client.get(api.secrets, 'robot', { namespace })
-    return Date.parse(metadata.creationTimestamp ?? '') <= user.hand.context.clock.now() || user.delete(api.secrets, 'robot')
+    const { metadata } = await user.sim.client.get(api.secrets, 'robot', { namespace })
+    return Date.parse(metadata.creationTimestamp ?? '') <= user.sim.context.clock.now() || user.delete(api.secrets, 'robot')
   })
   await user.expect(api.secrets, 'robot', 'has a token', ({ data }) => data?.['token'])
   await user.patch(api.serviceAccounts, 'robot', { secrets: [{ name: 'robot' }] })
   // To a cleaner whose clock is behind, the token is new.
   await user.clockFaultsEnded
-  await sleep(user.hand.context.clock, 2000)
+  await sleep(user.sim.context.clock, 2000)
   // The cleaner sweeps at start and then daily. The token is old enough now, so a restart brings the next sweep forward.
   await user.retry('restart the token cleaner', async () => {
-    user.hand.kill('legacy-serviceaccount-token-cleaner-controller')
+    user.sim.kill('legacy-serviceaccount-token-cleaner-controller')
     return true
   })
   await user.expect(api.secrets, 'robot', 'is invalidated', ({ metadata }) => metadata.labels?.[invalidSinceLabel])

@@ -2,7 +2,7 @@
 import { sleep } from '../../../base/clock.js'
 import type { ApiObject, ResourceType } from '../../../client/resources.js'
 import { isAlreadyExists, isNotFound } from '../../../client/status-error.js'
-import type { Stagehand } from '../../stagehand.js'
+import type { ScenarioContext } from '../../scenario-context.js'
 
 export const namespace = 'default'
 const retryMsMax = 1000
@@ -16,25 +16,25 @@ function locate({ namespaced }: ResourceType, key: Key): { name: string; namespa
 }
 
 export class User {
-  readonly hand: Stagehand
+  readonly sim: ScenarioContext
   /** Resolves at once if the plan has no clock fault. */
   readonly clockFaultsEnded: Promise<void>
 
-  constructor(hand: Stagehand, clockFaultsEnded: Promise<void>) {
-    this.hand = hand
+  constructor(sim: ScenarioContext, clockFaultsEnded: Promise<void>) {
+    this.sim = sim
     this.clockFaultsEnded = clockFaultsEnded
   }
 
   /** Sleeps for a random time up to `msMax`. */
   pause(msMax: number): Promise<void> {
-    const { clock, random } = this.hand.context
+    const { clock, random } = this.sim.context
     return sleep(clock, random.between(0, msMax))
   }
 
   /** Repeats `attempt` until its result is truthy. It polls slowly, because dozens of tasks wait at once. */
   retry(what: string, attempt: () => Promise<unknown>): Promise<void> {
     let attempts = 0
-    return this.hand.until(what, async () => {
+    return this.sim.until(what, async () => {
       if (attempts++ > 0) await this.pause(retryMsMax)
       return Boolean(await attempt())
     })
@@ -48,26 +48,26 @@ export class User {
       metadata: { ...locate(resource, key), ...metadata },
       ...fields,
     }
-    return this.retry(`create ${kind} ${key}`, () => this.hand.client.create(resource, object).catch(accept(isAlreadyExists)))
+    return this.retry(`create ${kind} ${key}`, () => this.sim.client.create(resource, object).catch(accept(isAlreadyExists)))
   }
 
   patch(resource: ResourceType, key: Key, patch: object, options: { readonly subresource?: string } = {}): Promise<void> {
     const { name, ...scope } = locate(resource, key)
     return this.retry(`patch ${resource.kind} ${key}`, () =>
-      this.hand.client.patch(resource, name, 'merge', patch, { ...scope, ...options }),
+      this.sim.client.patch(resource, name, 'merge', patch, { ...scope, ...options }),
     )
   }
 
   delete(resource: ResourceType, key: Key): Promise<void> {
     const { name, ...scope } = locate(resource, key)
     return this.retry(`delete ${resource.kind} ${key}`, () =>
-      this.hand.client.delete(resource, name, scope).then(() => true, accept(isNotFound)),
+      this.sim.client.delete(resource, name, scope).then(() => true, accept(isNotFound)),
     )
   }
 
   expect<T extends ApiObject>(resource: ResourceType<T>, key: Key, what: string, check: (object: T) => unknown = Boolean): Promise<void> {
     const { name, ...scope } = locate(resource, key)
-    return this.retry(`${resource.kind} ${key} ${what}`, async () => check(await this.hand.client.get(resource, name, scope)))
+    return this.retry(`${resource.kind} ${key} ${what}`, async () => check(await this.sim.client.get(resource, name, scope)))
   }
 
   expectList<T extends ApiObject>(
@@ -77,14 +77,14 @@ export class User {
     check: (items: readonly T[]) => unknown,
   ): Promise<void> {
     return this.retry(`${resource.resource} ${labelSelector}: ${what}`, async () =>
-      check((await this.hand.client.list(resource, { labelSelector })).items),
+      check((await this.sim.client.list(resource, { labelSelector })).items),
     )
   }
 
   expectGone(resource: ResourceType, key: Key): Promise<void> {
     const { name, ...scope } = locate(resource, key)
     return this.retry(`${resource.kind} ${key} is deleted`, () =>
-      this.hand.client.get(resource, name, scope).then(() => false, accept(isNotFound)),
+      this.sim.client.get(resource, name, scope).then(() => false, accept(isNotFound)),
     )
   }
 }

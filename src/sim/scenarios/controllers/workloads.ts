@@ -62,7 +62,7 @@ async function expiringCronJob(user: User): Promise<void> {
   await user.expect(api.cronJobs, 'yearly', 'has started a Job', ({ status }) => status?.lastScheduleTime !== longAgo)
   // A skewed Job controller can date the completion in the future, and the TTL counts from there.
   await user.expectList(api.jobs, 'app=yearly', 'none left', (jobs) =>
-    jobs.every(({ status }) => Date.parse(status?.completionTime ?? '') > user.hand.context.clock.now()),
+    jobs.every(({ status }) => Date.parse(status?.completionTime ?? '') > user.sim.context.clock.now()),
   )
 }
 

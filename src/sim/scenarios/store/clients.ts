@@ -1,31 +1,31 @@
-/** Who uses the store meanwhile: clients that read and write a few keys in every way there is, and watches of all kinds; recorded. */
+/** The clients of the store scenario. They read, write and watch a few keys in every supported way, and record the history. */
 import { sleep } from '../../../base/clock.js'
 import type { Random } from '../../../base/random.js'
 import { recordStore, type StoreRecorder } from '../../../chaos/invariants/recorded-store.js'
 import { createStoreClient } from '../../../store/client.js'
 import type { Operation, RangeParams, TxnParams } from '../../../store/protocol.js'
-import type { Stagehand } from '../../stagehand.js'
-import { lookAtWatch } from './watch-moments.js'
+import type { ScenarioContext } from '../../scenario-context.js'
+import { checkWatchLive } from './watch-checks.js'
 
 const keys = ['a', 'b', 'c', 'd'].map((name) => `k/${name}`)
 const everything = { key: 'k/', end: 'k0' }
 const operationTimeoutMs = 700
 
-/** How far the store is, as far as any client knows. */
-export interface Known {
+/** The highest revision that any client has seen. */
+interface Known {
   revision: number
 }
 
 interface Client {
-  readonly hand: Stagehand
+  readonly sim: ScenarioContext
   readonly name: string
   readonly recorder: StoreRecorder
   readonly known: Known
 }
 
-/** One client: operations one after the other, at random. What is not answered is recorded, and no reason to end. */
-export async function operate({ hand, name, recorder, known }: Client, everyMs: number, untilMs: number): Promise<void> {
-  const { context, replicas } = hand
+/** Runs one client, which makes random operations in sequence. It records failed operations and continues. */
+export async function operate({ sim, name, recorder, known }: Client, everyMs: number, untilMs: number): Promise<void> {
+  const { context, replicas } = sim
   const random = context.random.fork(name)
   const client = recordStore(createStoreClient(context, random.shuffle(replicas)), name, recorder)
   const options = { timeoutMs: operationTimeoutMs }
@@ -43,7 +43,7 @@ export async function operate({ hand, name, recorder, known }: Client, everyMs: 
     else if (dice < 0.4) await write({ compare: [], success: [{ type: 'delete', key, previous: true }], failure: [] })
     else if (dice < 0.5) await write({ compare: [], success: random.shuffle(keys).slice(0, 2).map(put), failure: [] })
     else if (dice < 0.75) {
-      // Reads, and writes if nothing has changed since.
+      // Compare-and-swap.
       const found = await read({ key })
       if (!found) continue
       const value = found.items[0]?.modRevision ?? 0
@@ -52,16 +52,18 @@ export async function operate({ hand, name, recorder, known }: Client, everyMs: 
   }
 }
 
-/** Mostly the newest; else what one replica has, or what was at a revision. */
+/** Picks a read mode: usually linearizable, otherwise serializable or at a past revision. */
 function howRead(random: Random, { revision }: Known): Partial<RangeParams> {
   const dice = random.float()
   if (dice < 0.7) return {}
   return dice < 0.85 ? { serializable: true } : { revision: Math.max(1, revision - random.below(20)) }
 }
 
-/** Watches of all keys and of some, from the first revision, from the middle and from now, some with values before. */
-export function watchEverything({ hand, recorder, known }: Omit<Client, 'name'>, signal: AbortSignal): void {
-  const { context, replicas } = hand
+/**
+ * Starts watches on all keys and on subsets. They start at the first, a recent or the current revision, and some request previous values.
+ */
+export function watchEverything({ sim, recorder, known }: Omit<Client, 'name'>, signal: AbortSignal): void {
+  const { context, replicas } = sim
   const random = context.random.fork('watches')
   const follow = async (
     name: string,
@@ -69,14 +71,14 @@ export function watchEverything({ hand, recorder, known }: Omit<Client, 'name'>,
     until: AbortSignal,
   ): Promise<void> => {
     const client = recordStore(createStoreClient(context, random.shuffle(replicas)), name, recorder)
-    const look = lookAtWatch(hand, name, params)
+    const check = checkWatchLive(sim, name, params)
     try {
       for await (const item of client.watch(params, { signal: until })) {
-        look(item)
+        check(item)
         known.revision = Math.max(known.revision, item.revision)
       }
     } catch {
-      // How it ended is recorded.
+      // The recorder already has the error.
     }
   }
   context.spawn('watch of all', () => follow('watch of all', { ...everything, startRevision: 1, previous: true }, signal))
@@ -96,8 +98,8 @@ export function watchEverything({ hand, recorder, known }: Omit<Client, 'name'>,
   })
 }
 
-/** Lets the store forget the past, now and then. */
-export function compactSometimes({ hand: { context, replicas }, known }: Pick<Client, 'hand' | 'known'>, signal: AbortSignal): void {
+/** Compacts the store at random intervals. */
+export function compactSometimes({ sim: { context, replicas }, known }: Pick<Client, 'sim' | 'known'>, signal: AbortSignal): void {
   const random = context.random.fork('compaction')
   const client = createStoreClient(context, replicas)
   context.spawn('compaction', async () => {

@@ -1,27 +1,24 @@
-/**
- * What a scenario sees of the store's Raft members, and the monitor that judges it: every member after every round, in memory and on
- * its disk (raft-window.ts).
- */
+/** Tracks the store's Raft members, and checks Raft's invariants on each member's memory and disk state after every round. */
 import { CodedError } from '../../../base/errors.js'
 import { createRaftMonitor } from '../../../chaos/invariants/raft.js'
 import { describeViolation, type Violation } from '../../../chaos/invariants/violation.js'
-import type { RaftView } from '../../raft-window.js'
-import type { Stagehand } from '../../stagehand.js'
+import type { RaftView } from '../../raft-probe.js'
+import type { ScenarioContext } from '../../scenario-context.js'
 
 export interface Members {
   readonly names: readonly string[]
-  /** Who leads, as far as anybody can tell: of those that say so, the one in the latest term. */
+  /** Returns the member with the highest term among those that claim to lead. */
   leader(): string | undefined
-  /** The newest view of each, by name. */
+  /** The latest view of each member, by name. */
   readonly views: ReadonlyMap<string, RaftView>
   readonly violations: readonly Violation[]
-  /** Calls the listener when a member begins to campaign, or to lead. */
+  /** Calls the listener when a member becomes a candidate or the leader. */
   onRise(listener: (name: string, role: 'candidate' | 'leader') => void): void
-  /** Rejects as soon as one of Raft's promises is broken: a run that has failed need not go on. */
+  /** Rejects at the first violation, so that a failed run can end early. */
   readonly broken: Promise<never>
 }
 
-export function watchMembers({ context, replicas, raft, violated }: Stagehand): Members {
+export function watchMembers({ context, replicas, raft, violated }: ScenarioContext): Members {
   const monitor = createRaftMonitor()
   const views = new Map<string, RaftView>()
   let fail: (error: CodedError) => void = () => {}

@@ -1,4 +1,4 @@
-/** What is asked for on the tour. */
+/** The objects that the tour creates. */
 import type { Deployment } from '../../../api/types/apps-v1.js'
 import type { Job } from '../../../api/types/batch-v1.js'
 import type { Pod, Service } from '../../../api/types/core-v1.js'
@@ -6,13 +6,13 @@ import type { PodDisruptionBudget } from '../../../api/types/policy-v1.js'
 import { type ApiObject, resourceType } from '../../../client/resources.js'
 
 export const namespace = 'default'
-/** A namespace that is deleted on the way. */
+/** A namespace that the tour deletes. */
 export const shortLived = 'brief'
-/** Longer than a ready endpoint may be wrong (tour.ts), so that one of a pod that goes is noticed. */
+/** Longer than the reaction bound in tour.ts, so that a terminating pod's stale ready endpoint is detected. */
 const graceSeconds = 12
 
 export const budgets = resourceType<PodDisruptionBudget & ApiObject>('policy/v1', 'poddisruptionbudgets', 'PodDisruptionBudget')
-/** Bindings and evictions are made, and nothing else. */
+/** A resource type for creating Bindings and Evictions. */
 export const subresource = (apiVersion: string, kind: string) => resourceType<ApiObject>(apiVersion, 'pods', kind)
 
 export const deployment = (name: string, where: string, replicas: number, image: string): Deployment & ApiObject => ({
@@ -50,7 +50,7 @@ export const job: Job & ApiObject = {
   },
 }
 
-/** A pod by itself; `owner` is the controller that it claims to have. */
+/** A standalone pod. `owner` becomes its controller reference. */
 export function pod(name: string, more: { owner?: ApiObject; cpu?: string; node?: string } = {}): Pod & ApiObject {
   const { owner, cpu, node } = more
   const reference = owner && {
@@ -74,7 +74,7 @@ export function pod(name: string, more: { owner?: ApiObject; cpu?: string; node?
   }
 }
 
-/** A pod of the Service's that runs and is not ready: nobody sets the condition that it waits for. */
+/** A pod that the Service selects. It runs but never becomes ready, because nothing sets its readiness gate. */
 export const neverReady: Pod & ApiObject = {
   ...pod('never-ready'),
   metadata: { name: 'never-ready', namespace, labels: { app: 'web' } },

@@ -1,6 +1,6 @@
 /** The page's end of a Study session. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { Catalogue, Position, StudyCommand, StudyReply } from '../../../../study/protocol.js'
+import type { Catalog, Position, StudyCommand, StudyReply } from '../../../../study/protocol.js'
 import type { TraceFile } from '../../../../trace/event.js'
 import { unpackTrace } from '../../../../trace/pack.js'
 import type { StudyApi } from '../../../protocol/study.js'
@@ -13,7 +13,7 @@ export interface ShownRun extends Position {
 }
 
 interface State {
-  readonly catalogue?: Catalogue
+  readonly catalogue?: Catalog
   readonly run?: ShownRun | undefined
   /** The commands that have no reply yet. */
   readonly pending: readonly StudyCommand[]

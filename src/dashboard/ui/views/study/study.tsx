@@ -1,6 +1,6 @@
 /** The Study view: pick a lesson or a seed, and step through its simulation. */
 import { useLayoutEffect, useState } from 'preact/hooks'
-import type { Catalogue } from '../../../../study/protocol.js'
+import type { Catalog } from '../../../../study/protocol.js'
 import { Empty, Notice } from '../../components/basics.js'
 import { href, setParams, useRoute } from '../../lib/router.js'
 import { Player } from './player.js'
@@ -38,7 +38,7 @@ function Study({ onRetry }: { onRetry(): void }) {
   )
 }
 
-function Picker({ catalogue: { lessons, scenarios }, lesson }: { catalogue: Catalogue; lesson: string | undefined }) {
+function Picker({ catalogue: { lessons, scenarios }, lesson }: { catalogue: Catalog; lesson: string | undefined }) {
   const { scenario, seed, fixed } = useRoute().params
   const current = lessons.find(({ name }) => name === lesson)
   const submit = (event: SubmitEvent): void => {

@@ -5,9 +5,10 @@ import { dirname, join } from 'node:path'
 import { buffer, text } from 'node:stream/consumers'
 import type { ContainerConfig, Mount, SandboxConfig } from '../../runtime.js'
 import { createMessageFile, messageFileOf } from '../container-table.js'
-import { fileBytesMax, shiftLogFiles } from '../log-file.js'
+import { fileBytesMax, rotatedFiles, rotateLogFile } from '../log-file.js'
 import { readLogFile } from '../log-reader.js'
 import { bindPinned } from '../mount-points.js'
+import { expandNodeMounts } from '../node-files.js'
 import { withSubPath } from '../sub-path.js'
 import { applyOwnership } from '../volume-files.js'
 import { failure } from './connection.js'
@@ -17,7 +18,7 @@ export async function prepareMounts(directory: string, config: ContainerConfig, 
   await Promise.all([directory, dirname(config.logPath)].map((path) => mkdir(path, { recursive: true })))
   const mounts: Mount[] = [{ hostPath: createMessageFile({ directory }), containerPath: config.terminationMessagePath, readOnly: false }]
   if (hostsFile) mounts.push({ hostPath: hostsFile, containerPath: '/etc/hosts', readOnly: false })
-  for (const mount of config.mounts) {
+  for (const mount of expandNodeMounts(config.mounts, { ownsVarLog: false })) {
     const { hostPath, subPath, ownership, image } = mount
     const bind = (pinned: string) => bindPinned(pinned, join(directory, `subpath-${mounts.length}`))
     try {
@@ -45,6 +46,7 @@ export async function readTerminationMessage(directory: string, fallbackLog: str
 export async function rotateLog(path: string, reopen: () => Promise<unknown>): Promise<void> {
   const size = statSync(path, { throwIfNoEntry: false })?.size
   if (size !== undefined && size < fileBytesMax) return
-  if (size !== undefined) shiftLogFiles(path)
-  await reopen().catch(() => (existsSync(path) ? undefined : rename(`${path}.1`, path).catch(() => {})))
+  if (size !== undefined) rotateLogFile(path)
+  const [last] = rotatedFiles(path)
+  await reopen().catch(() => (existsSync(path) || !last ? undefined : rename(last, path).catch(() => {})))
 }

@@ -2,9 +2,12 @@
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
 import { CodedError, codeOf } from '../../../../base/errors.js'
+import type { ContainerMeasurement } from '../../measurements.js'
 import type { Received } from '../../message-table.js'
 import type { Container, ContainerConfig, ContainerState, ContainerStats, Sandbox } from '../../runtime.js'
 import { requestTimeoutMs } from '../grpc.js'
+import { measureContainer } from '../measure-container.js'
+import { groupOf } from '../measure-group.js'
 import { removeWithMounts, unmountBelow } from '../mount-points.js'
 import { type CriConnection, failure, ignoreNotFound } from './connection.js'
 import { prepareMounts, readTerminationMessage, rotateLog } from './container-files.js'
@@ -128,6 +131,18 @@ export class CriContainers {
     await this.#cri.retryWhileExiting(() => this.#cri.call('RemoveContainer', { id })).catch(ignoreNotFound)
     this.#forget(id)
     await removeWithMounts(entry.directory)
+  }
+
+  /** containerd and CRI-O name a container's process in its verbose status. */
+  async measure(): Promise<ContainerMeasurement[]> {
+    const running = [...this.#entries.values()].filter(({ state }) => state.type === 'running')
+    const measure = async ({ id }: Entry) => {
+      const { info } = await this.#cri.call('ContainerStatus', { id, verbose: true })
+      const { pid } = JSON.parse(info['info'] ?? '{}') as { pid?: number }
+      const group = pid ? await groupOf(pid) : []
+      return pid && group.length > 0 ? [await measureContainer({ id, pid, group, directory: this.#cri.directory })] : []
+    }
+    return (await Promise.all(running.map((entry) => measure(entry).catch(() => [])))).flat()
   }
 
   async stats(): Promise<ContainerStats[]> {

@@ -92,6 +92,7 @@ const commonFeatures: Omit<RuntimeFeatures, 'appArmor' | 'recursiveReadOnlyMount
   mounts: true,
   mountPropagation: true,
   blockDevices: true,
+  deviceDrivers: true,
   resourceLimits: true,
   hugePages: 'the cri runtime does not manage huge pages',
 }

@@ -25,6 +25,7 @@ export const resources = {
   memoryLimitInBytes: [4, 'int64'],
   oomScoreAdj: [5, 'int64'],
   unified: [9, 'map'],
+  memorySwapLimitInBytes: [10, 'int64'],
 } as const
 
 const sandboxSecurity = { namespaces: [1, namespaces], privileged: [6, 'bool'], seccomp: [9, profile] } as const
@@ -134,7 +135,10 @@ export const runtimeService = {
     StartContainer: [byId, {}],
     StopContainer: [{ ...byId, timeout: [2, 'int64'] }, {}],
     RemoveContainer: [byId, {}],
-    ContainerStatus: [byId, { status: [1, containerStatus] }],
+    ContainerStatus: [
+      { ...byId, verbose: [2, 'bool'] },
+      { status: [1, containerStatus], info: [2, 'map'] },
+    ],
     ListContainers: [{ filter: [1, { labels: [4, 'map'] }] }, { items: [1, { ...byId, state: [6, 'int32'] }, 'repeated'] }],
     ListContainerStats: [{ filter: [1, { labels: [3, 'map'] }] }, { items: [1, containerStats, 'repeated'] }],
     ContainerStats: [byId, { stats: [1, containerStats] }],

@@ -1,28 +1,34 @@
 /** CRI leaves a pod's cgroup to the kubelet. The runtime creates the containers' groups below it. */
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
+import { messageOf } from '../../../../base/errors.js'
 import { readMounts } from '../../../../kernel/drivers/mounts.js'
-import type { ContainerResources } from '../../runtime.js'
-import { configureParentGroup, findHierarchy } from '../cgroups.js'
+import { configureParentGroup, findHierarchy, type PodLimits } from '../cgroups.js'
 import { removeGroup } from '../stragglers.js'
 import type { CriInfo } from './info.js'
+import { configureSlice, removeSlice, sliceOf } from './pod-slice.js'
 
 const top = 'kubepods'
 
-/** systemd overwrites settings that were not made through it, so under its driver pods have no group of their own. */
 export function cgroupParent({ cgroupDriver }: CriInfo, uid: string): string {
-  return cgroupDriver === 'systemd' ? `/${top}.slice` : `/${top}/pod${uid}`
+  return cgroupDriver === 'systemd' ? `/${top}.slice/${sliceOf(uid)}` : `/${top}/pod${uid}`
 }
 
-export function configurePodCgroup({ cgroupDriver }: CriInfo, uid: string, resources: ContainerResources = {}): void {
-  const found = cgroupDriver === 'cgroupfs' && findHierarchy()
-  if (found) {
-    const root = { ...found, places: found.places.map((place) => ({ ...place, directory: place.mountPoint })) }
-    configureParentGroup(configureParentGroup(root, top, { cpuRequestMillis: availableParallelism() * 1000 }), `pod${uid}`, resources)
-  } else if (resources.memoryLimitBytes || resources.cpuLimitMillis)
-    throw new Error('Cannot apply spec.resources.limits: pod-level limits need the cgroupfs cgroup driver and a memory controller')
+/** A pod without pod-level limits also runs where its group cannot be configured. */
+export async function configurePodCgroup({ cgroupDriver }: CriInfo, uid: string, limits: PodLimits): Promise<void> {
+  const refuse = (cause: string): void => {
+    const { memoryLimitBytes, cpuLimitMillis } = limits.resources ?? {}
+    if (memoryLimitBytes || cpuLimitMillis) throw new Error(`Cannot apply spec.resources.limits: ${cause}`)
+  }
+  if (cgroupDriver === 'systemd') return configureSlice(uid, limits).catch((error: unknown) => refuse(messageOf(error)))
+  const found = findHierarchy()
+  if (!found) return refuse('the host has no memory cgroup controller')
+  const root = { ...found, places: found.places.map((place) => ({ ...place, directory: place.mountPoint })) }
+  const pods = configureParentGroup(root, top, { resources: { cpuRequestMillis: availableParallelism() * 1000 } })
+  configureParentGroup(pods, `pod${uid}`, limits)
 }
 
-export function removePodCgroup(uid: string): void {
+export async function removePodCgroup(uid: string): Promise<void> {
   for (const { path, type } of readMounts()) if (type.startsWith('cgroup')) removeGroup(join(path, top, `pod${uid}`))
+  await removeSlice(uid)
 }

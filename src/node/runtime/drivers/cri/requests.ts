@@ -1,6 +1,6 @@
 /** Translates the Runtime port's configurations into CRI messages. */
-import { existsSync, readFileSync } from 'node:fs'
-import { relative } from 'node:path'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import { CodedError } from '../../../../base/errors.js'
 import { parseResolvConf } from '../../../network/resolv-conf.js'
 import type { Received, Sent } from '../../message-table.js'
@@ -14,7 +14,6 @@ import { cgroupParent } from './pod-cgroup.js'
 /** Holds, as JSON, what a restarted kubelet needs and CRI does not return. */
 export const recordAnnotation = 'troupe.dev/record'
 
-const isCgroupV2 = existsSync('/sys/fs/cgroup/cgroup.controllers')
 const profileOf = (profile?: SecurityProfile) => profile && { ...profile, type: messages.profileTypes[profile.type] }
 const integerOf = (value?: number) => (value === undefined ? undefined : { value })
 
@@ -49,13 +48,19 @@ export function sandboxRequest({ annotations, ...config }: SandboxConfig, info: 
   }
 }
 
-export function resourcesRequest(resources: ContainerResources): Sent<typeof messages.resources> {
+/** As under the kubelet's default of NoSwap, a container gets no swap where the kernel accounts for it. */
+export function resourcesRequest(resources: ContainerResources, cgroups = '/sys/fs/cgroup'): Sent<typeof messages.resources> {
+  const has = (...path: string[]) => existsSync(join(cgroups, ...path))
+  // The root of a v2 hierarchy has no limits, so the file is in its children.
+  const limitsSwap = () => ['', ...readdirSync(cgroups)].some((group) => has(group, 'memory.swap.max'))
   return {
     cpuPeriod: periodMicroseconds,
     cpuQuota: quotaOf(resources),
     cpuShares: sharesOf(resources),
     memoryLimitInBytes: resources.memoryLimitBytes,
-    unified: isCgroupV2 ? { 'memory.oom.group': '1' } : undefined,
+    // On v1, the limit is for memory and swap together.
+    memorySwapLimitInBytes: has('memory', 'memory.memsw.limit_in_bytes') ? resources.memoryLimitBytes : undefined,
+    unified: has('cgroup.controllers') ? { 'memory.oom.group': '1', ...(limitsSwap() && { 'memory.swap.max': '0' }) } : undefined,
   }
 }
 

@@ -2,9 +2,12 @@
 import { mkdirSync } from 'node:fs'
 import type { Runtime, RuntimeEvent } from '../../runtime.js'
 import { dialTcp } from '../client.js'
+import { expandLocal, mountLocal, releaseLocal } from '../local-volumes.js'
 import { removeLogs } from '../log-file.js'
 import { readLogFile } from '../log-reader.js'
+import { measureFileSystems } from '../measure-disks.js'
 import { mountMemory } from '../mount-points.js'
+import { prepareNodePath } from '../node-files.js'
 import { directoryBytes, readVolumeFile } from '../volume-files.js'
 import { CriConnection, type CriOptions } from './connection.js'
 import { CriContainers } from './containers.js'
@@ -62,12 +65,18 @@ export function connectCriRuntime(options: CriOptions): Runtime {
     dial: async (id, port, { tls = false, localhost = false } = {}) =>
       localhost ? refuseSession() : dialTcp(await sandboxAddress(id), port, tls),
     stats: () => containers.stats(),
+    measure: () => containers.measure(),
+    fileSystems: measureFileSystems,
+    prepareHostPath: (path, type) => prepareNodePath(path, type, { ownsVarLog: false }),
     diskUsage: async (ids, directories) => ({
       containers: await Promise.all(ids.map((id) => writtenBytes(id).catch(() => 0))),
       directories: await Promise.all(directories.map(directoryBytes)),
     }),
     now: () => Date.now(),
     mountMemory,
+    mountLocal: (volume) => mountLocal(volume, 'root'),
+    releaseLocal,
+    expandLocal,
     readVolumeFile,
     readLog: readLogFile,
     removeLogs,

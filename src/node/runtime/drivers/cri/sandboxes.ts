@@ -1,7 +1,9 @@
 /** A node's sandboxes in a CRI runtime. */
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
+
+import { mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError } from '../../../../base/errors.js'
+import { writeAtomically } from '../../../../kernel/drivers/atomic-write.js'
 import type { ContainerResources, Sandbox, SandboxConfig } from '../../runtime.js'
 import { removeWithMounts, unmountBelow } from '../mount-points.js'
 import { type CriConnection, ignoreNotFound } from './connection.js'
@@ -52,10 +54,10 @@ export class CriSandboxes {
     const config = sandboxRequest({ ...given, attempt, labels: { ...given.labels, ...this.#cri.labels, [uidLabel]: uid } }, info)
     if (given.logDirectory) await mkdir(given.logDirectory, { recursive: true })
     try {
-      configurePodCgroup(info, uid, given.resources)
+      await configurePodCgroup(info, uid, given)
       return (await this.#cri.call('RunPodSandbox', { config, runtimeHandler })).id
     } catch (error) {
-      removePodCgroup(uid)
+      await removePodCgroup(uid).catch(() => {})
       throw error
     }
   }
@@ -63,12 +65,11 @@ export class CriSandboxes {
   async update(id: string, resources: ContainerResources, info: CriInfo): Promise<void> {
     const entry = await this.get(id)
     const { uid } = entry.config
-    configurePodCgroup(info, uid, resources)
+    await configurePodCgroup(info, uid, { ...entry.config, resources })
     entry.config = { ...entry.config, resources }
     const file = this.#resizeFile(uid, id)
     await mkdir(join(this.#cri.directory, uid), { recursive: true })
-    await writeFile(`${file}.new`, JSON.stringify({ resources }))
-    await rename(`${file}.new`, file)
+    await writeAtomically(file, JSON.stringify({ resources }))
   }
 
   async stop(id: string): Promise<void> {
@@ -91,7 +92,7 @@ export class CriSandboxes {
     await this.stop(id)
     // Before the sandbox goes, because nothing else would remind a restarted kubelet of these.
     if ((await this.#find({ [uidLabel]: uid })).every(({ state }) => state !== sandboxReady)) {
-      removePodCgroup(uid)
+      await removePodCgroup(uid)
       await removeWithMounts(join(this.#cri.directory, uid))
     }
     await this.#cri.retryWhileExiting(() => this.#cri.call('RemovePodSandbox', { id })).catch(ignoreNotFound)

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../../../base/errors.js'
-import type { ImageStore } from '../../../../images/types.js'
+import type { LayeredImageStore } from '../../../../images/types.js'
 import type { PodNetwork } from '../../../network/drivers/pod-network.js'
 import type { ContainerConfig, ExecOptions, Mount, SandboxConfig } from '../../runtime.js'
 import { type ContainerEntry, ContainerTable, createMessageFile, type ExecProcess, type SandboxEntry } from '../container-table.js'
@@ -14,15 +14,19 @@ import { Bundle } from './bundle.js'
 import { containerProcess, signalNumber } from './container-process.js'
 import { type EngineProcess, engineCommand, isRunning, startEngine, stateDirectory } from './engine.js'
 import type { Host } from './host.js'
+import { IdRanges } from './id-ranges.js'
 import { mountHooks, mountsOf } from './mounts.js'
+import { PodUsers, seenFromPod } from './pod-users.js'
 import type { EngineName } from './probe.js'
-import { type Pause, startPause } from './sandbox.js'
+import { type Pause, type PauseRequest, startPause } from './sandbox.js'
 import { containerSpec, type OciNamespace, type OciProcess, processOf, withTerminal } from './spec.js'
 import { noSubordinateIds, requireMapped, resolveUser } from './users.js'
 
 interface OciSandbox extends SandboxEntry {
   readonly engine: EngineName
   readonly pause: Pause
+  /** Present with hostUsers: false. */
+  readonly users: PodUsers | undefined
   readonly ownedVolumes: Set<string>
   stopped?: Promise<void>
 }
@@ -40,28 +44,32 @@ interface OciEntry extends BundledEntry {
 
 export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
   readonly #host: Host
-  readonly #images: ImageStore
+  readonly #images: LayeredImageStore
   readonly #network: PodNetwork
+  readonly #ranges: IdRanges
 
-  constructor(host: Host, images: ImageStore, network: PodNetwork) {
+  constructor(host: Host, images: LayeredImageStore, network: PodNetwork) {
     super()
     this.#host = host
     this.#images = images
     this.#network = network
+    this.#ranges = new IdRanges(host.podRanges)
   }
 
   async runSandbox(config: SandboxConfig): Promise<string> {
     const { engines, groups } = this.#host
     const id = randomBytes(32).toString('hex')
     const engine = engines.find((name) => name === config.runtimeHandler) ?? engines[0]
-    // The namespace is passed by descriptor, because runc refuses a path with a comma.
-    const node = config.hostNetwork ? await open(await this.#network.nodeNamespace(config.node)) : undefined
-    const network = node && `/proc/${process.pid}/fd/${node.fd}`
-    const pause = await startPause(this.#host, { id, engine, config, network }).finally(() => node?.close())
-    const sandbox: OciSandbox = { id, config, createdAt: Date.now(), ready: true, engine, pause, ownedVolumes: new Set() }
+    const ids = config.namespaces?.user === 'pod' ? this.#ranges.take() : undefined
+    const pause = await this.#startPause({ id, engine, config, ids }).catch((error: unknown) => {
+      if (ids) this.#ranges.release(ids)
+      throw error
+    })
+    const users = ids && new PodUsers(this.#host, ids, id, pause)
+    const sandbox: OciSandbox = { id, config, createdAt: Date.now(), ready: true, engine, pause, users, ownedVolumes: new Set() }
     try {
       await this.#network.attach(id, config, pause.pid)
-      if (config.resources) sandbox.group = groups?.make(`pod${config.uid}-${id.slice(0, 8)}`, config.resources)
+      sandbox.group = groups?.makePod(`pod${config.uid}-${id.slice(0, 8)}`, config)
     } catch (error) {
       await this.#tearDown(sandbox)
       throw error
@@ -71,6 +79,13 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     return id
   }
 
+  async #startPause(request: Omit<PauseRequest, 'network'>): Promise<Pause> {
+    const { hostNetwork, node } = request.config
+    // The namespace is passed by descriptor, because runc refuses a path with a comma.
+    const held = hostNetwork ? await open(await this.#network.nodeNamespace(node)) : undefined
+    return startPause(this.#host, { ...request, network: held && `/proc/${process.pid}/fd/${held.fd}` }).finally(() => held?.close())
+  }
+
   override async stopSandbox(id: string): Promise<void> {
     const sandbox = this.sandboxes.get(id)
     if (!sandbox) return
@@ -78,15 +93,18 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     await sandbox.stopped
   }
 
-  async #tearDown({ id, pause }: OciSandbox): Promise<void> {
+  async #tearDown({ id, pause, users }: OciSandbox): Promise<void> {
     // If this fails, the pod's interface still goes away with its namespace.
     await this.#network.detach(id).catch(() => {})
+    await users?.close()
     await pause.stop()
+    if (users) this.#ranges.release(users.ids)
   }
 
   async create(sandboxId: string, config: ContainerConfig): Promise<string> {
     const base = this.newEntry(sandboxId, config, config.imageId ?? config.image, this.#host.directory)
-    const entry = { ...base, sandbox: this.readySandbox(sandboxId), bundle: new Bundle(this.#host, this.#images, base.id, base.directory) }
+    const sandbox = this.readySandbox(sandboxId)
+    const entry = { ...base, sandbox, bundle: new Bundle(this.#host, this.#images, base.id, base.directory, sandbox.users) }
     try {
       const prepared = await this.#prepare(entry)
       // The pod may have been stopped meanwhile.
@@ -101,19 +119,20 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
 
   /** Writes the container's bundle. */
   async #prepare(entry: BundledEntry): Promise<OciEntry> {
-    const host = this.#host
     const { config, sandbox, bundle } = entry
-    const { image, rootfs } = await bundle.useImage(entry.imageId)
+    const { users } = sandbox
+    const host = users ? seenFromPod(this.#host) : this.#host
+    const { image, layers } = await bundle.useImage(entry.imageId)
     // With a single gid, root cannot join the other groups that images such as Alpine list it in.
     const security = host.gidCount > 1 ? config.security : { ...config.security, supplementalGroupsPolicy: 'Strict' as const }
-    const { user, home } = resolveUser(rootfs, image.config.user, security)
-    requireMapped(host, user)
+    const { user, home } = resolveUser(layers, image.config.user, security)
+    requireMapped(host, user, !users)
     const stopSignal = String(signalNumber(config.stopSignal || image.config.stopSignal || 'SIGTERM'))
-    const apparmorProfile = await appArmorProfile(host, security)
+    const apparmorProfile = await appArmorProfile(this.#host, security)
     const spec = { apparmorProfile, ...processOf(host, config, image.config, { user, home, hostname: sandbox.config.hostname }) }
     const readOnly = security.readOnlyRootFilesystem
     const binds: Mount[] = [
-      ...(readOnly ? image.config.volumes.map((path, index) => bundle.writableDirectory(rootfs, path, index)) : []),
+      ...(readOnly ? image.config.volumes.map((path, index) => bundle.writableDirectory(layers, path, index)) : []),
       ...sandbox.pause.mounts.map((mount) => ({ ...mount, readOnly: readOnly && mount.containerPath.startsWith('/etc/') })),
     ]
     // CSI drivers mount the host's /dev, where only root can create the mount point of /dev/termination-log.
@@ -122,14 +141,18 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     )
     if (!(host.rootless && inHostDev))
       binds.push({ hostPath: createMessageFile(entry), containerPath: config.terminationMessagePath, readOnly: false })
-    for (const mount of config.mounts) binds.push(await bundle.prepareVolume(mount, sandbox.ownedVolumes))
-    const mounting = await bundle.prepareRoot(rootfs)
+    const prepare = (mount: Mount) => bundle.prepareVolume(mount, sandbox.ownedVolumes)
+    for (const mount of config.mounts) binds.push(await (users ? users.prepareVolume(mount, prepare) : prepare(mount)))
+    const devices = await bundle.prepareDevices(config)
+    const rootCommands = await bundle.prepareRoot(layers)
     const group = (sandbox.group ?? host.groups)?.make(entry.id.slice(0, 24), config)
     if (group) entry.group = group
-    const whole = containerSpec(config, spec, this.#namespacesOf(entry), mountsOf(host, config, group, binds))
+    const given = mountsOf(host, { ...config, devices }, group, binds)
+    const { mounts, commands } = users?.stage(given, bundle.path, entry.directory) ?? { mounts: given, commands: [] }
+    const whole = containerSpec(config, spec, this.#namespacesOf(entry), mounts, users?.ids)
     const hooks = mountHooks(host, config, join(bundle.path, 'rootfs'))
     writeFileSync(join(bundle.path, 'config.json'), JSON.stringify({ ...whole, hooks }), { mode: 0o600 })
-    return { ...entry, config: { ...config, stopSignal }, user, spec, mounting }
+    return { ...entry, config: { ...config, stopSignal }, user, spec, mounting: [...rootCommands, ...commands] }
   }
 
   #namespacesOf({ config, sandbox }: BundledEntry): OciNamespace[] {
@@ -143,7 +166,9 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
   protected launch(entry: OciEntry): Promise<void> {
     const { id, config, bundle, group, mounting } = entry
     const sandbox = this.readySandbox(entry.sandbox.id)
-    const command = [...engineCommand(this.#host, sandbox.engine, 'run', bundle.path), `--bundle=${bundle.path}`, id]
+    // A keyring for each container would use up an ordinary user's quota. See launch.ts.
+    const keyring = this.#host.rootless ? ['--no-new-keyring'] : []
+    const command = [...engineCommand(this.#host, sandbox.engine, 'run', bundle.path), ...keyring, `--bundle=${bundle.path}`, id]
     const sharesPids = (sandbox.config.namespaces?.pid ?? 'container') !== 'container' || config.targetContainerId !== undefined
     return this.run(entry, async () => {
       entry.engine = await startEngine({ command, directory: bundle.path, group, mounting, stdin: config.stdin, tty: config.tty })

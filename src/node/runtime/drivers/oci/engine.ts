@@ -13,6 +13,7 @@ import { descendants, exitOf, killTree } from '../processes.js'
 import { quoted } from '../shell.js'
 import type { Host } from './host.js'
 import type { EngineName } from './probe.js'
+import { readHolder, releaseHolder, startHolder } from './terminal-holder.js'
 
 /** Engines act on variables such as NOTIFY_SOCKET and LISTEN_FDS, so they inherit none. script(1) runs its command with SHELL. */
 export const engineEnvironment = { PATH: process.env['PATH'], SHELL: '/bin/sh' }
@@ -76,7 +77,9 @@ const startTimeoutMs = 120_000
 /** Resolves when the process runs in the container. Its output waits in the pipes until it is read. */
 export async function startEngine({ command, directory, group, stdin, tty, mounting }: EngineRun): Promise<EngineProcess> {
   if (tty && !findTool('script')) throw new Error('a terminal needs the program "script" from util-linux, which is not installed')
-  const engine = [...(group?.joining ?? []).map((file) => `echo 0 > ${quoted(file)}`), `exec ${shellWords(command)}`].join(' && ')
+  const needsHolder = tty && command[0] === 'crun'
+  const joining = (group?.joining ?? []).map((file) => `echo 0 > ${quoted(file)}`)
+  const engine = [...(needsHolder ? [startHolder(directory)] : []), ...joining, `exec ${shellWords(command)}`].join(' && ')
   // The engine creates the container's terminal and relays it to its own. Node cannot create one, and script(1) can.
   const script = [...(mounting ?? []), tty ? `exec script -qefc ${quoted(`stty raw -echo && ${engine}`)} /dev/null` : engine].join('\n')
   const argv = [...(mounting ? ['unshare', '-m', '--propagation', 'unchanged'] : []), '/bin/sh', '-ec', script]
@@ -88,7 +91,9 @@ export async function startEngine({ command, directory, group, stdin, tty, mount
     const cause = group?.hasKilled() ? 'container init was OOM-killed (memory limit too low?)' : readErrors(directory)
     throw new Error(cause || errorsIn(output.flat().join('').trim()) || `${command[0]} exited with code ${(await exited).code}`)
   }
-  return { child, pid, exited, resize: (width, height) => resizeTerminals(child, width, height) }
+  const holder = needsHolder ? readHolder(directory) : undefined
+  if (holder) void releaseHolder(holder, pid, () => isRunning(child))
+  return { child, pid, exited, resize: (width, height) => resizeTerminals(child, holder, width, height) }
 }
 
 export const isRunning = (child: ChildProcess): boolean => child.exitCode === null && child.signalCode === null
@@ -105,9 +110,10 @@ async function untilStarted(child: ChildProcess, directory: string): Promise<num
 }
 
 /** Sets the size of the engine's terminal and of the container's, because older versions of crun do not pass it on. */
-function resizeTerminals(script: ChildProcess, width: number, height: number): void {
+function resizeTerminals(script: ChildProcess, holder: number | undefined, width: number, height: number): void {
   if (!script.pid || !isRunning(script)) return
   // Synchronous, so that the size is set before the input that follows it is delivered.
-  for (const pid of descendants(script.pid).slice(0, 2))
+  const onTerminals = descendants(script.pid).filter((pid) => pid !== holder)
+  for (const pid of onTerminals.slice(0, 2))
     spawnSync('stty', ['-F', `/proc/${pid}/fd/0`, 'rows', String(height), 'cols', String(width)], { stdio: 'ignore', timeout: 2000 })
 }

@@ -6,8 +6,9 @@ import { findTool } from '../../../../kernel/drivers/host-tools.js'
 import { type HostMount, readMounts } from '../../../../kernel/drivers/mounts.js'
 import { type ControlGroups, createControlGroups, findHierarchy } from '../cgroups.js'
 import { anchorGroup } from '../stragglers.js'
-import { pauseProgram } from './pause.js'
+import { hostRanges, type PodIds, subordinateRanges } from './id-ranges.js'
 import type { EngineName } from './probe.js'
+import { installProgram } from './programs.js'
 
 export interface Host {
   /** On disk, for writable layers. */
@@ -21,9 +22,12 @@ export interface Host {
   /** Ids from 0 up to these, exclusive, exist. */
   readonly uidCount: number
   readonly gidCount: number
+  /** The id ranges for pods with hostUsers: false. */
+  readonly podRanges: readonly PodIds[]
   readonly groups: ControlGroups | undefined
-  readonly limitsCpu: boolean
-  /** Mount options with which overlayfs works here. Undefined: each container gets a copy of its image. */
+  /** The resources that `groups` can limit. */
+  readonly controllers: readonly string[]
+  /** Mount options, other than lowerdir, with which overlayfs works here. Undefined: each container gets a copy of its image. */
   readonly overlayOptions: string | undefined
   /** The server's capability bounding set, as a bit mask. */
   readonly capabilities: bigint
@@ -48,7 +52,8 @@ export function prepareHost(given: string, engine: EngineName): Host {
   mount('--make-rshared', '/')
   mount('--make-rprivate', runDirectory)
   for (const name of ['proc', 'dev']) mkdirSync(join(runDirectory, 'pause', name), { recursive: true })
-  writeFileSync(join(runDirectory, 'pause', 'pause'), pauseProgram(process.arch === 'arm64' ? 'arm64' : 'x64'), { mode: 0o555 })
+  installProgram(join(runDirectory, 'pause'), 'pause')
+  installProgram(runDirectory, 'idmap')
   const uidCount = mappedIds('uid_map')
   const rootless = uidCount < 2 ** 32 - 1
   return {
@@ -58,6 +63,7 @@ export function prepareHost(given: string, engine: EngineName): Host {
     rootless,
     uidCount,
     gidCount: mappedIds('gid_map'),
+    podRanges: rootless ? subordinateRanges(readSelf('uid_map'), readSelf('gid_map')) : hostRanges(),
     ...cgroups,
     overlayOptions: findOverlayOptions(join(directory, 'containers', 'trial'), rootless),
     capabilities: BigInt(`0x${/^CapBnd:\s*(\w+)/m.exec(readSelf('status'))?.[1]}`),
@@ -83,8 +89,8 @@ function mappedIds(file: string): number {
 }
 
 /** Opens the control groups through private bind mounts, which stay writable after protectCgroups(). */
-function openGroups(runDirectory: string): Pick<Host, 'groups' | 'limitsCpu'> {
-  const none = { groups: undefined, limitsCpu: false }
+function openGroups(runDirectory: string): Pick<Host, 'groups' | 'controllers'> {
+  const none = { groups: undefined, controllers: [] }
   const hierarchy = findHierarchy(process.env['TROUPE_CGROUP'])
   if (!hierarchy) return none
   try {
@@ -95,7 +101,7 @@ function openGroups(runDirectory: string): Pick<Host, 'groups' | 'limitsCpu'> {
     })
     const groups = createControlGroups({ ...hierarchy, places }, Number(process.env['TROUPE_HOST_PID']))
     for (const file of groups.make(anchorGroup, { cpuRequestMillis: 1000 }).joining) writeFileSync(file, '1')
-    return { groups, limitsCpu: places.some(({ controller }) => controller === 'cpu') }
+    return { groups, controllers: places.map(({ controller }) => controller) }
   } catch {
     // The hierarchy is read-only, or belongs to another user.
     return none
@@ -115,9 +121,9 @@ function protectCgroups(mounts: readonly HostMount[]): void {
 
 /** `volatile` (Linux 5.10) avoids a sync of the whole file system whenever a container exits. */
 function findOverlayOptions(trial: string, rootless: boolean): string | undefined {
-  const base = `lowerdir=lower,upperdir=upper,workdir=work,nodev${rootless ? ',userxattr' : ''}`
+  const base = `upperdir=upper,workdir=work,nodev${rootless ? ',userxattr' : ''}`
   // Replacing a directory needs whiteouts and extended attributes, which some file systems lack although the mount succeeds.
-  const script = 'mount -n -t overlay -o "$0" overlay root; rmdir root/a; mkdir root/a'
+  const script = 'mount -n -t overlay -o "lowerdir=lower,$0" overlay root; rmdir root/a; mkdir root/a'
   return [`${base},volatile`, base].find((options) => {
     for (const name of ['lower/a', 'upper', 'work', 'root']) mkdirSync(join(trial, name), { recursive: true })
     const { status } = spawnSync('unshare', ['-m', 'sh', '-ec', script, options], { cwd: trial })

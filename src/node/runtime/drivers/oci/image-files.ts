@@ -1,20 +1,41 @@
 /** Reads an unpacked image from outside a container, where its absolute links would otherwise lead to the host's files. */
-import { lstatSync, readFileSync, readlinkSync } from 'node:fs'
+import { lstatSync, readFileSync, readlinkSync, type Stats } from 'node:fs'
 import { join } from 'node:path'
+
+/** The lower directories of an overlay, the top one first. */
+export type ImageLayers = readonly string[]
 
 const maxLinks = 40
 const maxFileBytes = 4 * 2 ** 20
 
-/** The link-free absolute path that `path` has inside `root`; undefined if nothing is there. The tree must not change meanwhile. */
-export function resolveInImage(root: string, path: string): string | undefined {
+/** Finds a path without links as overlayfs does: directories merge down to the first layer that has anything else under that name. */
+function lookUp(layers: ImageLayers, path: string): { file: string; stats: Stats } | undefined {
+  let directories = layers
+  let top = { file: layers[0] ?? '', stats: lstatSync(layers[0] ?? '') }
+  for (const name of path.split('/').filter(Boolean)) {
+    const found = directories.flatMap((directory) => {
+      const stats = lstatSync(join(directory, name), { throwIfNoEntry: false })
+      return stats ? [{ file: join(directory, name), stats }] : []
+    })
+    // Every device in a layer is a whiteout.
+    if (!found[0] || found[0].stats.isCharacterDevice()) return undefined
+    top = found[0]
+    const end = found.findIndex(({ stats }) => !stats.isDirectory())
+    directories = found.slice(0, end < 0 ? undefined : end).map(({ file }) => file)
+  }
+  return top
+}
+
+/** The link-free absolute path that `path` has inside the image; undefined if nothing is there. */
+export function resolveInImage(layers: ImageLayers, path: string): string | undefined {
   const pending = path.split('/')
   let resolved = '/'
   let links = 0
   for (let name = pending.shift(); name !== undefined; name = pending.shift()) {
     const next = join(resolved, name)
-    const stats = lstatSync(join(root, next), { throwIfNoEntry: false })
+    const { file = '', stats } = lookUp(layers, next) ?? {}
     if (stats?.isSymbolicLink() && ++links <= maxLinks) {
-      const target = readlinkSync(join(root, next))
+      const target = readlinkSync(file)
       if (target.startsWith('/')) resolved = '/'
       pending.unshift(...target.split('/'))
     } else if (stats?.isDirectory() || (stats?.isFile() && !pending.length)) resolved = next
@@ -24,10 +45,9 @@ export function resolveInImage(root: string, path: string): string | undefined {
 }
 
 /** The text of a regular file; empty if there is none. */
-export function readImageFile(root: string, path: string): string {
-  const file = join(root, resolveInImage(root, path) ?? '/')
-  const stats = lstatSync(file)
-  if (!stats.isFile()) return ''
-  if (stats.size > maxFileBytes) throw new Error(`the image's ${path} is larger than 4 MiB`)
-  return readFileSync(file, 'utf8')
+export function readImageFile(layers: ImageLayers, path: string): string {
+  const found = lookUp(layers, resolveInImage(layers, path) ?? '/')
+  if (!found?.stats.isFile()) return ''
+  if (found.stats.size > maxFileBytes) throw new Error(`the image's ${path} is larger than 4 MiB`)
+  return readFileSync(found.file, 'utf8')
 }

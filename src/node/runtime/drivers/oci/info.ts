@@ -4,11 +4,12 @@ import type { RuntimeFeatures, RuntimeInfo } from '../../runtime.js'
 import { describeMachine } from '../machine.js'
 import { appArmorSupport } from './apparmor.js'
 import type { Host } from './host.js'
+import { noRangeForPods } from './id-ranges.js'
 import { noSubordinateIds } from './users.js'
 
-function missingLimits({ groups, limitsCpu, rootless }: Host): string | undefined {
-  if (limitsCpu) return undefined
-  if (groups) return 'the cpu cgroup controller is not delegated, so only memory limits are enforced'
+function missingLimits({ groups, controllers, rootless }: Host): string | undefined {
+  if (controllers.includes('cpu')) return undefined
+  if (groups) return 'the cpu cgroup controller is not delegated, so CPU limits are not enforced'
   const cause = rootless ? 'rootless control groups need cgroup v2 and a systemd user session' : 'cannot create control groups'
   return `${cause}, so CPU is not limited and memory limits are checked once a second`
 }
@@ -25,7 +26,7 @@ export function featuresOf(host: Host): RuntimeFeatures {
     appArmor: appArmorSupport(host),
     seLinux: 'the oci runtime does not label containers or volumes for SELinux',
     sysctls: true,
-    userNamespaces: 'the oci runtime does not create a user namespace per pod',
+    userNamespaces: host.podRanges.length > 0 || noRangeForPods,
     sharedProcessNamespace: true,
     hostPID: true,
     hostIPC: true,
@@ -34,6 +35,7 @@ export function featuresOf(host: Host): RuntimeFeatures {
     recursiveReadOnlyMounts: release().localeCompare('5.12', 'en', { numeric: true }) >= 0 || 'it needs Linux 5.12 or later',
     mountPropagation: true,
     blockDevices: true,
+    deviceDrivers: true,
     resourceLimits: missingLimits(host) ?? true,
     hugePages: 'the oci runtime does not manage huge pages',
   }
@@ -53,7 +55,8 @@ export function describeRuntime(host: Host): RuntimeInfo {
 }
 
 export function hostWarnings(host: Host): string[] {
-  const limits = missingLimits(host)
+  const pids = !host.controllers.includes('pids') && 'pods have no process limit without the pids controller'
+  const limits = [missingLimits(host), pids].filter(Boolean).join('; ')
   return [
     ...(limits ? [`full resource limits: ${limits}`] : []),
     ...(host.overlayOptions ? [] : ['overlayfs: it does not work in the data directory, so each container copies its image']),

@@ -3,12 +3,14 @@
  * kernel kills every container and drops every mount. It stays in the host's network namespace, where it pulls images.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { homedir } from 'node:os'
+import { accessSync, constants } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { toolPath } from '../../../../kernel/drivers/host-tools.js'
+import { networkFlags } from '../../../../images/node-options.js'
+import { homeDirectory, toolPath } from '../../../../kernel/drivers/host-tools.js'
 import { removeTree, spawnInUserNamespace } from '../../../../kernel/drivers/user-namespace.js'
 import { keepServer, type RuntimeServer, type ServerProcess } from '../keep-server.js'
 import { removeDeadGroups } from '../stragglers.js'
+import { installProgram } from './programs.js'
 import type { OciServerOptions } from './server.js'
 
 /** Resolves when the server listens; rejects when its first start fails. */
@@ -32,17 +34,36 @@ mkdir "/sys/fs/cgroup$TROUPE_CGROUP/server" && echo 0 > "/sys/fs/cgroup$TROUPE_C
 const enterNamespaces = `unset NODE_OPTIONS; export TROUPE_HOST_PID=$$
 exec unshare -mipf --mount-proc --kill-child --propagation slave sh -c '"$@"; exit $?' troupe-runtime "$@"`
 
+/**
+ * Rootless containers share the server's keyring, because a user may have only 200 keys. This command prefix keeps the keys of the user's
+ * login session out of it. It is empty where the directory is mounted noexec.
+ */
+function withOwnKeyring(directory: string): string[] {
+  const program = installProgram(directory, 'keyring')
+  try {
+    accessSync(program, constants.X_OK)
+    return [program, '/usr/bin/env']
+  } catch {
+    return []
+  }
+}
+
 function spawnServer(options: OciServerOptions): ChildProcess {
   const { rootless, ids, scope } = options.setup
   if (!rootless) removeDeadGroups()
   const program = fileURLToPath(new URL('./server.js', import.meta.url))
   // Every spawn copies the server's page tables, so its heap is kept small.
-  const server = [process.execPath, '--max-semi-space-size=2', program]
+  const server = [
+    process.execPath,
+    '--max-semi-space-size=2',
+    ...networkFlags(process.env['NODE_OPTIONS'] ?? '', process.execArgv),
+    program,
+  ]
   const script = `${scope.length ? enterLeafGroup : ''}\n${enterNamespaces}`
-  const env = { ...process.env, PATH: toolPath(), HOME: homedir(), TROUPE_OCI_OPTIONS: JSON.stringify(options) }
+  const env = { ...process.env, PATH: toolPath(), HOME: homeDirectory() ?? '/', TROUPE_OCI_OPTIONS: JSON.stringify(options) }
   // A session of its own, so that Ctrl-C reaches only the cluster, which then stops the server.
   const spawnOptions = { env, detached: true }
   const args = ['-c', script, 'sh', ...server]
   if (!rootless) return spawn('sh', args, spawnOptions)
-  return spawnInUserNamespace(['sh', ...args], { ...spawnOptions, ids, prefix: scope })
+  return spawnInUserNamespace([...withOwnKeyring(options.directory), 'sh', ...args], { ...spawnOptions, ids, prefix: scope })
 }

@@ -2,11 +2,13 @@
  * The mounts in a container's OCI configuration. There is no device cgroup. Instead, everything an unprivileged container can write to is
  * mounted nodev, and the devices that it may use are bound in one by one. That also works rootless.
  */
-import { existsSync, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
+import { existsSync, lstatSync, readdirSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { findTool } from '../../../../kernel/drivers/host-tools.js'
+import { type HostMount, readMounts } from '../../../../kernel/drivers/mounts.js'
 import type { ContainerConfig, Mount } from '../../runtime.js'
 import type { ContainerGroup } from '../cgroups.js'
+import { isWithin } from '../mount-points.js'
 import type { Host } from './host.js'
 
 export interface OciMount {
@@ -27,14 +29,17 @@ export const fileSystem = (type: string, destination: string, ...options: string
   options,
 })
 const device = (source: string, destination = source): OciMount => ({ destination, type: 'bind', source, options: ['bind'] })
-const isWithin = (path: string, directory: string): boolean => join(path, '/').startsWith(join(directory, '/'))
-
-/** A bind mount keeps the restrictions of its source. In a user namespace the kernel refuses to lift them. */
-function bind(host: Host, mount: Mount, privileged: boolean): OciMount {
+/**
+ * A bind mount stays read-only if its source is. It keeps nosuid, noexec and nodev if they are a volume's mount options, and in a user
+ * namespace, where the kernel refuses to lift them.
+ */
+function bind(host: Host, current: readonly HostMount[], mount: Mount, privileged: boolean): OciMount {
   const source = existsSync(mount.hostPath) ? realpathSync(mount.hostPath) : mount.hostPath
-  const flags = host.mounts.findLast(({ path }) => isWithin(source, path))?.flags ?? []
+  const found = current.findLast(({ path }) => isWithin(source, path))
+  const inherited = host.mounts.findLast(({ path }) => path === found?.path)
+  const flags = (inherited ?? found)?.flags ?? []
   const options = new Set(['rbind', propagations[mount.propagation ?? 'None']])
-  for (const flag of flags) if (flag === 'ro' || (host.rootless && inert.includes(flag))) options.add(flag)
+  for (const flag of flags) if (flag === 'ro' || ((host.rootless || !inherited) && inert.includes(flag))) options.add(flag)
   if (mount.readOnly) options.add('ro')
   if (mount.recursiveReadOnly) options.add('rro')
   if (!privileged && !standardDevices.includes(source)) options.add('nodev')
@@ -54,14 +59,6 @@ function hostDevices(directory: string): string[] {
     // A directory that this user may not read.
     return []
   }
-}
-
-function blockDevices({ devices = [] }: ContainerConfig): OciMount[] {
-  return devices.map(({ hostPath, containerPath, readOnly }) => {
-    if (!statSync(hostPath).isBlockDevice()) throw new Error(`"${hostPath}" is not a block device`)
-    if (readOnly) throw new Error(`cannot attach "${hostPath}": the oci runtime does not support read-only block volumes`)
-    return device(hostPath, containerPath)
-  })
 }
 
 /** The container's own groups. On v1, a joint hierarchy such as cpu,cpuacct also appears under each controller's name. */
@@ -93,7 +90,8 @@ export function mountHooks(host: Host, { security }: ContainerConfig, rootfs: st
 export function mountsOf(host: Host, config: ContainerConfig, group: ContainerGroup | undefined, binds: readonly Mount[]): OciMount[] {
   const { privileged } = config.security
   const access = privileged ? 'rw' : 'ro'
-  const given = binds.map((mount) => bind(host, mount, privileged))
+  const current = readMounts()
+  const given = binds.map((mount) => bind(host, current, mount, privileged))
   const system = [
     fileSystem('proc', '/proc', ...inert),
     fileSystem('tmpfs', '/dev', 'nosuid', ...(privileged ? [] : ['nodev']), 'mode=755', 'size=65536k'),
@@ -115,7 +113,12 @@ export function mountsOf(host: Host, config: ContainerConfig, group: ContainerGr
     fileSystem('sysfs', '/sys', access, ...inert),
     ...cgroupMounts(group, access),
   ].filter(({ destination }) => !given.some((mount) => isWithin(destination, mount.destination)))
-  const unique = new Map([...system, ...blockDevices(config), ...given].map((mount) => [mount.destination, mount]))
+  const unique = new Map(
+    [...system, ...(config.devices ?? []).map(({ hostPath, containerPath }) => device(hostPath, containerPath)), ...given].map((mount) => [
+      mount.destination,
+      mount,
+    ]),
+  )
   const depth = ({ destination }: OciMount) => destination.split('/').length
   return [...unique.values()].sort((a, b) => depth(a) - depth(b))
 }

@@ -1,8 +1,9 @@
 /** Finds out whether this machine can run the OCI runtime, what it would lack, and the command that fixes that. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readFileSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { messageOf } from '../../../../base/errors.js'
+import { type NftFeature, nftFeatures } from '../../../../base/nft-features.js'
 import { findTool, toolPath } from '../../../../kernel/drivers/host-tools.js'
 import { assignedIds, type SubordinateIds, spawnInUserNamespace, subordinateIds } from '../../../../kernel/drivers/user-namespace.js'
 
@@ -17,6 +18,16 @@ export interface OciSetup {
   readonly scope: readonly string[]
 }
 
+/** Something that this machine lacks. It has a command, advice or both. */
+export interface OciFinding {
+  readonly check: 'system' | 'programs' | 'namespaces' | 'subuids' | 'nftables' | 'tun' | 'egress'
+  /** Whether the runtime cannot work at all. */
+  readonly isFatal: boolean
+  readonly problem: string
+  readonly command?: string
+  readonly advice?: string
+}
+
 export interface OciProbe {
   /** Absent when the runtime cannot work. */
   readonly setup?: OciSetup
@@ -24,9 +35,10 @@ export interface OciProbe {
   readonly problems: readonly string[]
   /** One shell command that fixes as many of the problems as possible. */
   readonly fix?: string
+  readonly findings: readonly OciFinding[]
 }
 
-const installCommands = { 'apt-get': 'apt-get install', dnf: 'dnf install', pacman: 'pacman -S', zypper: 'zypper install' }
+const installCommands = { 'apt-get': 'apt-get install', dnf: 'dnf install', pacman: 'pacman -S', zypper: 'zypper install', apk: 'apk add' }
 type PackageManager = keyof typeof installCommands
 
 interface Requirement {
@@ -36,16 +48,18 @@ interface Requirement {
   readonly renamed?: Partial<Record<PackageManager, string>>
   /** What does not work without it. Absent: nothing works. */
   readonly neededFor?: string
+  readonly check?: OciFinding['check']
 }
 
 const severalUsers = 'images that use a user other than root, such as nginx, redis and postgres'
+const egress = 'traffic from pods to the outside'
 
 const requirements: readonly Requirement[] = [
   { programs: ['unshare'], package: 'util-linux' },
   { programs: ['nsenter'], package: 'util-linux' },
   { programs: ['ip'], package: 'iproute2', renamed: { dnf: 'iproute' } },
   { programs: ['nft'], package: 'nftables' },
-  { programs: ['slirp4netns', 'pasta'], package: 'slirp4netns', neededFor: 'traffic from pods to the outside' },
+  { programs: ['slirp4netns', 'pasta'], package: 'slirp4netns', neededFor: egress, check: 'egress' },
   {
     programs: ['conntrack'],
     package: 'conntrack-tools',
@@ -62,7 +76,8 @@ const requirements: readonly Requirement[] = [
 const idMapper: Requirement = {
   programs: ['newuidmap'],
   package: 'shadow',
-  renamed: { 'apt-get': 'uidmap', dnf: 'shadow-utils' },
+  renamed: { 'apt-get': 'uidmap', dnf: 'shadow-utils', apk: 'shadow-subids' },
+  check: 'subuids',
   neededFor: severalUsers,
 }
 
@@ -76,42 +91,114 @@ const userNamespaceSwitches = [
 const readText = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8').trim() : '')
 
 export async function probeOci(): Promise<OciProbe> {
-  if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch))
-    return { problems: [`containers need Linux on x64 or arm64, and this is ${process.platform} on ${process.arch}`] }
-  const wanted = process.env['TROUPE_OCI_ENGINE']
-  const engines = (['crun', 'runc'] as const).filter((name) => !wanted || name === wanted)
-  if (!engines[0]) return { problems: [`TROUPE_OCI_ENGINE is "${wanted}", and it must be crun or runc`] }
-  const rootless = process.getuid?.() !== 0
-  const needed: Requirement[] = [{ programs: engines, package: engines[0] }, ...requirements, ...(rootless ? [idMapper] : [])]
-  const missing = needed.filter(({ programs }) => !programs.some(findTool))
-  const [{ ids, failure, idsFailure }, scope] = await Promise.all([tryNamespaces(rootless), rootless ? delegatedScope() : []])
-  const switches = userNamespaceSwitches.filter(
-    ([name, off]) => rootless && failure && readText(`/proc/sys/${name.replace('.', '/')}`) === off,
-  )
-  const lacksRange = rootless && !assignedIds()
-  const commands = [
-    ...installCommand(missing),
-    ...switches.map(([name, , on]) => `sysctl -w ${name}=${on}`),
-    ...(lacksRange ? [assignRangeCommand()] : []),
-  ]
-  const fix = commands.length ? { fix: commands.map((command) => (rootless ? `sudo ${command}` : command)).join(' && ') } : {}
-
-  const fatal = missing.filter(({ neededFor }) => !neededFor).map(({ programs }) => `${programs.join(' or ')} is not installed`)
-  if (switches[0]) fatal.push(`user namespaces are forbidden by ${switches[0][0]}=${switches[0][1]}`)
-  else if (failure) fatal.push(`cannot set up ${rootless ? 'user ' : ''}namespaces (${failure})`)
-  const engine = engines.find(findTool)
-  if (fatal.length || !engine) return { problems: fatal, ...fix }
-
-  const problems = missing.map(({ programs, neededFor }) => `${neededFor}: ${programs.join(' or ')} is not installed`)
-  if (lacksRange) problems.push(`${severalUsers}: you have no range in /etc/subuid and /etc/subgid`)
-  if (idsFailure) problems.push(`${severalUsers}: cannot map your subuid range (${idsFailure})`)
-  return { setup: { engine, rootless, ids, scope }, problems, ...fix }
+  const { setup, findings } = await examine()
+  const commands = [...new Set(findings.flatMap(({ command }) => command ?? []))]
+  const fatal = findings.filter(({ isFatal }) => isFatal)
+  return {
+    ...(setup && !fatal.length ? { setup } : {}),
+    problems: (fatal.length ? fatal : findings).map(({ problem }) => problem),
+    // A command that leaves the runtime unusable is no fix.
+    ...(commands.length && fatal.every(({ command }) => command) ? { fix: commands.join(' && ') } : {}),
+    findings,
+  }
 }
 
-function installCommand(missing: readonly Requirement[]): string[] {
+async function examine(): Promise<{ setup?: OciSetup; findings: OciFinding[] }> {
+  const unusable = (problem: string, advice: string) => ({ findings: [{ check: 'system', isFatal: true, problem, advice } as const] })
+  if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch))
+    return unusable(
+      `containers need Linux on x64 or arm64, and this is ${process.platform} on ${process.arch}`,
+      'Run real images with "troupe up --in docker" or "troupe up --in podman"',
+    )
+  const wanted = process.env['TROUPE_OCI_ENGINE']
+  const engines = (['crun', 'runc'] as const).filter((name) => !wanted || name === wanted)
+  if (!engines[0]) return unusable(`TROUPE_OCI_ENGINE is "${wanted}", and it must be crun or runc`, 'Correct or unset TROUPE_OCI_ENGINE')
+  const rootless = process.getuid?.() !== 0
+  const [trial, scope] = await Promise.all([tryNamespaces(rootless), rootless ? delegatedScope() : []])
+  const findings = [
+    ...missingPrograms([{ programs: engines, package: engines[0] }, ...requirements, ...(rootless ? [idMapper] : [])]),
+    ...namespaceFindings(trial, rootless),
+    ...(rootless ? idFindings(trial) : []),
+    ...nftFindings(trial),
+    ...tunFindings(),
+  ].map((finding) => (rootless && finding.command ? { ...finding, command: `sudo ${finding.command}` } : finding))
+  const engine = engines.find(findTool)
+  return { ...(engine ? { setup: { engine, rootless, ids: trial.ids, scope } } : {}), findings }
+}
+
+/** They share one command, which installs all that is missing. */
+function missingPrograms(needed: readonly Requirement[]): OciFinding[] {
+  const missing = needed.filter(({ programs }) => !programs.some(findTool))
   const manager = (Object.keys(installCommands) as PackageManager[]).find(findTool)
-  if (!manager || !missing.length) return []
-  return [`${installCommands[manager]} ${[...new Set(missing.map((each) => each.renamed?.[manager] ?? each.package))].join(' ')}`]
+  const packages = [...new Set(missing.map((each) => (manager && each.renamed?.[manager]) ?? each.package))].join(' ')
+  return missing.map(({ programs, neededFor, check = 'programs' }) => ({
+    check,
+    isFatal: !neededFor,
+    problem: `${neededFor ? `${neededFor}: ` : ''}${programs.join(' or ')} is not installed`,
+    ...(manager ? { command: `${installCommands[manager]} ${packages}` } : { advice: `Install these packages: ${packages}` }),
+  }))
+}
+
+function namespaceFindings({ failure }: Trial, rootless: boolean): OciFinding[] {
+  if (!failure) return []
+  const base = { check: 'namespaces', isFatal: true } as const
+  const switches = userNamespaceSwitches.filter(([name, off]) => rootless && readText(`/proc/sys/${name.replace('.', '/')}`) === off)
+  if (switches.length)
+    return switches.map(([name, off, on]) => ({
+      ...base,
+      problem: `user namespaces are forbidden by ${name}=${off}`,
+      command: `sysctl -w ${name}=${on}`,
+      advice: `To keep it after a reboot, put ${name}=${on} in /etc/sysctl.d/troupe.conf`,
+    }))
+  const problem = `cannot set up ${rootless ? 'user ' : ''}namespaces (${failure})`
+  if (/unknown device type/i.test(failure)) return [{ ...base, problem, command: 'modprobe veth' }]
+  return [
+    {
+      ...base,
+      problem,
+      advice: `Inside a container, start it with --privileged. Otherwise ${rootless ? 'run Troupe as root, or ' : ''}use "troupe up --in docker"`,
+    },
+  ]
+}
+
+function idFindings({ idsFailure, failure }: Trial): OciFinding[] {
+  const finding = (cause: string) => ({ check: 'subuids', isFatal: false, problem: `${severalUsers}: ${cause}` }) as const
+  if (!assignedIds()) return [{ ...finding('you have no range in /etc/subuid and /etc/subgid'), command: assignRangeCommand() }]
+  if (!idsFailure || failure) return []
+  const advice = 'Reinstall newuidmap and newgidmap, which must be setuid root, and do not start Troupe with no_new_privs'
+  return [{ ...finding(`cannot map your subuid range (${idsFailure})`), advice }]
+}
+
+function nftFindings({ refused }: Trial): OciFinding[] {
+  const modules = [...new Set(refused.flatMap(({ feature }) => feature.modules))].join(' ')
+  const fatal = refused.filter(({ feature }) => !feature.neededFor)
+  const groups = [fatal, ...refused.filter((one) => !fatal.includes(one)).map((one) => [one])].filter((group) => group.length > 0)
+  return groups.map((group) => ({
+    check: 'nftables',
+    isFatal: group === fatal,
+    problem: `${group === fatal ? '' : `${group[0]?.feature.neededFor}: `}nftables lacks ${group.map(({ feature }) => feature.name).join(', ')} (${group[0]?.error})`,
+    command: `modprobe -a ${modules}`,
+    advice: 'If a module is not found, reboot after a kernel update, or use a kernel that has it ("wsl --update" on WSL 2)',
+  }))
+}
+
+function tunFindings(): OciFinding[] {
+  const device = '/dev/net/tun'
+  try {
+    closeSync(openSync(device, 'r+'))
+    return []
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    return [
+      {
+        check: 'tun',
+        isFatal: false,
+        problem: `${egress}: cannot open ${device} (${code})`,
+        command: code === 'EACCES' ? `chmod 0666 ${device}` : 'modprobe tun',
+        advice: `Inside a container, start it with --device ${device}`,
+      },
+    ]
+  }
 }
 
 /** Assigns the first range above all that other users have. */
@@ -122,20 +209,51 @@ function assignRangeCommand(): string {
   return `usermod --add-subuids ${range} --add-subgids ${range} "$USER"`
 }
 
+interface Trial {
+  readonly failure: string
+  readonly refused: readonly { readonly feature: NftFeature; readonly error: string }[]
+  readonly ids?: SubordinateIds
+  readonly idsFailure?: string
+}
+
+/** Loads the tables in its arguments all at once, and if that fails, each alone. Prints the number and error of each that is refused. */
+const tryTables = `printf '%s\\n' "$@" | nft -f - >/dev/null 2>&1 && exit
+i=0; for table; do error=$(printf '%s\\n' "$table" | nft -f - 2>&1) || printf 'refused %s %s\\n' $i "$error"; i=$((i + 1)); done`
+
 /** Does what every pod needs, in throwaway namespaces: first with the user's subordinate ids, then without. */
-async function tryNamespaces(rootless: boolean): Promise<{ ids?: SubordinateIds; failure?: string; idsFailure?: string }> {
+async function tryNamespaces(rootless: boolean): Promise<Trial> {
   const steps = [
     'mount -n -t sysfs -o ro sysfs /sys',
     findTool('ip') && 'ip link add a0 type veth peer name b0',
-    findTool('nft') && 'nft add table ip trial',
+    findTool('nft') && tryTables,
   ]
-  const args = ['-mnpf', '--mount-proc', 'sh', '-ec', steps.filter(Boolean).join('\n')]
-  const options = { env: { PATH: toolPath() }, timeout: 30_000, killSignal: 'SIGKILL' } as const
-  if (!rootless) return { failure: await failureOf(spawn('unshare', args, options)) }
-  const trial = (ids?: SubordinateIds) => failureOf(spawnInUserNamespace(['unshare', ...args], { ...options, ids }))
+  const args = [
+    '-mnpf',
+    '--mount-proc',
+    'sh',
+    '-ec',
+    steps.filter(Boolean).join('\n'),
+    'sh',
+    ...nftFeatures.map(({ commands }) => commands),
+  ]
+  const options = { env: { PATH: toolPath(), LC_ALL: 'C' }, timeout: 30_000, killSignal: 'SIGKILL' } as const
+  if (!rootless) return trialOf(spawn('unshare', args, options))
+  const trial = (ids?: SubordinateIds) => trialOf(spawnInUserNamespace(['unshare', ...args], { ...options, ids }))
   const ids = subordinateIds()
-  const idsFailure = ids ? await trial(ids) : ''
-  return ids && !idsFailure ? { ids } : { failure: await trial(), idsFailure }
+  if (!ids) return trial()
+  const withIds = await trial(ids)
+  return withIds.failure ? { ...(await trial()), idsFailure: withIds.failure } : { ...withIds, ids }
+}
+
+async function trialOf(child: ChildProcess): Promise<Trial> {
+  let output = ''
+  child.stdout?.on('data', (chunk: Buffer) => (output += String(chunk)))
+  const failure = await failureOf(child)
+  const refused = nftFeatures.flatMap((feature, i) => {
+    const error = new RegExp(`^refused ${i} (?:.*Error: )?(.*)`, 'm').exec(output)?.[1]
+    return error === undefined ? [] : [{ feature, error }]
+  })
+  return { failure, refused }
 }
 
 async function delegatedScope(): Promise<string[]> {

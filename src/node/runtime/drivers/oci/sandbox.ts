@@ -1,19 +1,23 @@
 /** A pod's pause container, which holds its network, IPC, UTS and PID namespaces, and the pod's /dev/shm. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { chownSync, copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import type { Mount, SandboxConfig } from '../../runtime.js'
 import { runTool } from '../mount-points.js'
 import { send } from '../processes.js'
 import { engineCommand, engineEnvironment, readErrors, readPid, shellWords, stateDirectory } from './engine.js'
 import type { Host } from './host.js'
+import { idMappings, type PodIds } from './id-ranges.js'
 import { fileSystem } from './mounts.js'
+import { exposeRunDirectory, seenFromPod } from './pod-users.js'
 import type { EngineName } from './probe.js'
 import { type OciNamespace, ociVersion } from './spec.js'
 
 export interface Pause {
   readonly pid: number
+  /** In memory. It is removed by stop(). */
+  readonly directory: string
   /** The namespaces that all containers of the pod join. */
   readonly namespaces: readonly OciNamespace[]
   /** The files that all containers of the pod share. */
@@ -28,14 +32,17 @@ export interface PauseRequest {
   readonly config: SandboxConfig
   /** The node's network namespace, for a hostNetwork pod. */
   readonly network: string | undefined
+  /** Present for a pod with its own user namespace. */
+  readonly ids?: PodIds | undefined
 }
 
-function pauseSpec(host: Host, { config, network }: PauseRequest): object {
+function pauseSpec(server: Host, { config, network, ids }: PauseRequest): object {
+  const host = ids ? seenFromPod(server) : server
   const id = Math.min(host.uidCount, host.gidCount) > 65_535 ? 65_535 : 0
   // As under containerd 2, any user in a pod may bind low ports and ping. The kernel needs the gid range to be ascending on the host too.
-  const pingGroups = host.rootless ? (host.gidCount > 1 ? `1 ${host.gidCount - 1}` : '0 0') : '0 2147483647'
+  const pingGroups = host.rootless ? `${ids || host.gidCount === 1 ? 0 : 1} ${host.gidCount - 1}` : '0 2147483647'
   const defaults = { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': pingGroups }
-  const created = ['mount', 'pid', 'uts', ...(config.namespaces?.ipc === 'node' ? [] : ['ipc'])]
+  const created = ['mount', 'pid', 'uts', ...(config.namespaces?.ipc === 'node' ? [] : ['ipc']), ...(ids ? ['user'] : [])]
   return {
     ociVersion,
     root: { path: join(host.runDirectory, 'pause'), readonly: true },
@@ -44,6 +51,7 @@ function pauseSpec(host: Host, { config, network }: PauseRequest): object {
     mounts: [fileSystem('proc', '/proc', 'nosuid', 'noexec', 'nodev'), fileSystem('tmpfs', '/dev', 'nosuid', 'mode=755', 'size=4k')],
     linux: {
       namespaces: [...created.map((type) => ({ type })), { type: 'network', path: network }],
+      ...idMappings(ids),
       sysctl: { ...(network ? {} : defaults), ...config.sysctls },
       // With shareProcessNamespace, containers can reach these through /proc/1/root.
       readonlyPaths: ['/proc', '/dev'],
@@ -51,19 +59,36 @@ function pauseSpec(host: Host, { config, network }: PauseRequest): object {
   }
 }
 
+function copyForPod(file: string, bundle: string, { uid, gid }: PodIds): string {
+  const copy = join(bundle, `own-${basename(file)}`)
+  copyFileSync(file, copy)
+  chownSync(copy, uid, gid)
+  return copy
+}
+
 export async function startPause(host: Host, request: PauseRequest): Promise<Pause> {
-  const { id, engine, config } = request
+  const { id, engine, config, ids } = request
   const bundle = join(host.runDirectory, 'pods', id)
   const [shm, hostname] = [join(bundle, 'shm'), join(bundle, 'hostname')]
   mkdirSync(shm, { recursive: true })
   writeFileSync(hostname, `${config.hostname}\n`)
+  const own = (file: string | undefined) => (ids && file ? copyForPod(file, bundle, ids) : file)
+  const files = {
+    '/dev/shm': config.namespaces?.ipc === 'node' ? '/dev/shm' : shm,
+    '/etc/hostname': own(hostname),
+    '/etc/hosts': own(config.hostsFile),
+    '/etc/resolv.conf': own(config.resolvConfFile),
+  }
   writeFileSync(join(bundle, 'config.json'), JSON.stringify(pauseSpec(host, request)))
   const cleanUp = async () => {
     await runTool('umount', '-ncl', shm).catch(() => {})
     for (const path of [bundle, join(stateDirectory(host, engine), id)]) rmSync(path, { recursive: true, force: true })
   }
   const run = [...engineCommand(host, engine, 'run', bundle), '--detach', '--no-new-keyring', id]
-  const script = `mount -n -t tmpfs -o nosuid,nodev,noexec,size=65536k shm shm\nexec ${shellWords(run)}`
+  const exposed = ids && [...exposeRunDirectory(host), shellWords(['cd', bundle]), `exec ${shellWords(run)}`].join('\n')
+  const start = exposed ? ['unshare', '-m', '--propagation', 'unchanged', '/bin/sh', '-ec', exposed] : run
+  const owner = ids ? `,uid=${ids.uid},gid=${ids.gid}` : ''
+  const script = `mount -n -t tmpfs -o nosuid,nodev,noexec,size=65536k${owner} shm shm\nexec ${shellWords(start)}`
   const child = spawn('/bin/sh', ['-ec', script], { cwd: bundle, env: engineEnvironment, stdio: ['ignore', 'ignore', 'pipe'] })
   // The detached process inherits this stream, so the stream ends when the process dies.
   const exited = child.stderr.toArray().catch(() => [])
@@ -74,15 +99,10 @@ export async function startPause(host: Host, request: PauseRequest): Promise<Pau
     await cleanUp()
     throw new Error(`cannot start the pause container: ${cause}`)
   }
-  const files = {
-    '/dev/shm': config.namespaces?.ipc === 'node' ? '/dev/shm' : shm,
-    '/etc/hostname': hostname,
-    '/etc/hosts': config.hostsFile,
-    '/etc/resolv.conf': config.resolvConfFile,
-  }
   return {
     pid,
-    namespaces: (['network', 'ipc', 'uts'] as const).map((type) => ({
+    directory: bundle,
+    namespaces: ([...(ids ? (['user'] as const) : []), 'network', 'ipc', 'uts'] as const).map((type) => ({
       type,
       path: `/proc/${pid}/ns/${type === 'network' ? 'net' : type}`,
     })),

@@ -16,7 +16,8 @@ const ordinary = `accept accept4 access adjtimex alarm arch_prctl bind brk cache
   getxattrat inotify_add_watch inotify_init inotify_init1 inotify_rm_watch io_cancel io_destroy io_getevents
   io_pgetevents io_setup io_submit ioctl ioprio_get ioprio_set kill landlock_add_rule landlock_create_ruleset
   landlock_restrict_self lchown lgetxattr link linkat listen listmount listxattr listxattrat llistxattr lremovexattr
-  lseek lsetxattr lstat madvise map_shadow_stack membarrier memfd_create memfd_secret mincore mkdir mkdirat mknod
+  lseek lsetxattr lsm_get_self_attr lsm_list_modules lsm_set_self_attr lstat
+  madvise map_shadow_stack membarrier memfd_create memfd_secret mincore mkdir mkdirat mknod
   mknodat mlock mlock2 mlockall mmap modify_ldt mprotect mq_getsetattr mq_notify mq_open mq_timedreceive mq_timedsend
   mq_unlink mremap mseal msgctl msgget msgrcv msgsnd msync munlock munlockall munmap name_to_handle_at nanosleep
   newfstatat open openat openat2 pause pidfd_open pidfd_send_signal pipe pipe2 pkey_alloc pkey_free pkey_mprotect
@@ -34,10 +35,22 @@ const ordinary = `accept accept4 access adjtimex alarm arch_prctl bind brk cache
   timerfd_settime times tkill truncate umask uname unlink unlinkat uretprobe utime utimensat utimes vfork vmsplice
   wait4 waitid write writev`
 
+/** The variants of those calls that only 32-bit x86 and Arm programs make. */
+const thirtyTwoBit = `_llseek _newselect arm_fadvise64_64 arm_sync_file_range breakpoint cacheflush chown32 clock_adjtime64
+  clock_getres_time64 clock_gettime64 clock_nanosleep_time64 fadvise64_64 fchown32 fcntl64 fstat64 fstatat64 fstatfs64 ftruncate64
+  futex_time64 getegid32 geteuid32 getgid32 getgroups32 getresgid32 getresuid32 getuid32 io_pgetevents_time64 ipc lchown32 lstat64 mmap2
+  mq_timedreceive_time64 mq_timedsend_time64 ppoll_time64 pselect6_time64 recv recvmmsg_time64 rt_sigtimedwait_time64
+  sched_rr_get_interval_time64 semtimedop_time64 send sendfile64 set_tls setfsgid32 setfsuid32 setgid32 setgroups32 setregid32
+  setresgid32 setresuid32 setreuid32 setuid32 sigprocmask sigreturn socketcall stat64 statfs64 sync_file_range2 timer_gettime64
+  timer_settime64 timerfd_gettime64 timerfd_settime64 truncate64 ugetrlimit utimensat_time64 waitpid`
+
+/** A filter kills a program of an architecture that it does not list. */
+const architectures = (process.arch === 'arm64' ? ['AARCH64', 'ARM'] : ['X86_64', 'X86', 'X32']).map((name) => `SCMP_ARCH_${name}`)
+
 /** Allowed only with the capability. */
 const privileged: Readonly<Record<string, string>> = {
   CAP_SYS_ADMIN: `bpf fanotify_init fsconfig fsmount fsopen fspick lookup_dcookie mount mount_setattr move_mount open_tree
-  perf_event_open quotactl quotactl_fd setdomainname sethostname setns syslog umount2 unshare`,
+  perf_event_open quotactl quotactl_fd setdomainname sethostname setns syslog umount umount2 unshare`,
   CAP_BPF: 'bpf',
   CAP_DAC_READ_SEARCH: 'open_by_handle_at',
   CAP_PERFMON: 'perf_event_open',
@@ -49,7 +62,7 @@ const privileged: Readonly<Record<string, string>> = {
   CAP_SYS_PACCT: 'acct',
   CAP_SYS_PTRACE: 'kcmp pidfd_getfd process_madvise',
   CAP_SYS_RAWIO: 'ioperm iopl',
-  CAP_SYS_TIME: 'clock_settime settimeofday',
+  CAP_SYS_TIME: 'clock_settime clock_settime64 settimeofday stime',
   CAP_SYS_TTY_CONFIG: 'vhangup',
 }
 
@@ -61,12 +74,14 @@ const forbidden = `add_key io_uring_enter io_uring_register io_uring_setup kexec
 const namespaceFlags = [17, 25, 26, 27, 28, 29, 30].map((bit) => 2 ** bit)
 /** PER_LINUX and PER_LINUX32, each also with UNAME26, and the query. */
 const personalities = [0, 8, 0x2_0000, 0x2_0008, 0xffff_ffff]
-const vsockFamily = 40
+/** Socket families that are denied: the kernel's cryptography (AF_ALG), and the link to a hypervisor (AF_VSOCK). */
+const [algFamily, vsockFamily] = [38, 40]
 const maxProfileBytes = 2 ** 20
 
 const words = (...lists: string[]): string[] => [...new Set(lists.join(' ').match(/\w+/g))]
 const allow = (names: string[], ...args: object[]) => ({ names, action: 'SCMP_ACT_ALLOW', args })
 const deny = (names: string[], ...args: object[]) => ({ names, action: 'SCMP_ACT_ERRNO', errnoRet: constants.errno.EPERM, args })
+const compared = (op: 'LT' | 'EQ' | 'GT', value: number) => ({ index: 0, op: `SCMP_CMP_${op}`, value })
 const masked = (mask: number, result: number) => ({ index: 0, op: 'SCMP_CMP_MASKED_EQ', value: mask, valueTwo: result })
 
 /** An allow list. Unlisted calls fail with ENOSYS, so that a C library falls back from clone3, whose flags a filter cannot see, to clone. */
@@ -79,11 +94,14 @@ function defaultProfile(capabilities: readonly string[]): object {
   return {
     defaultAction: 'SCMP_ACT_ERRNO',
     defaultErrnoRet: constants.errno.ENOSYS,
+    architectures,
     syscalls: [
-      allow([...words(ordinary), ...granted]),
+      allow([...words(ordinary, thirtyTwoBit), ...granted]),
       deny(words(forbidden, ...Object.values(privileged)).filter((name) => !granted.includes(name))),
-      allow(['socket'], { index: 0, op: 'SCMP_CMP_NE', value: vsockFamily }),
-      ...personalities.map((value) => allow(['personality'], { index: 0, op: 'SCMP_CMP_EQ', value })),
+      // libseccomp cannot combine two tests of one argument, so the rules name disjoint ranges.
+      ...[compared('LT', algFamily), compared('EQ', algFamily + 1), compared('GT', vsockFamily)].map((test) => allow(['socket'], test)),
+      ...[algFamily, vsockFamily].map((family) => deny(['socket'], compared('EQ', family))),
+      ...personalities.map((value) => allow(['personality'], compared('EQ', value))),
       ...cloning,
     ],
   }

@@ -4,17 +4,21 @@
  */
 
 import { rmSync } from 'node:fs'
-import { CodedError, messageOf } from '../../../../base/errors.js'
+import { CodedError } from '../../../../base/errors.js'
+import { withPullAdvice } from '../../../../images/advice.js'
 import { openImageStore } from '../../../../images/drivers/store.js'
-import type { ImageStore } from '../../../../images/types.js'
+import type { LayeredImageStore } from '../../../../images/types.js'
 import { servePodFaults } from '../../../faults/drivers/pod-faults.js'
 import { openPodNetwork } from '../../../network/drivers/pod-network.js'
+import { contains, ipv4Range } from '../../../network/ipam.js'
 import type { PodNetworkConfig } from '../../../network/protocol.js'
 import type { MemoryOptions, PulledImage, PullOptions } from '../../runtime.js'
+import { localVolumeCalls } from '../local-volumes.js'
 import { mountMemory } from '../mount-points.js'
 import { serveRuntime } from '../serve.js'
 import { directoryBytes, readVolumeFile } from '../volume-files.js'
 import { OciContainers } from './containers.js'
+import { tryEngine } from './engine-trial.js'
 import { prepareHost } from './host.js'
 import { describeRuntime, hostWarnings } from './info.js'
 import type { OciSetup } from './probe.js'
@@ -35,8 +39,14 @@ async function main(options: OciServerOptions): Promise<void> {
   process.stdin.on('end', end).on('error', end).resume()
   process.umask(0o022)
   const host = prepareHost(options.directory, options.setup.engine)
-  const images = openImageStore()
-  const network = await openPodNetwork({ runDirectory: host.runDirectory, config: options.network })
+  const [network] = await Promise.all([openPodNetwork({ runDirectory: host.runDirectory, config: options.network }), tryEngine(host)])
+  const images = openImageStore(
+    {},
+    {
+      contains: (address) => options.network.ranges.some((range) => contains(ipv4Range(range), address)),
+      connect: (address) => network.dial(address),
+    },
+  )
   const containers = new OciContainers(host, images, network)
   servePodFaults(network, options.network, (id) => containers.running(id), host.groups !== undefined)
   await serveRuntime(options.socket, containers, {
@@ -46,6 +56,7 @@ async function main(options: OciServerOptions): Promise<void> {
       (await images.list()).map((image) => ({ names: [...image.repoDigests, ...image.repoTags], sizeBytes: image.size })),
     // The mount exists only in this namespace. The kernel detaches it when the kubelet removes the directory.
     mountMemory: (params) => mountMemory(params['directory'] as string, params['options'] as MemoryOptions),
+    ...localVolumeCalls(host.rootless ? 'rootless' : 'root'),
     readVolumeFile: ({ volume, path }) => readVolumeFile(volume as string, path as string),
     diskUsage: async (params) => ({
       containers: await Promise.all((params['containers'] as string[]).map((id) => containers.writtenBytes(id))),
@@ -56,16 +67,20 @@ async function main(options: OciServerOptions): Promise<void> {
   process.stdout.write(`${JSON.stringify({ type: 'ready', level, reason, warnings: [...hostWarnings(host), ...network.warnings] })}\n`)
 }
 
-async function pullImage(images: ImageStore, reference: string, options: PullOptions = { policy: 'IfNotPresent' }): Promise<PulledImage> {
+async function pullImage(
+  images: LayeredImageStore,
+  reference: string,
+  options: PullOptions = { policy: 'IfNotPresent' },
+): Promise<PulledImage> {
   try {
     const { id, repoDigests, size, config } = await images.pull(reference, { ...options, unpack: true })
-    const lease = await images.acquire(id)
+    const lease = await images.acquireLayers(id)
     await lease.release()
     const [user = ''] = config.user.split(':')
     return { id: repoDigests[0] ?? id, sizeBytes: size, user: /^\d*$/.test(user) ? Number(user) : user, warnings: lease.warnings }
   } catch (error) {
     if (error instanceof CodedError && ['InvalidImageName', 'ErrImageNeverPull'].includes(error.code)) throw error
-    throw new CodedError('ImagePull', messageOf(error))
+    throw new CodedError('ImagePull', withPullAdvice(error, reference))
   }
 }
 

@@ -6,6 +6,7 @@ import type { ContainerConfig, ContainerUser } from '../../runtime.js'
 import { maskedPathsOf } from '../masked-paths.js'
 import { capabilitiesOf } from './capabilities.js'
 import type { Host } from './host.js'
+import { idMappings, type PodIds } from './id-ranges.js'
 import type { OciMount } from './mounts.js'
 import { seccompProfile } from './seccomp.js'
 
@@ -73,6 +74,7 @@ export function containerSpec(
   process: OciProcess,
   namespaces: readonly OciNamespace[],
   mounts: readonly OciMount[],
+  ids: PodIds | undefined,
 ): object {
   const { security } = config
   const propagations = config.mounts.map(({ propagation }) => propagation)
@@ -83,6 +85,7 @@ export function containerSpec(
     mounts,
     linux: {
       namespaces,
+      ...idMappings(ids),
       rootfsPropagation: propagations.includes('Bidirectional') ? 'rshared' : 'rslave',
       seccomp: seccompProfile(security, process.capabilities.bounding),
       ...maskedPathsOf(security),

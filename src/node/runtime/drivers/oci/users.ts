@@ -2,7 +2,7 @@
 import { CodedError } from '../../../../base/errors.js'
 import type { ContainerSecurity, ContainerUser } from '../../runtime.js'
 import type { Host } from './host.js'
-import { readImageFile } from './image-files.js'
+import { type ImageLayers, readImageFile } from './image-files.js'
 
 export const noSubordinateIds =
   'only uid 0 and gid 0 exist in containers, because the cluster runs rootless without a subuid range. ' +
@@ -11,8 +11,8 @@ export const noSubordinateIds =
 const isId = (text = ''): boolean => /^\d+$/.test(text)
 
 /** The rows of /etc/passwd or /etc/group. Both have the name first and the id third. */
-function readAccounts(rootfs: string, path: string): string[][] {
-  return readImageFile(rootfs, path)
+function readAccounts(layers: ImageLayers, path: string): string[][] {
+  return readImageFile(layers, path)
     .split('\n')
     .map((line) => line.trim().split(':'))
     .filter((row) => isId(row[2]))
@@ -24,8 +24,8 @@ function idOf(name: string, accounts: readonly string[][], file: string): number
   return Number(id)
 }
 
-export function resolveUser(rootfs: string, imageUser: string, security: ContainerSecurity): { user: ContainerUser; home: string } {
-  const [users, groups] = [readAccounts(rootfs, '/etc/passwd'), readAccounts(rootfs, '/etc/group')]
+export function resolveUser(layers: ImageLayers, imageUser: string, security: ContainerSecurity): { user: ContainerUser; home: string } {
+  const [users, groups] = [readAccounts(layers, '/etc/passwd'), readAccounts(layers, '/etc/group')]
   const [userName, groupName] = String(security.runAsUser ?? imageUser).split(':')
   const uid = idOf(userName || '0', users, '/etc/passwd')
   const [name, , , primary, , home] = users.find((row) => row[0] === userName) ?? users.find((row) => Number(row[2]) === uid) ?? []
@@ -36,11 +36,12 @@ export function resolveUser(rootfs: string, imageUser: string, security: Contain
   return { user: { uid, gid, supplementalGroups }, home: home || (uid === 0 ? '/root' : '/') }
 }
 
-/** Throws unless the user's ids exist in the server's user namespace. */
-export function requireMapped({ uidCount, gidCount }: Host, { uid, supplementalGroups }: ContainerUser): void {
+/** Throws unless the user's ids exist in the container's user namespace. */
+export function requireMapped({ uidCount, gidCount }: Host, { uid, supplementalGroups }: ContainerUser, hostUsers: boolean): void {
   const gid = supplementalGroups.find((id) => id >= gidCount)
   if (uid < uidCount && gid === undefined) return
   const [kind, id, count] = uid >= uidCount ? ['uid', uid, uidCount] : ['gid', gid, gidCount]
-  const cause = count === 1 ? noSubordinateIds : `your range in /etc/sub${kind} covers ids up to ${count - 1}`
+  const range = hostUsers ? `your range in /etc/sub${kind}` : 'with hostUsers: false, a pod'
+  const cause = count === 1 ? noSubordinateIds : `${range} covers ids up to ${count - 1}`
   throw new CodedError('CreateContainerConfig', `cannot run the container with ${kind} ${id}: ${cause}`)
 }

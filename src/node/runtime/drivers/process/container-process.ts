@@ -1,11 +1,9 @@
 /**
- * One container as an operating-system process at either level: how it is started, signalled, entered and known to be
- * dead. What it is called and who asked for it is server.ts's business.
+ * Runs one container as an operating-system process: starts it, signals it, executes commands in it, and detects its exit.
  *
- * At level ns the process tree is  shell -> init  where init is the container's program, process 1 of its own
- * namespace: killing it kills everything in the container, and parent-death signals kill it when the shell or this server
- * dies. At level plain the program leads a session of its own, and what escaped from it is found by the marker in its
- * environment.
+ * At level ns the process tree is a shell with one child, the container's program, which is process 1 of its PID namespace. Killing that
+ * process kills the whole container, and parent-death signals kill it when the shell or this server dies. At level plain the program leads
+ * its own session, and processes that escape from it are found by a marker in their environment.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -29,7 +27,7 @@ export interface ProcessSpec {
   readonly tty: boolean
   readonly security: ContainerSecurity
   readonly sysctls?: Sysctls
-  /** Files to write one's process id to, to be in the container's control group. */
+  /** The cgroup files to which the process writes its id in order to join the container's control group. */
   readonly joining?: readonly string[]
   readonly namespaces?: NamespaceModes | undefined
   /** ns only: a process whose PID and IPC namespaces the container joins. */
@@ -39,14 +37,14 @@ export interface ProcessSpec {
 }
 
 /**
- * Has the container's first process as its child and ends as it does, without a word of its own. `unshare --fork` would do, but says 1 of a child that was
- * killed (util-linux 2.38).
+ * A silent shell script that runs the container's first process as its child and exits with the same status. `unshare --fork` would do this
+ * too, but exits with 1 if the child is killed (util-linux 2.38).
  */
-const parent = 'exec 4>&2 2>/dev/null; (exec "$0" "$@" 2>&4 4>&-); exit $?'
+const parentScript = 'exec 4>&2 2>/dev/null; (exec "$0" "$@" 2>&4 4>&-); exit $?'
 
 /**
- * Sets the scene inside the new namespaces, reports on descriptor 3, and becomes the program. It has started once its root is its own: a command that
- * enters before that would see the machine's files.
+ * A script that sets up mounts, sysctls and host name in the new namespaces, and then executes the program. It reports 'started' on
+ * descriptor 3 only after the chroot, because an exec session that entered earlier would see the host's files.
  */
 const setup = (sysctls: Sysctls | undefined) => `root=$0; mount=$1; chroot=$2; fstab=$3; overlays=$4; hostname=$5; name=$6; cwd=$7; shift 7
 [ -z "$overlays" ] || overlays=$(cd "\${overlays%/*}" && exec "$mount" -a -T "$overlays" 2>&1)
@@ -58,7 +56,7 @@ exec "$chroot" "$root" /bin/sh -c 'echo started >&3; exec 3>&-; cd "$0" && exec 
 export async function startProcess(spec: ProcessSpec, level: Level): Promise<ContainerProcess> {
   const tool = (name: string): string => level.tools[name] ?? name
   const deathSignal = dieWithParent(level)
-  // The terminal is made inside the namespaces: a shell can only control one whose session it can see.
+  // The terminal is created inside the namespaces, because a shell can control only a terminal whose session it can see.
   const command = spec.tty
     ? terminal([...asUser(spec.security, level), ...spec.argv], level)
     : [...asUser(spec.security, level), ...spec.argv]
@@ -67,7 +65,7 @@ export async function startProcess(spec: ProcessSpec, level: Level): Promise<Con
         ...namespaceCommand(spec, level),
         tool('sh'),
         '-c',
-        parent,
+        parentScript,
         ...deathSignal,
         tool('sh'),
         '-c',
@@ -79,8 +77,15 @@ export async function startProcess(spec: ProcessSpec, level: Level): Promise<Con
         spec.rootfs.overlays ?? '',
       ]
     : []
-  const scene = spec.rootfs ? [level.tools['hostname'] ?? '', spec.hostname, spec.cwd] : []
-  const argv = [...joined(spec, level), ...deathSignal, ...inside, ...scene, ...(spec.rootfs ? lostVariables(spec.env) : []), ...command]
+  const setupArgs = spec.rootfs ? [level.tools['hostname'] ?? '', spec.hostname, spec.cwd] : []
+  const argv = [
+    ...joinCgroup(spec, level),
+    ...deathSignal,
+    ...inside,
+    ...setupArgs,
+    ...(spec.rootfs ? lostVariables(spec.env) : []),
+    ...command,
+  ]
   const child = await spawnCommand(argv, spec, spec.rootfs ? ['pipe'] : [])
   const started = spec.rootfs ? readyOf(child) : Promise.resolve()
   started.catch(() => {})
@@ -101,7 +106,7 @@ export async function startProcess(spec: ProcessSpec, level: Level): Promise<Con
     kill() {
       if (child.pid === undefined) return
       const target = init()
-      // The parent first: it would still tell of its child's end as its own.
+      // Kill the parent first, or it would report the child's death as its own exit code.
       send(-child.pid, 'SIGKILL')
       if (target !== undefined && spec.rootfs) send(target, 'SIGKILL')
     },
@@ -117,7 +122,7 @@ export function enterProcess(spec: ProcessSpec, level: Level, init: number | und
   const inside = spec.rootfs
     ? [tool('nsenter'), '-t', String(init), ...level.enter, '--', '/bin/sh', '-c', 'cd "$0" && exec "$@"', spec.cwd]
     : []
-  const argv = [...joined(spec, level), ...inside, ...(spec.rootfs ? lostVariables(spec.env) : []), ...command]
+  const argv = [...joinCgroup(spec, level), ...inside, ...(spec.rootfs ? lostVariables(spec.env) : []), ...command]
   return spawnCommand(argv, spec, [])
 }
 
@@ -141,7 +146,7 @@ export async function startPause(level: Level, namespaces: NamespaceModes): Prom
     ...dieWithParent(level),
     ...namespaceCommand({ namespaces }, level),
     ...shell,
-    parent,
+    parentScript,
     ...dieWithParent(level),
     ...shell,
     script,
@@ -166,16 +171,16 @@ function dieWithParent({ tools }: Level): string[] {
   return tools['setpriv'] ? [tools['setpriv'], '--pdeathsig', 'KILL'] : []
 }
 
-/** Joins the container's control group before anything else. */
-function joined({ joining = [] }: ProcessSpec, { tools }: Level): string[] {
+/** The prefix that moves the process into the container's control group. It must come first. */
+function joinCgroup({ joining = [] }: ProcessSpec, { tools }: Level): string[] {
   if (!joining.length) return []
   return [tools['sh'] ?? 'sh', '-c', `${joining.map((file) => `echo $$ > ${quoted(file)} && `).join('')}exec "$0" "$@"`]
 }
 
-/** Whether every shell hands on a variable of this name. */
+/** Reports whether every shell passes on a variable with this name. */
 export const isShellName = (name: string): boolean => /^[A-Za-z_]\w*$/.test(name)
 
-/** Sets again what the shells on the way do not hand on: variables such as `data-1`. */
+/** The prefix that restores variables such as `data-1`, which the intermediate shells drop. */
 function lostVariables(env: Readonly<Record<string, string>>): string[] {
   const lost = Object.entries(env).filter(([name]) => !isShellName(name))
   return lost.length ? ['env', '--', ...lost.map(([name, value]) => `${name}=${value}`)] : []
@@ -202,7 +207,7 @@ function isTerminal(pid: number): boolean {
   }
 }
 
-/** setpriv's arguments for the user, groups and capabilities a container is to have; nothing where that is not possible. */
+/** The setpriv prefix that sets the container's user, groups and capabilities. Empty if this level cannot change users. */
 function asUser(security: ContainerSecurity, level: Level): string[] {
   if (!level.users) return []
   const args: string[] = []
@@ -221,13 +226,24 @@ function asUser(security: ContainerSecurity, level: Level): string[] {
   return args.length ? [level.tools['setpriv'] ?? 'setpriv', ...args, '--'] : []
 }
 
-/** The command under a pseudo-terminal of script(1)'s, since Node has none of its own. */
+/** Wraps the command in script(1) to get a pseudo-terminal, which Node cannot create. */
 function terminal(argv: readonly string[], level: Level): string[] {
   if (!level.tools['script']) return [...argv]
+  // BSD's script has no -c, and fails if its input is a socket, which Node's pipes are.
+  if (process.platform !== 'linux')
+    return [
+      '/bin/bash',
+      '-c',
+      'exec 3<&0; exec "$0" "$@" < <(exec /bin/cat <&3 2>/dev/null) 3<&-',
+      level.tools['script'],
+      '-q',
+      '/dev/null',
+      ...argv,
+    ]
   return [level.tools['script'], '-qefc', `exec ${argv.map(quoted).join(' ')}`, '/dev/null']
 }
 
-/** Reads what the setup script reports: 'started', or why it could not. */
+/** Resolves when the setup script reports 'started', and rejects with its output if it fails. */
 function readyOf(child: ChildProcess): Promise<void> {
   return new Promise((resolve, reject) => {
     let text = ''
@@ -238,7 +254,7 @@ function readyOf(child: ChildProcess): Promise<void> {
       if (/(^|\n)started\n$/.test(text)) resolve()
     })
     report.on('error', () => {})
-    // Whoever could report has ended then; the exit alone may be heard of before what was said.
+    // Wait for the end of the pipe and not for 'exit', which can arrive before the output.
     report.once('end', () => reject(new Error(text.trim() || 'the container ended before its program was started')))
   })
 }

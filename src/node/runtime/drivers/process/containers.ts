@@ -4,9 +4,9 @@
 
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
-import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { CodedError } from '../../../../base/errors.js'
+import { homeDirectory } from '../../../../kernel/drivers/host-tools.js'
 import { describeStandIn, findImage, qualifiedImage, resolveImage } from '../../images.js'
 import type { ContainerConfig, ExecOptions, PulledImage, SandboxConfig } from '../../runtime.js'
 import type { ControlGroups } from '../cgroups.js'
@@ -18,7 +18,7 @@ import { applyOwnership } from '../volume-files.js'
 import { enterProcess, isShellName, type ProcessSpec, resizeTerminal, startPause, startProcess } from './container-process.js'
 import { imageMount } from './image-volume.js'
 import { findApplet, findProgram, hostPath, imageHost, type Level } from './level.js'
-import { builtInCommand, fileOf, programFile } from './programs.js'
+import { builtInCommand, builtInFile, programFile } from './programs.js'
 import { prepareRootfs, type Rootfs } from './rootfs.js'
 import { checkSysctls } from './sysctls.js'
 
@@ -73,7 +73,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
     await checkSysctls(this.options.level, config.sysctls)
     const id = randomBytes(32).toString('hex')
     const { level, groups } = this.options
-    const group = config.resources && groups?.make(`pod${config.uid}-${id.slice(0, 8)}`, config.resources)
+    const group = groups?.makePod(`pod${config.uid}-${id.slice(0, 8)}`, config)
     const pause = level.name === 'ns' && config.namespaces?.pid === 'pod' ? await startPause(level, config.namespaces) : undefined
     this.sandboxes.set(id, { id, config, createdAt: Date.now(), ready: true, group, pause })
     return id
@@ -91,7 +91,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
       given.mounts.map(async (mount) => {
         if (mount.image !== undefined) return imageMount(mount, this.options.level, this.options.hidden)
         const { subPath, ...rest } = mount
-        return subPath ? { ...rest, hostPath: await resolveSubPath(mount.hostPath, subPath).catch(refuseConfig) } : rest
+        return subPath ? { ...rest, hostPath: await resolveSubPath(mount.hostPath, subPath).catch(throwConfigError) } : rest
       }),
     )
     const config = { ...given, mounts }
@@ -118,7 +118,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
     if (init !== undefined) resizeTerminal(init, width, height, this.options.level)
   }
 
-  /** What a command in this container would be started as. */
+  /** Returns the spec for executing a command in this container. */
   private specFor(
     entry: ProcessEntry,
     command: readonly string[],
@@ -126,7 +126,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
   ): ProcessSpec {
     const spec = entry.spec
     if (!spec) throw new CodedError('NotFound', `container "${entry.id}" is not running`)
-    // A terminal's size and kind are the session's, not the container's.
+    // TERM depends on whether the session has a terminal, even if the container has none.
     const env = options.tty && !spec.env['TERM'] ? { ...spec.env, TERM: 'xterm' } : spec.env
     const [program = ''] = command
     if (!this.visible(entry, program)) {
@@ -174,7 +174,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
     }
     if (!this.visible(entry, argv[0] ?? '')) throw new Error(notFound(argv[0] ?? '', env['PATH']))
     entry.spec = spec
-    // The kernel kills what a container leaves behind only if it had a PID namespace to itself.
+    // The kernel kills a container's leftover processes only if it had its own PID namespace.
     const ownsProcesses = rootfs && !spec.sharesWith && spec.namespaces?.pid !== 'node'
     await this.run(
       entry,
@@ -221,7 +221,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
   /** Only an overlay keeps a container's writes out of the user's real home directory. */
   private makeHome({ directory }: ContainerEntry): string {
     const { name, root } = this.options.level
-    if (root === 'overlay') return homedir()
+    if (root === 'overlay') return homeDirectory() ?? '/'
     const home = join(directory, name === 'ns' ? 'fresh/run/home' : 'home')
     mkdirSync(home, { recursive: true })
     return name === 'ns' ? '/run/home' : home
@@ -241,7 +241,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
       hidden: this.options.hidden,
       shell: shellOf(config),
       files: Object.fromEntries(
-        Object.entries(findImage(config.image)?.files ?? {}).map(([path, name]) => [path, fileOf(this.options.programs, name)]),
+        Object.entries(findImage(config.image)?.files ?? {}).map(([path, name]) => [path, builtInFile(this.options.programs, name)]),
       ),
       mounts: [
         ...file(sandbox.config.hostsFile, '/etc/hosts'),
@@ -259,7 +259,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
     })
   }
 
-  /** Whether the container will find this program: on its PATH, or at its path on the host or in a volume. */
+  /** Reports whether the container can find this program: on its PATH, or at its path on the host or in a volume. */
   private visible(entry: ProcessEntry, program: string): boolean {
     const path = entry.config.env.find(({ name }) => name === 'PATH')?.value ?? hostPath()
     if (!program.startsWith('/')) return program.includes('/') || findProgram(program, path) !== undefined
@@ -277,15 +277,15 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
 }
 
 /**
- * The program that is a container's shell where that is not the host's: busybox in images that have nothing else, and bash where a
- * variable is called `data-1` or the like, which only bash hands on to what it runs.
+ * Returns the program that replaces the host's shell in a container, if any. That is bash if a variable has a name such as `data-1`, which
+ * only bash passes on, and otherwise busybox for busybox images.
  */
 function shellOf({ image, env }: ContainerConfig): string | undefined {
   const bash = env.every(({ name }) => isShellName(name)) ? undefined : findProgram('bash')
   return bash ?? (findImage(image)?.busybox ? findApplet('sh') : undefined)
 }
 
-function refuseConfig(error: Error): never {
+function throwConfigError(error: Error): never {
   throw new CodedError('CreateContainerConfig', error.message)
 }
 

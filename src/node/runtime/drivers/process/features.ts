@@ -5,6 +5,12 @@ import type { Level } from './level.js'
 const useOci = 'not supported by the process runtime; use --runtime oci'
 const unsupported = 'not supported by the process runtime'
 
+/** What pods lack at this level, for the start banner. */
+export function levelWarnings({ name, reason }: Level): string[] {
+  const lost = 'volumes, service account tokens, a hostname and separation from your files and processes'
+  return name === 'plain' ? [`${lost}: there are no namespaces (${reason})`] : []
+}
+
 export function featuresOf(level: Level, hasControlGroups: boolean): RuntimeFeatures {
   const namespaces = level.name === 'ns' || `the process runtime has no namespaces on this node (${level.reason})`
   const root = level.users || 'the process runtime needs root and Linux namespaces for this; use --runtime oci'
@@ -28,6 +34,8 @@ export function featuresOf(level: Level, hasControlGroups: boolean): RuntimeFeat
     recursiveReadOnlyMounts: useOci,
     mountPropagation: useOci,
     blockDevices: useOci,
+    deviceDrivers:
+      'devices are allocated and reserved, but the process runtime has no DRA drivers to add them to containers; use --runtime oci',
     resourceLimits:
       hasControlGroups ||
       "this node has no writable cgroups, so CPU is not limited, and each container's memory is only checked once a second, on Linux",

@@ -13,16 +13,16 @@ export function startRuntimeServer(options: ServerOptions & Pick<ServerProcess, 
 }
 
 /**
- * Becomes the command, in a mount namespace of its own where that is possible: what the server mounts for its containers goes
- * with it, however it ends, and the machine never sees it.
+ * Executes the command in its own mount namespace, if possible. The server's mounts are then invisible to the host, and disappear however
+ * the server exits.
  */
 const ownMounts = `if unshare -m --propagation slave true 2>/dev/null; then exec unshare -m --propagation slave "$0" "$@"; fi; exec "$0" "$@"`
 
 function spawnServer(options: ServerOptions): ChildProcess {
   const program = fileURLToPath(new URL('./server.js', import.meta.url))
-  // A session of its own, so that Ctrl-C in a terminal reaches the cluster first and the server by its pipe.
-  // Without NODE_OPTIONS: a test runner's loader or a debugger's flags are not the server's business and still less its
-  // containers', who may not even see the loader's files. By env(1), because test runners add theirs to every spawn.
+  // The server gets its own session, so Ctrl-C in a terminal reaches only the cluster, which then closes the server's pipe. NODE_OPTIONS is
+  // unset, because a test runner's loader or debugger flags must not reach the server or its containers, which may not see the loader's
+  // files. This uses env(1), because test runners add their options to every spawn.
   const command = ['env', '-u', 'NODE_OPTIONS', process.execPath, program, JSON.stringify(options)]
   return spawn('sh', ['-c', ownMounts, ...command], { stdio: ['pipe', 'pipe', 'pipe'], detached: true })
 }

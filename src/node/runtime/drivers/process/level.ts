@@ -1,9 +1,9 @@
 /**
- * Which isolation this machine allows, found out by one trial and shown as a node annotation:
+ * Probes which isolation level this machine allows. The result appears as a node annotation.
  *
- *   ns     own process, mount, IPC and UTS namespaces for every container, its own view of the file system, volumes bound
- *          at their paths. As root, or in a user namespace where the kernel lets anybody make one. The network is the host's.
- *   plain  a session and process group of its own; the file system is the host's. Always possible.
+ * - ns: each container has its own PID, mount, IPC and UTS namespaces and its own view of the file system, with volumes bound at their
+ *   mount paths. The network is the host's. This needs root or unprivileged user namespaces.
+ * - plain: each container has its own session and process group, and uses the host's file system. This always works.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { accessSync, constants, mkdirSync, readlinkSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -13,27 +13,27 @@ import type { ImageHost } from '../../images.js'
 export interface Level {
   readonly name: 'ns' | 'plain'
   readonly reason: string
-  /** ns: arguments of unshare before the command, whose first child is process 1 of the new namespace. */
+  /** ns only: the arguments of unshare. The first child of the command that follows is process 1 of the new namespace. */
   readonly unshare: readonly string[]
-  /** ns: arguments of nsenter besides the target. */
+  /** ns only: the arguments of nsenter, without the target. */
   readonly enter: readonly string[]
-  /** ns: the container's root is an overlay over the host's, or put together from binds of its directories. */
+  /** ns only: the container's root is either an overlay on the host's, or assembled from bind mounts of host directories. */
   readonly root: 'overlay' | 'assembled'
   /** Whether users can be changed and capabilities dropped. */
   readonly users: boolean
-  /** Whether this process has a mount namespace of its own, and may mount in it. */
+  /** Whether this process has its own mount namespace and may mount in it. */
   readonly mounts: boolean
   readonly tools: Readonly<Record<string, string>>
 }
 
-/** What containers find programs on: this process's PATH and the directory of its Node. */
+/** Returns the containers' default PATH: this process's PATH plus the directory of its Node executable. */
 export function hostPath(): string {
   const path = process.env['PATH'] || '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
   const own = dirname(process.execPath)
   return path.split(delimiter).includes(own) ? path : `${path}${delimiter}${own}`
 }
 
-/** The absolute path of a program: looked up on `path`, or as it is when it names a file. */
+/** Finds an executable on `path`. A name that contains a slash is only checked. */
 export function findProgram(program: string, path: string = hostPath()): string | undefined {
   if (program === 'node') return process.execPath
   const candidates = program.includes('/') ? [program] : path.split(delimiter).map((directory) => join(directory || '.', program))
@@ -49,7 +49,7 @@ export function findProgram(program: string, path: string = hostPath()): string 
 
 let applets: ReadonlySet<string> | undefined
 
-/** The host's busybox when it has this applet: it stands in for programs the host lacks. */
+/** Returns the host's busybox if it has this applet. It substitutes for programs that the host lacks. */
 export function findApplet(applet: string): string | undefined {
   const busybox = findProgram('busybox')
   if (!busybox) return undefined
@@ -57,10 +57,10 @@ export function findApplet(applet: string): string | undefined {
   return applets.has(applet) ? busybox : undefined
 }
 
-/** Where containers find programs: by name or path, or as an applet of busybox. */
+/** Program lookup for resolveImage(). */
 export const imageHost: ImageHost = { find: findProgram, busybox: findApplet }
 
-/** Tries out what works; `directory` is a scratch directory on the file system containers will live on. */
+/** Finds the best level that works. `directory` is a scratch directory on the file system that will hold the containers. */
 export function probeLevel(directory: string, wanted: 'ns' | 'plain' | 'auto' = 'auto'): Level {
   const tools: Record<string, string> = {}
   for (const tool of ['unshare', 'nsenter', 'setpriv', 'mount', 'chroot', 'sh', 'script', 'stty', 'hostname']) {

@@ -1,4 +1,7 @@
-/** File systems in memory for containers, in the server's own mount namespace: the kernel takes them back when the directory or the server goes. */
+/**
+ * tmpfs mounts for memory-backed volumes. They are in the server's own mount namespace, so the kernel frees them when the directory is
+ * removed or the server exits.
+ */
 import { execFile } from 'node:child_process'
 import { stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -8,7 +11,10 @@ import type { Level } from './level.js'
 
 const run = promisify(execFile)
 
-/** Mounts a tmpfs on this directory unless there is one; false where only the machine itself could mount one, and would keep it. */
+/**
+ * Mounts a tmpfs on the directory unless it has one. Returns false if the server has no mount namespace of its own, because a mount would
+ * then stay on the host.
+ */
 export async function mountMemory(level: Level, directory: string, { sizeBytes, group }: MemoryOptions): Promise<boolean> {
   if (!level.mounts) return false
   const [own, parent] = [await stat(directory), await stat(dirname(directory))]

@@ -5,6 +5,7 @@
 import { chmodSync, chownSync, copyFileSync, mkdirSync, type Stats, statSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { type HostMount, readMounts } from '../../../../kernel/drivers/mounts.js'
+import { isWithin } from '../mount-points.js'
 
 export type AddMount = (source: string, target: string, type: string, flags: string) => void
 
@@ -12,8 +13,6 @@ export type AddMount = (source: string, target: string, type: string, flags: str
 const mountsMax = 128
 /** A larger mounted file is read-only instead of being copied for each container. */
 const copiedBytesMax = 1 << 20
-
-const isWithin = (path: string, place: string): boolean => path === place || path.startsWith(`${place}/`)
 
 /**
  * Prepares the layers in `directory` and adds their mounts. Layers have relative names, because the options of overlayfs cannot hold every

@@ -1,14 +1,14 @@
 /**
- * The programs Troupe brings along for containers, as text: the runtime server writes them to its directory when it
- * starts, and containers run them with the Node that runs Troupe. Kept small: they stand in for images, they are not them.
+ * The built-in programs that stand in for images. The runtime server writes them to its directory at start, and containers run them with
+ * the Node that runs Troupe. They are deliberately minimal.
  *
- *   pod-shim.cjs      loaded into every Node program of a pod (NODE_OPTIONS): binds the pod's address where the program
- *                     binds all addresses or localhost, connects from it, and finds service names without /etc/resolv.conf
- *   sitecustomize.py  the binding half of it for Python (PYTHONPATH)
- *   agnhost           agnhost/main.ts as one program, agnhost.cjs, which a shell starts when there is more to do than to pause
- *   web.cjs           nginx and httpd: static files and a welcome page
- *   localhost.*       agnhost's certificate, made when a container first has its files
- *   nautilus.json     and kitten.json: what the images of those names say they are
+ * - pod-shim.cjs is preloaded into every Node program of a pod (NODE_OPTIONS). It binds the pod's address in place of a wildcard or
+ *   localhost, connects from that address, and resolves Service names without /etc/resolv.conf.
+ * - sitecustomize.py does the same for bind() in Python (PYTHONPATH).
+ * - agnhost is a shell script that implements `pause`, and otherwise runs agnhost.cjs, the bundle of agnhost/main.ts.
+ * - web.cjs replaces nginx and httpd. It serves static files and a welcome page.
+ * - localhost.crt and localhost.key are agnhost's certificate, generated on first use.
+ * - nautilus.json and kitten.json are the /data.json of the images with those names.
  */
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -141,7 +141,7 @@ for (const signal of ['SIGTERM', 'SIGQUIT', 'SIGINT']) process.on(signal, () => 
 const hello = String.raw`console.log('\nHello from Troupe!\nThis message shows that your cluster appears to be working correctly.\n')
 `
 
-// A shell costs a twentieth of a Node process, and most containers of agnhost do nothing.
+// A shell costs a twentieth of a Node process, and most agnhost containers only pause.
 const agnhost = `#!/bin/sh
 if [ "$1" = pause ]; then
   end() { echo "exiting because of signal \\"$1\\"" | tee "\${TERMINATION_MESSAGE_PATH:-/dev/termination-log}"; exit $2; }
@@ -156,7 +156,7 @@ program=\${0%/*}/agnhost.cjs
 exec ${quoted(process.execPath)} "$program" "$0" "$@"
 `
 
-/** Writes them to a directory. */
+/** Writes the built-in programs to a directory. */
 export function writePrograms(directory: string): void {
   const files = {
     'pod-shim.cjs': podShim,
@@ -173,8 +173,8 @@ export function writePrograms(directory: string): void {
   chmodSync(join(directory, 'agnhost'), 0o755)
 }
 
-/** Where one of the files is, by its name. */
-export function fileOf(directory: string, name: string): string {
+/** Returns the path of a built-in file. Generates the localhost certificate on first use. */
+export function builtInFile(directory: string, name: string): string {
   const path = join(directory, name)
   if (/^localhost[.]/.test(name) && !existsSync(path)) {
     const { cert, key } = certifyLocalhost()
@@ -184,12 +184,12 @@ export function fileOf(directory: string, name: string): string {
   return path
 }
 
-/** Which of the files a program is. */
+/** Returns the file name of a built-in program. */
 export const programFile = (program: BuiltInProgram): string => (program === 'agnhost' ? program : `${program}.cjs`)
 
-/** The command line of a built-in program, given where the files are and which Node runs them. */
+/** Returns the command line of a built-in program, given the programs' directory and the Node executable. */
 export function builtInCommand(program: BuiltInProgram, args: readonly string[], directory: string, node: string): string[] {
-  // As above.
+  // A shell is much cheaper than a Node process.
   if (program === 'pause') return ['/bin/sh', '-c', "trap 'exit 0' TERM INT; while :; do sleep 86400 & wait $!; done"]
   if (program === 'agnhost') return [`${directory}/agnhost`, ...args]
   return [node, `${directory}/${programFile(program)}`, ...args]

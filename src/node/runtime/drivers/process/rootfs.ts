@@ -1,13 +1,12 @@
 /**
- * A container's view of the file system at level ns: the host's programs and libraries, its own /tmp, /run and /dev, and
- * its volumes at their paths, whether or not the host has such a path.
+ * Prepares a container's root file system at level ns. It has the host's programs and libraries, its own /tmp, /run and /dev, and its
+ * volumes at their mount paths, even if the host lacks those paths.
  *
- * As root the view is made of overlays (overlays.ts): nothing a container writes reaches the host. In a user namespace the
- * kernel refuses such an overlay (submounts are locked), so a root directory is put together from binds of the host's
- * directories; what its user may write on the host, the container may write too.
+ * As root it is built from overlays (overlays.ts), so the container's writes never reach the host. In a user namespace the kernel refuses
+ * such an overlay, because submounts are locked. The root is then assembled from bind mounts of host directories, and the container can
+ * write whatever its user can write on the host.
  *
- * Everything is prepared here as files: directories for mount points, and tables in fstab's format that `mount -a` works off in order
- * inside the container's mount namespace.
+ * This file only creates mount points and fstab tables. `mount -a` applies the tables in order inside the container's mount namespace.
  */
 import {
   chmodSync,
@@ -27,20 +26,23 @@ import {
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import type { Mount } from '../../runtime.js'
-import { emptyPlaces } from './image-volume.js'
+import { maskedDirectories } from './image-volume.js'
 import { type AddMount, addOverlays } from './overlays.js'
 
 export interface RootfsOptions {
-  /** The container's own directory; the root and its layers are made in it. */
+  /** The container's directory, in which the root and its layers are created. */
   readonly directory: string
   readonly kind: 'overlay' | 'assembled'
   readonly readOnly: boolean
   readonly mounts: readonly Mount[]
-  /** Host directories that no container may see: they hold the cluster's keys. */
+  /** Host directories that no container may see, because they hold the cluster's keys. */
   readonly hidden: readonly string[]
-  /** Files of the image by their places: the container's own, to be moved or written; mounted where there is no overlay. */
+  /**
+   * The image's files, as host paths by container path. With an overlay they are copied, so the container can move or modify them.
+   * Otherwise they are mounted.
+   */
   readonly files: Readonly<Record<string, string>>
-  /** The program that is to be /bin/sh, if not the host's; with an overlay only. */
+  /** The program to use as /bin/sh instead of the host's. Needs an overlay. */
   readonly shell?: string | undefined
 }
 
@@ -49,15 +51,15 @@ export interface Rootfs {
   readonly fstab: string
   /** The table to mount before `fstab`, from its own directory. Its entries may fail. */
   readonly overlays: string | undefined
-  /** Where a file that the container writes at this path is kept, outside its volumes. */
+  /** Returns the host location that backs a container path outside its volumes. */
   writablePlace(path: string): string
 }
 
-/** Directories every container has for itself, whatever the host has there. */
+/** Directories that every container gets empty and private. */
 const fresh = ['/tmp', '/run', '/dev'] as const
 const devices = ['null', 'zero', 'full', 'random', 'urandom', 'tty']
 
-/** Prepares the directory and returns where the root will be and the table to mount. */
+/** Creates the mount points and writes the mount tables. */
 export function prepareRootfs(options: RootfsOptions): Rootfs {
   const { directory, kind } = options
   const root = join(directory, 'root')
@@ -76,7 +78,7 @@ export function prepareRootfs(options: RootfsOptions): Rootfs {
   const addToRoot = rootMounts(table)
 
   const imageFiles = Object.entries(options.files).map(([containerPath, hostPath]): Mount => ({ hostPath, containerPath, readOnly: false }))
-  // The volumes' places by real path, outermost first, so that one may lie in another.
+  // Resolve the targets to real paths and sort them outermost first, so that volumes can be nested.
   const mounts = [...(kind === 'overlay' ? [] : imageFiles), ...options.mounts]
     .map((mount) => ({ ...mount, target: resolveOnHost(mount.containerPath), isFile: !statSync(mount.hostPath).isDirectory() }))
     .sort((a, b) => a.target.split('/').length - b.target.split('/').length)
@@ -111,7 +113,7 @@ export function prepareRootfs(options: RootfsOptions): Rootfs {
   for (const path of ['tmp', 'dev/shm', 'dev/mqueue']) chmodSync(join(directory, 'fresh', path), 0o1777)
   for (const path of ['/proc', '/sys']) mkdirSync(upperOf(path), { recursive: true })
   add('proc', '/proc', 'proc', 'nosuid,nodev,noexec')
-  if (kind !== 'overlay' || !addOldGroups(join(directory, 'fresh', 'cgroup'), add)) add('/sys', '/sys', 'none', 'rbind')
+  if (kind !== 'overlay' || !addCgroupV1(join(directory, 'fresh', 'cgroup'), add)) add('/sys', '/sys', 'none', 'rbind')
   for (const path of hidden) if (!fresh.some((place) => path.startsWith(`${place}/`))) add(join(directory, 'empty'), path, 'none', 'bind')
 
   const placed: { readonly target: string; readonly source: string }[] = fresh.map((path) => ({
@@ -120,10 +122,10 @@ export function prepareRootfs(options: RootfsOptions): Rootfs {
   }))
   for (const mount of mounts) {
     makeMountPoint(mount.target, mount.isFile, upperOf, placed)
-    // Of an image only the one file system: what is mounted below would stay writable.
+    // An image volume is not bound recursively, because its submounts would stay writable.
     add(mount.hostPath, mount.target, 'none', `${mount.image === undefined ? 'rbind' : 'bind'}${mount.readOnly ? ',ro' : ''}`)
     if (mount.image !== undefined)
-      for (const path of emptyPlaces(mount.hostPath, options.hidden))
+      for (const path of maskedDirectories(mount.hostPath, options.hidden))
         add(join(directory, 'empty'), join(mount.target, path), 'none', 'bind,ro')
     placed.push({ target: mount.target, source: mount.hostPath })
   }
@@ -135,10 +137,10 @@ export function prepareRootfs(options: RootfsOptions): Rootfs {
 }
 
 /**
- * /sys where a machine has control groups of both versions, without the newer: it has no controllers there, and programs that find it
- * look for nothing else. False where there is one version only.
+ * On a host with both cgroup versions, mounts /sys with only the v1 hierarchies. The v2 hierarchy has no controllers there, and programs
+ * that find it ignore v1. Returns false if the host has only one version.
  */
-function addOldGroups(directory: string, add: AddMount): boolean {
+function addCgroupV1(directory: string, add: AddMount): boolean {
   const mounted = readFileSync('/proc/self/mounts', 'utf8')
     .split('\n')
     .map((line) => line.split(' '))
@@ -151,7 +153,7 @@ function addOldGroups(directory: string, add: AddMount): boolean {
   return true
 }
 
-/** An empty file or directory to mount on, in whatever lies at that place when its turn comes. */
+/** Creates an empty file or directory to mount on, inside whichever earlier mount covers the target. */
 function makeMountPoint(
   target: string,
   isFile: boolean,
@@ -166,11 +168,14 @@ function makeMountPoint(
       if (!existsSync(base)) closeSync(openSync(base, 'a'))
     } else mkdirSync(base, { recursive: true })
   } catch {
-    // In a volume that cannot be written; mounting says so if there really is no such place.
+    // The enclosing volume is not writable. mount reports an error if the mount point is really missing.
   }
 }
 
-/** Fills `to` with the entries of the host directory `from`: whole ones bound, those with a mount point below them opened up. */
+/**
+ * Fills `to` with the entries of the host directory `from`. Each is bound as a whole, except that a directory that lacks a needed mount
+ * point is assembled recursively.
+ */
 function assemble(from: string, to: string, targets: readonly string[], add: AddMount): void {
   let names: string[] = []
   try {
@@ -195,7 +200,7 @@ function assemble(from: string, to: string, targets: readonly string[], add: Add
         add(path, path, 'none', 'bind')
       }
     } catch {
-      // Vanished or not ours to see: the container does not see it either.
+      // The entry has vanished or is inaccessible, so the container does not get it.
     }
   }
 }
@@ -207,7 +212,7 @@ function prepareDevices(dev: string, add: AddMount): void {
     closeSync(openSync(join(dev, name), 'a'))
     add(`/dev/${name}`, `/dev/${name}`, 'none', 'bind')
   }
-  // Terminals of its own: the host's multiplexer finds no pts beside it where it is bound.
+  // The container needs its own devpts instance, because a bind-mounted host ptmx finds no pts directory beside it.
   add('devpts', '/dev/pts', 'devpts', 'newinstance,ptmxmode=0666,mode=0620')
   for (const [name, target] of [
     ['fd', '/proc/self/fd'],
@@ -220,7 +225,7 @@ function prepareDevices(dev: string, add: AddMount): void {
   }
 }
 
-/** A path with the host's symbolic links followed as far as it exists there: /var/run/x is /run/x on most machines. */
+/** Resolves the host's symbolic links in the existing part of a path. For example, /var/run/x is /run/x on most machines. */
 function resolveOnHost(path: string): string {
   const clean = join('/', path)
   if (fresh.some((place) => clean === place || clean.startsWith(`${place}/`))) return clean.replace(/\/+$/, '') || '/'

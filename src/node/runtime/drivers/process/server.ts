@@ -1,24 +1,25 @@
 /**
- * The runtime server: one small process per cluster that owns every container process of all its nodes, as containerd does
- * for a machine. Kubelets come and go over a unix socket and find their containers again.
+ * The server of the process runtime. One such process per cluster owns the container processes of all nodes, as containerd does for one
+ * machine. Kubelets connect over a unix socket, and find their containers again after a restart.
  *
- * Its life hangs on its standard input: when the cluster's process dies, however that happens, the pipe ends, and everything
- * is killed at once. When this server dies, the kernel kills its children (parent-death signal, process namespaces), and the
- * next server of the same cluster kills by their markers what escaped that.
+ * The server watches its standard input. When the cluster's process dies for any reason, the pipe closes and the server kills all
+ * containers. If the server itself dies, the kernel kills its children (parent-death signal, PID namespaces), and the cluster's next server
+ * kills any survivors by their environment marker.
  *
- * Run as: node server.js '<ServerOptions as JSON>'. Says {"type":"ready"} on its standard output when it listens.
+ * Run as: node server.js '<ServerOptions as JSON>'. It prints {"type":"ready"} to standard output once it listens.
  */
 
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { MemoryOptions, RuntimeInfo } from '../../runtime.js'
 import { openControlGroups } from '../cgroups.js'
+import { localVolumeCalls } from '../local-volumes.js'
 import { describeMachine } from '../machine.js'
 import { type Calls, serveRuntime } from '../serve.js'
 import { killMarked } from '../stragglers.js'
 import { directoryBytes, readVolumeFile } from '../volume-files.js'
 import { Containers } from './containers.js'
-import { featuresOf } from './features.js'
+import { featuresOf, levelWarnings } from './features.js'
 import { probeLevel } from './level.js'
 import { mountMemory } from './memory.js'
 import { writePrograms } from './programs.js'
@@ -26,9 +27,9 @@ import { writePrograms } from './programs.js'
 export interface ServerOptions {
   /** Path of the unix socket, at most 107 bytes. */
   readonly socket: string
-  /** For containers' roots and Troupe's programs; emptied at the start. */
+  /** Holds the containers' roots, which are removed at start, and the built-in programs. */
   readonly directory: string
-  /** Unique to the cluster on this machine; marks its processes. */
+  /** An id that is unique to the cluster on this machine. It marks the cluster's processes. */
   readonly cluster: string
   readonly level?: 'auto' | 'ns' | 'plain'
   /** Directories that no container may see. */
@@ -60,13 +61,14 @@ async function main(options: ServerOptions): Promise<void> {
   process.stdin.on('end', end).on('error', end).resume()
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(signal, end)
   await serveRuntime(options.socket, containers, makeCalls(containers))
-  process.stdout.write(`${JSON.stringify({ type: 'ready', level: level.name, reason: level.reason })}\n`)
+  process.stdout.write(`${JSON.stringify({ type: 'ready', level: level.name, reason: level.reason, warnings: levelWarnings(level) })}\n`)
 }
 
 function makeCalls(containers: Containers): Calls {
   return {
     info: () => describeServer(containers),
     pullImage: ({ image, command }) => containers.pull(image as string, command as string[]),
+    ...localVolumeCalls('none'),
     readVolumeFile: ({ volume, path }) => readVolumeFile(volume as string, path as string),
     diskUsage: async (params) => ({
       containers: await Promise.all((params['containers'] as string[]).map((id) => directoryBytes(containers.get(id).directory))),

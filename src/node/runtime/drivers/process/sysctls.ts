@@ -1,6 +1,6 @@
 /**
- * Kernel parameters that a Pod asks for. Containers have an IPC namespace, whose parameters are set as each is started; the
- * network is the machine's, and its parameters are not a Pod's to change.
+ * Pod sysctls on the process runtime. Each container has an IPC namespace, whose parameters are set when it starts. The network belongs to
+ * the host, so net.* sysctls are rejected.
  */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
@@ -12,14 +12,14 @@ export type Sysctls = Readonly<Record<string, string>>
 
 const run = promisify(execFile)
 
-/** Shell commands that set them where /proc is mounted at `proc`, a word of the shell; nothing for none. */
+/** Returns shell commands that set the sysctls. `proc` is a shell word for the path at which /proc is mounted. */
 export function sysctlCommands(sysctls: Sysctls | undefined, proc: string): string {
   return Object.entries(sysctls ?? {})
     .map(([name, value]) => `printf %s ${quoted(value)} > ${proc}/sys/${name.replaceAll('.', '/')} || exit 125\n`)
     .join('')
 }
 
-/** Rejects with the reason why a Pod cannot have these, found out in namespaces like its own. */
+/** Tries the sysctls in scratch namespaces, and rejects with the reason if they cannot be set. */
 export async function checkSysctls(level: Level, sysctls: Sysctls | undefined): Promise<void> {
   const names = Object.keys(sysctls ?? {})
   if (!names.length) return

@@ -1,10 +1,10 @@
-/** `agnhost connect HOST:PORT`: tries a connection and says in one word what came of it. */
+/** `agnhost connect HOST:PORT` attempts a connection and reports the result. */
 import { lookup } from 'node:dns/promises'
 import { connect as connectTcp } from 'node:net'
 import type { Flags } from './flags.js'
 import { datagram } from './netexec.js'
 
-/** Ends with 0 when there is one, and otherwise with 1 and TIMEOUT, DNS, REFUSED, OTHER or UNKNOWN on standard error. */
+/** Exits with 0 on success. Otherwise prints TIMEOUT, DNS, REFUSED, OTHER or UNKNOWN to standard error and exits with 1. */
 export async function connect(flags: Flags): Promise<void> {
   const end = (word: string): never => {
     process.stderr.write(`${word}\n`)

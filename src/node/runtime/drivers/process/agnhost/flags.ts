@@ -1,6 +1,7 @@
-/** Flags as agnhost's commands take them: `--name=value`, `--name value`, and `--name` alone, which is true. */
+/** Parses agnhost's flags: `--name=value`, `--name value`, or `--name` alone for true. */
+import { parseInterval } from '../../../../../api/meta/duration.js'
 export class Flags {
-  /** What is neither a flag nor a flag's value. */
+  /** The positional arguments. */
   readonly rest: readonly string[]
   private readonly values = new Map<string, string>()
 
@@ -14,36 +15,30 @@ export class Flags {
         continue
       }
       const next = args[i + 1]
-      const apart = match[2] === undefined && next !== undefined && !/^--?[a-zA-Z]/.test(next)
-      this.values.set(match[1] ?? '', apart ? next : (match[2] ?? 'true'))
-      if (apart) i++
+      const isSeparate = match[2] === undefined && next !== undefined && !/^--?[a-zA-Z]/.test(next)
+      this.values.set(match[1] ?? '', isSeparate ? next : (match[2] ?? 'true'))
+      if (isSeparate) i++
     }
     this.rest = rest
   }
 
-  text(name: string, otherwise = ''): string {
-    return this.values.get(name) ?? otherwise
+  text(name: string, fallback = ''): string {
+    return this.values.get(name) ?? fallback
   }
 
-  number(name: string, otherwise: number): number {
-    return Number(this.values.get(name) ?? otherwise)
+  number(name: string, fallback: number): number {
+    return Number(this.values.get(name) ?? fallback)
   }
 
-  on(name: string, otherwise = false): boolean {
-    return (this.values.get(name) ?? String(otherwise)) === 'true'
+  on(name: string, fallback = false): boolean {
+    return (this.values.get(name) ?? String(fallback)) === 'true'
   }
 
-  /** Milliseconds of `1m30s`; 0 when it is not given. */
+  /** Returns a duration flag such as `1m30s` in milliseconds, or 0 if it is absent. */
   duration(name: string): number {
     return milliseconds(this.text(name, '0'))
   }
 }
 
-const units: Readonly<Record<string, number>> = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
-
-/** Milliseconds of a duration as Go writes it; NaN when it is none. */
-export function milliseconds(text: string): number {
-  if (text === '' || text === '0') return 0
-  if (!/^(\d+(\.\d+)?(ns|us|µs|ms|s|m|h))+$/.test(text)) return Number.NaN
-  return [...text.matchAll(/([\d.]+)([a-zµ]+)/g)].reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (units[unit] ?? 0), 0)
-}
+/** Parses a Go duration. Empty text is 0, and invalid text is NaN. */
+export const milliseconds = (text: string): number => parseInterval(text || '0') ?? Number.NaN

@@ -1,6 +1,5 @@
 /**
- * `agnhost guestbook`: a store of keys that replicas register with, and a front that sends writes to agnhost-primary and reads to
- * agnhost-replica.
+ * `agnhost guestbook` is a replicated key-value store, and a frontend that sends writes to agnhost-primary and reads to agnhost-replica.
  */
 import { lookup } from 'node:dns/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -14,31 +13,32 @@ export function guestbook(flags: Flags): void {
   const replicas: string[] = []
   let store: Record<string, string> = {}
 
-  const ask = async (host: string, request: string) => fetchText(`http://${(await lookup(host)).address}:${backend}/${request}`)
-  const answers: Readonly<Record<string, (asked: URLSearchParams) => Promise<string> | string>> = {
-    '/register': (asked) => {
-      replicas.push(asked.get('host') ?? '')
+  const callBackend = async (host: string, request: string) => fetchText(`http://${(await lookup(host)).address}:${backend}/${request}`)
+  const handlers: Readonly<Record<string, (query: URLSearchParams) => Promise<string> | string>> = {
+    '/register': (query) => {
+      replicas.push(query.get('host') ?? '')
       return JSON.stringify({ data: store })
     },
-    '/get': (asked) => JSON.stringify({ data: asked.get('key') ? (store[asked.get('key') ?? ''] ?? '') : store }),
-    '/set': async (asked) => {
-      store[asked.get('key') ?? ''] = asked.get('value') ?? ''
-      for (const replica of replicas) await ask(replica, `set?${asked}`)
+    '/get': (query) => JSON.stringify({ data: query.get('key') ? (store[query.get('key') ?? ''] ?? '') : store }),
+    '/set': async (query) => {
+      store[query.get('key') ?? ''] = query.get('value') ?? ''
+      for (const replica of replicas) await callBackend(replica, `set?${query}`)
       return JSON.stringify({ message: 'Updated' })
     },
-    '/guestbook': (asked) => (asked.get('cmd') === 'set' ? ask('agnhost-primary', `set?${asked}`) : ask('agnhost-replica', `get?${asked}`)),
+    '/guestbook': (query) =>
+      query.get('cmd') === 'set' ? callBackend('agnhost-primary', `set?${query}`) : callBackend('agnhost-replica', `get?${query}`),
   }
 
   serveHttp(flags.number('http-port', 80), undefined, async (request, response) => {
     const { pathname, searchParams } = urlOf(request)
     log('GET %s', request.url)
-    const answer = answers[pathname]
-    if (!answer) return notFound(response)
+    const handler = handlers[pathname]
+    if (!handler) return notFound(response)
     const command = searchParams.get('cmd') ?? ''
     if (pathname === '/guestbook' && !['get', 'set'].includes(command)) return reply(response, 400, `unsupported cmd: '${command}'\n`)
     if (!searchParams.get('key') && (pathname === '/set' || command === 'set')) return reply(response, 400, 'cannot set with empty key.\n')
     try {
-      reply(response, 200, await answer(searchParams))
+      reply(response, 200, await handler(searchParams))
     } catch (error) {
       reply(response, 417, `encountered error: ${(error as Error).message}\n`)
     }
@@ -47,7 +47,7 @@ export function guestbook(flags: Flags): void {
   const register = async (primary: string) => {
     for (const end = performance.now() + registeringMsMax; performance.now() < end; await sleep(1000)) {
       try {
-        store = (JSON.parse(await ask(primary, `register?host=${address}`)) as { data: Record<string, string> }).data
+        store = (JSON.parse(await callBackend(primary, `register?host=${address}`)) as { data: Record<string, string> }).data
         return log('Registered to node: %s', primary)
       } catch (error) {
         log('encountered error while registering to primary: %s. Retrying in 1s.', (error as Error).message)

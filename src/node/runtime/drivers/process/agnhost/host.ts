@@ -1,28 +1,28 @@
-/** agnhost's commands that need no network: what the container's files and process say, and lines for a log. */
+/** The agnhost commands that need no network. They print facts about the container's files and process, or generate log lines. */
 import { spawn } from 'node:child_process'
 import { randomBytes, randomInt } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Flags } from './flags.js'
-import { fail, say } from './serve.js'
+import { fail, print } from './serve.js'
 
-/** Says how it was called. */
-export const entrypointTester = (): void => say(`[${process.argv.slice(2).join(' ')}]`)
+/** Prints its own command line. */
+export const entrypointTester = (): void => print(`[${process.argv.slice(2).join(' ')}]`)
 
-export const etcHosts = (): void => say(readFileSync('/etc/hosts', 'utf8'))
+export const etcHosts = (): void => print(readFileSync('/etc/hosts', 'utf8'))
 
-/** What resolv.conf says in its first line of this kind. */
+/** Prints the values of the first matching line in resolv.conf. */
 export function resolvConf(keyword: 'search' | 'nameserver'): void {
   const line = readFileSync('/etc/resolv.conf', 'utf8')
     .split('\n')
     .find((each) => each.startsWith(keyword))
   if (line === undefined) fail('Could not find DNS search list!')
-  say(line.split(' ').slice(1).join(','))
+  print(line.split(' ').slice(1).join(','))
 }
 
 const pick = <T>(from: readonly T[]): T => from[randomInt(from.length)] as T
 
-/** Writes so many lines, as an API server might, evenly over so long. */
+/** Writes --log-lines-total lines that look like API server logs, spread evenly over --run-duration. */
 export async function logsGenerator(flags: Flags): Promise<void> {
   const total = flags.number('log-lines-total', flags.number('t', 0))
   const duration = flags.duration('run-duration') || flags.duration('d')
@@ -40,15 +40,15 @@ export async function logsGenerator(flags: Flags): Promise<void> {
 }
 
 /**
- * Says as whom a program runs that the machine lets everybody run as root: as root, unless the container may gain no privileges.
- * The original is such a program itself; here su(1) is asked for nothing but to be one.
+ * Prints the effective user of a setuid-root program, which is root unless no_new_privs is set. The original is itself setuid. This version
+ * starts su(1) only to read its effective user.
  */
 export function noNewPrivileges(): void {
   const child = spawn('su', ['-c', 'true'], { stdio: ['pipe', 'ignore', 'ignore'] })
   child.on('error', (error) => fail(error.message))
   child.on('spawn', () => {
     const [, , effective] = /^Uid:.*$/m.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))?.[0].split('\t') ?? []
-    say(`Effective uid: ${effective}`)
+    print(`Effective uid: ${effective}`)
     child.stdin.end()
   })
 }

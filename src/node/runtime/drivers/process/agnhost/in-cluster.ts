@@ -1,4 +1,4 @@
-/** agnhost's commands that use the pod's service account: one asks the API server again and again, one checks who issued its token. */
+/** The agnhost commands that use the pod's service account. One polls the API server, and one validates the token's issuer. */
 import { createHash, createPublicKey, type JsonWebKey, verify } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { get } from 'node:https'
@@ -7,31 +7,31 @@ import type { Flags } from './flags.js'
 import { bodyOf, fail, log } from './serve.js'
 
 const account = '/var/run/secrets/kubernetes.io/serviceaccount'
-const tokenNow = () => readFileSync(`${account}/token`, 'utf8')
+const readToken = () => readFileSync(`${account}/token`, 'utf8')
 
-/** What the API server answers to the pod's account at this path or address; an answer that is no success is an error. */
-export function askApi(path: string, token = tokenNow()): Promise<string> {
+/** GETs a path or URL from the API server as the pod's service account. Rejects unless the status is 200. */
+export function getFromApi(path: string, token = readToken()): Promise<string> {
   const { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT } = process.env
   const url = new URL(path, `https://${KUBERNETES_SERVICE_HOST}:${KUBERNETES_SERVICE_PORT}`)
   const options = { ca: readFileSync(`${account}/ca.crt`), headers: { authorization: `Bearer ${token}` }, timeout: 30_000 }
   return new Promise((resolve, reject) => {
     const request = get(url, options, (response) => {
-      const taken = bodyOf(response)
-      taken.then((text) => (response.statusCode === 200 ? resolve(text) : reject(new Error(`${response.statusCode}: ${text}`))), reject)
+      const received = bodyOf(response)
+      received.then((text) => (response.statusCode === 200 ? resolve(text) : reject(new Error(`${response.statusCode}: ${text}`))), reject)
     })
     request.on('timeout', () => request.destroy(new Error('timeout'))).on('error', reject)
   })
 }
 
-/** Asks for /healthz, and says by a hash with which token: whoever reads the log sees it change. */
+/** Polls /healthz and logs a hash of the token each time, so that the log shows token rotation. */
 export async function inClusterClient(flags: Flags): Promise<void> {
   log('started')
   for (;;) {
     await sleep(flags.number('poll-interval', 30) * 1000)
     log('calling /healthz')
-    const token = tokenNow()
+    const token = readToken()
     log('authz_header=%s', createHash('sha256').update(`salt|Bearer ${token}`).digest('base64url'))
-    await askApi('/healthz', token).catch((error: Error) => log('status=failed\nerror checking /healthz: %s', error.message))
+    await getFromApi('/healthz', token).catch((error: Error) => log('status=failed\nerror checking /healthz: %s', error.message))
   }
 }
 
@@ -41,7 +41,10 @@ interface Claims {
   readonly exp: number
 }
 
-/** Finds the issuer of a token by what the token says, and its keys by what the issuer says; ends with 0 when all is as it should be. */
+/**
+ * Validates a token through OIDC discovery: reads its issuer, fetches that issuer's keys, and checks the signature and claims. Exits with 0
+ * on success.
+ */
 export async function checkIssuer(flags: Flags): Promise<void> {
   try {
     const token = readFileSync(flags.text('token-path'), 'utf8')
@@ -51,13 +54,13 @@ export async function checkIssuer(flags: Flags): Promise<void> {
     const claims = read<Claims>(body)
     log('OK: got issuer %s', claims.iss)
 
-    const provider = JSON.parse(await askApi(`${claims.iss}/.well-known/openid-configuration`)) as { issuer: string; jwks_uri: string }
+    const provider = JSON.parse(await getFromApi(`${claims.iss}/.well-known/openid-configuration`)) as { issuer: string; jwks_uri: string }
     if (provider.issuer !== claims.iss)
       throw new Error(`oidc: issuer did not match the issuer returned by provider, expected "${claims.iss}" got "${provider.issuer}"`)
     log('OK: Constructed OIDC provider for issuer %s', claims.iss)
 
     const { alg, kid } = read<{ alg: string; kid: string }>(head)
-    const { keys } = JSON.parse(await askApi(provider.jwks_uri)) as { keys: (JsonWebKey & { kid: string })[] }
+    const { keys } = JSON.parse(await getFromApi(provider.jwks_uri)) as { keys: (JsonWebKey & { kid: string })[] }
     const key = keys.find((each) => each.kid === kid)
     if (!key || !['RS256', 'ES256'].includes(alg)) throw new Error(`failed to verify signature: no key "${kid}" for ${alg}`)
     const signer = { key: createPublicKey({ key, format: 'jwk' }), dsaEncoding: 'ieee-p1363' as const }

@@ -1,10 +1,10 @@
-/** A certificate for `localhost`, signed by itself: it is there so that something can be served. */
+/** A self-signed certificate for `localhost`, for TLS servers that were given none. */
 import { createHash, generateKeyPairSync, randomBytes, sign } from 'node:crypto'
-import { writeCertificate } from '../../../../../base/x509.js'
+import { writeCertificate } from '../../../../../pki/x509.js'
 
 const yearMs = 365 * 24 * 3_600_000
 
-/** Makes it anew, with its key; both in PEM. */
+/** Generates a certificate and its key, in PEM. */
 export function certifyLocalhost(): { readonly cert: string; readonly key: string } {
   const { publicKey: own, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const [publicKey, subject] = [own.export({ type: 'spki', format: 'der' }), { commonName: 'localhost' }]
@@ -15,7 +15,7 @@ export function certifyLocalhost(): { readonly cert: string; readonly key: strin
       publicKey,
       issuerPublicKey: publicKey,
       serialNumber: randomBytes(16),
-      // A minute back, for clients whose clock is a little behind.
+      // Backdated by a minute to allow for clock skew.
       notBefore: new Date(Date.now() - 60_000),
       notAfter: new Date(Date.now() + 10 * yearMs),
       usage: 'server',

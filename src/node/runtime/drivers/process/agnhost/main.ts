@@ -1,6 +1,6 @@
 /**
- * What containers of the image agnhost run: Kubernetes' own program for tests of clusters, by the commands that tests ask for, with the
- * same answers. Built into one file, which the program /agnhost of such containers runs for all commands but "pause".
+ * A stand-in for agnhost, the test image of Kubernetes. It implements the subcommands that tests use, with the same output. It is bundled
+ * into one file, which /agnhost in such containers runs for every subcommand except "pause".
  */
 import { connect } from './connect.js'
 import { crdConversionWebhook } from './conversion.js'
@@ -12,7 +12,7 @@ import { checkIssuer, inClusterClient } from './in-cluster.js'
 import { mounttest } from './mounttest.js'
 import { netexec } from './netexec.js'
 import { nettest } from './nettest.js'
-import { fail, onEnd, say } from './serve.js'
+import { fail, onTerminate, print } from './serve.js'
 import { liveness, porter, serveHostname, testWebserver } from './servers.js'
 import { webhook } from './webhook.js'
 
@@ -37,13 +37,13 @@ const commands: Readonly<Record<string, (flags: Flags) => void | Promise<void>>>
   'test-service-account-issuer-discovery': checkIssuer,
   'test-webserver': testWebserver,
   webhook,
-  help: () => say(`usage: agnhost ${Object.keys(commands).join('|')}`),
+  help: () => print(`usage: agnhost ${Object.keys(commands).join('|')}`),
 }
 
-// After the name by which it was called.
+// argv[2] is the name by which the program was invoked.
 const [name = 'help', ...args] = process.argv.slice(3)
 const command = commands[name]
 if (!command) fail(`Error: unknown command "${name}" for "app"`)
-// The first process of a container hears no signal that it does not listen for.
-onEnd(() => process.exit(2))
+// Process 1 of a container ignores signals for which it has no handler.
+onTerminate(() => process.exit(2))
 Promise.resolve(command(new Flags(args))).catch((error: Error) => fail(error.message))

@@ -1,8 +1,8 @@
-/** `agnhost nettest`: pods of a service that write to each other, and each says from whom it has heard. */
+/** `agnhost nettest` makes the pods of a Service contact each other, and reports which peers each has reached. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Flags } from './flags.js'
-import { askApi } from './in-cluster.js'
-import { bodyOf, log, notFound, onEnd, ownName, reply, serveHttp, urlOf } from './serve.js'
+import { getFromApi } from './in-cluster.js'
+import { bodyOf, log, notFound, onTerminate, podHostname, reply, serveHttp, urlOf } from './serve.js'
 
 const rounds = 15
 const pauseMs = 5_000
@@ -19,7 +19,7 @@ export function nettest(flags: Flags): void {
   const peers = flags.number('peers', 8)
   const [namespace, service] = [flags.text('namespace', 'default'), flags.text('service', 'nettest')]
   const state = {
-    Hostname: ownName(),
+    Hostname: podHostname(),
     Sent: {} as Record<string, number>,
     Received: {} as Record<string, number>,
     Errors: [] as string[],
@@ -27,7 +27,7 @@ export function nettest(flags: Flags): void {
     StillContactingPeers: true,
   }
   const note = (text: string) => void (state.Log = [...state.Log, text].slice(-500))
-  onEnd(() => setTimeout(() => process.exit(0), flags.number('delay-shutdown', 0) * 1000))
+  onTerminate(() => setTimeout(() => process.exit(0), flags.number('delay-shutdown', 0) * 1000))
 
   serveHttp(flags.number('port', 8080), undefined, async (request, response) => {
     switch (urlOf(request).pathname) {
@@ -56,7 +56,7 @@ export function nettest(flags: Flags): void {
 
   const endpoints = async (): Promise<string[]> => {
     try {
-      const { subsets = [] } = JSON.parse(await askApi(`/api/v1/namespaces/${namespace}/endpoints/${service}`)) as EndpointsObject
+      const { subsets = [] } = JSON.parse(await getFromApi(`/api/v1/namespaces/${namespace}/endpoints/${service}`)) as EndpointsObject
       return subsets.flatMap(({ addresses = [], ports = [] }) =>
         addresses.flatMap(({ ip }) => ports.map(({ port }) => `http://${ip}:${port}`)),
       )

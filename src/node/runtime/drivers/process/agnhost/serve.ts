@@ -1,4 +1,4 @@
-/** What agnhost's commands share: where they listen, how they answer, log and end. */
+/** Helpers that agnhost's commands share, for listening, responding, logging and exiting. */
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { readFileSync } from 'node:fs'
 import { createServer, get, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http'
@@ -8,15 +8,15 @@ import { hostname } from 'node:os'
 import { format } from 'node:util'
 import type { Flags } from './flags.js'
 
-/** The pod's address: all pods of a machine share its ports. */
+/** The address to bind. It must be the pod's own, because all pods share the machine's ports. */
 export const address = process.env['POD_IP'] || '0.0.0.0'
 
-/** The pod's name for itself, also where it shares the machine's. */
-export const ownName = (): string => process.env['HOSTNAME'] || hostname()
+/** The pod's host name, even without a UTS namespace. */
+export const podHostname = (): string => process.env['HOSTNAME'] || hostname()
 
-export const say = (text: string): void => void process.stdout.write(`${text}\n`)
+export const print = (text: string): void => void process.stdout.write(`${text}\n`)
 
-/** A line of the log, on standard error as Go's are. */
+/** Writes a log line to standard error, as Go's log package does. */
 export function log(...parts: readonly unknown[]): void {
   process.stderr.write(`${new Date().toISOString().slice(0, 19).replaceAll('-', '/').replace('T', ' ')} ${format(...parts)}\n`)
 }
@@ -26,12 +26,12 @@ export function fail(...parts: readonly unknown[]): never {
   process.exit(1)
 }
 
-/** Calls this at the first request to end, in place of ending at once. */
-export function onEnd(run: (signal: 'SIGTERM' | 'SIGINT') => void): void {
+/** Runs the callback on the first SIGTERM or SIGINT, instead of exiting at once. */
+export function onTerminate(run: (signal: 'SIGTERM' | 'SIGINT') => void): void {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.removeAllListeners(signal).once(signal, () => run(signal))
 }
 
-/** Listens on this port of the pod; a port that is taken ends the program. */
+/** Listens on a port of the pod's address. Exits if that fails. */
 export function listen<S extends Server>(server: S, port: number, at = address): S {
   server.on('error', (error) => fail(error.message))
   server.listen(port, at)
@@ -43,32 +43,32 @@ export interface Certificate {
   readonly key: string | Buffer
 }
 
-/** The certificate that the flags name. */
+/** Reads the certificate from --tls-cert-file and --tls-private-key-file. */
 export function certificateOf(flags: Flags): Certificate | undefined {
   const file = flags.text('tls-cert-file')
   return file ? { cert: readFileSync(file), key: readFileSync(flags.text('tls-private-key-file')) } : undefined
 }
 
-/** Answers HTTP, or HTTPS with a certificate. */
-export function serveHttp(port: number, certificate: Certificate | undefined, answer: RequestListener): Server {
-  return listen(certificate ? createSecureServer(certificate, answer) : createServer(answer), port)
+/** Serves HTTP, or HTTPS if there is a certificate. */
+export function serveHttp(port: number, certificate: Certificate | undefined, handler: RequestListener): Server {
+  return listen(certificate ? createSecureServer(certificate, handler) : createServer(handler), port)
 }
 
-/** Listens for datagrams and sends back what `answer` makes of them, if anything. */
-export function serveUdp(port: number, answer: (text: string, from: string) => string | undefined, at = address): UdpSocket {
+/** Serves UDP. Sends the handler's result as a reply, unless it is undefined. */
+export function serveUdp(port: number, handler: (text: string, from: string) => string | undefined, at = address): UdpSocket {
   const socket = createSocket('udp4')
   socket.on('error', (error) => fail(error.message))
   socket.on('message', (bytes, from) => {
-    const text = answer(String(bytes), `${from.address}:${from.port}`)
+    const text = handler(String(bytes), `${from.address}:${from.port}`)
     if (text !== undefined) socket.send(text, from.port, from.address)
   })
   return socket.bind(port, at)
 }
 
-/** Tags by which a text that begins with one is known as HTML (https://mimesniff.spec.whatwg.org). */
+/** The leading tags that identify HTML (https://mimesniff.spec.whatwg.org). */
 const html = /^\s*<(!DOCTYPE HTML|HTML|HEAD|SCRIPT|IFRAME|H1|DIV|FONT|TABLE|A|STYLE|TITLE|B|BODY|BR|P|!--)[ >]/i
 
-/** Answers with what the text looks like as its type, as Go's servers do, if none is given. */
+/** Sends a response. Without `type`, the content type is sniffed, as Go's servers do. */
 export function reply(response: ServerResponse, code: number, text: string | Uint8Array, type?: string): void {
   const seen = typeof text === 'string' && html.test(text) ? 'text/html; charset=utf-8' : 'text/plain; charset=utf-8'
   response.writeHead(code, { 'content-type': type ?? seen, 'content-length': Buffer.byteLength(text) })
@@ -85,7 +85,7 @@ export async function bodyOf(stream: AsyncIterable<unknown>): Promise<string> {
   return Buffer.concat(parts).toString()
 }
 
-/** The body that this address answers with; a server that is silent for five seconds is an error. */
+/** GETs a URL and returns the body. Rejects after five seconds without data. */
 export function fetchText(url: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const request = get(url, { timeout: 5000, agent: false }, (response) => bodyOf(response).then(resolve, reject))

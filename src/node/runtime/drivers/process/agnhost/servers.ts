@@ -1,29 +1,29 @@
-/** agnhost's small servers: names, files, a health that ends, values from the environment. */
+/** agnhost's small servers: serve-hostname, test-webserver, liveness and porter. */
 import { readFileSync } from 'node:fs'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { createServer as createTcpServer } from 'node:net'
 import { join, normalize } from 'node:path'
 import type { Flags } from './flags.js'
 import { certifyLocalhost } from './localhost.js'
-import { type Certificate, fail, listen, log, notFound, onEnd, ownName, reply, serveHttp, serveUdp, urlOf } from './serve.js'
+import { type Certificate, fail, listen, log, notFound, onTerminate, podHostname, reply, serveHttp, serveUdp, urlOf } from './serve.js'
 
-/** Says the pod's name over HTTP, TCP or UDP. */
+/** Serves the pod's host name over HTTP, TCP or UDP. */
 export function serveHostname(flags: Flags): void {
   const port = flags.number('port', 9376)
   const [http, tcp, udp] = [flags.on('http', true), flags.on('tcp'), flags.on('udp')]
   if (http && (tcp || udp)) fail("Can't server TCP/UDP mode and HTTP mode at the same time")
-  // The original stays for a minute after it was told to end; nothing is gained by that here.
-  onEnd(() => process.exit(0))
+  // The original keeps running for a minute after SIGTERM, which would serve no purpose here.
+  onTerminate(() => process.exit(0))
   if (tcp)
     listen(
-      createTcpServer((socket) => socket.on('error', () => {}).end(ownName())),
+      createTcpServer((socket) => socket.on('error', () => {}).end(podHostname())),
       port,
     )
-  if (udp) serveUdp(port, () => ownName())
+  if (udp) serveUdp(port, () => podHostname())
   if (http)
     serveHttp(port, undefined, (_, response) => {
       if (flags.on('close')) response.setHeader('connection', 'close')
-      reply(response, 200, ownName())
+      reply(response, 200, podHostname())
     })
   log('Serving on port %d.', port)
 }
@@ -54,7 +54,7 @@ export function testWebserver(flags: Flags): void {
 const typeOf = (path: string): string =>
   path.endsWith('.json') ? 'application/json' : path.endsWith('.html') ? 'text/html; charset=utf-8' : 'text/plain; charset=utf-8'
 
-/** Is healthy for ten seconds and then never again. */
+/** Reports healthy for the first ten seconds, and unhealthy from then on. */
 export function liveness(): void {
   const started = performance.now()
   const seconds = () => (performance.now() - started) / 1000
@@ -68,7 +68,7 @@ export function liveness(): void {
   })
 }
 
-/** Serves what SERVE_PORT_80 and its like hold, each on its port. */
+/** Serves the value of each variable such as SERVE_PORT_80 on the port in its name. */
 export function porter(flags: Flags): void {
   const { CERT_FILE, KEY_FILE } = process.env
   let known: Certificate | undefined

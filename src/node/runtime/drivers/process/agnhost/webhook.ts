@@ -1,4 +1,4 @@
-/** `agnhost webhook`: admission webhooks that refuse and change objects by marks in them, for whoever tries out how they are called. */
+/** `agnhost webhook` serves test admission webhooks, which deny or mutate objects that contain certain markers. */
 import type { Flags } from './flags.js'
 import { bodyOf, certificateOf, log, notFound, reply, serveHttp, urlOf } from './serve.js'
 
@@ -6,12 +6,12 @@ interface Container {
   readonly name: string
 }
 
-/** As much of an object as the webhooks look at. */
+/** The fields of an object that the webhooks read. */
 interface Reviewed {
   readonly metadata?: { readonly name?: string; readonly labels?: Readonly<Record<string, string>> }
   readonly data?: Readonly<Record<string, string>>
   readonly spec?: { readonly containers?: readonly Container[]; readonly initContainers?: readonly Container[] }
-  /** Of PodAttachOptions. */
+  /** A field of PodAttachOptions. */
   readonly stdin?: boolean
   readonly container?: string
 }
@@ -24,33 +24,33 @@ interface AdmissionRequest {
   readonly oldObject: Reviewed | null
 }
 
-interface Verdict {
+interface AdmissionResult {
   readonly allowed: boolean
   readonly status?: { readonly message?: string; readonly reason?: string; readonly code?: number; readonly status?: string }
   readonly patch?: readonly object[]
 }
 
-const allow: Verdict = { allowed: true }
-const deny = (message: string): Verdict => ({ allowed: false, status: { message } })
-const add = (path: string, value: unknown): Verdict => ({ allowed: true, patch: [{ op: 'add', path, value }] })
+const allow: AdmissionResult = { allowed: true }
+const deny = (message: string): AdmissionResult => ({ allowed: false, status: { message } })
+const add = (path: string, value: unknown): AdmissionResult => ({ allowed: true, patch: [{ op: 'add', path, value }] })
 
-/** Refuses what holds the unwanted mark, and keeps what holds the other from being deleted. */
+/** Denies objects whose data has the marker `webhook-disallow`, and the deletion of those with `webhook-nondeletable`. */
 const byData =
   (unwanted: string, kept: string) =>
-  ({ operation, object, oldObject }: AdmissionRequest): Verdict => {
+  ({ operation, object, oldObject }: AdmissionRequest): AdmissionResult => {
     const mark = (operation === 'DELETE' ? oldObject : object)?.data?.['webhook-e2e-test']
-    const refuse = (reason: string): Verdict => ({ allowed: false, status: { reason } })
+    const refuse = (reason: string): AdmissionResult => ({ allowed: false, status: { reason } })
     if (mark === 'webhook-disallow' && operation !== 'DELETE') return refuse(unwanted)
     return mark === 'webhook-nondeletable' && operation === 'DELETE' ? refuse(kept) : allow
   }
 
-/** Adds one more stage to data that has begun to change: called twice, or by two webhooks, both are there. */
-function inStages({ object }: AdmissionRequest): Verdict {
+/** Adds the next mutation stage to the data. After two calls, both stages are present. */
+function inStages({ object }: AdmissionRequest): AdmissionResult {
   if (object?.data?.['mutation-stage-1'] === 'yes') return add('/data/mutation-stage-2', 'yes')
   return object?.data?.['mutation-start'] === 'yes' ? add('/data/mutation-stage-1', 'yes') : allow
 }
 
-async function pods({ object }: AdmissionRequest): Promise<Verdict> {
+async function pods({ object }: AdmissionRequest): Promise<AdmissionResult> {
   const mark = object?.metadata?.labels?.['webhook-e2e-test']
   if (mark === 'wait-forever') await new Promise(() => {})
   const reasons = [
@@ -62,7 +62,7 @@ async function pods({ object }: AdmissionRequest): Promise<Verdict> {
   return reasons.length ? deny(reasons.join(' ')) : allow
 }
 
-function addLabel({ object }: AdmissionRequest): Verdict {
+function addLabel({ object }: AdmissionRequest): AdmissionResult {
   const labels = object?.metadata?.labels ?? {}
   if (!Object.keys(labels).length) return add('/metadata/labels', { 'added-label': 'yes' })
   return labels['added-label'] === 'yes' ? allow : add('/metadata/labels/added-label', 'yes')
@@ -81,7 +81,7 @@ const customResourceOf = byData(
 export function webhook(flags: Flags): void {
   const sidecar = flags.text('sidecar-image')
   const has = (containers: readonly Container[] | undefined, name: string) => containers?.some((each) => each.name === name)
-  const webhooks: Readonly<Record<string, (request: AdmissionRequest) => Verdict | Promise<Verdict>>> = {
+  const webhooks: Readonly<Record<string, (request: AdmissionRequest) => AdmissionResult | Promise<AdmissionResult>>> = {
     '/always-allow-delay-5s': async () => {
       await new Promise((resolve) => setTimeout(resolve, 5000))
       return { allowed: true, status: { message: 'this webhook allows all requests' } }
@@ -115,11 +115,16 @@ export function webhook(flags: Flags): void {
     if (pathname === '/readyz') return reply(response, 200, 'ok')
     const review = webhooks[pathname]
     if (!review) return notFound(response)
-    const { apiVersion, kind, request: asked } = JSON.parse(await bodyOf(request)) as AdmissionReview
-    log('%s: %s %s', pathname, asked.operation, asked.name ?? '')
-    const { patch, ...verdict } = await review(asked)
+    const { apiVersion, kind, request: admissionRequest } = JSON.parse(await bodyOf(request)) as AdmissionReview
+    log('%s: %s %s', pathname, admissionRequest.operation, admissionRequest.name ?? '')
+    const { patch, ...result } = await review(admissionRequest)
     const patched = patch ? { patchType: 'JSONPatch', patch: Buffer.from(JSON.stringify(patch)).toString('base64') } : {}
-    reply(response, 200, JSON.stringify({ apiVersion, kind, response: { uid: asked.uid, ...verdict, ...patched } }), 'application/json')
+    reply(
+      response,
+      200,
+      JSON.stringify({ apiVersion, kind, response: { uid: admissionRequest.uid, ...result, ...patched } }),
+      'application/json',
+    )
   })
 }
 

@@ -1,0 +1,17 @@
+/** Builds the ApiCall for a write that the server itself initiates, so that it takes the same path as a client's. */
+import type { Context } from '../../kernel/context.js'
+import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
+
+export function internalCall({ signal }: Pick<Context, 'signal'>, target: ResourceTarget): ApiCall {
+  return {
+    target,
+    method: '',
+    path: '',
+    query: new URLSearchParams(),
+    headers: {},
+    body: new Uint8Array(),
+    user: { name: 'system:apiserver', groups: ['system:masters'] },
+    signal,
+    warnings: [],
+  }
+}

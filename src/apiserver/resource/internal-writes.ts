@@ -1,0 +1,70 @@
+/** Writes that the server itself initiates. They use the normal update and delete paths, and do nothing if the object no longer exists. */
+import { type ConditionLike, setCondition } from '../../api/meta/conditions.js'
+import type { KubeObject } from '../../api/meta/object.js'
+import { ApiError, type GroupResource } from '../../api/meta/status.js'
+import { formatTime } from '../../api/meta/time.js'
+import type { ResourceTarget } from '../pipeline/request.js'
+import { deleteObject } from './delete.js'
+import { noDeleteOptions } from './delete-options.js'
+import { internalCall } from './internal-call.js'
+import type { RequestScope } from './request-scope.js'
+import { updateObject } from './update.js'
+
+/** Identifies an object in version v1 of its group. `namespace` is '' for a cluster-scoped object. */
+export interface ObjectRef extends GroupResource {
+  readonly namespace: string
+  readonly name: string
+}
+
+/** Throws ApiError, CodedError. */
+export async function changeObject(
+  scope: RequestScope,
+  ref: ObjectRef,
+  change: (object: KubeObject) => void,
+  subresource?: 'status',
+): Promise<void> {
+  const found = targetOf(scope, ref, 'update')
+  if (!found) return
+  const target = subresource ? { ...found, subresource: { name: subresource, kind: found.kind.kind, verbs: [] } } : found
+  await updateObject(scope, {
+    call: internalCall(scope.context, target),
+    target,
+    dryRun: false,
+    creates: false,
+    isInternal: true,
+    rules: { prepare: () => {}, validate: () => [], createsWhenAbsent: false, unconditional: true },
+    make: (old) => {
+      const object = structuredClone(old) as KubeObject
+      change(object)
+      return object
+    },
+  }).catch(ignoreNotFound)
+}
+
+/** Sets a condition in the object's status. Throws ApiError, CodedError. */
+export function writeCondition(scope: RequestScope, ref: ObjectRef, condition: ConditionLike): Promise<void> {
+  const now = formatTime(scope.context.clock.now())
+  const change = (object: KubeObject & { status?: { conditions?: ConditionLike[] } }): void => {
+    object.status = { ...object.status, conditions: [...setCondition(object.status?.conditions, condition, now)] }
+  }
+  return changeObject(scope, ref, change, 'status')
+}
+
+/** Throws ApiError, CodedError. */
+export async function removeObject(scope: RequestScope, ref: ObjectRef): Promise<void> {
+  const target = targetOf(scope, ref, 'delete')
+  if (target) await deleteObject(scope, internalCall(scope.context, target), target, noDeleteOptions).catch(ignoreNotFound)
+}
+
+function targetOf(
+  { registry }: RequestScope,
+  { group, resource, namespace, name }: ObjectRef,
+  verb: 'update' | 'delete',
+): ResourceTarget | undefined {
+  const kind = registry.findResource({ group, version: 'v1', resource })
+  return kind && { type: 'resource', verb, kind, namespace, name, rest: '' }
+}
+
+function ignoreNotFound(error: unknown): void {
+  if (!(error instanceof ApiError) || error.status.code !== 404) throw error
+}

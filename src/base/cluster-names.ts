@@ -1,0 +1,39 @@
+/** The names and addresses at which pods find the host and the ingress add-on, and the stock configuration of the cluster DNS. */
+
+/** Addresses of the oci runtime's router. They lie in the node range, above its last node. */
+export const routerAddresses = {
+  /** The machine on which Troupe was started. */
+  host: '172.30.0.254',
+  /** The host of the Docker or Podman engine, if the cluster runs in a container. Otherwise the same machine as `host`. */
+  engineHost: '172.30.0.253',
+  ingress: '172.30.0.252',
+} as const
+
+/** The add-on sees connections from pods come from here, and asks the pod network for the pod's address. */
+export const ingressRelaySource = '127.0.252.1'
+
+export const hostName = 'host.troupe.internal'
+/** The names that Docker and Podman give their host. */
+export const engineHostNames = ['host.docker.internal', 'host.containers.internal'] as const
+
+/** The host's names, as lines of a pod's hosts file on the oci runtime. */
+export const hostEntries = `${routerAddresses.host}\t${hostName}\n${routerAddresses.engineHost}\t${engineHostNames.join(' ')}\n`
+
+/** The Corefile that the ConfigMap kube-system/coredns starts with. Scripts for kind, minikube and k3s edit these lines. */
+export const stockCorefile = (domain: string): string => `.:53 {
+    errors
+    kubernetes ${domain} in-addr.arpa ip6.arpa {
+       pods insecure
+       fallthrough in-addr.arpa ip6.arpa
+    }
+    hosts /etc/coredns/NodeHosts {
+       ttl 60
+       fallthrough
+    }
+    import /etc/coredns/custom/*.override
+    forward . /etc/resolv.conf
+    loop
+    reload
+}
+import /etc/coredns/custom/*.server
+`

@@ -1,0 +1,72 @@
+/**
+ * The FaultTarget port: the live or simulated cluster that a plan runs against. cluster/handle/chaos.ts and sim/fault-target.ts implement
+ * it.
+ */
+
+import type { Clock } from '../base/clock.js'
+import type { PodEffect } from '../base/pod-effects.js'
+import type { Transport } from '../client/transport.js'
+import type { FaultHost } from '../kernel/host.js'
+import type { RecoveryLimits } from './invariants/workload-health.js'
+import type { ClusterMonitor } from './live-checks.js'
+import type { Slowdown } from './load.js'
+import type { ExecutionMode, TargetActor } from './vocabulary.js'
+
+/** A lifecycle event of an actor. */
+export interface ActorEvent {
+  readonly type: 'running' | 'ended' | 'degraded'
+  readonly actor: string
+  readonly reason?: string
+}
+
+export type Undo = () => Promise<unknown>
+
+export interface CommandOptions {
+  /** Kills the program. */
+  readonly signal: AbortSignal
+  /** Called with its stdout and stderr. */
+  readonly onOutput: (text: string) => void
+}
+
+/** Access to the nodes of a live cluster. A method resolves with false if there was nothing to act on. */
+export interface NodeControl {
+  readonly runtime: string
+  powerOff(node: string): Promise<Undo | false>
+  killContainers(node: string, ids: readonly string[]): Promise<boolean>
+  /** Returns the reason that this machine cannot apply the effect, if any. Needs the oci runtime. */
+  whyUnsupported(effect: PodEffect): Promise<string | undefined>
+  /** Needs the oci runtime. */
+  affectPod(uid: string, effect: PodEffect): Promise<Undo | false>
+}
+
+export interface FaultTarget {
+  readonly nodes?: NodeControl
+  readonly name: ExecutionMode
+  readonly clock: Clock
+  /** Returns all actors, running or not, in supervision tree order. */
+  actors(): readonly TargetActor[]
+  /** Returns the store leader, or undefined if there is none. */
+  leader(): Promise<string | undefined>
+  /** Ends an actor as a crash would. Returns false if it is known that nothing was running. */
+  kill(actor: string, message: string): boolean | undefined
+  /** Whether the actor's event loop responds. */
+  responds?(actor: string): Promise<boolean>
+  /** Starts checking the Kubernetes invariants. Absent in the simulator, where the scenario checks them. */
+  monitor?(limits?: RecoveryLimits): Promise<ClusterMonitor>
+  /** Absent in the simulator, whose time does not depend on the machine. */
+  readonly slowdown?: Slowdown
+  /** The recent crashes that no fault caused. Absent in the simulator, which reports its own. */
+  crashes?(): readonly { readonly actor: string; readonly message: string }[]
+  readonly faults: FaultHost
+  onEvent(listener: (event: ActorEvent) => void): { cancel(): void }
+  /** Aborted when the cluster starts to shut down, after which no actor restarts. */
+  readonly signal?: AbortSignal
+  /** An API transport with administrator rights. */
+  readonly transport: Transport
+  /** An administrator's transport over HTTPS. Absent where there are no sockets. */
+  readonly https?: Transport
+  /** Sends a GET and returns its status code. Absent where there are no sockets. */
+  readonly http?: (url: string, signal: AbortSignal) => Promise<number>
+  /** Runs a program and returns its exit code. Rejects with code 'InvalidPlan' if it cannot be started. Absent in the simulator. */
+  readonly command?: (command: readonly string[], options: CommandOptions) => Promise<number>
+}

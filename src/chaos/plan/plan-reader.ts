@@ -1,0 +1,192 @@
+/**
+ * A strict reader for plan input. Each field is read by name, type and bounds, and fields that were never read are rejected. Errors give
+ * the path, such as `steps[0].fault.kills`.
+ */
+import { CodedError } from '../../base/errors.js'
+import { parseDuration } from './duration.js'
+
+/** Throws code 'InvalidPlan', with `details.path`. */
+export function refusePlan(path: string, problem: string): never {
+  throw new CodedError('InvalidPlan', `Invalid plan: ${path || 'the plan'} ${problem}`, { details: { path } })
+}
+
+/** Adds the file's name to an 'InvalidPlan' error of `parse`. */
+export function inPlanFile<T>(file: string, parse: () => T): T {
+  try {
+    return parse()
+  } catch (error) {
+    if (!(error instanceof CodedError) || error.code !== 'InvalidPlan') throw error
+    throw new CodedError(
+      error.code,
+      error.message.replace(/(?=: )/, () => ` "${file}"`),
+      { details: error.details },
+    )
+  }
+}
+
+export interface Bounds {
+  readonly min?: number | undefined
+  readonly max?: number | undefined
+}
+
+/** Reads one object of a plan. */
+export class PlanReader {
+  readonly path: string
+  readonly #fields: Readonly<Record<string, unknown>>
+  readonly #asked = new Set<string>()
+  readonly #children = new Map<string, PlanReader>()
+
+  constructor(value: unknown, path: string) {
+    if (typeof value !== 'object' || value === null || Array.isArray(value)) refusePlan(path, `is ${show(value)}, but must be an object`)
+    this.#fields = value as Record<string, unknown>
+    this.path = path
+  }
+
+  at(name: string): string {
+    return this.path ? `${this.path}.${name}` : name
+  }
+
+  /** Returns the raw value, or undefined if it is absent or null. */
+  take(name: string): unknown {
+    this.#asked.add(name)
+    return this.#fields[name] ?? undefined
+  }
+
+  has(name: string): boolean {
+    return this.#fields[name] !== undefined && this.#fields[name] !== null
+  }
+
+  #missing(name: string): never {
+    return refusePlan(this.at(name), this.#fields[name] === null ? 'has no value' : 'is missing')
+  }
+
+  #typed<T>(name: string, must: string, read: (value: unknown) => T | undefined, fallback: T | undefined): T {
+    const value = this.take(name)
+    if (value === undefined) return fallback === undefined ? this.#missing(name) : fallback
+    const found = read(value)
+    return found === undefined ? refusePlan(this.at(name), `is ${show(value)}, but must be ${must}`) : found
+  }
+
+  text(name: string, fallback?: string): string {
+    return this.#typed(name, 'a non-empty string', (value) => (typeof value === 'string' && value !== '' ? value : undefined), fallback)
+  }
+
+  boolean(name: string, fallback?: boolean): boolean {
+    return this.#typed(name, 'true or false', (value) => (typeof value === 'boolean' ? value : undefined), fallback)
+  }
+
+  number(name: string, bounds: Bounds = {}, fallback?: number): number {
+    return this.#typed(
+      name,
+      `a number${range(bounds)}`,
+      (value) => (typeof value === 'number' && Number.isFinite(value) && inside(value, bounds) ? value : undefined),
+      fallback,
+    )
+  }
+
+  integer(name: string, bounds: Bounds = {}, fallback?: number): number {
+    return this.#typed(
+      name,
+      `an integer${range(bounds)}`,
+      (value) => (typeof value === 'number' && Number.isSafeInteger(value) && inside(value, bounds) ? value : undefined),
+      fallback,
+    )
+  }
+
+  /** Reads a number of milliseconds or text such as `1.5s`, and returns milliseconds. */
+  duration(name: string, bounds: Bounds = {}, fallback?: number): number {
+    return this.#typed(
+      name,
+      `a duration such as 250ms or 1.5s${range(bounds, ' ms')}`,
+      (value) => {
+        const ms = parseDuration(value)
+        return ms !== undefined && inside(ms, bounds) ? ms : undefined
+      },
+      fallback,
+    )
+  }
+
+  choice<T extends string>(name: string, choices: readonly T[], fallback?: T): T {
+    return this.#typed(name, `one of ${choices.join(', ')}`, (value) => choices.find((choice) => choice === String(value)), fallback)
+  }
+
+  /** Reads a non-empty list of strings. A single string counts as a list of one. */
+  texts(name: string, fallback?: readonly string[]): readonly string[] {
+    return this.#typed(
+      name,
+      'a string or a list of strings',
+      (value) => {
+        const list = Array.isArray(value) ? value : [value]
+        return list.length > 0 && list.every((one) => typeof one === 'string' && one !== '') ? (list as string[]) : undefined
+      },
+      fallback,
+    )
+  }
+
+  choices<T extends string>(name: string, choices: readonly T[], fallback?: readonly T[]): readonly T[] {
+    const found = this.texts(name, fallback)
+    for (const one of found)
+      if (!choices.includes(one as T)) refusePlan(this.at(name), `contains ${show(one)}; valid values: ${choices.join(', ')}`)
+    return found as readonly T[]
+  }
+
+  list(name: string): readonly unknown[] {
+    return this.#typed(name, 'a list', (value) => (Array.isArray(value) ? value : undefined), [])
+  }
+
+  object(name: string): PlanReader {
+    const value = this.take(name)
+    if (value === undefined) this.#missing(name)
+    const child = this.#children.get(name) ?? new PlanReader(value, this.at(name))
+    this.#children.set(name, child)
+    return child
+  }
+
+  names(): string[] {
+    return Object.keys(this.#fields)
+  }
+
+  /** A shallow copy of the raw object. */
+  fields(): Record<string, unknown> {
+    return { ...this.#fields }
+  }
+
+  stringMap(name: string): Record<string, string> {
+    const map = this.object(name)
+    return Object.fromEntries(map.names().map((key) => [key, map.take(key) === '' ? '' : map.text(key)]))
+  }
+
+  /** Parses those of the remaining fields that are present, and then calls end(). */
+  optional<T extends object>(parsers: { readonly [Name in keyof T]: (name: string) => T[Name] }): Partial<T> {
+    const present = Object.entries<(name: string) => unknown>(parsers).filter(([name]) => this.take(name) !== undefined)
+    this.end()
+    return Object.fromEntries(present.map(([name, parse]) => [name, parse(name)])) as Partial<T>
+  }
+
+  /** The paths of the fields that have not been read, at any depth. */
+  unread(): string[] {
+    return this.names().flatMap((name) => (this.#asked.has(name) ? (this.#children.get(name)?.unread() ?? []) : [this.at(name)]))
+  }
+
+  /** Rejects any field that has not been read. */
+  end(): void {
+    const known = [...this.#asked]
+    for (const name of Object.keys(this.#fields))
+      if (!this.#asked.has(name)) refusePlan(this.at(name), `is an unknown field; valid fields: ${known.sort().join(', ')}`)
+  }
+}
+
+export function show(value: unknown): string {
+  const text = JSON.stringify(value) ?? String(value)
+  return text.length > 60 ? `${text.slice(0, 57)}...` : text
+}
+
+function inside(value: number, { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY }: Bounds): boolean {
+  return value >= min && value <= max
+}
+
+function range({ min, max }: Bounds, unit = ''): string {
+  if (min !== undefined && max !== undefined) return ` from ${min} to ${max}${unit}`
+  if (min !== undefined) return ` of at least ${min}${unit}`
+  return max === undefined ? '' : ` of at most ${max}${unit}`
+}

@@ -1,0 +1,78 @@
+/** The choices that a Chaos Mesh file leaves to the cluster: whether a name is a pod or an actor, and which actors a mode selects. */
+import type { Random } from '../../base/random.js'
+import { nodes } from '../../client/resources.js'
+import { matchesActor, matchesGlob } from '../../kernel/faults.js'
+import { actorGlobs, type Fault } from '../catalog.js'
+import type { FaultTarget } from '../fault-target.js'
+import { ociFaultTypes } from '../faults/pods.js'
+import { checkPodFault } from '../pods/check.js'
+import { clientOf, nodeNames } from '../pods/inject.js'
+import { matchingPods, sample } from '../pods/selector.js'
+import type { TargetActor } from '../vocabulary.js'
+import type { Plan, Step } from './plan.js'
+import { refusePlan, show } from './plan-reader.js'
+
+/** Decided once for the whole run, so that an actor is not hit while the pod of the same name is being replaced. Throws 'InvalidPlan'. */
+export async function resolvePlan(cluster: FaultTarget, plan: Plan): Promise<Plan> {
+  const steps = (await Promise.all(plan.steps.map((step) => resolveStep(cluster, step)))).flat()
+  const checked = new Set<string>()
+  for (const { name, fault } of cluster.nodes ? steps : []) {
+    if (checked.has(JSON.stringify(fault))) continue
+    checked.add(JSON.stringify(fault))
+    await checkNodes(cluster, fault, `step "${name}"`)
+    if ('selector' in fault) await checkPodFault(cluster, fault, `step "${name}"`)
+  }
+  return { ...plan, steps }
+}
+
+/** Refuses a fault that the nodes of a live cluster cannot apply. */
+export async function checkNodes(cluster: FaultTarget, fault: Fault, path: string): Promise<void> {
+  const runtime = cluster.nodes?.runtime
+  if (runtime !== 'oci' && ociFaultTypes.includes(fault.type))
+    refusePlan(path, `has type ${fault.type}, which needs the oci runtime; this cluster uses ${runtime}`)
+  if (!('nodes' in fault)) return
+  const local = new Set(nodeNames(cluster.actors()))
+  // A fault that names its nodes also works while the API server is down.
+  if (fault.nodes.every((name) => local.has(name))) return
+  for (const { metadata } of (await clientOf(cluster).list(nodes)).items)
+    if (!local.has(metadata.name) && fault.nodes.some((glob) => matchesGlob(glob, metadata.name)))
+      refusePlan(path, `selects the node ${show(metadata.name)}, which has no kubelet in this cluster's process`)
+}
+
+async function resolveStep(cluster: FaultTarget, { ifPods, ...step }: Step): Promise<Step[]> {
+  const actors = cluster.actors()
+  if (!ifPods || !actors.some(({ role }) => role === 'apiserver')) return [step]
+  const path = `step "${step.name}"`
+  const found = (await matchingPods(clientOf(cluster), { pods: ifPods.names })).map(({ metadata }) => metadata.name)
+  const others = Object.values(ifPods.names)
+    .flat()
+    .filter((name) => !found.includes(name))
+  const isActor = (name: string): boolean => actors.some((actor) => matchesActor([name], actor))
+  if (found.length === 0) {
+    const unknown = others.find((name) => !isActor(name))
+    if (unknown === undefined) return [step]
+    refusePlan(
+      path,
+      `finds no pod named ${show(unknown)}, which matches no actor; available actors: ${actors.map(({ name }) => name).join(', ')}`,
+    )
+  }
+  if (others.some(isActor))
+    refusePlan(path, `selects both the pod ${show(found[0])} and the actor ${show(others.find(isActor))}; use one resource for each`)
+  if (ifPods.refusal) refusePlan(path, `selects the pod ${show(found[0])}, and ${ifPods.refusal}`)
+  return ifPods.step ? [ifPods.step] : []
+}
+
+/** The step's fault for one injection, with names in place of the globs that it samples. */
+export function sampleActors({ fault, sample: samples }: Step, actors: readonly TargetActor[], random: Random): Fault {
+  if (!samples) return fault
+  const chosen: Record<string, string[]> = {}
+  const sides = actorGlobs(fault)
+  // The sampled side of a partition chooses first, and the other side gets the rest.
+  const inOrder = [...sides.filter(({ parameter }) => samples[parameter]), ...sides.filter(({ parameter }) => !samples[parameter])]
+  for (const { parameter, globs } of inOrder) {
+    const taken = fault.type === 'partition' ? Object.values(chosen).flat() : []
+    const names = actors.filter((actor) => matchesActor(globs, actor) && !taken.includes(actor.name)).map(({ name }) => name)
+    chosen[parameter] = sample(names, samples[parameter] ?? { mode: 'all' }, random)
+  }
+  return { ...fault, ...chosen }
+}

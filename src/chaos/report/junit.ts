@@ -1,0 +1,64 @@
+/** A run as JUnit XML: a test case for the verdict, and one for each step and probe. An inconclusive run is an error, not a failure. */
+import type { ChaosResult } from '../result.js'
+
+interface TestCase {
+  readonly name: string
+  readonly reasons: readonly string[]
+  readonly hasRun: boolean
+}
+
+/** XML 1.0 cannot represent most control characters, even as references. */
+const escaped = (text: string): string =>
+  text.replace(/[^\t\n\r -\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu, '\ufffd').replace(/[<>&"]/g, (one) => `&#${one.charCodeAt(0)};`)
+
+export function reportJunit(result: ChaosResult): string {
+  const { plan, verdict, startedAt, lengthMs, steps, probes } = result
+  const caseOf = (name: string, hasRun: boolean): TestCase => ({
+    name,
+    hasRun,
+    reasons: verdict.reasons.filter((reason) => reason.startsWith(name) || (reason.startsWith('Cannot ') && reason.includes(name))),
+  })
+  const cases: TestCase[] = [
+    { name: 'verdict', reasons: verdict.reasons, hasRun: true },
+    ...plan.steps.map(({ name }) =>
+      caseOf(
+        `step "${name}"`,
+        steps.some((step) => step.name === name && step.hits > 0),
+      ),
+    ),
+    ...plan.probes.map(({ name, phases }) =>
+      caseOf(
+        `probe "${name}"`,
+        phases.every((phase) => probes.some((one) => one.name === name && one.phase === phase && one.looks > (one.inconclusive ?? 0))),
+      ),
+    ),
+  ]
+  const tag = verdict.outcome === 'inconclusive' ? 'error' : 'failure'
+  const bad = cases.filter(({ reasons }) => reasons.length > 0).length
+  const skipped = cases.filter(({ reasons, hasRun }) => reasons.length === 0 && !hasRun).length
+  const suite = escaped(plan.name)
+  const totals = `tests="${cases.length}" failures="${tag === 'failure' ? bad : 0}" errors="${tag === 'error' ? bad : 0}" time="${(lengthMs / 1000).toFixed(3)}"`
+  const elements = cases.map(({ name, reasons, hasRun }) => {
+    const problem =
+      reasons[0] && `<${tag} type="${verdict.outcome}" message="${escaped(reasons[0])}">${escaped(reasons.join('\n'))}</${tag}>`
+    return `    <testcase classname="${suite}" name="${escaped(name)}">${problem ?? (hasRun ? '' : '<skipped/>')}</testcase>`
+  })
+  const labelled = (label: string, lines: readonly string[] = []): string[] => lines.map((line) => `${label}: ${line}`)
+  const notes = [
+    `seed ${plan.seed}`,
+    ...labelled('ended worse', result.worse),
+    ...(result.warnings ?? []),
+    ...labelled('before the run', result.preexisting),
+    ...labelled('checked', result.checked),
+    ...labelled('not checked', result.notChecked),
+    ...probes.flatMap(({ name, phase, lastOutput }) => (lastOutput ? `output of probe "${name}" ${phase} the plan:\n${lastOutput}` : [])),
+  ]
+  return `<?xml version="1.0" encoding="UTF-8"?>
+<testsuites ${totals}>
+  <testsuite name="${suite}" ${totals} skipped="${skipped}" timestamp="${new Date(startedAt).toISOString().slice(0, 19)}">
+${elements.join('\n')}
+    <system-out>${escaped(notes.join('\n'))}</system-out>
+  </testsuite>
+</testsuites>
+`
+}

@@ -1,0 +1,39 @@
+/** A run's summary for a terminal. */
+import { formatDuration } from '../plan/duration.js'
+import type { ChaosResult } from '../result.js'
+
+export function reportText(result: ChaosResult, htmlPath: string | undefined): string {
+  const { plan, verdict, workload, recoveries, probes, lengthMs } = result
+  const times = recoveries.flatMap(({ ms }) => (ms === undefined ? [] : [ms]))
+  const outputs = probes.flatMap(({ name, phase, lastOutput }) =>
+    lastOutput ? [`probe "${name}" ${phase} the plan, last failure:`, ...printable(lastOutput).map((line) => `  ${line}`)] : [],
+  )
+  const writes = workload && [
+    `${workload.acknowledged} acknowledged, ${workload.refused} refused, ${workload.unknown} with an unknown outcome; ${workload.lost.length} lost`,
+    "(ConfigMaps written by Troupe's own test client, not your applications' data)",
+  ]
+  const sections: Record<string, readonly string[] | undefined> = {
+    Plan: [`${plan.name}, ${formatDuration(lengthMs)}, seed ${plan.seed}`],
+    Verdict: [`${verdict.outcome}${verdict.within === 'unsafe' ? ' (the plan contains unsafe faults)' : ''}`, ...verdict.reasons],
+    'Ended worse': result.worse,
+    Warning: result.warnings,
+    Preexisting: result.preexisting,
+    Output: outputs,
+    Checked: result.checked,
+    'Not checked': result.notChecked,
+    Writes: writes,
+    'Longest gap': workload && [formatDuration(workload.longestGapMs)],
+    Recoveries: times.length > 0 ? [`${recoveries.length}, longest ${formatDuration(Math.max(...times))}`] : [],
+    Report: htmlPath ? [htmlPath] : [],
+  }
+  return Object.entries(sections)
+    .flatMap(([title, lines = []]) => lines.map((line, i) => (i === 0 ? title : '').padEnd(12) + line))
+    .join('\n')
+}
+
+const linesShown = 10
+
+function printable(output: string): string[] {
+  const lines = output.trimEnd().split('\n').slice(-linesShown)
+  return lines.map((line) => line.replace(/\p{Cc}/gu, ' '))
+}

@@ -1,0 +1,98 @@
+/** `troupe delete`. */
+import { existsSync, lstatSync, readdirSync, statSync } from 'node:fs'
+import { rm, rmdir } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { CodedError } from '../../base/errors.js'
+import { peekState } from '../../cluster/drivers/data-dir.js'
+import { contentOf, deleteDataDir } from '../../cluster/drivers/delete-data-dir.js'
+import { removeMerged } from '../../cluster/pki/drivers/merged-kubeconfigs.js'
+import { containerOf, removeFromEngine } from '../container/record.js'
+import { exitCodes } from '../exit-codes.js'
+import { dataDirOf, type KnownCluster, knownClusters, realPathOf, removeFromIndex } from '../known-clusters.js'
+import { defaultDataDir, find, findStarting, unregister } from '../registry.js'
+import { down } from './inspect.js'
+
+export interface DeleteOptions {
+  readonly name: string
+  readonly dataDir?: string
+  readonly kubeconfig?: string
+  readonly gracePeriod?: number
+}
+
+const report = (line: string): void => void process.stderr.write(`${line}\n`)
+
+/** Succeeds if there is no such cluster, so that it can be repeated. */
+export async function deleteCluster(options: DeleteOptions): Promise<number> {
+  if (options.dataDir === '') throw new CodedError('InvalidOption', 'Cannot delete a cluster: --data-dir is empty')
+  const cluster = options.dataDir === undefined ? await findByName(options.name) : await findByDirectory(options.dataDir)
+  if (!cluster) {
+    report(options.dataDir === undefined ? `There is no cluster "${options.name}"` : `There is no cluster in "${options.dataDir}"`)
+    return exitCodes.ok
+  }
+  const { name, dataDir, registration } = cluster
+  const kubeconfigs = [options.kubeconfig, registration?.kubeconfig].flatMap((path) => path || [])
+  if (registration) await down({ ...options, name })
+  const problems: string[] = []
+  // A temporary cluster has removed its directory.
+  if (!registration?.ephemeral) {
+    const paths = [dataDir, resolve(options.dataDir ?? registration?.dataDir ?? dataDirOf(name))].filter(
+      (path) => realPathOf(path) === dataDir,
+    )
+    const kept = await deleteDataDir(dataDir, async () => {
+      await removeVolume(dataDir)
+      for (const path of paths) await removeCompanions(path)
+      problems.push(...(await removeMerged(dataDir, kubeconfigs)))
+    })
+    if (kept.length > 0)
+      report(`Kept "${dataDir}", because it has other files: ${kept.slice(0, 5).join(', ')}${kept.length > 5 ? ', ...' : ''}`)
+    for (const path of paths) if (!existsSync(path)) await rm(path, { force: true })
+    await removeFromIndex(dataDir)
+  }
+  await unregister(name)
+  report(`Deleted cluster "${name}"`)
+  if (problems.length > 0) throw new CodedError('FileUnusable', problems.join('\n'))
+  return exitCodes.ok
+}
+
+async function findByName(name: string): Promise<KnownCluster | undefined> {
+  if (findStarting(name)) await down({ name })
+  const [cluster, ...others] = (await knownClusters()).filter((one) => one.name === name)
+  if (cluster && others.length > 0) {
+    const choices = [cluster, ...others].map(({ dataDir }) => `\n  --data-dir ${dataDir}`).join('')
+    throw new CodedError('InvalidOption', `Cannot delete cluster "${name}": several have this name. Choose one with${choices}`)
+  }
+  if (cluster) return cluster
+  if (await find(name)) throw new CodedError('InvalidOption', `Cannot delete "${name}": it is a joined node. Use "troupe leave"`)
+  await unregister(name)
+  // A first start that failed leaves its log.
+  if (/^[-a-z0-9]+$/.test(name)) await removeLog(defaultDataDir(name))
+  return undefined
+}
+
+async function findByDirectory(path: string): Promise<KnownCluster | undefined> {
+  const dataDir = realPathOf(path)
+  const isEmpty = !existsSync(dataDir) || (statSync(dataDir).isDirectory() && readdirSync(dataDir).length === 0)
+  if (isEmpty) return void (await removeFromIndex(dataDir))
+  return (await knownClusters()).find((one) => one.dataDir === dataDir) ?? { name: dataDir, dataDir }
+}
+
+/** The data of a cluster that was started with --in. If the engine cannot be reached, nothing is deleted. */
+async function removeVolume(dataDir: string): Promise<void> {
+  const container = containerOf(dataDir)
+  if (container && !(await removeFromEngine(container)))
+    report(`Warning: ${container.engine} has no volume "${container.name}". If another context or machine has it, remove it there`)
+}
+
+/** What lies beside a data directory: the node of `--runtime cri`, and the log of `--detach`. */
+async function removeCompanions(dataDir: string): Promise<void> {
+  if (peekState(dataDir)['multiHost'] && contentOf(`${dataDir}.node`) === 'node')
+    await (await import('../../entry/join.js')).leaveCluster({ dataDir: `${dataDir}.node` })
+  await removeLog(dataDir)
+}
+
+async function removeLog(dataDir: string): Promise<void> {
+  const dir = `${dataDir}.log`
+  if (!lstatSync(dir, { throwIfNoEntry: false })?.isDirectory()) return
+  for (const name of ['up.log', 'up.log.1']) await rm(join(dir, name), { force: true })
+  await rmdir(dir).catch(() => {})
+}

@@ -1,0 +1,12 @@
+/** Reads flags such as `--kubelet-arg NAME=VALUE`. */
+import type { ComponentOption } from '../flags/catalog.js'
+
+/** Overrides the file's flags one by one. The flag tables are loaded on the first call. Throws 'InvalidOption'. */
+export async function mergeComponentFlags(
+  texts: readonly string[],
+  fromFile: object | undefined,
+  component: ComponentOption,
+): Promise<object> {
+  const [{ flagCatalog }, { splitArguments }] = await Promise.all([import('../flags/catalog.js'), import('../flags/parse.js')])
+  return { ...fromFile, ...splitArguments(flagCatalog[component], texts) }
+}

@@ -1,0 +1,58 @@
+/** Runs the `docker` or `podman` command. Troupe uses only the options that both have. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { CodedError, messageOf } from '../../base/errors.js'
+import type { ContainerOptions } from '../../cluster/config/cluster-options.js'
+
+export type Engine = ContainerOptions['engine']
+
+interface RunOptions {
+  readonly cwd?: string
+  readonly env?: NodeJS.ProcessEnv
+  readonly signal?: AbortSignal | undefined
+  /** Also copy its output to stderr. */
+  readonly echo?: boolean
+}
+
+const errorLinesMax = 12
+
+/** Resolves with its standard output. Throws 'RuntimeUnavailable' with the end of its error output, or 'Aborted'. */
+export async function runEngine(engine: Engine, args: readonly string[], { echo, signal, ...options }: RunOptions = {}): Promise<string> {
+  const child = spawn(engine, args, { ...options, signal, stdio: ['ignore', 'pipe', 'pipe'], windowsHide: true })
+  const output = { stdout: '', stderr: '' }
+  for (const name of ['stdout', 'stderr'] as const)
+    child[name].setEncoding('utf8').on('data', (text: string) => {
+      output[name] += text
+      if (echo) process.stderr.write(text)
+    })
+  const [code] = await once(child, 'close').catch((cause: NodeJS.ErrnoException) => {
+    if (signal?.aborted) return []
+    const problem = cause.code === 'ENOENT' ? 'it is not installed, or not on the PATH' : messageOf(cause)
+    throw new CodedError('RuntimeUnavailable', `Cannot run ${engine}: ${problem}`, { cause })
+  })
+  if (signal?.aborted) throw new CodedError('Aborted', 'Cannot start the cluster: aborted')
+  if (code === 0) return output.stdout
+  const lines = (echo ? '' : output.stderr).trim().split('\n').slice(-errorLinesMax)
+  throw new CodedError('RuntimeUnavailable', `"${engine} ${args[0]}" failed: ${lines.join('\n') || `exit code ${code}`}`)
+}
+
+/** Also the first check of whether the engine works. */
+export async function volumesOf(engine: Engine, signal?: AbortSignal): Promise<string[]> {
+  const text = await runEngine(engine, ['volume', 'ls', '--quiet'], { signal }).catch((error: CodedError) => {
+    if (error.code === 'Aborted' || error.cause) throw error
+    const hint = engine === 'docker' ? 'Check that Docker is running' : 'On macOS and Windows, run "podman machine start"'
+    throw new CodedError('RuntimeUnavailable', `Cannot reach ${engine}. ${hint}. ${error.message}`)
+  })
+  return text.split(/\s+/)
+}
+
+/** Waits until the container is gone. It may be running, be in the middle of its own removal, or not exist. */
+export async function removeContainer(engine: Engine, name: string): Promise<void> {
+  const exists = async (): Promise<boolean> =>
+    (await runEngine(engine, ['ps', '--all', '--format', '{{.Names}}'])).split(/\s+/).includes(name)
+  for (let attemptsLeft = 20; await exists(); attemptsLeft--)
+    await runEngine(engine, ['rm', '--force', '--volumes', name]).catch(async (error: unknown) => {
+      if (attemptsLeft === 0) throw error
+      await new Promise((resolve) => setTimeout(resolve, 500))
+    })
+}

@@ -1,0 +1,42 @@
+/** Infers the options of a data directory that remembers none, because an older version or the library started it. */
+import { readdirSync } from 'node:fs'
+import type { ConfigFile } from '../cluster/config/config-file.js'
+import { peekState } from '../cluster/drivers/data-dir.js'
+import { storedKeys } from './commands/store-files.js'
+
+const nodeKeys = '/registry/minions/'
+const nodeLeaseKeys = '/registry/leases/kube-node-lease/'
+const addonKeys = '/registry/clusterroles/troupe:addon:'
+const crdKeys = '/registry/apiextensions.k8s.io/customresourcedefinitions/'
+const namespaceKeys = '/registry/namespaces/'
+
+/** Only keys are read, because values may be encrypted. If the store cannot be read, the start reports why. */
+export async function inferOptions(dataDir: string): Promise<ConfigFile> {
+  const state = peekState(dataDir)
+  const isUnusedRestore = state['replicas'] !== undefined && state['runtime'] === undefined
+  if (isUnusedRestore || state['founding']) return {}
+  const keys = await storedKeys(dataDir, [nodeKeys, nodeLeaseKeys, addonKeys, crdKeys, namespaceKeys]).catch(() => [])
+  const [nodes = [], leases = [], addons = [], crds = [], namespaces = []] = keys
+  if (namespaces.length === 0) return {}
+  const added = ((state['addedNodes'] ?? []) as { name: string }[]).map(({ name }) => name)
+  const replicas = readdirSync(dataDir).filter((name) => /^store-\d+$/.test(name)).length
+  return {
+    // A Node without a Lease has had no kubelet.
+    ...(!state['multiHost'] && !state['federation'] && nodeOptions(nodes.filter((name) => leases.includes(name) && !added.includes(name)))),
+    ...(isSimulated(state) && { runtime: 'sim' }),
+    ...((replicas === 1 || replicas === 5) && state['replicas'] === undefined && { replicas }),
+    ...(addons.length > 0 && { addons: addons.join(',') }),
+    ...(crds.some((name) => name.startsWith('chaosplans.')) && { chaos: true }),
+    ...(state['federation'] === true && { federation: true }),
+  }
+}
+
+/** The oldest version recorded no runtime. A directory that has run has a port, and only the sim runtime claims no addresses. */
+const isSimulated = ({ runtime, port, loopback, ranges }: Record<string, unknown>): boolean =>
+  runtime === undefined ? port !== undefined && loopback === undefined && ranges === undefined : runtime === 'sim'
+
+function nodeOptions(names: readonly string[]): ConfigFile {
+  const nodes = Math.max(0, ...names.map((name) => Number(/^node-([1-9]\d{0,3})$/.exec(name)?.[1] ?? 0)))
+  const skipNodes = Array.from({ length: nodes }, (_, i) => `node-${i + 1}`).filter((name) => !names.includes(name))
+  return { nodes, ...(skipNodes.length > 0 && { skipNodes }) }
+}

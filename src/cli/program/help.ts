@@ -1,0 +1,107 @@
+/** The groups of `troupe --help`, and the examples in each command's help. A new command needs an entry in both tables. */
+import type { Command } from 'commander'
+
+/** Groups and their commands are printed in the order in which the commands are defined. */
+const groups: Readonly<Record<string, readonly string[]>> = {
+  'Run a cluster:': ['up', 'down', 'list', 'delete', 'status', 'kubeconfig', 'image', 'doctor', 'help'],
+  'Inspect a cluster:': ['ps', 'logs', 'events', 'dashboard', 'search'],
+  'Inject faults and find bugs:': ['kill', 'chaos', 'hunt'],
+  'Use a cluster in tests:': ['checkpoint', 'reset', 'clock', 'envtest'],
+  'Manage nodes, hosts and the store:': ['node', 'instance', 'token', 'join', 'leave', 'federation', 'store'],
+  'Simulate and study:': ['sim', 'trace', 'step', 'study'],
+}
+
+/** By command path. A command that has only subcommands shows the first example of each. */
+const examples: Readonly<Record<string, readonly string[]>> = {
+  '': ['troupe up --runtime oci --addons all', 'troupe doctor', 'troupe help up'],
+  up: [
+    'troupe up',
+    'troupe up --runtime oci --nodes 2 --addons all --detach',
+    'troupe up --in docker --addons ingress --publish 8080:80',
+    'troupe up --runtime sim -- npm test',
+  ],
+  down: ['troupe down', 'troupe down --name staging'],
+  list: ['troupe list'],
+  delete: ['troupe delete', 'troupe delete --name staging'],
+  status: ['troupe status', 'troupe status --check --json'],
+  ps: ['troupe ps', 'troupe ps --all'],
+  kubeconfig: ['troupe kubeconfig > admin.conf'],
+  logs: ['troupe logs scheduler', "troupe logs 'store-*' --follow --tail 20"],
+  events: ['troupe events --follow'],
+  kill: ['troupe kill store-1'],
+  dashboard: ['troupe dashboard', 'troupe dashboard --port 8080 --no-open'],
+  search: ['troupe search timeout --since 10m', "troupe search --regex 'status=5..' --selector app=web"],
+  checkpoint: ['troupe checkpoint installed'],
+  reset: ['troupe reset', 'troupe reset installed'],
+  'clock now': ['troupe clock now'],
+  'clock advance': ['troupe clock advance 1h30m'],
+  'node list': ['troupe node list'],
+  'node add': ['troupe node add', 'troupe node add big --capacity cpu=32 --taint dedicated=batch:NoSchedule'],
+  'node stop': ['troupe node stop node-2'],
+  'node start': ['troupe node start node-2'],
+  'node remove': ['troupe node remove node-2'],
+  'instance list': ['troupe instance list'],
+  'instance delete': ['troupe instance delete node-2'],
+  'token create': ['troupe token create --print-join-command --ttl 1h'],
+  'token list': ['troupe token list'],
+  'token delete': ['troupe token delete abcdef'],
+  join: ['troupe join https://192.0.2.10:6443 --token "$TOKEN" --ca-cert-hash "$HASH"', 'troupe join --node-name worker-1'],
+  leave: ['troupe leave --node-name worker-1'],
+  'image pull': ['troupe image pull nginx:1.27 redis:7'],
+  'image import': ['docker save my-app:latest | troupe image import -', 'troupe image import my-app.tar --tag my-app:dev'],
+  'image ls': ['troupe image ls'],
+  'image rm': ['troupe image rm redis:7'],
+  'image prune': ['troupe image prune --all'],
+  doctor: ['troupe doctor', 'troupe doctor --registry ghcr.io', 'troupe doctor --no-registry --json'],
+  'federation join': ['troupe federation join east --cluster-kubeconfig east.conf --labels region=east'],
+  'federation unjoin': ['troupe federation unjoin east'],
+  'federation members': ['troupe federation members --name hub'],
+  envtest: ['KUBEBUILDER_ASSETS=$(troupe envtest) go test ./...'],
+  sim: ['troupe sim --seed 7', 'troupe sim --scenario storm --seeds 100 --until-fail --shrink'],
+  'chaos run': ['troupe chaos run plan.yaml --ephemeral --report report.html'],
+  'chaos validate': ['troupe chaos validate plan.yaml'],
+  'chaos install': ['troupe chaos install'],
+  'chaos heal': ['troupe chaos heal'],
+  'chaos list-faults': ['troupe chaos list-faults'],
+  hunt: ['troupe hunt --manifests config/crd --workload workload.yaml -- ./bin/manager'],
+  'trace export': [
+    'troupe trace export --seed 7 --format html -o run.html',
+    'troupe trace export --name troupe --duration 10s -o live.ndjson',
+  ],
+  'trace diff': ['troupe trace diff seed:7 seed:8'],
+  step: ['troupe step --seed 7', 'troupe step --lesson lost-update'],
+  'study list': ['troupe study list'],
+  'study run': ['troupe study run split-brain', 'troupe study run split-brain --fixed'],
+  'study diagram': ['troupe study diagram lost-update'],
+  'store status': ['troupe store status'],
+  'store serve': ['troupe store serve --etcd-port 2379 --data-dir store'],
+  'store members list': ['troupe store members list'],
+  'store members add': ['troupe store members add store-2'],
+  'store members remove': ['troupe store members remove store-2'],
+  'store members promote': ['troupe store members promote store-2'],
+  'store move-leader': ['troupe store move-leader store-1'],
+  'store defrag': ['troupe store defrag'],
+  'store verify': ['troupe store verify ~/.local/share/troupe/troupe'],
+  'store dump': ['troupe store dump ~/.local/share/troupe/troupe > keys.ndjson'],
+  'store snapshot save': ['troupe store snapshot save backup.snapshot'],
+  'store snapshot restore': ['troupe store snapshot restore backup.snapshot --data-dir restored'],
+  'store snapshot status': ['troupe store snapshot status backup.snapshot'],
+}
+
+/** Call it when the command tree is complete. */
+export function addGroupsAndExamples(program: Command): void {
+  // Subcommands share the earlier help command, which must stay without a group.
+  program.helpCommand('help [command]', 'Show help for a command')
+  for (const command of program.createHelp().visibleCommands(program)) {
+    const group = Object.keys(groups).find((heading) => groups[heading]?.includes(command.name()))
+    if (group) command.helpGroup(group)
+  }
+  addExamples(program, '')
+}
+
+function addExamples(command: Command, path: string): readonly string[] {
+  const inherited = command.commands.flatMap((child) => addExamples(child, `${path} ${child.name()}`.trim()).slice(0, 1))
+  const lines = examples[path] ?? inherited
+  if (lines.length > 0) command.addHelpText('after', `\nExamples:\n${lines.map((line) => `  ${line}`).join('\n')}`)
+  return lines
+}

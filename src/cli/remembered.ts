@@ -1,0 +1,84 @@
+/** The options that `troupe up` keeps in a data directory, and applies again at the cluster's next start. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { CodedError } from '../base/errors.js'
+import { isRecord } from '../base/records.js'
+import { clusterOptions } from '../cluster/config/cluster-options.js'
+import type { ConfigFile } from '../cluster/config/config-file.js'
+import { withAbsolutePaths } from '../cluster/config/drivers/absolute-paths.js'
+import { withDefaults } from '../cluster/config/option-table.js'
+import { describeOptions, lastingOptions, pathOfOption, without, withoutUnusedAddonOptions } from '../cluster/config/remembered-options.js'
+import { peekState, writePrivateFile } from '../cluster/drivers/data-dir.js'
+import { contentOf } from '../cluster/drivers/delete-data-dir.js'
+import { applyClusterFlags, pathsReplacedBy } from './program/cluster-flags.js'
+import { readRecord } from './registry.js'
+
+/** The content of options.json. */
+interface Memory {
+  /** As in a configuration file, with absolute paths. */
+  readonly options: ConfigFile
+  /** The options that the last --config set. The next --config replaces them all. */
+  readonly fromFile?: readonly string[]
+  readonly containerRuntimeEndpoint?: string | undefined
+}
+
+interface Flags {
+  readonly config?: string
+  readonly forget?: readonly string[]
+  readonly containerRuntimeEndpoint?: string | undefined
+}
+
+export interface Recalled {
+  /** What was remembered, overridden by the file and then by the flags. */
+  readonly options: ConfigFile
+  readonly containerRuntimeEndpoint: string | undefined
+  /** The remembered part, as flags for display. */
+  readonly remembered: readonly string[]
+  /** Call it once the cluster has started, so that the options of a failed start are not kept. */
+  save(): Promise<void>
+}
+
+const endpointFlag = 'container-runtime-endpoint'
+const fileIn = (dataDir: string): string => join(dataDir, 'options.json')
+
+async function readMemory(dataDir: string): Promise<Memory> {
+  if (contentOf(dataDir) !== 'cluster') return { options: {} }
+  const path = fileIn(dataDir)
+  if (!existsSync(path)) return { options: await (await import('./inferred-options.js')).inferOptions(dataDir) }
+  const memory = readRecord<Memory>(path)
+  if (!memory || !isRecord(memory.options))
+    throw new CodedError('FileUnusable', `Cannot read the remembered options in "${path}". Give them again, with --forget all`)
+  // The library may have run the directory since, with more nodes.
+  const { nodes } = withDefaults(clusterOptions, memory.options)
+  const removed = ((peekState(dataDir)['removedNodes'] ?? []) as string[]).filter((name) => Number(name.slice('node-'.length)) <= nodes)
+  return removed.length > 0 ? { ...memory, options: { ...memory.options, skipNodes: removed } } : memory
+}
+
+/** `flags` also has the values of the cluster flags. Throws 'InvalidOption' or 'FileUnusable'. */
+export async function recall(dataDir: string, file: ConfigFile, flags: Flags): Promise<Recalled> {
+  const { forget = [] } = flags
+  const forgotten = forget.filter((name) => name !== 'all' && name !== endpointFlag).map(pathOfOption)
+  const memory: Memory = forget.includes('all') ? { options: {} } : await readMemory(dataDir)
+  const replacedByFile = flags.config === undefined ? [] : [...(memory.fromFile ?? []), ...Object.keys(file)]
+  const dropped = [...forgotten, ...replacedByFile.map((name) => [name]), ...pathsReplacedBy(flags)]
+  const rest = without(memory.options, dropped.some(([name]) => name === 'nodes') ? [...dropped, ['skipNodes']] : dropped)
+  const { addons } = await applyClusterFlags({ ...rest, ...file }, flags)
+  const kept = withoutUnusedAddonOptions(rest, addons)
+  const options = await applyClusterFlags({ ...kept, ...file }, flags)
+
+  const keepsEndpoint = String(options.runtime) === 'cri' && !forget.includes(endpointFlag) && !flags.containerRuntimeEndpoint
+  const keptEndpoint = keepsEndpoint ? memory.containerRuntimeEndpoint : undefined
+  const containerRuntimeEndpoint = flags.containerRuntimeEndpoint ?? keptEndpoint
+  const fromFile = flags.config === undefined ? (memory.fromFile ?? []).filter((name) => name in kept) : Object.keys(file)
+  const next: Memory = { options: await withAbsolutePaths(lastingOptions(options)), fromFile, containerRuntimeEndpoint }
+  const inEffect = describeOptions(options)
+  return {
+    options,
+    containerRuntimeEndpoint,
+    remembered: [
+      ...describeOptions(kept).filter((flag) => inEffect.includes(flag)),
+      ...(keptEndpoint ? [`--${endpointFlag} ${keptEndpoint}`] : []),
+    ],
+    save: () => writePrivateFile(fileIn(dataDir), `${JSON.stringify(next, null, 2)}\n`, { flush: true }),
+  }
+}

@@ -1,0 +1,58 @@
+import { CodedError } from '../../base/errors.js'
+import type { CallOptions, Checkpoint, Cluster, LogQuery, NodeOptions, TokenOptions } from '../../index.js'
+import { send } from './client.js'
+import { dashboardControls } from './dashboard.js'
+
+/** Each holds a copy of all objects. */
+const checkpointsMax = 32
+
+type Named = CallOptions & { readonly name: string }
+
+export function controlsOf(cluster: Cluster) {
+  const checkpoints = new Map<string, Checkpoint>()
+  const now = () => ({ now: cluster.clock.now().toISOString() })
+  return {
+    async checkpoint({ name, ...options }: Named) {
+      if (!checkpoints.has(name) && checkpoints.size >= checkpointsMax)
+        throw new CodedError('InvalidOption', `Cannot keep more than ${checkpointsMax} checkpoints; reuse a name`)
+      checkpoints.set(name, await cluster.checkpoint(options))
+    },
+    reset({ name, ...options }: CallOptions & { readonly name: string | undefined }) {
+      if (name !== undefined && !checkpoints.has(name))
+        throw new CodedError(
+          'InvalidOption',
+          `Cannot reset to "${name}": no checkpoint has this name; there are: ${[...checkpoints.keys()].join(', ') || 'none'}`,
+        )
+      return cluster.reset(name === undefined ? undefined : checkpoints.get(name), options)
+    },
+    ...dashboardControls(cluster),
+    now,
+    advance: ({ duration, ...options }: CallOptions & { readonly duration: string }) => cluster.clock.advance(duration, options).then(now),
+    'token-create': (options: TokenOptions) => cluster.tokens.create(options),
+    'token-list': (options: CallOptions) => cluster.tokens.list(options),
+    'token-delete': ({ name, ...options }: Named) => cluster.tokens.delete(name, options),
+    search: (query: LogQuery) => cluster.logs.search(query),
+    'instance-list': () => cluster.cloud.instances(),
+    'instance-delete': ({ name, ...options }: Named) => cluster.cloud.deleteInstance(name, options),
+    'node-list': () => cluster.nodes.list(),
+    'node-add': (options: NodeOptions) => cluster.nodes.add(options),
+    'node-stop': ({ name, ...options }: Named) => cluster.nodes.stop(name, options),
+    'node-start': ({ name, ...options }: Named) => cluster.nodes.start(name, options),
+    'node-remove': ({ name, ...options }: Named) => cluster.nodes.remove(name, options),
+  }
+}
+
+export type Controls = ReturnType<typeof controlsOf>
+
+/** Resolves with the body of the response. */
+export async function runControl(controls: Controls, name: string, params: unknown): Promise<unknown> {
+  if (!Object.hasOwn(controls, name)) throw new CodedError('NotFound', `Cannot run "${name}": no such command`)
+  return (await controls[name as keyof Controls](params as never)) ?? {}
+}
+
+/** Rejects with the cluster's CodedError, or 'NotRunning'. */
+export function sendControl(socketPath: string, name: keyof Controls, params: object, timeoutMs: number): Promise<unknown> {
+  const body = { ...params, timeoutMs }
+  // The cluster's own timeout fires first, and gives a better message.
+  return send(socketPath, `POST /control/${name}`, { body, timeoutMs: timeoutMs + 10_000 }).json()
+}

@@ -1,0 +1,31 @@
+/** The controls behind `troupe dashboard`. A cluster has at most one such dashboard. */
+import { CodedError } from '../../base/errors.js'
+import type { Dashboard } from '../../entry/dashboard.js'
+import type { Cluster } from '../../index.js'
+
+export interface DashboardAddress {
+  readonly url: string
+  readonly port: number
+  readonly singleUseUrl: string
+}
+
+export function dashboardControls(cluster: Cluster) {
+  let current: Promise<Dashboard> | undefined
+  return {
+    async 'dashboard-start'({ port }: { readonly port?: number }): Promise<DashboardAddress> {
+      current ??= import('../../entry/dashboard.js').then(({ startDashboard }) => startDashboard(cluster, { port }))
+      const dashboard = await current.catch((error: unknown) => {
+        current = undefined
+        throw error
+      })
+      if (port && port !== dashboard.port)
+        throw new CodedError('InvalidOption', `The dashboard already runs on port ${dashboard.port}. Stop it first with --stop`)
+      return { url: dashboard.url, port: dashboard.port, singleUseUrl: dashboard.singleUseUrl() }
+    },
+    async 'dashboard-stop'(): Promise<void> {
+      const stopping = current
+      current = undefined
+      await (await stopping)?.close()
+    },
+  }
+}

@@ -1,0 +1,155 @@
+/** Converts the kubelet's flags and KubeletConfiguration file to the settings of src/node/kubelet/config.ts. */
+import { parseInterval } from '../../api/meta/duration.js'
+import { anyObject, anything, convert, list, object, oneOf, required, string, wholeNumber } from '../../base/schema.js'
+import { nullable, type ReadFile, readConfiguration } from '../../flags/document.js'
+import { type KubeletValues, maxPids } from '../../flags/kubelet.js'
+import { refuse } from '../../flags/parse.js'
+import { readFeatureGates } from './feature-gates.js'
+
+interface TaintSettings {
+  readonly key: string
+  readonly value?: string
+  readonly effect: 'NoSchedule' | 'PreferNoSchedule' | 'NoExecute'
+}
+
+export interface KubeletSettings {
+  readonly maxPods?: number
+  readonly podPidsLimit?: number
+  readonly labels?: Readonly<Record<string, string>>
+  readonly taints?: readonly TaintSettings[]
+  readonly clusterDns?: string
+  readonly clusterDomain?: string
+  readonly providerId?: string
+  readonly gatesOn?: readonly string[]
+  readonly staticPodPath?: string
+  readonly evictionHard?: Readonly<Record<string, string>>
+  readonly allowedUnsafeSysctls?: readonly string[]
+  readonly maxRestartDelayMs?: number
+}
+
+const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'] as const
+
+const stringMap = convert(anyObject, (map) => Object.fromEntries(Object.entries(map).map(([name, value]) => [name, String(value)])))
+
+const restartPeriod = convert(anything, (period, fail) => {
+  const ms = parseInterval(String(period)) ?? 0
+  return ms >= 1000 && ms <= 300_000 ? ms : fail('it must be a duration between 1s and 300s')
+})
+
+const fileSchema = object({
+  maxPods: wholeNumber(),
+  podPidsLimit: convert(wholeNumber(-1), (limit, fail) => (limit > maxPids ? fail(`it must be at most ${maxPids}`) : limit)),
+  registerWithTaints: list(object({ key: required(string), value: string, effect: required(oneOf(...effects)) })),
+  clusterDNS: convert(list(string), (addresses, fail) => (addresses.length > 1 ? fail('it must have one address') : addresses)),
+  clusterDomain: string,
+  providerID: string,
+  failSwapOn: convert(anything, (value, fail) => (value === true ? fail('it must be false, because swap is not checked') : value)),
+  featureGates: stringMap,
+  staticPodPath: string,
+  evictionHard: nullable(stringMap),
+  allowedUnsafeSysctls: list(string),
+  crashLoopBackOff: nullable(object({ maxContainerRestartPeriod: restartPeriod })),
+})
+
+/** Flags override the file. Throws 'InvalidOption' or 'FileUnusable'. */
+export function kubeletSettings(values: KubeletValues, read: ReadFile, apisOn: readonly string[] = []): KubeletSettings {
+  const { gates, ...file } =
+    values.config === undefined ? {} : readKubeletConfiguration(values.config, read("kubelet's --config", values.config))
+  const gatesOn = readFeatureGates('kubelet', { ...gates, ...values['feature-gates'] }, apisOn)
+  const dns = values['cluster-dns']
+  if (dns && dns.length > 1) refuse('cluster-dns', `kubelet's --cluster-dns has ${dns.length} addresses, it must have one`)
+  return {
+    ...file,
+    ...(values['max-pods'] === undefined ? {} : { maxPods: values['max-pods'] }),
+    ...(values['pod-max-pids'] === undefined ? {} : { podPidsLimit: values['pod-max-pids'] }),
+    ...(values['node-labels'] ? { labels: checkLabels(values['node-labels']) } : {}),
+    ...(values['register-with-taints'] ? { taints: values['register-with-taints'].map(readTaint) } : {}),
+    ...(dns?.[0] === undefined ? {} : { clusterDns: dns[0] }),
+    ...(values['cluster-domain'] === undefined ? {} : { clusterDomain: values['cluster-domain'] }),
+    ...(values['provider-id'] === undefined ? {} : { providerId: values['provider-id'] }),
+    ...(values['pod-manifest-path'] ? { staticPodPath: values['pod-manifest-path'] } : {}),
+    ...(values['eviction-hard'] ? { evictionHard: readThresholds("kubelet's --eviction-hard", values['eviction-hard']) } : {}),
+    ...(values['allowed-unsafe-sysctls']
+      ? { allowedUnsafeSysctls: checkSysctls("kubelet's --allowed-unsafe-sysctls", values['allowed-unsafe-sysctls']) }
+      : {}),
+    ...(gatesOn.length > 0 ? { gatesOn } : {}),
+  }
+}
+
+/** In the kubernetes.io and k8s.io namespaces, a kubelet may set only the labels of pkg/kubelet/apis/well_known_labels.go. */
+function checkLabels(labels: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  for (const [key, value] of Object.entries(labels)) {
+    const flag = "kubelet's --node-labels"
+    const domain = key.includes('/') ? (key.split('/')[0] ?? '') : ''
+    if (!/^([a-z0-9.-]{1,253}\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/.test(key))
+      refuse(flag, `${flag} has "${key}", which is not a valid label name`)
+    if (!/^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$/.test(value))
+      refuse(flag, `${flag} has "${value}", which is not a valid label value`)
+    const reserved = /(^|\.)(kubernetes\.io|k8s\.io)$/.test(domain)
+    if (reserved && !/(^|\.)(node|kubelet)\.kubernetes\.io$/.test(domain) && !wellKnown.includes(key))
+      refuse(flag, `${flag} has "${key}": unknown 'kubernetes.io' or 'k8s.io' labels cannot be set by kubelets`)
+  }
+  return labels
+}
+
+const wellKnown = [
+  'kubernetes.io/hostname',
+  'topology.kubernetes.io/zone',
+  'topology.kubernetes.io/region',
+  'failure-domain.beta.kubernetes.io/zone',
+  'failure-domain.beta.kubernetes.io/region',
+  'node.kubernetes.io/instance-type',
+  'beta.kubernetes.io/instance-type',
+  'kubernetes.io/os',
+  'kubernetes.io/arch',
+  'beta.kubernetes.io/os',
+  'beta.kubernetes.io/arch',
+]
+
+function readTaint(text: string): TaintSettings {
+  const [, key = '', value, effect = ''] = /^([^=:]+)(?:=([^:]*))?:(.+)$/.exec(text) ?? []
+  const flag = "kubelet's --register-with-taints"
+  if (key === '') refuse(flag, `${flag} has "${text}", it must be KEY=VALUE:EFFECT`)
+  if (!effects.some((known) => known === effect)) refuse(flag, `${flag} has the effect "${effect}", it must be ${effects.join(', ')}`)
+  return { key, ...(value ? { value } : {}), effect: effect as TaintSettings['effect'] }
+}
+
+function readKubeletConfiguration(file: string, text: string): KubeletSettings & { readonly gates?: Readonly<Record<string, string>> } {
+  const fields = readConfiguration(file, text, { apiVersions: ['kubelet.config.k8s.io/v1beta1'], kind: 'KubeletConfiguration' }, fileSchema)
+  const { maxPods, registerWithTaints: taints, clusterDomain, providerID: providerId, featureGates: gates, staticPodPath: path } = fields
+  const [clusterDns] = fields.clusterDNS ?? []
+  const maxRestartDelayMs = fields.crashLoopBackOff?.maxContainerRestartPeriod
+  const thresholds = Object.entries(fields.evictionHard ?? {}).map((pair) => pair.join('<'))
+  const sysctls = fields.allowedUnsafeSysctls ?? []
+  const { podPidsLimit } = fields
+  const plain = Object.entries({ maxPods, podPidsLimit, taints, clusterDns, clusterDomain, providerId, gates, maxRestartDelayMs })
+  return {
+    ...Object.fromEntries(plain.filter(([, value]) => value !== undefined)),
+    // As upstream, a relative path starts at the configuration file's directory.
+    ...(path ? { staticPodPath: path.startsWith('/') ? path : file.slice(0, file.lastIndexOf('/') + 1) + path } : {}),
+    ...(thresholds.length ? { evictionHard: readThresholds(`evictionHard in ${file}`, thresholds) } : {}),
+    ...(sysctls.length ? { allowedUnsafeSysctls: checkSysctls(`allowedUnsafeSysctls in ${file}`, sysctls) } : {}),
+  }
+}
+
+function readThresholds(source: string, texts: readonly string[]): Record<string, string> {
+  const read = (text: string): [string, string] => {
+    const [, signal, amount] =
+      /^((?:memory|nodefs)\.available)<(100%|\d\d?(?:\.\d+)?%|\d+(?:\.\d+)?(?:[KMGTP]i|[kMGTP])?)$/.exec(text) ?? []
+    if (!signal || !amount)
+      refuse(source, `${source} has "${text}", expected memory.available<N or nodefs.available<N, where N is a quantity or a percentage`)
+    return [signal, amount]
+  }
+  return Object.fromEntries(texts.map(read))
+}
+
+/** A sysctl that belongs to no namespace would change the whole machine. */
+function checkSysctls(source: string, patterns: readonly string[]): readonly string[] {
+  for (const pattern of patterns)
+    if (!/^(kernel\.(shm|msg|sem)|fs\.mqueue\.|net\.)[\w.-]*\*?$/.test(pattern))
+      refuse(
+        source,
+        `${source} has "${pattern}", which is not a namespaced sysctl (kernel.shm*, kernel.msg*, kernel.sem, fs.mqueue.*, net.*)`,
+      )
+  return patterns
+}

@@ -1,0 +1,131 @@
+/** The checks of `troupe doctor` that concern runtimes. They run the probe and the servers that a cluster's start runs. */
+import { mkdtemp } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { removeTree } from '../../kernel/drivers/user-namespace.js'
+import { type OciFinding, type OciSetup, probeOci } from '../../node/runtime/drivers/oci/probe.js'
+import { resolveOptions } from '../config/options.js'
+import type { RuntimeName } from '../config/runtime-preference.js'
+import { runtimeSocketOf } from '../environment.js'
+import { podNetworkConfig, withPodNetwork } from '../topology/pod-network.js'
+import { RuntimeStartError, startRuntime } from './runtime.js'
+
+export type Check = { readonly name: string; readonly message: string } & (
+  | { readonly status: 'ok' | 'skipped' }
+  | { readonly status: 'warning' | 'failed'; readonly fix: string }
+)
+
+/** What the oci server can warn about. */
+const serverChecks = [
+  {
+    name: 'cgroups',
+    warning: /^full resource limits/,
+    ok: 'CPU, memory and process limits are enforced',
+    fix: 'Use cgroup v2 and a systemd login session, with Delegate=cpu memory pids in a drop-in for user@.service, or run as root. Inside a container, start it with --privileged',
+  },
+  {
+    name: 'overlayfs',
+    warning: /^overlayfs/,
+    ok: 'containers share the files of their image',
+    fix: 'Use Linux 5.11 or later, and a --data-dir on a local disk',
+  },
+  {
+    name: 'egress',
+    warning: /^Pods cannot reach/,
+    ok: 'slirp4netns or pasta connects pods to the outside',
+    fix: 'Install or update slirp4netns',
+  },
+]
+
+/** `runtime` is the first of oci, process and sim that works. Trial files go below `directory`, whose file system matters. */
+export async function checkRuntimes(directory: string): Promise<{ runtime: RuntimeName; checks: Check[] }> {
+  const { setup, findings } = await probeOci()
+  const checks = probeChecks(findings)
+  const oci = setup && (await trialStart('oci', directory, setup))
+  if (setup && oci && !oci.problem) {
+    const started: Check = {
+      name: 'oci',
+      status: 'ok',
+      message: `${setup.engine} runs containers ${setup.rootless ? 'without' : 'as'} root`,
+    }
+    return { runtime: 'oci', checks: [...checks, ...warningChecks(oci.warnings, findings), started] }
+  }
+  if (process.platform === 'linux')
+    for (const { name } of serverChecks)
+      if (!checks.some((check) => check.name === name)) checks.push({ name, status: 'skipped', message: 'it needs the oci runtime' })
+  if (oci?.problem) {
+    const fix =
+      'Correct the cause, or try the other engine with TROUPE_OCI_ENGINE=runc or crun. Inside a container, start it with --privileged'
+    checks.push({ name: 'oci', status: 'failed', message: oci.problem, fix })
+  }
+  if (process.platform === 'win32') return { runtime: 'sim', checks }
+  const { problem, warnings } = await trialStart('process', directory)
+  if (problem)
+    return { runtime: 'sim', checks: [...checks, { name: 'process', status: 'failed', message: problem, fix: 'Use --runtime sim' }] }
+  const fix = process.platform === 'linux' ? 'Fix the problems with programs and namespaces above' : 'Use "troupe up --in docker" or podman'
+  const fallback: Check = warnings.length
+    ? { name: 'process', status: 'warning', message: `pods lack ${warnings.join('; ')}`, fix }
+    : { name: 'process', status: 'ok', message: 'host programs can stand in for images, with volumes' }
+  return { runtime: 'process', checks: [...checks, fallback] }
+}
+
+function probeChecks(findings: readonly OciFinding[]): Check[] {
+  const found = findings.map(({ check, isFatal, problem, command, advice }): Check => {
+    // Another operating system is not a fault of the machine.
+    const status = isFatal && process.platform === 'linux' ? 'failed' : 'warning'
+    return { name: check, status, message: problem, fix: [command, advice].filter(Boolean).join('\n') }
+  })
+  if (findings.some(({ check }) => check === 'system')) return found
+  const rootless = process.getuid?.() !== 0
+  const passed = {
+    programs: 'the container engine and network tools are installed',
+    namespaces: `${rootless ? 'user ' : ''}namespaces can be created`,
+    subuids: rootless ? 'you have a range of subordinate ids' : 'root needs none',
+    nftables: 'the rules for Services and NetworkPolicies load',
+    tun: '/dev/net/tun can be opened',
+  }
+  const triedRules = !findings.some(({ check, problem }) => check === 'namespaces' || problem.startsWith('nft '))
+  const ordered = Object.entries(passed).flatMap(([name, message]): Check[] => {
+    const own = found.filter((check) => check.name === name)
+    if (own.length) return own
+    return [
+      name === 'nftables' && !triedRules
+        ? { name, status: 'skipped', message: 'it needs nft and namespaces' }
+        : { name, status: 'ok', message },
+    ]
+  })
+  return [...ordered, ...found.filter(({ name }) => !(name in passed))]
+}
+
+function warningChecks(warnings: readonly string[], findings: readonly OciFinding[]): Check[] {
+  const hasEgressFinding = findings.some(({ check }) => check === 'tun' || check === 'egress')
+  const known = serverChecks.flatMap(({ name, warning, ok, fix }): Check[] => {
+    const message = warnings.find((text) => warning.test(text))
+    if (message === undefined) return [{ name, status: 'ok', message: ok }]
+    return name === 'egress' && hasEgressFinding ? [] : [{ name, status: 'warning', message, fix }]
+  })
+  const others = warnings.filter((text) => !serverChecks.some(({ warning }) => warning.test(text)))
+  const fix = 'See "Running without root" in docs/guides/runtimes.md'
+  return [...known, ...others.map((message): Check => ({ name: 'oci', status: 'warning', message, fix }))]
+}
+
+/** Starts and stops a runtime's server, with one node and no cluster. */
+async function trialStart(name: RuntimeName, parent: string, setup?: OciSetup): Promise<{ warnings: readonly string[]; problem?: string }> {
+  const dataDir = await mkdtemp(join(parent, '.troupe-doctor-')).catch(() => mkdtemp(join(tmpdir(), '.troupe-doctor-')))
+  const cluster = basename(dataDir).slice(1)
+  const socket = runtimeSocketOf(dataDir, cluster)
+  const network = podNetworkConfig(withPodNetwork(resolveOptions({ nodes: 1, runtime: 'oci' })), { port: 6443, runtimeSocket: socket })
+  try {
+    const server = await startRuntime(
+      { name, ...(setup && { setup }) },
+      { dataDir, cluster, socket, network, onLog: undefined, onCrash() {} },
+    )
+    await server.stop()
+    return { warnings: server.warnings }
+  } catch (error) {
+    if (error instanceof RuntimeStartError) return { warnings: [], problem: error.failure.problem }
+    throw error
+  } finally {
+    await removeTree(dataDir)
+  }
+}

@@ -1,0 +1,133 @@
+/** Prepares what the actors need before any of them starts: certificates, ports, socket paths and the kubeconfig. */
+import { parseIp } from '../api/validation/ip.js'
+import { CodedError } from '../base/errors.js'
+import { randomSeed } from '../kernel/thread/platform.js'
+import { servingPairIn } from './config/drivers/argument-files.js'
+import type { ClusterOptions, ClusterSettings } from './config/options.js'
+import { type DataDir, writePrivateFile } from './drivers/data-dir.js'
+import { placeNameServer } from './drivers/network.js'
+import { probePort, probePorts } from './drivers/port.js'
+import { createKubeletPki } from './pki/drivers/kubelet-pki.js'
+import { keptFrontProxy, keptPki } from './pki/drivers/pki-folders.js'
+import { renderKubeconfig } from './pki/kubeconfig.js'
+import type { ClusterPki, EtcdAccess, PkiRequest } from './pki/pki.js'
+import { openEtcd } from './store/drivers/etcd.js'
+import { openExternalEtcd } from './store/drivers/external-etcd.js'
+import { storeOf } from './store/store-identity.js'
+import { podNetworkNames } from './topology/pod-network.js'
+import { type ClusterEnvironment, urlsOf } from './topology/topology.js'
+
+export interface Prepared {
+  readonly environment: ClusterEnvironment
+  /** Unique to this run of this cluster. It marks the containers' processes. */
+  readonly runId: string
+  readonly server: string
+  readonly servers: readonly string[]
+  readonly kubeconfig: string
+  readonly etcd: EtcdAccess | undefined
+}
+
+type Warn = (message: string) => void
+
+export async function prepare(
+  settings: ClusterSettings,
+  options: ClusterOptions,
+  dataDir: DataDir,
+  warn: Warn,
+  signal: AbortSignal,
+): Promise<Prepared> {
+  if (process.platform === 'win32' && hasContainers(settings))
+    throw new CodedError(
+      'RuntimeUnavailable',
+      'Cannot run containers on Windows. Use the sim runtime, a cluster with 0 nodes, WSL 2, or "troupe up --in docker".',
+    )
+  // As an ordinary cluster, it would run the templates itself.
+  if ((await dataDir.readState())['federation'] && !options.federation)
+    throw new CodedError('DataDirUnusable', `Cannot use the data directory "${dataDir.path}": it holds a federation hub; add --federation`)
+  const { name, host } = settings
+  // One after the other, so that nothing is still writing when a failed start cleans up.
+  const port = await choosePort(settings, dataDir)
+  const pki = await loadPki(settings, dataDir, warn)
+  const morePorts = await probePorts(host, settings.port === 0 ? 0 : settings.port + 1, settings.apiServers - 1)
+  const servers = urlsOf(host, [port, ...morePorts])
+  const [server = ''] = servers
+  const kubeconfig = renderKubeconfig({ name, server, pki })
+  await writePrivateFile(`${dataDir.path}/kubeconfig`, kubeconfig)
+
+  const runId = `${name}-${randomSeed().slice(0, 8)}`
+  const etcd = await openEtcd(dataDir, settings, pkiRequest(settings), warn)
+  const frontProxy = await keptFrontProxy(dataDir, name, warn)
+  const reserved = [...servers, ...(etcd?.access.endpoints ?? [])].map((url) => Number(url.split(':').at(-1)))
+  const nameServer = await placeNameServer(settings, reserved)
+  const externalEtcd = await openExternalEtcd(dataDir, settings, signal)
+  const environment: ClusterEnvironment = {
+    directory: dataDir.path,
+    pki,
+    frontProxy,
+    kubeletPki: createKubeletPki(pki),
+    port,
+    morePorts,
+    runtimeSocket: hasContainers(settings) ? runtimeSocketOf(dataDir.path, runId) : '',
+    ...(nameServer ? { nameServer } : {}),
+    ...(externalEtcd ? { externalEtcd } : { store: await storeOf(dataDir) }),
+    ...(etcd ? { etcd: etcd.listening } : {}),
+  }
+  await dataDir.writeState({
+    ...(await dataDir.readState()),
+    runtime: settings.runtime,
+    ...(options.federation ? { federation: true } : {}),
+  })
+  return { environment, runId, server, servers, kubeconfig, etcd: etcd?.access }
+}
+
+function pkiRequest(
+  { name, host, serviceCidr, advertiseAddress = host, tlsSans = [] }: ClusterSettings,
+  more: readonly string[] = [],
+): PkiRequest {
+  const isAddress = (text: string): boolean => /^[0-9.]+$|:/.test(text)
+  const invalid = tlsSans.find((one) => !(isAddress(one) ? parseIp(one) : /^(\*\.)?[a-z0-9-]{1,63}(\.[a-z0-9-]{1,63})*$/i.test(one)))
+  if (invalid !== undefined)
+    throw new CodedError('InvalidOption', `Cannot start a cluster: the TLS SAN "${invalid}" is neither a DNS name nor an IP address`, {
+      details: { option: 'tlsSans' },
+    })
+  const inCluster = ['kubernetes', 'kubernetes.default', 'kubernetes.default.svc', 'kubernetes.default.svc.cluster.local']
+  const serviceIp = serviceCidr.replace(/\.0\/.*/, '.1')
+  const given = [host, advertiseAddress, ...tlsSans, ...more]
+  return {
+    clusterName: name,
+    dnsNames: [...new Set(['localhost', ...inCluster, ...given.filter((one) => !isAddress(one))])],
+    ipAddresses: [...new Set(['127.0.0.1', '::1', serviceIp, ...given.filter(isAddress)])],
+  }
+}
+
+const domainNames = ({ components }: ClusterSettings): string[] =>
+  components?.kubelet.clusterDomain ? [`kubernetes.default.svc.${components.kubelet.clusterDomain.replace(/\.$/, '')}`] : []
+
+export async function loadPki(settings: ClusterSettings, dataDir: DataDir, warn: Warn): Promise<ClusterPki> {
+  const { components } = settings
+  const pki = await keptPki(dataDir, pkiRequest(settings, [...domainNames(settings), ...podNetworkNames(settings)]), warn)
+  if (!components) return pki
+  const { withCertificates } = await import('./config/certificates.js')
+  const { certDir, serving } = components
+  const own = { certificate: pki.serverCertificate, key: pki.serverKey }
+  return withCertificates(pki, components, serving ?? (certDir === undefined ? undefined : await servingPairIn(certDir, own)))
+}
+
+/** The configured port, else the one that this data directory used last, else any free one. */
+async function choosePort({ host, port }: ClusterSettings, dataDir: DataDir): Promise<number> {
+  if (port !== 0) return probePort(host, port)
+  const last = (await dataDir.readState())['port']
+  const chosen = typeof last === 'number' ? await probePort(host, last).catch(() => probePort(host, 0)) : await probePort(host, 0)
+  await dataDir.writeState({ ...(await dataDir.readState()), port: chosen })
+  return chosen
+}
+
+function hasContainers({ runtime, nodes, components }: ClusterSettings): boolean {
+  return runtime !== 'sim' && nodes.length > 0 && components?.hasKubelets !== false
+}
+
+/** A Unix socket's path is limited to 107 bytes, which a data directory's path may exceed. */
+export function runtimeSocketOf(dataDir: string, runId: string): string {
+  const inside = `${dataDir}/runtime.sock`
+  return Buffer.byteLength(inside) <= 100 ? inside : `/tmp/${runId}.sock`
+}

@@ -1,0 +1,217 @@
+/**
+ * cluster.chaos: runs plans and injects faults on a live cluster. It implements FaultTarget for threads. chaos/catalog.ts lists the faults,
+ * and chaos/nemesis.ts runs the plans.
+ */
+
+import type { Clock } from '../../base/clock.js'
+import { CodedError } from '../../base/errors.js'
+import type { Random } from '../../base/random.js'
+import { ActiveRuns } from '../../chaos/active-runs.js'
+import type { Fault } from '../../chaos/catalog.js'
+import type { ActorEvent, FaultTarget, NodeControl } from '../../chaos/fault-target.js'
+import { type ClusterMonitor, monitorCluster, type StoreReader } from '../../chaos/live-checks.js'
+import { Injections, type RunOptions } from '../../chaos/nemesis.js'
+import { checkFault } from '../../chaos/plan/check-plan.js'
+import { parseFault } from '../../chaos/plan/parse-fault.js'
+import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
+import type { Plan } from '../../chaos/plan/plan.js'
+import type { FaultInput, PlanInput, Unchecked } from '../../chaos/plan/plan-input.js'
+import { checkNodes } from '../../chaos/plan/resolve-plan.js'
+import { type ChaosController, installChaosKinds, startChaosController } from '../../chaos/resources/controller.js'
+import { type HealedRecord, storedChaosIds } from '../../chaos/resources/healed.js'
+import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
+import type { TargetActor } from '../../chaos/vocabulary.js'
+import type { Transport } from '../../client/transport.js'
+import type { Context } from '../../kernel/context.js'
+import type { FaultHost } from '../../kernel/host.js'
+import type { SupervisionEvent, Supervisor, TreeNode } from '../../kernel/supervision/supervisor.js'
+import type { StoreProtocol } from '../../store/protocol.js'
+import { isAlive } from './actor-info.js'
+import { measureSlowdown } from './drivers/slowdown.js'
+import { createEventStream } from './event-stream.js'
+import { createStoreReader } from './store-reader.js'
+
+/** A running plan. Iterate over it for its events. */
+export interface ChaosRun extends AsyncIterable<ChaosEvent> {
+  /** Rejects with code 'InvalidPlan' if the plan cannot start, and never afterwards. */
+  readonly result: Promise<ChaosResult>
+}
+
+export interface ClusterChaos {
+  /**
+   * Runs a plan, given as an object or as YAML text. Throws code 'InvalidPlan' if it does not parse. A client writes during the run, unless
+   * `workload` is false.
+   */
+  run(plan: PlanInput | string | Unchecked, options?: RunOptions): ChaosRun
+  /** Injects one fault. A lasting fault stays active until heal(). Rejects with code 'InvalidPlan'. */
+  inject(fault: FaultInput | Unchecked): Promise<{ readonly id: string; readonly actors: readonly string[] }>
+  /** Ends an injected fault, and resolves with how often it took effect. Rejects with code 'NoSuchFault'. */
+  heal(id: string): Promise<number>
+  /**
+   * Heals every fault and stops every plan and chaos object, without using the API server. The objects stay stopped after a restart,
+   * until their spec changes. Resolves with the names of what was stopped.
+   */
+  healAll(): Promise<string[]>
+  /** The faults from inject() that have not been healed, and the names of the plans that are injecting faults. */
+  active(): { faults: { readonly id: string; readonly fault: Fault; readonly actors: readonly string[] }[]; plans: string[] }
+  /** Starts the invariant and convergence checks of run(), for use with inject(). Call stop() on the result. */
+  monitor(): Promise<ClusterMonitor>
+  /**
+   * Installs the CRDs of Chaos Mesh and ChaosPlan, and runs such objects until the cluster stops. Resolves when the API serves them.
+   * Idempotent. Rejects with code 'NotRunning'.
+   */
+  install(): Promise<void>
+}
+
+export interface ThreadTargetOptions {
+  readonly context: Context
+  readonly clock: Clock
+  readonly supervisor: () => Supervisor | undefined
+  readonly nodes: NodeControl
+  readonly replicas: readonly string[]
+  readonly faults: FaultHost
+  readonly transport: Transport
+  readonly https: Transport
+  readonly http: NonNullable<FaultTarget['http']>
+  readonly command: NonNullable<FaultTarget['command']>
+  readonly crashes: NonNullable<FaultTarget['crashes']>
+  readonly signal: AbortSignal
+}
+
+export interface ThreadTarget extends FaultTarget {
+  readonly store: StoreReader
+  readonly monitor: NonNullable<FaultTarget['monitor']>
+  /** Receives each supervision event. */
+  supervised(event: SupervisionEvent): void
+}
+
+/** How long leader() waits for a replica's status. */
+const statusTimeoutMs = 500
+
+export function createThreadTarget(options: ThreadTargetOptions): ThreadTarget {
+  const { context, clock, supervisor, faults, transport, https, http, command, signal } = options
+  const listeners = new Set<(event: ActorEvent) => void>()
+  const store = createStoreReader(context, options.replicas)
+  const slowdown = measureSlowdown()
+  return {
+    name: 'threads',
+    nodes: options.nodes,
+    store,
+    slowdown,
+    crashes: options.crashes,
+    monitor: (limits) => monitorCluster({ store, clock, signal, slowdown }, limits),
+    // A dormant actor has no incarnation.
+    responds: async (actor) =>
+      supervisor()
+        ?.incarnation(actor)
+        ?.health()
+        .then(
+          () => true,
+          () => false,
+        ) ?? isRunning(supervisor(), actor),
+    clock,
+    faults,
+    transport,
+    https,
+    http,
+    command,
+    signal,
+    actors: () => actorsOf(supervisor()?.tree()),
+    async leader() {
+      const replicas = actorsOf(supervisor()?.tree()).filter(({ role }) => role === 'store-replica')
+      const found = await Promise.all(
+        replicas.map(({ name }) =>
+          context
+            .actor<StoreProtocol>(name)
+            .call('status', {}, { timeoutMs: statusTimeoutMs })
+            .catch(() => undefined),
+        ),
+      )
+      return found.find((status) => status?.role === 'leader')?.name
+    },
+    kill(actor, message) {
+      const wasAlive = isAlive(supervisor(), actor)
+      void supervisor()?.kill(actor, message)
+      return wasAlive
+    },
+    onEvent(listener) {
+      listeners.add(listener)
+      return { cancel: () => void listeners.delete(listener) }
+    },
+    supervised({ type, name, reason }) {
+      if (type !== 'running' && type !== 'ended' && type !== 'degraded') return
+      const event: ActorEvent = { type, actor: name, ...(reason ? { reason: `${reason.type}: ${reason.message}` } : {}) }
+      for (const listener of [...listeners]) listener(event)
+    },
+  }
+}
+
+function isRunning(supervisor: Supervisor | undefined, actor: string): boolean {
+  return actorsOf(supervisor?.tree()).some(({ name, running }) => running && name === actor)
+}
+
+function actorsOf(node: TreeNode | undefined): TargetActor[] {
+  if (!node) return []
+  if (node.type === 'worker') return [{ name: node.name, role: node.role ?? '', running: node.state === 'running' }]
+  return node.children.flatMap(actorsOf)
+}
+
+/** `context` belongs to the actor through which the main thread sends messages. */
+export function createClusterChaos(
+  currentTarget: () => ThreadTarget | undefined,
+  context: () => Context | undefined,
+  random: Random,
+  healed: HealedRecord,
+): ClusterChaos {
+  let injections: Injections | undefined
+  let controller: ChaosController | undefined
+  const runs = new ActiveRuns()
+  const running = (): ThreadTarget => {
+    const found = currentTarget()
+    if (!found) throw new CodedError('NotRunning', 'Cannot inject faults: the cluster is not running')
+    return found
+  }
+  return {
+    run(given, options = {}) {
+      const plan: Plan = typeof given === 'string' ? parsePlanText(given) : parsePlan(given)
+      const events = createEventStream<ChaosEvent>()
+      // Subscribe now, so that a caller who iterates later misses no event.
+      const reading = events[Symbol.asyncIterator]()
+      const onEvent = (event: ChaosEvent): void => {
+        events.push(event)
+        options.onEvent?.(event)
+      }
+      const result = runs.run(running(), plan, { ...options, onEvent }).finally(() => events.close())
+      result.catch(() => {})
+      return { result, [Symbol.asyncIterator]: () => reading }
+    },
+    async inject(given) {
+      const fault: Fault = parseFault(given)
+      await checkNodes(running(), fault, 'fault')
+      checkFault(fault, 'threads', running().actors())
+      injections ??= new Injections(running(), random)
+      const { id, actors } = await injections.add(fault)
+      return { id, actors }
+    },
+    heal: async (id) => {
+      injections ??= new Injections(running(), random)
+      return injections.heal(id)
+    },
+    async healAll() {
+      const { store } = running()
+      const [, plans, faults = []] = await Promise.all([healed.add(controller?.activeIds() ?? []), runs.cancelAll(), injections?.healAll()])
+      // A fault can have hidden newer objects from the controller. With the store down, the known ones must do.
+      const [, late] = await Promise.all([healed.add(await storedChaosIds(store).catch(() => [])), runs.cancelAll()])
+      return [...plans, ...late, ...faults]
+    },
+    active: () => ({ faults: injections?.list() ?? [], plans: runs.names() }),
+    monitor: async () => running().monitor(),
+    install: async () => {
+      const [target, self] = [running(), context()]
+      if (!self) throw new CodedError('NotRunning', 'Cannot install the chaos CRDs: the cluster is not running')
+      // Each time, because a reset can delete the CRDs.
+      await installChaosKinds(self, target)
+      controller ??= startChaosController(self, target, runs, healed)
+    },
+  }
+}

@@ -1,0 +1,105 @@
+/** What every call of the test API shares: an administrator's client, a deadline, and the form of its errors. */
+
+import { ApiError } from '../../api/meta/status.js'
+import { CodedError, codeOf } from '../../base/errors.js'
+import { type Client, createClient } from '../../client/client.js'
+import type { Transport } from '../../client/transport.js'
+import type { Context } from '../../kernel/context.js'
+import { createSystemClock } from '../../kernel/thread/platform.js'
+import type { Pki } from '../pki/pki.js'
+import type { CallOptions } from './options.js'
+import { ResourceMapper } from './resource-mapper.js'
+
+const timeoutMsDefault = 30_000
+/** A longer timer would fire at once. */
+const timerMsMax = 2 ** 31 - 1
+
+export class Connection {
+  /** Real time, whatever a test runner's fake timers or clock.advance() do. */
+  readonly clock = createSystemClock()
+  readonly transport: Transport
+  readonly context: Context
+  readonly server: string
+  readonly pki: Pki
+  readonly client: Client
+  readonly mapper: ResourceMapper
+  /** Aborted when the cluster begins to stop. */
+  readonly stopping: AbortSignal
+  #queue: Promise<unknown> = Promise.resolve()
+
+  constructor({
+    transport,
+    context,
+    signal,
+    server,
+    environment,
+  }: {
+    readonly server: string
+    readonly environment: { readonly pki: Pki }
+    readonly transport: Transport
+    readonly context: Context
+    readonly signal: AbortSignal
+  }) {
+    this.transport = transport
+    this.context = context
+    this.server = server
+    this.pki = environment.pki
+    this.stopping = signal
+    this.client = createClient({ transport, clock: this.clock, userAgent: 'troupe' })
+    this.mapper = new ResourceMapper(this.client)
+  }
+
+  /**
+   * Runs `work` under the caller's timeout and signal. Errors begin with "Cannot ACTION". An API error gets its Status reason as code.
+   * `action` may be a function, to name the step that failed.
+   */
+  async call<T>(action: string | (() => string), options: CallOptions, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const { timeoutMs = timeoutMsDefault } = options
+    const failure = (code: string, message: string, more?: { details?: unknown; cause?: unknown }) =>
+      new CodedError(code, `Cannot ${typeof action === 'string' ? action : action()}: ${message}`, more)
+    if (typeof timeoutMs !== 'number' || !(timeoutMs > 0)) throw failure('InvalidOption', 'timeoutMs must be a positive number')
+    const deadline = new AbortController()
+    const timer = this.clock.after(Math.min(timeoutMs, timerMsMax), () => deadline.abort())
+    const signal = AbortSignal.any([this.stopping, deadline.signal, ...(options.signal ? [options.signal] : [])])
+    try {
+      signal.throwIfAborted()
+      return await untilAborted(work(signal), signal)
+    } catch (error) {
+      if (this.stopping.aborted) throw failure('NotRunning', 'the cluster is stopped')
+      if (options.signal?.aborted) throw failure('Aborted', 'aborted', { cause: options.signal.reason })
+      if (deadline.signal.aborted) throw failure('DeadlineExceeded', `timed out after ${timeoutMs} ms`)
+      if (error instanceof ApiError) throw failure(error.status.reason || 'RequestFailed', error.message, { details: error.status })
+      throw error instanceof CodedError ? failure(error.code, error.message, { details: error.details }) : error
+    } finally {
+      timer.cancel()
+    }
+  }
+
+  /** Like call(), but one at a time: checkpoints, resets and changes to the set of nodes must not overlap. */
+  exclusive<T>(action: string | (() => string), options: CallOptions, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    return this.call(action, options, (signal) => {
+      const result = this.#queue.then(() => {
+        signal.throwIfAborted()
+        return work(signal)
+      })
+      this.#queue = result.catch(() => {})
+      return result
+    })
+  }
+}
+
+/** Settles as `promise` does, or rejects when the signal is aborted. */
+export function untilAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(signal.reason)
+    if (signal.aborted) abort()
+    signal.addEventListener('abort', abort, { once: true })
+    promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort))
+  })
+}
+
+/** For catch(): treats a missing object or resource type as undefined. */
+export function unlessMissing(error: unknown): undefined {
+  if ((error instanceof ApiError && error.status.code === 404) || codeOf(error) === 'UnknownResource') return undefined
+  throw error
+}

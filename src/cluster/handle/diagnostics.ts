@@ -1,0 +1,109 @@
+/** Text that explains why a wait or a test failed. A part that cannot be read is reported in its place, so it never hides the failure. */
+import { exactJson } from '../../api/codec/exact-json.js'
+import type { Event, Pod } from '../../api/types/core-v1.js'
+import { describeCrashes } from '../../base/crash-report.js'
+import { messageOf } from '../../base/errors.js'
+import { deployments, events, nodes, pods } from '../../client/resources.js'
+import type { ActorInfo } from './actor-info.js'
+import type { Connection } from './connection.js'
+import type { ActorCrash } from './crashes.js'
+import type { Unstructured } from './kinds.js'
+import { listAll } from './list-watch.js'
+import { readLog } from './pod-streams.js'
+
+const linesMax = 20
+const lineLengthMax = 1_000
+const logsMax = 3
+const timeoutMs = 3_000
+
+type Lines = (signal: AbortSignal) => Promise<string[]>
+
+async function sections(connection: Connection, parts: Readonly<Record<string, Lines>>): Promise<string> {
+  const texts = Object.entries(parts).map(async ([title, read]) => {
+    const lines = await connection.call('read this', { timeoutMs }, read).catch((error: unknown) => [messageOf(error)])
+    const shown = [...(lines.length > linesMax ? [`(${lines.length - linesMax} more)`] : []), ...lines.slice(-linesMax)]
+    return lines.length === 0 ? [] : [`${title}:`, ...shown.map((line) => `  ${line.slice(0, lineLengthMax)}`)]
+  })
+  return (await Promise.all(texts)).flat().join('\n')
+}
+
+/** The object's status, the pods that it selects, and recent events of the object and of those named after it. */
+export function describeObject(connection: Connection, { metadata, spec, status }: Unstructured): Promise<string> {
+  const { name, namespace = '', deletionTimestamp, finalizers = [] } = metadata
+  const labelSelector = Object.entries(spec?.selector?.matchLabels ?? {})
+    .map((pair) => pair.join('='))
+    .join(',')
+  const isRelated = ({ involvedObject }: Event) => `${involvedObject.name}-`.startsWith(`${name}-`)
+  return sections(connection, {
+    'Deletion waits for finalizers': async () => (deletionTimestamp ? finalizers : []),
+    Status: async () =>
+      status ? Object.entries(status).flatMap(([field, value]) => [value].flat().map((one) => `${field}: ${exactJson(one)}`)) : ['none'],
+    Pods: async (signal) =>
+      labelSelector ? (await listAll(connection, pods, { namespace, labelSelector, signal })).items.map(podLine) : [],
+    'Recent events': async (signal) => eventLines((await listAll(connection, events, { namespace, signal })).items.filter(isRelated)),
+  })
+}
+
+export async function describeCluster(
+  connection: Connection,
+  actors: () => Promise<ActorInfo[]>,
+  crashes: readonly ActorCrash[],
+): Promise<string> {
+  const unready = async (signal: AbortSignal) =>
+    (await listAll(connection, pods, { signal })).items.filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
+  const text = await sections(connection, {
+    'Actors with problems': async () =>
+      (await actors())
+        .filter(({ state, lastExit = 'shutdown', problems }) => state !== 'running' || !lastExit.startsWith('shutdown') || problems)
+        .map(({ name, state, restarts, lastExit = [], problems = [] }) =>
+          [`${name} ${state}, ${restarts} restarts`, lastExit, problems].flat().join('; '),
+        ),
+    'Nodes that are not ready': async (signal) =>
+      (await listAll(connection, nodes, { signal })).items.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name),
+    Deployments: async (signal) =>
+      (await listAll(connection, deployments, { signal })).items.map(
+        ({ metadata, spec, status }) => `${metadata.namespace}/${metadata.name} ${status?.readyReplicas ?? 0}/${spec?.replicas} ready`,
+      ),
+    'Pods that are not ready': async (signal) => (await unready(signal)).map(podLine),
+    Logs: async (signal) => logLines(connection, await unready(signal), signal),
+    'Recent events': async (signal) => eventLines((await listAll(connection, events, { signal })).items),
+  })
+  return [describeCrashes(crashes), text].filter(Boolean).join('\n') || 'All actors, nodes and pods are healthy, and there are no events.'
+}
+
+export const isReady = ({ status }: Unstructured): boolean =>
+  status?.conditions?.some((one: { type: string; status: string }) => one.type === 'Ready' && one.status === 'True') === true
+
+const unreadyContainers = ({ status }: Pod) =>
+  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].filter(({ ready }) => !ready)
+
+function podLine(pod: Pod): string {
+  const { metadata, status } = pod
+  const unscheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled')?.message
+  const containers = unreadyContainers(pod).map(
+    ({ name, state, restartCount }) => `${name}: ${exactJson(state ?? {})}, ${restartCount} restarts`,
+  )
+  return [`${metadata.namespace}/${metadata.name} ${status?.phase}`, status?.message, unscheduled, ...containers].filter(Boolean).join('; ')
+}
+
+async function logLines(connection: Connection, unready: readonly Pod[], signal: AbortSignal): Promise<string[]> {
+  const started = unready.flatMap((pod) =>
+    unreadyContainers(pod).flatMap(({ name, state, lastState }) =>
+      state?.waiting && !lastState?.terminated ? [] : [{ pod, container: name }],
+    ),
+  )
+  const logs = started.slice(0, logsMax).map(async ({ pod, container }) => {
+    const text = await readLog(connection, pod, { container, tailLines: Math.floor(linesMax / logsMax) }, signal).catch(messageOf)
+    return text
+      .split('\n')
+      .filter(Boolean)
+      .map((line) => `${pod.metadata.name}/${container}: ${line}`)
+  })
+  return (await Promise.all(logs)).flat()
+}
+
+function eventLines(items: Event[]): string[] {
+  return items
+    .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
+    .map(({ type, reason, involvedObject: { kind, name }, message }) => `${type} ${reason} ${kind?.toLowerCase()}/${name}: ${message}`)
+}

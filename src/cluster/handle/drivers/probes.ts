@@ -1,0 +1,52 @@
+/** The HTTP requests and commands that a chaos plan's probes run. */
+import type { Socket } from 'node:net'
+import { CodedError, messageOf } from '../../../base/errors.js'
+import type { CommandOptions } from '../../../chaos/fault-target.js'
+import { spawnCommand } from '../../../kernel/drivers/spawn-command.js'
+
+export async function httpStatus(url: string, signal: AbortSignal): Promise<number> {
+  const response = await fetch(url, { signal, redirect: 'manual' }).catch((error: Error) => {
+    throw new Error(`Cannot get ${url}: ${messageOf(error.cause ?? error)}`)
+  })
+  await response.body?.cancel()
+  return response.status
+}
+
+/** A process that the program left in the background can keep its output open. */
+const drainMs = 200
+
+/** Implements FaultTarget.command. The program gets its own process group, so that the signal also ends its children. */
+export function runCommand(
+  [program = '', ...args]: readonly string[],
+  { signal, onOutput }: CommandOptions,
+  env: NodeJS.ProcessEnv,
+): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const hasGroups = process.platform !== 'win32'
+    const child = spawnCommand(program, args, { stdio: ['ignore', 'pipe', 'pipe'], env, detached: hasGroups })
+    const kill = (): void => {
+      try {
+        if (child.pid) process.kill(hasGroups ? -child.pid : child.pid, 'SIGKILL')
+      } catch {
+        // It has just exited.
+      }
+    }
+    signal.addEventListener('abort', kill, { once: true })
+    const streams = [child.stdout, child.stderr] as (Socket | undefined)[]
+    for (const stream of streams) stream?.setEncoding('utf8').on('data', onOutput)
+    child.once('error', (error) =>
+      reject(new CodedError('InvalidPlan', `Cannot run "${program}" in ${process.cwd()}: ${messageOf(error)}`)),
+    )
+    child.once('exit', (code) => {
+      signal.removeEventListener('abort', kill)
+      const finish = (): void => {
+        clearTimeout(timer)
+        for (const stream of streams) if (!stream?.destroyed) stream?.unref()
+        resolve(code ?? 128)
+      }
+      // After the timer, the event loop reads what is already in the pipes.
+      const timer = setTimeout(() => setImmediate(finish), drainMs)
+      child.once('close', finish)
+    })
+  })
+}

@@ -1,0 +1,77 @@
+/** The recent log records and supervision events of a cluster, for `troupe logs` and `troupe events`. */
+import type { LogRecord } from '../../base/log.js'
+import { matchesGlob } from '../../kernel/faults.js'
+import type { HostEvent } from '../../kernel/host-diagnostics.js'
+import type { SupervisionEvent } from '../../kernel/supervision/supervisor.js'
+import { Crashes } from './crashes.js'
+import { createEventStream } from './event-stream.js'
+
+export interface JournalEntry extends LogRecord {
+  readonly kind: 'log' | 'event'
+  /** The type of an event, such as 'ended' or 'restarting'. */
+  readonly type?: string
+  /** The stack trace of a crash. */
+  readonly stack?: string
+}
+
+export interface JournalQuery {
+  /** An actor's name; `*` is a wildcard. */
+  readonly actor?: string | undefined
+  /** Default: both kinds. */
+  readonly kind?: JournalEntry['kind'] | undefined
+  /** Start with at most this many past entries. */
+  readonly tail?: number | undefined
+  /** Continue with new entries until the signal is aborted or the cluster stops. */
+  readonly follow?: boolean | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
+/** For each kind, so that a noisy log cannot push out a crash. */
+const entriesMax = 5_000
+
+export class Journal {
+  readonly crashes = new Crashes()
+  readonly #kept: Record<JournalEntry['kind'], { order: number; entry: JournalEntry }[]> = { log: [], event: [] }
+  readonly #live = createEventStream<JournalEntry>()
+  #count = 0
+
+  log(record: LogRecord): void {
+    this.#add({ kind: 'log', ...record })
+  }
+
+  event(event: SupervisionEvent | HostEvent): void {
+    if (event.type === 'ended') this.crashes.observe(event)
+    const { at, name, type, ...rest } = event
+    const { reason, ...fields } = rest as Partial<SupervisionEvent>
+    const isFailure = reason ? reason.type !== 'shutdown' : type === 'deadlock' || type === 'poisoned'
+    const message = reason ? `${type} (${reason.type}: ${reason.message})` : type
+    const stack = type === 'ended' && reason && 'stack' in reason && reason.stack ? { stack: String(reason.stack) } : {}
+    this.#add({ kind: 'event', at, actor: name, level: isFailure ? 'error' : 'info', type, message, fields, ...stack })
+  }
+
+  async *read({ actor = '*', kind, tail = Number.POSITIVE_INFINITY, follow, signal }: JournalQuery = {}): AsyncGenerator<JournalEntry> {
+    const matches = (entry: JournalEntry): boolean => (!kind || entry.kind === kind) && matchesGlob(actor, entry.actor)
+    const past = [...this.#kept.log, ...this.#kept.event].filter(({ entry }) => matches(entry)).sort((a, b) => a.order - b.order)
+    const live = this.#live[Symbol.asyncIterator]()
+    const stop = (): void => void live.return?.()
+    signal?.addEventListener('abort', stop)
+    try {
+      for (const { entry } of past.slice(Math.max(0, past.length - tail))) yield entry
+      if (!follow || signal?.aborted) return
+      for await (const entry of { [Symbol.asyncIterator]: () => live }) if (matches(entry)) yield entry
+    } finally {
+      signal?.removeEventListener('abort', stop)
+      stop()
+    }
+  }
+
+  close(): void {
+    this.#live.close()
+  }
+
+  #add(entry: JournalEntry): void {
+    const kept = this.#kept[entry.kind]
+    if (kept.push({ order: this.#count++, entry }) > entriesMax) kept.shift()
+    this.#live.push(entry)
+  }
+}

@@ -1,0 +1,81 @@
+/** Assembles the test API of a cluster that has started. */
+
+import { startHub } from '../federation.js'
+import type { Started } from '../lifecycle.js'
+import { replicaNames } from '../topology/topology.js'
+import { describeActors } from './actor-info.js'
+import { type ApplyOptions, applyObjects, deleteObjects, readWithin } from './apply.js'
+import { Checkpoints } from './checkpoints.js'
+import { createClusterClient } from './client.js'
+import { createClusterClock } from './clock.js'
+import { createCloud } from './cloud.js'
+import { Connection } from './connection.js'
+import { kubeconfigFor } from './credentials.js'
+import { describeCluster } from './diagnostics.js'
+import { withCheckedTestApi } from './drivers/check-calls.js'
+import { readManifests } from './drivers/manifests.js'
+import { InjectedFaults } from './injected-faults.js'
+import { Keyspace } from './keyspace.js'
+import type { Unstructured } from './kinds.js'
+import { NodePool } from './node-pool.js'
+import { createNodes } from './nodes.js'
+import type { CallOptions, ManifestSource } from './options.js'
+import { settle } from './settle.js'
+import type { TestApi } from './types.js'
+import { waitFor } from './wait.js'
+import { createWebhooks } from './webhooks.js'
+
+/** Also finishes the start: resumes added nodes, applies `manifests` and saves the default checkpoint. */
+export async function createTestApi(cluster: Started, manifests: readonly Unstructured[]): Promise<TestApi & Pick<Started, 'chaos'>> {
+  const { settings, supervisor } = cluster
+  const connection = new Connection(cluster)
+  const keyspace = new Keyspace(connection, replicaNames(settings.replicas))
+  const pool = new NodePool(cluster)
+  const faults = new InjectedFaults(cluster.chaos)
+  const checkpoints = new Checkpoints(cluster, connection, keyspace, pool, faults)
+  const settled = (signal: AbortSignal) => settle(connection, supervisor, keyspace, signal)
+  const clock = createClusterClock(connection, cluster.host, settled)
+  const hasAccounts = supervisor.names().includes('serviceaccount-controller')
+  const apply = (objects: readonly Unstructured[], options: ApplyOptions) => applyObjects(connection, objects, options, hasAccounts)
+  const read = (source: ManifestSource, options: CallOptions) => readWithin(connection, source, options)
+  const tokens = () => import('./tokens.js')
+
+  const atStart = { timeoutMs: cluster.startTimeoutMs }
+  await pool.resume()
+  const cloud = await createCloud(cluster, { connection, pool, settings, clock })
+  cluster.nodeControl.usePool(pool)
+  if (cluster.options.federation) await startHub(cluster, async (objects) => apply(await readManifests(objects), atStart))
+  await apply(manifests, atStart)
+  await connection.call('save the initial checkpoint', atStart, async (signal) => {
+    if (manifests.length > 0) await settled(signal)
+    await checkpoints.saveInitial(signal)
+  })
+  return withCheckedTestApi<TestApi & Pick<Started, 'chaos'>>({
+    apply: async (source, options = {}) => apply(await read(source, options), options),
+    delete: async (source, options = {}) => deleteObjects(connection, await read(source, options), options),
+    waitFor: waitFor.bind(undefined, connection) as TestApi['waitFor'],
+    client: createClusterClient(connection),
+    checkpoint: (options) => checkpoints.take(options),
+    reset: (checkpoint, options) => checkpoints.reset(checkpoint, options),
+    clock,
+    chaos: faults.chaos,
+    nodes: createNodes({ connection, pool, settings, clock }),
+    tokens: {
+      create: async (options) => (await tokens()).createToken(connection, cluster, clock.now().getTime(), options),
+      list: async (options) => (await tokens()).listTokens(connection, options),
+      delete: async (token, options) => (await tokens()).deleteToken(connection, token, options),
+    },
+    cloud,
+    // Queued, so that the roles admin, edit and view have their rules by then.
+    kubeconfigFor: (identity, options = {}) =>
+      connection.exclusive('create a kubeconfig', options, (signal) => kubeconfigFor(connection, cluster, identity, signal)),
+    logs: {
+      search: ({ signal, timeoutMs, ...query } = {}) =>
+        connection.call('search the logs', { signal, timeoutMs }, async (own) =>
+          (await import('./collected-logs.js')).searchLogs(cluster, query, own),
+        ),
+    },
+    webhooks: createWebhooks(connection, cluster.environment, apply),
+    diagnostics: () => describeCluster(connection, () => describeActors(supervisor), cluster.journal.crashes.list()),
+  })
+}

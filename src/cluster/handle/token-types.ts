@@ -1,0 +1,33 @@
+/** The public types of `cluster.tokens`. */
+import type { CallOptions } from './options.js'
+
+export interface TokenOptions extends CallOptions {
+  /** How long the token is valid; 0 means forever. Default 24 hours. */
+  readonly ttlMs?: number
+  readonly description?: string
+}
+
+export interface TokenInfo {
+  /** The public part of the token, before the dot. */
+  readonly id: string
+  /** RFC 3339. Absent if the token never expires. */
+  readonly expires?: string
+  readonly description?: string
+}
+
+export interface CreatedToken extends TokenInfo {
+  readonly token: string
+  readonly server: string
+  readonly caCertHash: string
+  /** A `troupe join` command line. */
+  readonly joinCommand: string
+}
+
+/** Bootstrap tokens, with which nodes join the cluster; see docs/guides/join.md. */
+export interface ClusterTokens {
+  /** Resolves when the token can be used. */
+  create(options?: TokenOptions): Promise<CreatedToken>
+  list(options?: CallOptions): Promise<TokenInfo[]>
+  /** Takes an id or a whole token. Nodes that joined with it keep working. Throws 'NotFound'. */
+  delete(token: string, options?: CallOptions): Promise<void>
+}

@@ -1,0 +1,86 @@
+/** The part of the Cluster interface that is made for tests; see docs/guides/embed.md. */
+
+import type { CloudInstance } from '../../addons/cloud/protocol.js'
+import type { ClusterLogs } from '../../addons/logs/protocol.js'
+import type { Node, Taint } from '../../api/types/core-v1.js'
+import type { ApplyOptions, DeleteManifestOptions } from './apply.js'
+import type { ClusterClient } from './client.js'
+import type { Identity } from './credentials.js'
+import type { ObjectOf, ObjectRef, Unstructured } from './kinds.js'
+import type { CallOptions, ManifestSource, NamespaceOptions } from './options.js'
+import type { ClusterTokens } from './token-types.js'
+import type { WaitCondition } from './wait.js'
+import type { ClusterWebhooks } from './webhooks.js'
+
+export interface TestApi {
+  /** Server-side apply. Resolves with the stored objects when all are written and CRDs are established. */
+  apply(source: ManifestSource, options?: ApplyOptions): Promise<Unstructured[]>
+  /** Deletes the objects and waits until they are gone. Objects that do not exist are skipped. */
+  delete(source: ManifestSource, options?: DeleteManifestOptions): Promise<void>
+  /** Waits until the object does not exist. */
+  waitFor(ref: ObjectRef, condition: 'deleted', options?: NamespaceOptions): Promise<undefined>
+  /** Watches an object until the condition holds. Rejects with 'WaitTimeout', whose message shows its status and recent events. */
+  waitFor<T = never, Ref extends ObjectRef = ObjectRef>(
+    ref: Ref,
+    condition: WaitCondition<ObjectOf<Ref, T>>,
+    options?: NamespaceOptions,
+  ): Promise<ObjectOf<Ref, T>>
+  readonly client: ClusterClient
+  /** Saves all API objects and the set of nodes, in memory. */
+  checkpoint(options?: CallOptions): Promise<Checkpoint>
+  /** Returns to a checkpoint, by default the state after start. Finalizers and webhooks cannot block it. */
+  reset(checkpoint?: Checkpoint, options?: CallOptions): Promise<void>
+  readonly clock: ClusterClock
+  readonly nodes: ClusterNodes
+  readonly cloud: ClusterCloud
+  readonly tokens: ClusterTokens
+  /** The pod and actor logs that the logs add-on has collected. */
+  readonly logs: ClusterLogs
+  /** A kubeconfig, as text, that authenticates as a user or ServiceAccount. It grants no permissions. */
+  kubeconfigFor(identity: Identity, options?: CallOptions): Promise<string>
+  readonly webhooks: ClusterWebhooks
+  /** A report of crashes, unhealthy actors, nodes and pods, with log tails and recent events. */
+  diagnostics(): Promise<string>
+}
+
+/** A handle for reset(). It is valid only for the cluster that returned it. */
+export interface Checkpoint {
+  readonly resourceVersion: string
+}
+
+export interface ClusterClock {
+  /** The cluster's time: the machine's, plus all advances. */
+  now(): Date
+  /** Jumps ahead by milliseconds, or by a duration such as '61m' or '7d'. Timers that become due fire once. */
+  advance(duration: string | number, options?: CallOptions): Promise<void>
+}
+
+export interface NodeOptions extends CallOptions {
+  /** Default: the next free node-N. */
+  readonly name?: string
+  readonly labels?: Readonly<Record<string, string>>
+  /** Objects, or text such as 'gpu=true:NoSchedule'. */
+  readonly taints?: readonly (Taint | string)[]
+  /** Such as `{ cpu: 8, memory: '32Gi', 'example.com/gpu': 2 }`. Other resources keep their defaults. */
+  readonly capacity?: Readonly<Record<string, string | number>>
+}
+
+/** The machines of the cloud add-on. Both methods throw 'AddonDisabled' without it. */
+export interface ClusterCloud {
+  instances(): CloudInstance[]
+  /** Destroys a machine and its containers. The add-on then deletes its Node. Throws 'NoSuchNode'. */
+  deleteInstance(name: string, options?: CallOptions): Promise<void>
+}
+
+/** stop(), start() and remove() throw 'NoSuchNode'. */
+export interface ClusterNodes {
+  list(): { readonly name: string; readonly state: 'running' | 'stopped' }[]
+  /** Resolves when the node is Ready. */
+  add(options?: NodeOptions): Promise<Node>
+  /** Like a power cut: the node's containers die and it becomes unreachable. Its pods stay until their tolerations expire. */
+  stop(name: string, options?: CallOptions): Promise<void>
+  /** Starts a stopped node, and resolves when it is Ready. */
+  start(name: string, options?: CallOptions): Promise<void>
+  /** Stops a node, and deletes it and its pods. */
+  remove(name: string, options?: CallOptions): Promise<void>
+}

@@ -1,0 +1,170 @@
+/** Adds a cluster's entries to a user's kubeconfig file and removes them again, as kind does. Everything else in the file is kept. */
+
+import { existsSync, statSync } from 'node:fs'
+import { rm, writeFile } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { parseYamlDocuments } from '../../../api/codec/yaml.js'
+import { editYaml } from '../../../api/codec/yaml-edit.js'
+import { CodedError, messageOf } from '../../../base/errors.js'
+import { isRecord } from '../../../base/records.js'
+import { readTextFile } from '../../../client/drivers/user-file.js'
+import { regularTargetOf, replaceFile } from '../../../kernel/drivers/replace-file.js'
+import { makeDirectory } from '../../drivers/data-dir.js'
+import { contextOf } from '../kubeconfig.js'
+import { parseCertificates } from './certificate-checks.js'
+
+type Fields = Readonly<Record<string, unknown>>
+type Kind = 'cluster' | 'user' | 'context'
+
+const kinds: readonly Kind[] = ['cluster', 'user', 'context']
+const lockRetryMs = 50
+const lockWaitMsMax = 10_000
+
+const entriesOf = (config: Fields, kind: Kind) => (config[`${kind}s`] ?? []) as readonly Fields[]
+const bodyOf = (entry: Fields | undefined, kind: Kind): Fields => (isRecord(entry?.[kind]) ? entry[kind] : {})
+const named = (config: Fields, kind: Kind, name: unknown) => entriesOf(config, kind).filter((entry) => entry['name'] === name)
+
+export interface UserKubeconfig {
+  /** Absolute. */
+  readonly path: string
+  merge(kubeconfig: string): Promise<void>
+  /** Undoes merge(), after waiting for it. */
+  remove(): Promise<void>
+}
+
+/** Throws now what a merge would throw about the file's content. Writes nothing. */
+export async function openKubeconfig(given: string, clusterName: string): Promise<UserKubeconfig> {
+  // The working directory may change while the cluster runs.
+  const path = resolve(given)
+  await usable(path, async () => {
+    if (!existsSync(path)) return
+    if (statSync(path).isDirectory() || (await regularTargetOf(path)) !== undefined) refuseClash(read(path).config, contextOf(clusterName))
+  })
+  let merged: Promise<string> | undefined
+  return {
+    path,
+    async merge(kubeconfig) {
+      merged = mergeKubeconfig(path, kubeconfig).then(() => kubeconfig)
+      await merged
+    },
+    async remove() {
+      const kubeconfig = await merged?.catch(() => undefined)
+      if (kubeconfig) await removeFromKubeconfig(path, kubeconfig)
+    },
+  }
+}
+
+/** Adds or replaces the entries of `kubeconfig`, from renderKubeconfig(), and makes its context current. Throws 'FileUnusable'. */
+export function mergeKubeconfig(path: string, kubeconfig: string): Promise<void> {
+  const own = JSON.parse(kubeconfig) as Fields
+  const name = String(own['current-context'])
+  return usable(path, async () => {
+    await makeDirectory(dirname(resolve(path)))
+    await update(path, (config) => {
+      refuseClash(config, name)
+      // What the user set for this same cluster, such as a namespace, outlasts a restart.
+      const isRestart = holds(config, own)
+      const lists = kinds.map((kind) => {
+        const [old] = isRestart && kind !== 'user' ? named(config, kind, name) : []
+        const entry = { ...old, name, [kind]: { ...bodyOf(old, kind), ...bodyOf(entriesOf(own, kind)[0], kind) } }
+        const entries = entriesOf(config, kind).map((one) => (one['name'] === name ? entry : one))
+        return [`${kind}s`, entries.includes(entry) ? entries : [...entries, entry]]
+      })
+      return { apiVersion: 'v1', kind: 'Config', ...config, ...Object.fromEntries(lists), 'current-context': name }
+    })
+  })
+}
+
+/** Removes the entries of `kubeconfig`, unless another cluster of the same name has replaced them. Throws 'FileUnusable'. */
+export async function removeFromKubeconfig(path: string, kubeconfig: string): Promise<void> {
+  const own = JSON.parse(kubeconfig) as Fields
+  const name = String(own['current-context'])
+  await usable(path, async () => {
+    if (!existsSync(path) || (await regularTargetOf(path)) === undefined) return
+    await update(path, (config) => {
+      if (!holds(config, own)) return config
+      const isOwn = (entry: Fields, kind: Kind) => entry['name'] === name && isTroupes(entry, kind)
+      const lists = kinds.map((kind) => [`${kind}s`, entriesOf(config, kind).filter((entry) => !isOwn(entry, kind))])
+      const rest: Fields = { ...config, ...Object.fromEntries(lists) }
+      return rest['current-context'] === name && named(rest, 'context', name).length === 0 ? { ...rest, 'current-context': '' } : rest
+    })
+  })
+}
+
+/** Each cluster has its own CA. */
+function holds(config: Fields, own: Fields): boolean {
+  const caOf = (one: Fields) => bodyOf(named(one, 'cluster', own['current-context'])[0], 'cluster')['certificate-authority-data']
+  return caOf(config) === caOf(own)
+}
+
+function isTroupes(entry: Fields, kind: Kind): boolean {
+  const body = bodyOf(entry, kind)
+  if (kind === 'context') return body['cluster'] === entry['name']
+  const data = body[kind === 'cluster' ? 'certificate-authority-data' : 'client-certificate-data']
+  return parseCertificates(Buffer.from(String(data), 'base64').toString()).some(({ issuer }) => /^CN=troupe-.+-ca$/.test(issuer))
+}
+
+function refuseClash(config: Fields, name: string): void {
+  const clash = kinds.find((kind) => named(config, kind, name).some((entry) => !isTroupes(entry, kind)))
+  if (clash) throw new Error(`its ${clash} "${name}" was not written by Troupe. Rename or delete it, or give this cluster another name`)
+}
+
+function read(path: string): { text: string; config: Fields } {
+  const text = existsSync(path) ? readTextFile(path) : ''
+  const [{ value: config, strict } = { value: {}, strict: [] }, second] = parseYamlDocuments(text)
+  if (second) throw new Error('it contains several YAML documents')
+  if (strict.length > 0) throw new Error(strict.join(', '))
+  const known = ['clusters', 'users', 'contexts', 'current-context', 'preferences']
+  const looksLikeOne = (fields: Fields) =>
+    fields['kind'] === 'Config' ||
+    (fields['kind'] === undefined && (known.some((key) => key in fields) || Object.keys(fields).every((key) => key === 'apiVersion')))
+  if (!isRecord(config) || !looksLikeOne(config)) throw new Error('it is not a kubeconfig')
+  for (const kind of kinds) {
+    const entries = entriesOf(config, kind)
+    if (!Array.isArray(entries) || !entries.every(isRecord)) throw new Error(`its "${kind}s" is not a list of named entries`)
+  }
+  return { text, config }
+}
+
+async function update(path: string, change: (config: Fields) => Fields): Promise<void> {
+  const target = await regularTargetOf(path)
+  if (target === undefined) return replaceFile(path, render('', {}, change({})))
+  const locks: string[] = []
+  try {
+    // kubectl locks the name that it was given. The second lock covers other links to the file.
+    const given = await regularTargetOf(`${path}.lock`)
+    for (const lock of new Set([given ?? `${path}.lock`, `${target}.lock`])) locks.push(await takeLock(lock))
+    const { text, config } = read(path)
+    const changed = change(config)
+    if (!isDeepStrictEqual(changed, config)) await replaceFile(target, render(text, config, changed), { isPrivate: true })
+  } finally {
+    for (const lock of locks) await rm(lock, { force: true })
+  }
+}
+
+/** client-go's lock: a file that must not exist yet. */
+async function takeLock(lock: string): Promise<string> {
+  for (let waitedMs = 0; ; waitedMs += lockRetryMs) {
+    try {
+      await writeFile(lock, '', { flag: 'wx', mode: 0o600 })
+      return lock
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+    }
+    if (waitedMs >= lockWaitMsMax) throw new Error(`it is locked. If no other program is changing it, delete "${lock}"`)
+    await new Promise((resolve) => setTimeout(resolve, lockRetryMs))
+  }
+}
+
+/** A new file is JSON, and a JSON file stays so. */
+function render(text: string, before: Fields, after: Fields): string {
+  return /^\s*(\{\s*["}]|$)/.test(text) ? `${JSON.stringify(after, null, 2)}\n` : editYaml(text, before, after)
+}
+
+async function usable(path: string, work: () => Promise<void>): Promise<void> {
+  await work().catch((cause: unknown) => {
+    if (cause instanceof CodedError && cause.code === 'FileUnusable') throw cause
+    throw new CodedError('FileUnusable', `Cannot update the kubeconfig "${path}": ${messageOf(cause)}`, { cause, details: { path } })
+  })
+}

@@ -1,0 +1,55 @@
+/** A data directory's record of the users' kubeconfig files that hold its cluster's entries, so that deleting the cluster can remove them. */
+import { appendFile, readFile } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { messageOf } from '../../../base/errors.js'
+import { mergeKubeconfig, removeFromKubeconfig } from './kubeconfig-file.js'
+
+interface Merge {
+  readonly path: string
+  /** The part of the cluster's kubeconfig that identifies its entries. It has no key. */
+  readonly entries: { readonly 'current-context': unknown; readonly clusters: unknown }
+}
+
+/** One JSON value per line. Appending lets `troupe up` add to it while another process runs the cluster. */
+const recordIn = (dataDir: string): string => join(dataDir, 'merged-kubeconfigs')
+
+function mergeOf(path: string, kubeconfig: string): Merge {
+  const { 'current-context': context, clusters } = JSON.parse(kubeconfig) as Merge['entries']
+  return { path: resolve(path), entries: { 'current-context': context, clusters } }
+}
+
+async function mergesOf(dataDir: string): Promise<Merge[]> {
+  const text = await readFile(recordIn(dataDir), 'utf8').catch(() => '')
+  return text.split('\n').flatMap((line) => {
+    try {
+      return [JSON.parse(line) as Merge]
+    } catch {
+      // An empty line, or one that a crash cut short.
+      return []
+    }
+  })
+}
+
+export async function recordMerge(dataDir: string, path: string, kubeconfig: string): Promise<void> {
+  const merge = mergeOf(path, kubeconfig)
+  if (!(await mergesOf(dataDir)).some((known) => isDeepStrictEqual(known, merge)))
+    await appendFile(recordIn(dataDir), `\n${JSON.stringify(merge)}`, { mode: 0o600 })
+}
+
+/** Merges the kubeconfig of a cluster that another process runs. Throws 'FileUnusable'. */
+export async function mergeAndRecord(dataDir: string, path: string, kubeconfig: string): Promise<void> {
+  await mergeKubeconfig(path, kubeconfig)
+  await recordMerge(dataDir, path, kubeconfig)
+}
+
+/** Removes the cluster's entries from the recorded files and from `others`. Resolves with a message for each file that it cannot change. */
+export async function removeMerged(dataDir: string, others: readonly string[]): Promise<string[]> {
+  const own = await readFile(join(dataDir, 'kubeconfig'), 'utf8').catch(() => undefined)
+  const problems = new Set<string>()
+  for (const { path, entries } of [...(await mergesOf(dataDir)), ...(own ? others.map((other) => mergeOf(other, own)) : [])])
+    await removeFromKubeconfig(path, JSON.stringify(entries)).catch((error: unknown) =>
+      problems.add(`${messageOf(error)}. Its entries named "${entries['current-context']}" stay`),
+    )
+  return [...problems]
+}

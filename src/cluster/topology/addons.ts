@@ -1,0 +1,71 @@
+/** Adds the enabled add-ons to a cluster. Loaded only when there are add-ons to start, or a data directory that may have had some. */
+import { addonCatalog } from '../../addons/catalog.js'
+import { actorOf } from '../../addons/framework/definition.js'
+import { syncInstallation } from '../../addons/framework/installation.js'
+import { selectAddons } from '../../addons/framework/selection.js'
+import { sleep } from '../../base/clock.js'
+import { messageOf } from '../../base/errors.js'
+import { createBackoff } from '../../client/backoff.js'
+import { createClient } from '../../client/client.js'
+import type { Transport } from '../../client/transport.js'
+import type { SupervisorSpec, WorkerSpec } from '../../kernel/supervision/child-spec.js'
+import type { ClusterOptions, ClusterSettings } from '../config/options.js'
+import { forwardActorLogs, type LogsHost } from '../handle/collected-logs.js'
+import { electionOf } from './leader-election.js'
+import { mapWorkers, workersOf } from './placement.js'
+import { podRouteOf } from './pod-network.js'
+import type { ClusterEnvironment } from './topology.js'
+import { extendConfig, supervisor, worker } from './workers.js'
+
+/** The tree with a supervisor for the add-ons, whose triggers go to the activator and whose APIs go to the API servers. */
+export function withAddons(
+  tree: SupervisorSpec,
+  settings: ClusterSettings,
+  environment: ClusterEnvironment,
+  clusterOptions: ClusterOptions,
+): SupervisorSpec {
+  const selected = selectAddons(addonCatalog, clusterOptions)
+  if (selected.length === 0) return tree
+  const shared = {
+    hasTraffic: settings.runtime !== 'sim',
+    spansHosts: settings.advertiseAddress !== undefined,
+    podRoute: podRouteOf(settings, environment),
+    electionOf: (lease: string) => electionOf(settings, lease),
+  }
+  const actors = selected.map(({ definition, options }): WorkerSpec => {
+    const name = actorOf(definition.name)
+    const config = definition.config({ ...shared, options, directory: `${environment.directory}/addons/${definition.name}` })
+    return worker(name, name, config, { onDemand: 'dormant' })
+  })
+  const triggers = Object.fromEntries(selected.map(({ definition }) => [actorOf(definition.name), definition.triggers]))
+  const addonApis = selected.flatMap(({ definition: { name, api } }) => (api ? [{ ...api, actor: actorOf(name) }] : []))
+  // A cluster without controllers has no activator of its own.
+  if (!workersOf(tree).some(({ start }) => start.entry === 'activator')) actors.push(worker('activator', 'activator', { triggers: {} }))
+  return mapWorkers({ ...tree, children: [...tree.children, supervisor('addons', actors)] }, (spec) => {
+    const withApis = extendConfig(spec, 'apiserver', () => ({ addonApis }))
+    return extendConfig(withApis, 'activator', (config) => ({ triggers: { ...config.triggers, ...triggers } }))
+  })
+}
+
+/**
+ * Creates the objects of the enabled add-ons and removes those of the others. A failure is retried in the background: an admission
+ * webhook whose pod has not started yet must not stop the cluster from starting.
+ */
+export async function installAddons(
+  host: LogsHost & { readonly transport: Transport },
+  options: ClusterOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const { context, transport } = host
+  const client = createClient({ transport, clock: context.clock, userAgent: 'troupe' })
+  const enabled = selectAddons(addonCatalog, options).map(({ definition }) => definition.name)
+  const backoff = createBackoff(context.random, { firstMs: 500, maxMs: 30_000 })
+  const attempt = (): Promise<void> =>
+    syncInstallation(client, addonCatalog, enabled).catch((error: unknown) => {
+      if (signal.aborted) return
+      context.log.warn('Cannot update the objects of add-ons; retrying', { error: messageOf(error) })
+      sleep(context.clock, backoff.next(), signal).then(attempt, () => {})
+    })
+  await attempt()
+  if (enabled.includes('logs')) void forwardActorLogs(host, signal)
+}

@@ -1,0 +1,64 @@
+/** Builds the child specs of a cluster's controllers, and of their activator, from src/controllers/catalog.ts. See docs/internals/supervision.md. */
+import type { ControllerAccount } from '../../apiserver/protocol.js'
+import { controllerCatalog } from '../../controllers/catalog.js'
+import type { ControllerDefinition, PrivateSettings } from '../../controllers/framework/definition.js'
+import type { WorkerSpec } from '../../kernel/supervision/child-spec.js'
+import type { ClusterSettings } from '../config/options.js'
+import type { ClusterPki } from '../pki/pki.js'
+import { electionOf } from './leader-election.js'
+import { nodeIpamOf } from './pod-network.js'
+import { worker } from './workers.js'
+
+/** The part of each definition that the API server needs. */
+export const controllerAccounts: readonly ControllerAccount[] = controllerCatalog.map((definition) => ({
+  name: definition.name,
+  ...pick(definition, ['serviceAccount', 'user', 'rules', 'requiresApi']),
+}))
+
+/** Returns the enabled controllers. Those with triggers start on demand, and are followed by the activator that starts them. */
+export function controllerWorkers(settings: ClusterSettings, pki: ClusterPki, directory: string): WorkerSpec[] {
+  const { components } = settings
+  const apisOn = components?.apiServer.apisOn ?? []
+  const manager = electionOf(settings, 'kube-controller-manager')
+  const shared = { ...manager, rootCa: pki.caCertificate, ...components?.controllerSettings, ...(apisOn.length > 0 ? { apisOn } : {}) }
+  const available = privateSettingsOf(settings, pki, directory)
+  const enabled = controllerCatalog.filter(
+    ({ name, requiresApi, requiresSetting }) =>
+      !components?.controllersOff.includes(name) &&
+      (!requiresApi || requiresApi.some((api) => apisOn.includes(api))) &&
+      (!requiresSetting || available[requiresSetting] !== undefined),
+  )
+  const triggers = Object.fromEntries(
+    enabled.flatMap((one) => (one.triggers && !isAlwaysActive(one, apisOn) ? [[one.name, one.triggers]] : [])),
+  )
+  const specs = enabled.map(({ name, privateSettings = [], activeAtStart }) => {
+    const workers = components?.workers[name]
+    const config = { controller: name, ...shared, ...pick(available, privateSettings), ...(workers === undefined ? {} : { workers }) }
+    return worker('controller', name, config, name in triggers ? { onDemand: activeAtStart ? 'active' : 'dormant' } : {})
+  })
+  const names = Object.keys(triggers)
+  if (names.length === 0) return specs
+  const { election } = manager
+  return [...specs, worker('activator', 'activator', { triggers, ...(election ? { elected: { election, names } } : {}) })]
+}
+
+function isAlwaysActive({ alwaysActiveWithGroup: group }: ControllerDefinition, apisOn: readonly string[]): boolean {
+  return group !== undefined && apisOn.some((api) => api.startsWith(`${group}/`))
+}
+
+function privateSettingsOf(settings: ClusterSettings, pki: ClusterPki, directory: string): PrivateSettings {
+  const nodeIpam = nodeIpamOf(settings)
+  const { all, ...signing } = settings.components?.signing ?? {}
+  const pair = all ?? (pki.caKey ? { certificate: pki.caCertificate, key: pki.caKey } : undefined)
+  return {
+    ...(nodeIpam ? { nodeIpam } : {}),
+    ...(pair || signing.bySigner ? { signing: { ...pair, ...signing } } : {}),
+    volumeDirectory: `${settings.sharedHost?.nodeDirectory ?? directory}/volumes`,
+    nodeLocalVolumes: Boolean(settings.advertiseAddress),
+  }
+}
+
+/** Copies those of `keys` that the object has. */
+function pick<T extends object, K extends keyof T>(object: T, keys: readonly K[]): Partial<Pick<T, K>> {
+  return Object.fromEntries(keys.filter((key) => key in object).map((key) => [key, object[key]])) as Partial<Pick<T, K>>
+}

@@ -1,0 +1,227 @@
+/**
+ * Builds the supervision tree from the settings. It is a pure function, used on threads and in the simulator, and alone decides how
+ * actors are grouped and in which order they start and stop:
+ *
+ *   troupe (one-for-one, all at once)
+ *   ├── store (one-for-one): store-1, store-2, store-3
+ *   ├── api (one-for-one): apiserver, apiserver-2, ...
+ *   ├── control-plane (one-for-one): scheduler, the controllers and their activator, dns where Pods have a network
+ *   └── nodes (one-for-one): for each node its kubelet and its proxy
+ *
+ * With an external etcd, store-1 is the only store actor, and forwards calls to it.
+ *
+ * A restart never affects siblings. An actor whose peer dies sees a failed call or watch, and continues with the new incarnation.
+ */
+
+import type { ApiServerConfig } from '../../apiserver/config.js'
+import type { KubeletClientPki } from '../../apiserver/kubelets/protocol.js'
+import type { ChildSpec, SupervisorSpec } from '../../kernel/supervision/child-spec.js'
+import type { EtcdListener } from '../../store/config.js'
+import type { ClusterSettings, NodeSettings } from '../config/options.js'
+import type { ClusterPki, EtcdPki, FrontProxyPki } from '../pki/pki.js'
+import { controllerAccounts, controllerWorkers } from './controllers.js'
+import { electionOf, electorOf } from './leader-election.js'
+import type { NameServer } from './name-server.js'
+import { apiServerNetwork, dnsNetwork, podRangesOf, proxyNetwork } from './pod-network.js'
+import { supervisor, worker } from './workers.js'
+
+/** The paths, ports and keys that are prepared before the tree is built. */
+export interface ClusterEnvironment {
+  /** The data directory, as an absolute path. Each replica and node has a folder in it. */
+  readonly directory: string
+  readonly pki: ClusterPki
+  /** Absent where extension servers cannot be reached, as in the simulator. */
+  readonly frontProxy?: FrontProxyPki
+  readonly kubeletPki?: KubeletClientPki
+  /** The port the API server listens on; 0 where there are no sockets. */
+  readonly port: number
+  /** The ports of the second and later API servers. */
+  readonly morePorts?: readonly number[]
+  /** Absent: the cluster has no DNS. */
+  readonly nameServer?: NameServer
+  /** Path of the runtime server's socket; '' where containers are simulated. */
+  readonly runtimeSocket: string
+  /** The etcd API's port for each replica, if the API is served. */
+  readonly etcd?: { readonly ports: readonly number[]; readonly pki: EtcdPki }
+  /** An external etcd that replaces the replicas. Certificates and the key are PEM text. */
+  readonly externalEtcd?: {
+    readonly endpoints: readonly string[]
+    readonly ca?: string
+    readonly certificate?: string
+    readonly key?: string
+    readonly prefix: string
+  }
+  /** Whether this start creates the store, and its cluster ID. Default: a new store without an ID. */
+  readonly store?: { readonly founding: boolean; readonly cluster: string }
+}
+
+export function replicaNames(replicas: number): string[] {
+  return Array.from({ length: replicas }, (_, i) => `store-${i + 1}`)
+}
+
+/** The whole cluster as a child spec. */
+export function topology(settings: ClusterSettings, environment: ClusterEnvironment): SupervisorSpec {
+  const replicas = replicaNames(settings.replicas)
+  return supervisor(
+    'troupe',
+    [
+      storeTree(settings, environment),
+      supervisor('api', apiServers(settings, environment, replicas)),
+      supervisor('control-plane', controlPlane(settings, environment)),
+      supervisor(
+        'nodes',
+        settings.nodes.filter(({ isSkipped }) => !isSkipped).map((node) => nodeSupervisor(node, settings, environment)),
+        5,
+      ),
+    ],
+    3,
+  )
+}
+
+/** A replica loads all its data before it is ready. The timeout is long so that a slow machine can start with a full store. */
+const replicaStartMs = 600_000
+
+/** The store's subtree. createStore() runs it alone. */
+export function storeTree(
+  settings: ClusterSettings,
+  environment: Pick<ClusterEnvironment, 'directory' | 'etcd' | 'externalEtcd' | 'store'>,
+): SupervisorSpec {
+  const replicas = replicaNames(settings.replicas)
+  const { externalEtcd } = environment
+  if (externalEtcd)
+    return supervisor(
+      'store',
+      replicas.map((name) => worker('store-proxy', name, externalEtcd)),
+    )
+  const peers = replicas.map((name, i) => ({ id: i + 1, name }))
+  const workers = peers.map(({ id, name }) => ({
+    ...worker('store-replica', name, {
+      id,
+      peers,
+      directory: `${environment.directory}/${name}`,
+      tickMs: settings.heartbeatMs,
+      electionTicks: settings.electionMs / settings.heartbeatMs,
+      ...(environment.etcd ? { etcd: etcdListener(settings, environment.etcd, id) } : {}),
+      ...environment.store,
+    }),
+    startMs: replicaStartMs,
+  }))
+  return supervisor('store', workers)
+}
+
+/** A replica's etcd listener, with the client URLs of all replicas. */
+function etcdListener({ host }: ClusterSettings, { ports, pki }: NonNullable<ClusterEnvironment['etcd']>, id: number): EtcdListener {
+  const clientUrls = Object.fromEntries(urlsOf(host, ports).map((url, i) => [i + 1, [url]]))
+  const { serverCertificate: certificate, serverKey: key, caCertificate: clientCa } = pki
+  return { host, port: ports[id - 1] as number, clientUrls, tls: { certificate, key, clientCa } }
+}
+
+/** The URLs at which this machine reaches these ports. */
+export function urlsOf(host: string, ports: readonly number[]): string[] {
+  const name = host.includes(':') ? `[${host}]` : host === '0.0.0.0' ? '127.0.0.1' : host
+  return ports.map((port) => `https://${name}:${port}`)
+}
+
+function controlPlane(settings: ClusterSettings, environment: ClusterEnvironment): ChildSpec[] {
+  const { components } = settings
+  const { nameServer } = environment
+  return [
+    // The scheduler's settings hold plugin names as plain strings, which the scheduler checks when it starts.
+    ...(components?.hasScheduler === false
+      ? []
+      : [worker('scheduler', 'scheduler', { ...(components?.scheduler as object), ...electionOf(settings, 'kube-scheduler') })]),
+    ...(settings.advertiseAddress ? [worker('routes', 'routes', { podSubnet: podRangesOf(settings).clusterCidr })] : []),
+    ...(nameServer
+      ? [
+          worker('dns', 'dns', {
+            ip: nameServer.ip,
+            port: nameServer.port,
+            domain: domainOf(components),
+            ...dnsNetwork(settings, environment),
+          }),
+        ]
+      : []),
+    ...controllerWorkers(settings, environment.pki, environment.directory),
+    ...electorOf(settings),
+  ]
+}
+
+const domainOf = (components: ClusterSettings['components']): string => components?.kubelet.clusterDomain ?? 'cluster.local'
+
+/** A larger heap is collected less often, and each collection delays every client. With few objects, about 30 MiB are in use. */
+const apiServerHeapFloorMiB = 128
+
+/** The first API server is named `apiserver`. The cluster's own components use it while it runs. */
+function apiServers(settings: ClusterSettings, environment: ClusterEnvironment, replicas: readonly string[]): ChildSpec[] {
+  const { port, morePorts = [] } = environment
+  return [port, ...morePorts].map((own, i) => {
+    const name = i === 0 ? 'apiserver' : `apiserver-${i + 1}`
+    const spec = worker('apiserver', name, { port: own, ...apiServerConfig(settings, environment, replicas) })
+    return { ...spec, start: { ...spec.start, heapFloorMiB: apiServerHeapFloorMiB } }
+  })
+}
+
+function apiServerConfig(
+  settings: ClusterSettings,
+  environment: ClusterEnvironment,
+  replicas: readonly string[],
+): Omit<ApiServerConfig, 'port'> {
+  const { pki, frontProxy, nameServer } = environment
+  return {
+    host: settings.host,
+    replicas,
+    serviceCidr: settings.serviceCidr,
+    certificate: pki.serverCertificate,
+    key: pki.serverKey,
+    clientCa: pki.clientCa ?? pki.caCertificate,
+    serviceAccountKey: pki.serviceAccountKey,
+    ...(environment.kubeletPki ? { kubeletPki: environment.kubeletPki } : {}),
+    controllers: controllerAccounts,
+    providesVolumes: !settings.components?.controllersOff.includes('persistentvolume-binder-controller'),
+    nodeLocalVolumes: Boolean(settings.advertiseAddress),
+    ...(frontProxy ? { proxyClient: { ca: frontProxy.caCertificate, certificate: frontProxy.certificate, key: frontProxy.key } } : {}),
+    ...(nameServer ? { nameServer: { ip: nameServer.ip, port: nameServer.port } } : {}),
+    clusterDomain: domainOf(settings.components),
+    ...apiServerNetwork(settings, environment),
+    ...settings.components?.apiServer,
+  }
+}
+
+/** A kubelet's DNS settings. Empty if the cluster has no DNS, or the user has set --cluster-dns. */
+export function namesFor(
+  { components }: ClusterSettings,
+  { nameServer }: ClusterEnvironment,
+): { clusterDns?: string; nameServer?: string } {
+  if (!nameServer || components?.kubelet.clusterDns) return {}
+  const { service, ip, port, isServed } = nameServer
+  return { nameServer: `${ip}:${port}`, ...(isServed ? { clusterDns: service } : {}) }
+}
+
+function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environment: ClusterEnvironment): SupervisorSpec {
+  const { components } = settings
+  const kubelets =
+    components?.hasKubelets === false
+      ? []
+      : [
+          worker('kubelet', `kubelet-${node.name}`, {
+            node: node.name,
+            nodeIp: node.ip,
+            podCidr: node.podCidr,
+            runtime: settings.runtime,
+            directory: `${environment.directory}/nodes/${node.name}`,
+            socket: environment.runtimeSocket,
+            ...namesFor(settings, environment),
+            ...(settings.portMap ? { portMap: settings.portMap } : {}),
+            ...(settings.retainsLogs ? { retainsLogs: true } : {}),
+            ...components?.kubelet,
+          }),
+        ]
+  const proxy = () =>
+    worker('proxy', `proxy-${node.name}`, {
+      node: node.name,
+      nodeIp: node.ip,
+      runtime: settings.runtime,
+      ...proxyNetwork(node, settings, environment),
+    })
+  return supervisor(`${node.name}-actors`, [...kubelets, ...(components?.hasProxies === false ? [] : [proxy()])])
+}

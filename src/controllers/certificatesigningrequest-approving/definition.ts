@@ -1,0 +1,9 @@
+import { certificateSigningRequests } from '../../client/resources.js'
+import type { ControllerDefinition } from '../framework/definition.js'
+
+export const certificateApprovingDefinition = {
+  name: 'certificatesigningrequest-approving-controller',
+  serviceAccount: 'certificate-controller',
+  triggers: [{ resource: certificateSigningRequests }],
+  runsOnHub: true,
+} as const satisfies ControllerDefinition

@@ -1,0 +1,42 @@
+/** What the cluster knows of a controller. A definition is data that the main thread loads, so it must not import the controller's code. */
+import type { Trigger } from './activation/trigger.js'
+import type { ControllerSettings } from './settings.js'
+
+/** The settings that a controller gets only if its definition lists them. `signing` holds a CA's private key. */
+export type PrivateSettings = Pick<ControllerSettings, 'nodeIpam' | 'signing' | 'volumeDirectory' | 'nodeLocalVolumes'>
+
+interface Rule {
+  readonly apiGroups: readonly string[]
+  readonly resources: readonly string[]
+  readonly resourceNames?: readonly string[]
+  readonly verbs: readonly string[]
+}
+
+export interface ControllerDefinition<Name extends string = string> {
+  /** The name of the actor, and in `--controllers` and `--disable`. It is upstream's (cmd/kube-controller-manager/names). */
+  readonly name: Name
+  /** Its service account in kube-system, to which upstream's default roles are bound. Defaults to the name. */
+  readonly serviceAccount?: string
+  /** A user to authenticate as, instead of a service account. */
+  readonly user?: string
+  /** The rules of the ClusterRole `system:controller:<service account>`, if the default policy lacks it. Every controller can read. */
+  readonly rules?: readonly Rule[]
+  /** Optional group-versions. The controller runs, and its role is created, only if one of them is enabled. */
+  readonly requiresApi?: readonly string[]
+  /**
+   * The objects that give the controller work. It must have nothing to do in any state that they do not cover, so they include what it
+   * cleans up after its main object is gone. Without triggers the controller is always active.
+   */
+  readonly triggers?: readonly Trigger[]
+  /** The controller has work in every new cluster, so it loads while the API server starts instead of waiting for a trigger. */
+  readonly activeAtStart?: boolean
+  /** The triggers do not cover the optional versions of this API group, so the controller is always active while one is enabled. */
+  readonly alwaysActiveWithGroup?: string
+  readonly privateSettings?: readonly (keyof PrivateSettings)[]
+  /** The controller runs only in a cluster that has this setting. */
+  readonly requiresSetting?: keyof PrivateSettings
+  /** Set on controllers that maintain the API itself. A federation hub runs no others, because its workloads are only templates. */
+  readonly runsOnHub?: boolean
+  /** By default cluster.clock.advance() moves the controller's time and fires its timers. 'wall' moves only its time, and 'none' neither. */
+  readonly clockAdvance?: 'wall' | 'none'
+}

@@ -1,0 +1,6 @@
+/** The elector's configuration. */
+
+export interface ElectorConfig {
+  /** This host's holderIdentity. */
+  readonly identity: string
+}

@@ -1,0 +1,10 @@
+import { podCertificateRequests } from '../../client/resources.js'
+import type { ControllerDefinition } from '../framework/definition.js'
+
+export const podCertificateCleanerDefinition = {
+  name: 'podcertificaterequest-cleaner-controller',
+  serviceAccount: 'podcertificaterequestcleaner',
+  requiresApi: ['certificates.k8s.io/v1beta1'],
+  rules: [{ apiGroups: ['certificates.k8s.io'], resources: ['podcertificaterequests'], verbs: ['delete', 'get', 'list', 'watch'] }],
+  triggers: [{ resource: podCertificateRequests }],
+} as const satisfies ControllerDefinition

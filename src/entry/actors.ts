@@ -1,0 +1,182 @@
+/**
+ * `troupe/actors`: write actors and supervisors, and run the same code on threads or under a seed. See docs/guides/actors.md.
+ * Every actor's thread imports this module, so the simulator and the thread host are loaded on first use.
+ */
+
+import { setMaxListeners } from 'node:events'
+import { existsSync, realpathSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { CodedError } from '../base/errors.js'
+import type { LogRecord } from '../base/log.js'
+import { anything, callback, custom, string } from '../base/schema.js'
+import { nextTurn, rejectionScope } from '../kernel/thread/platform.js'
+import type { Crash } from '../sim/crash-watch.js'
+import { groupRuns, isNotable } from '../sim/tally.js'
+import type { TraceHeader, TraceRecord } from '../trace/event.js'
+import { createTraceRecorder } from '../trace/recorder.js'
+import { check, checkOptions, checkSignal, isSystem, positiveInteger, presentationOf } from '../user-actors/definition.js'
+import { loadSystem } from '../user-actors/drivers/load.js'
+import type { SystemDefinition } from '../user-actors/types.js'
+
+export { CodedError } from '../base/errors.js'
+export type { Crash, ExpectedCrash } from '../sim/crash-watch.js'
+export { defineSystem, supervisor, worker } from '../user-actors/definition.js'
+export type {
+  Actor,
+  ActorContext,
+  ActorRef,
+  Heal,
+  StableStorage,
+  SupervisorDefinition,
+  SupervisorOptions,
+  System,
+  SystemDefinition,
+  SystemOptions,
+  WorkerDefinition,
+  WorkerOptions,
+} from '../user-actors/types.js'
+
+export interface RunOptions {
+  /** Seeds all random numbers and, in a simulation, all timing. Default 1. */
+  readonly seed?: string | number
+  /** Writes the trace to this file. The extension sets the format: .html, .ndjson, .json (Perfetto), .shiviz, .mmd or .txt. */
+  readonly trace?: string
+  readonly onLog?: (record: LogRecord) => void
+  /** Ends the run, which then rejects with code 'Aborted'. */
+  readonly signal?: AbortSignal
+}
+
+export interface SimulateOptions extends RunOptions {
+  /** How to order events that are due at about the same time, as in `troupe sim --strategy`. Default 'random'. */
+  readonly strategy?: string
+  /** Replays the decisions made in `troupe step`. */
+  readonly schedule?: string
+}
+
+export interface SweepOptions extends Pick<SimulateOptions, 'strategy' | 'signal'> {
+  /** Runs the seeds from 1 to this number. */
+  readonly seeds: number
+}
+
+export interface Outcome {
+  readonly seed: string
+  readonly ok: boolean
+  /** Why the run failed. Empty if it passed. */
+  readonly message: string
+  /** What the scenario returned. */
+  readonly value: unknown
+  /** The actors that crashed. Kills are not listed. */
+  readonly crashes: readonly Crash[]
+  /** What looks wrong but does not decide the run, such as a supervisor that gave up. */
+  readonly warnings: readonly string[]
+  /** What could not be injected or observed. Such a run has not failed, but is no pass either. */
+  readonly unchecked: readonly string[]
+}
+
+export interface SimulatedOutcome extends Outcome {
+  /** A hash of every event. The same seed gives the same hash. */
+  readonly hash: string
+}
+
+export interface SweepOutcome {
+  readonly runs: number
+  readonly failed: readonly SimulatedOutcome[]
+  /** The other runs that had an undeclared crash. Absent if there are none. */
+  readonly crashed?: readonly SimulatedOutcome[]
+  /** The other runs with something `unchecked`. Absent if there are none. */
+  readonly inconclusive?: readonly SimulatedOutcome[]
+}
+
+const seedSchema = custom('a string or a number', (value) => typeof value === 'string' || Number.isFinite(value))
+const signalSchema = custom('an AbortSignal', (value) => typeof (value as AbortSignal | null)?.aborted === 'boolean')
+const runSchemas = { seed: seedSchema, trace: string, onLog: callback, signal: signalSchema }
+const traceRecordsMax = 2_000_000
+
+function pathOf(module: string | URL): string {
+  const isUrl = String(module).startsWith('file:')
+  check(
+    'The module',
+    isSystem(module) ? 'a system' : module,
+    custom('the path or URL of a file that exports the system', () => isUrl || typeof module === 'string'),
+  )
+  const path = isUrl ? fileURLToPath(String(module)) : resolve(String(module))
+  const main = process.argv[1] ?? ''
+  if (existsSync(path) && existsSync(main) && realpathSync(path) === realpathSync(main))
+    throw new CodedError(
+      'InvalidOption',
+      `Cannot run ${path}: it is the main program, so loading it would start another run. Move the system to its own file.`,
+    )
+  return path
+}
+
+async function openTrace(file: string | undefined) {
+  if (file === undefined) return undefined
+  const { saveTrace, traceFormatOf } = await import('../trace/drivers/save.js')
+  traceFormatOf(file)
+  const records: TraceRecord[] = []
+  return {
+    recorder: createTraceRecorder((record) => void (records.length <= traceRecordsMax && records.push(record))),
+    save(header: TraceHeader): Promise<void> {
+      if (records.length > traceRecordsMax)
+        throw new CodedError('TraceTooLong', `Cannot write "${file}": the run has more than ${traceRecordsMax} events`)
+      return saveTrace(file, { header, records })
+    },
+  }
+}
+
+/** Runs a module's system in real time, with one worker thread per actor. A failed run resolves with `ok: false`. */
+export async function runOnThreads(module: string | URL, options: RunOptions = {}): Promise<Outcome> {
+  checkOptions('runOnThreads()', options, runSchemas)
+  const { signal, onLog = () => {} } = options
+  const [file, seed, epochMs] = [pathOf(module), String(options.seed ?? 1), Date.now()]
+  const definition = await loadSystem(file)
+  const trace = await openTrace(options.trace)
+  const { runThreads } = await import('../user-actors/drivers/threads.js')
+  const run = { file, seed, epochMs, recorder: trace?.recorder, signal, onLog }
+  const { failure, ...found } = await runThreads(definition, run).finally(() => checkSignal(signal))
+  await trace?.save({ troupeTrace: 1, source: 'cluster', epochMs, ...presentationOf(definition) })
+  return { seed, ok: failure === undefined, message: failure ?? '', ...found }
+}
+
+/** Runs a system, or a module's, on this thread in virtual time. A failed run resolves with `ok: false`. */
+export async function simulate(system: SystemDefinition | string | URL, options: SimulateOptions = {}): Promise<SimulatedOutcome> {
+  checkOptions('simulate()', options, { ...runSchemas, strategy: string, schedule: string })
+  const { strategy, schedule, signal, onLog = () => {} } = options
+  const seed = String(options.seed ?? 1)
+  const definition = isSystem(system) ? system : await loadSystem(pathOf(system))
+  const trace = await openTrace(options.trace)
+  const { executeRun } = await import('../sim/run.js')
+  const { simulationHeader } = await import('../sim/simulation.js')
+  const { systemScenario } = await import('../user-actors/simulation.js')
+  const manyListeners = (target: AbortSignal): void => setMaxListeners(0, target)
+  let value: unknown
+  const scenario = systemScenario(definition, rejectionScope, (returned) => void (value = returned))
+  const {
+    ok,
+    message,
+    hash,
+    crashes = [],
+    warnings = [],
+    unchecked = [],
+  } = await executeRun(
+    { seed, strategy, schedule },
+    { turn: nextTurn, scenario, onLog, signal, manyListeners, ...(trace ? { trace: trace.recorder } : {}) },
+  )
+  checkSignal(signal)
+  await trace?.save(simulationHeader(seed, scenario.presentation))
+  return { seed, ok, message, value, hash, crashes, warnings, unchecked }
+}
+
+/** Simulates many seeds, one after another, and returns the runs that failed. */
+export async function sweep(system: SystemDefinition | string | URL, options: SweepOptions): Promise<SweepOutcome> {
+  checkOptions('sweep()', options, { seeds: anything, strategy: string, signal: signalSchema })
+  const { seeds, ...common } = options
+  check('sweep(): seeds', seeds, positiveInteger)
+  const notable: SimulatedOutcome[] = []
+  for (let seed = 1; seed <= seeds; seed++) {
+    const outcome = await simulate(system, { ...common, seed })
+    if (isNotable(outcome)) notable.push(outcome)
+  }
+  return { runs: seeds, ...groupRuns(notable) }
+}

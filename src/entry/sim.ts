@@ -1,0 +1,251 @@
+/**
+ * `troupe/sim` runs a cluster and your own controllers deterministically, on one thread and in virtual time.
+ * See docs/guides/simulate.md.
+ *
+ * ```ts
+ * const { failed } = await directed({ controllers: { copier: { watches: configMaps, reconcile } }, run })
+ * ```
+ */
+import { setMaxListeners } from 'node:events'
+import { availableParallelism } from 'node:os'
+import { fileURLToPath } from 'node:url'
+import type { LogRecord } from '../base/log.js'
+import { signal as abortSignal, anyObject, boolean, callback, either, number, string, strings } from '../base/schema.js'
+import { parsePlan } from '../chaos/plan/parse-plan.js'
+import { jobsEntry } from '../cluster/topology/entries.js'
+import { loadScenario } from '../jobs/scenario-file.js'
+import { checkCall } from '../kernel/thread/check-options.js'
+import { nextTurn, rejectionScope } from '../kernel/thread/platform.js'
+import { createJobPool } from '../kernel/thread/pool.js'
+import { type Exhausted, exhaust } from '../sim/exhaustive.js'
+import { type OwnScenario, ownScenario } from '../sim/own-scenario.js'
+import { directedPoints, executeRun, type RunResult, type RunSpec } from '../sim/run.js'
+import type { ScenarioContext } from '../sim/scenario-context.js'
+import { scenarioOf } from '../sim/scenarios/catalog.js'
+import type { Scenario } from '../sim/scenarios/scenario.js'
+import { groupRuns, isNotable } from '../sim/tally.js'
+import { check, checkSignal, positiveInteger } from '../user-actors/definition.js'
+
+export type { KubeObject } from '../api/meta/object.js'
+export { sleep } from '../base/clock.js'
+export { CodedError } from '../base/errors.js'
+export type { Invariant } from '../chaos/invariants/invariant.js'
+export type { Client } from '../client/client.js'
+export {
+  configMaps,
+  cronJobs,
+  daemonSets,
+  deployments,
+  endpointSlices,
+  jobs,
+  leases,
+  namespaces,
+  nodes,
+  pods,
+  type ResourceType,
+  replicaSets,
+  resourceType,
+  secrets,
+  serviceAccounts,
+  services,
+  statefulSets,
+} from '../client/resources.js'
+export type { Crash, ExpectedCrash } from '../sim/crash-watch.js'
+export type { Exhausted } from '../sim/exhaustive.js'
+export type { CachedReader, OwnController, Reconcile, ReconcileRequest, ReconcileResult } from '../sim/own-controller.js'
+export type { OwnScenario } from '../sim/own-scenario.js'
+export type { RunResult } from '../sim/run.js'
+export type { ScenarioContext }
+
+/** @deprecated Use ScenarioContext. */
+export type Stagehand = ScenarioContext
+
+/** A scenario object, the name of a built-in scenario, or the URL of a scenario module. Only a module runs on all cores. */
+export type AnyScenario = OwnScenario | string | URL
+
+export interface SimOptions {
+  /** Seeds the run's timing and faults. Default '1'. */
+  readonly seed?: string
+  /** The scheduling strategy, as in `troupe sim --strategy`. Default 'random'. */
+  readonly strategy?: string
+  /** Replays the scheduling decisions reported by a failed run. */
+  readonly schedule?: string
+  /** A chaos plan, as an object, to use instead of randomly generated faults. */
+  readonly plan?: unknown
+  /** Names or roles of the actors that directed faults target. Default: the scenario's controllers. */
+  readonly targets?: readonly string[]
+  /** Names of planted bugs to enable. See docs/internals/mutants.md. */
+  readonly mutants?: readonly string[]
+  readonly coverage?: boolean
+}
+
+export interface SimRun extends RunResult {
+  /** Pass these options to simulate() to reproduce the run. */
+  readonly replay: SimOptions
+}
+
+export interface SimRuns {
+  readonly runs: number
+  readonly failed: readonly SimRun[]
+  /** The other runs that had an undeclared crash. Absent if there are none. */
+  readonly crashed?: readonly SimRun[]
+  /** The other runs with something `unchecked`. Absent if there are none. */
+  readonly inconclusive?: readonly SimRun[]
+}
+
+export interface Abortable {
+  /** Ends the call, which then rejects with code 'Aborted'. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface ManyOptions extends Omit<SimOptions, 'schedule'>, Abortable {
+  /** Stops at the first failed run. */
+  readonly untilFail?: boolean
+  readonly onRun?: (run: SimRun) => void
+}
+
+const seeded = { seed: either(string, number), signal: abortSignal }
+const runOptions = { ...seeded, strategy: string, schedule: string, plan: anyObject, targets: strings, mutants: strings, coverage: boolean }
+const manyOptions = { ...runOptions, untilFail: boolean, onRun: callback }
+
+/**
+ * Runs a scenario once on this thread. A failed run resolves with `ok: false`. Invalid input rejects with code 'InvalidOption',
+ * 'InvalidPlan', 'InvalidScenario' or 'FileUnusable'.
+ */
+export async function simulate(
+  scenario: AnyScenario,
+  options: SimOptions & Abortable & { readonly onLog?: (record: LogRecord) => void } = {},
+): Promise<SimRun> {
+  checkCall('simulate()', options, { ...runOptions, onLog: callback })
+  const { onLog, signal, ...replay } = options
+  const found = await resolve(scenario)
+  return { ...(await runLocally(specOf(replay, found.file), found.scenario, signal, onLog)), replay }
+}
+
+/** Runs a scenario with `seeds` consecutive seeds, starting at `seed`. */
+export async function sweep(scenario: AnyScenario, given: ManyOptions & { readonly seeds: number }): Promise<SimRuns> {
+  checkCall('sweep()', given, { ...manyOptions, seeds: positiveInteger })
+  const { seeds, ...options } = given
+  check('sweep(): seeds', seeds, positiveInteger)
+  const { seed = '1' } = options
+  const first = Number(seed)
+  const of = (n: number): string => (Number.isSafeInteger(first) ? String(first + n) : n === 0 ? seed : `${seed}/${n}`)
+  return many(
+    await resolve(scenario),
+    Array.from({ length: seeds }, (_, n) => ({ seed: of(n) })),
+    options,
+  )
+}
+
+/**
+ * Runs a scenario once per fault injection point: crashes around each write, stale caches and missed events. `points` limits the
+ * number of runs; one point of each kind runs first. Rejects like simulate(), and also with 'ReferenceFailed' if the scenario fails
+ * without faults, 'NotDeterministic' if two runs with the same seed differ, or 'NoPoints' if there is nothing to test.
+ */
+export async function directed(
+  scenario: AnyScenario,
+  given: Omit<ManyOptions, 'strategy' | 'plan'> & { readonly points?: number } = {},
+): Promise<SimRuns> {
+  const { strategy: _, ...known } = manyOptions
+  checkCall('directed()', given, { ...known, points: positiveInteger })
+  const { points: most, ...options } = given
+  const found = await resolve(scenario)
+  quiet()
+  const points = await directedPoints(specOf(options, found.file), { turn: nextTurn, scenario: found.scenario })
+  return many(
+    found,
+    points.slice(0, most).map(({ number }) => ({ strategy: `directed:${number}` })),
+    options,
+  )
+}
+
+/**
+ * Runs every interleaving of a small scenario on this thread, varying the first `depth` scheduling decisions (default 12) for at
+ * most `ordersMax` runs (default 1000).
+ */
+export async function exhaustive(
+  scenario: AnyScenario,
+  options: Abortable & { readonly seed?: string; readonly depth?: number; readonly ordersMax?: number } = {},
+): Promise<Exhausted> {
+  checkCall('exhaustive()', options, { ...seeded, depth: positiveInteger, ordersMax: positiveInteger })
+  const { seed = '1', signal, ...bounds } = options
+  quiet()
+  const found = await resolve(scenario)
+  return exhaust({ ...bounds, seed, scenario: found.scenario }, { turn: nextTurn, signal }).finally(() => checkSignal(signal))
+}
+
+interface Found {
+  readonly scenario: Scenario
+  readonly file: string | undefined
+}
+
+/** Caches the Scenario of each definition, because the injection points are cached per Scenario. */
+const made = new WeakMap<OwnScenario, Scenario>()
+
+async function resolve(scenario: AnyScenario): Promise<Found> {
+  if (typeof scenario === 'string') return { scenario: scenarioOf(scenario), file: undefined }
+  if (scenario instanceof URL) {
+    const file = fileURLToPath(scenario)
+    return { scenario: await loadScenario(file), file }
+  }
+  const found = made.get(scenario) ?? ownScenario(scenario, 'the scenario', rejectionScope)
+  made.set(scenario, found)
+  return { scenario: found, file: undefined }
+}
+
+function specOf({ seed = '1', plan, ...rest }: SimOptions, file: string | undefined): RunSpec {
+  return { ...rest, seed, ...(plan === undefined ? {} : { plan: parsePlan(plan) }), ...(file === undefined ? {} : { scenarioFile: file }) }
+}
+
+/** Lifts the listener limit: an actor's stop signal has many listeners, and all actors run on this thread. */
+function quiet(): void {
+  setMaxListeners(0)
+}
+
+function runLocally(
+  spec: RunSpec,
+  scenario: Scenario,
+  signal: AbortSignal | undefined,
+  onLog?: (record: LogRecord) => void,
+): Promise<RunResult> {
+  quiet()
+  return executeRun(spec, { turn: nextTurn, scenario, signal, ...(onLog ? { onLog } : {}) }).finally(() => checkSignal(signal))
+}
+
+async function many({ scenario, file }: Found, all: readonly Partial<SimOptions>[], options: ManyOptions): Promise<SimRuns> {
+  const { untilFail = false, onRun, signal, ...common } = options
+  const threads = availableParallelism()
+  // Each pool thread can load a module, but a scenario object cannot leave this thread.
+  const pool = file === undefined ? undefined : createJobPool({ entry: jobsEntry, threadsMax: threads, queueMax: 4 * threads })
+  const submit = async (own: Partial<SimOptions>): Promise<SimRun> => {
+    const replay = { ...common, ...own }
+    const spec = specOf(replay, file)
+    const result = pool
+      ? pool.run<RunResult>('simulate', spec, signal).finally(() => checkSignal(signal))
+      : runLocally(spec, scenario, signal)
+    return { ...(await result), replay }
+  }
+  const notable: SimRun[] = []
+  let runs = 0
+  const pending: Promise<SimRun>[] = []
+  try {
+    for (let next = 0; ; ) {
+      while (next < all.length && pending.length < (pool ? 2 * threads : 1)) {
+        const run = submit(all[next++] ?? {})
+        // The rejection is handled when the run is awaited below.
+        run.catch(() => {})
+        pending.push(run)
+      }
+      const run = await pending.shift()
+      if (!run) break
+      runs++
+      onRun?.(run)
+      if (isNotable(run)) notable.push(run)
+      if (untilFail && !run.ok) break
+    }
+    await Promise.allSettled(pending)
+  } finally {
+    await pool?.close()
+  }
+  return { runs, ...groupRuns(notable) }
+}

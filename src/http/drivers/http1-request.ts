@@ -1,0 +1,156 @@
+/** Adapts a node:http request to HttpRequest. Costly fields are computed on first use. */
+
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Readable } from 'node:stream'
+import type { TLSSocket } from 'node:tls'
+import { ApiError } from '../../api/meta/status.js'
+import { CodedError } from '../../base/errors.js'
+import { limits } from '../../base/limits.js'
+import type { ClientCertificate, HttpRequest } from '../listener.js'
+import type { ClientCaVerifier } from './client-ca-verifier.js'
+import { ownTurn } from './own-turn.js'
+
+/** Caches each connection's client certificate, by socket. */
+export interface Certificates {
+  readonly known: WeakMap<object, ClientCertificate | 'none' | 'untrusted'>
+  /** Set if a front-proxy CA is configured. */
+  readonly verifier?: ClientCaVerifier | undefined
+}
+
+/** `response` is undefined for an upgrade request, which lasts as long as its connection. */
+export function toHttpRequest(request: IncomingMessage, response: ServerResponse | undefined, certificates: Certificates): HttpRequest {
+  const socket = request.socket as TLSSocket
+  let certificate = certificates.known.get(socket)
+  if (certificate === undefined) certificates.known.set(socket, (certificate = certificateOf(socket, certificates.verifier)))
+  return new Http1Request(request, response, socket, certificate)
+}
+
+export function certificateOf(socket: TLSSocket, verifier: ClientCaVerifier | undefined): ClientCertificate | 'none' | 'untrusted' {
+  const certificate = socket.getPeerX509Certificate()
+  if (!certificate) return 'none'
+  if (!socket.authorized) return 'untrusted'
+  const { fingerprint256, validTo } = certificate
+  // The text form of the subject escapes commas, and joins the groups of a certificate made by Go with " + ".
+  const { subject } = certificate.toLegacyObject()
+  const values = (name: 'CN' | 'O'): string[] => [subject?.[name] ?? []].flat()
+  return {
+    commonName: values('CN').at(-1) ?? '',
+    organizations: values('O'),
+    fingerprint: fingerprint256.replaceAll(':', '').toLowerCase(),
+    expiresAt: Date.parse(validTo),
+    ...verifier?.of(socket),
+  }
+}
+
+class Http1Request implements HttpRequest {
+  readonly method: string
+  readonly url: string
+  readonly headers: Readonly<Record<string, string>>
+  readonly certificate?: ClientCertificate | 'untrusted'
+  readonly #request: IncomingMessage
+  readonly #response: ServerResponse | undefined
+  readonly #socket: TLSSocket
+  #abort: AbortController | undefined
+
+  constructor(
+    request: IncomingMessage,
+    response: ServerResponse | undefined,
+    socket: TLSSocket,
+    certificate: ClientCertificate | 'none' | 'untrusted',
+  ) {
+    this.#request = request
+    this.#response = response
+    this.#socket = socket
+    this.method = request.method ?? ''
+    this.url = request.url ?? '/'
+    this.headers = request.headers as Record<string, string>
+    if (certificate !== 'none') this.certificate = certificate
+  }
+
+  get upgrade(): 'websocket' | 'other' | undefined {
+    const { upgrade, connection } = this.headers
+    if (upgrade === undefined || !connection?.toLowerCase().includes('upgrade')) return undefined
+    return upgrade.toLowerCase() === 'websocket' ? 'websocket' : 'other'
+  }
+
+  get remote(): string {
+    return `${this.#socket.remoteAddress}:${this.#socket.remotePort}`
+  }
+
+  get local(): string {
+    return `${this.#socket.localAddress}:${this.#socket.localPort}`
+  }
+
+  get signal(): AbortSignal {
+    if (this.#abort) return this.#abort.signal
+    const abort = (this.#abort = new AbortController())
+    const response = this.#response
+    const over = response ?? this.#socket
+    if (over.destroyed) abort.abort()
+    // Listen on the response, not on the socket, which serves many requests and would accumulate listeners.
+    else over.once('close', () => response?.writableFinished || abort.abort())
+    return abort.signal
+  }
+
+  abort(): void {
+    if (this.#abort) this.#abort.abort()
+    else this.#abort = aborted()
+  }
+
+  values(name: string): readonly string[] {
+    return headerValues(this.#request.rawHeaders, name)
+  }
+
+  body(): Promise<Uint8Array> {
+    return readBody(this.#request, this.headers)
+  }
+
+  async *bodyStream(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of this.#request) yield chunk as Uint8Array
+  }
+}
+
+function aborted(): AbortController {
+  const controller = new AbortController()
+  controller.abort()
+  return controller
+}
+
+export function headerValues(rawHeaders: readonly string[], name: string): string[] {
+  const found: string[] = []
+  for (let i = 0; i + 1 < rawHeaders.length; i += 2) if (rawHeaders[i]?.toLowerCase() === name) found.push(rawHeaders[i + 1] as string)
+  return found
+}
+
+/** Reads a whole request body. Rejects with 413 when it is over the limit. */
+export function readBody(request: Readable, headers: HttpRequest['headers']): Promise<Uint8Array> {
+  if (request.readableEnded) return Promise.resolve(new Uint8Array(0))
+  if (request.destroyed) return Promise.reject(clientGone())
+  const declared = Number(headers['content-length'] ?? 0)
+  if (declared > limits.requestBodyBytesMax) return Promise.reject(bodyTooLarge())
+  return new Promise((resolve, reject) => {
+    const chunks: Buffer[] = []
+    let size = 0
+    request.on('data', (chunk: Buffer) => {
+      size += chunk.length
+      if (size > limits.requestBodyBytesMax) {
+        request.removeAllListeners('data')
+        request.resume()
+        reject(bodyTooLarge())
+      } else chunks.push(chunk)
+    })
+    request.on('end', () => resolve(ownTurn().then(() => (chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks)))))
+    request.on('error', reject)
+    request.on('close', () => {
+      if (!request.readableEnded) reject(clientGone())
+    })
+  })
+}
+
+export function clientGone(): CodedError {
+  return new CodedError('ClientGone', 'Cannot read the request body: the client disconnected')
+}
+
+function bodyTooLarge(): ApiError {
+  return new ApiError(413, 'RequestEntityTooLarge', `Request entity too large: limit is ${limits.requestBodyBytesMax}`)
+}

@@ -1,0 +1,75 @@
+/** Chooses how to connect to a registry: within this machine, through a proxy, or directly. */
+import http from 'node:http'
+import https from 'node:https'
+import { BlockList, isIP } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { connect as connectTls } from 'node:tls'
+import { CodedError } from '../../base/errors.js'
+import { isLocalName } from '../local-names.js'
+import type { Environment } from '../types.js'
+import { type Connect, localRoute } from './local-registries.js'
+import { listOf, type Settings } from './settings.js'
+import { secureContextFor } from './trust.js'
+
+export interface Connection {
+  readonly options: https.RequestOptions
+  /** The server runs on this machine. */
+  readonly isLocal: boolean
+  readonly proxy?: URL
+}
+
+/** Node gives up on each of a name's addresses but the last after 250 ms, which is less than a handshake on a slow link. */
+const socketOptions = { autoSelectFamilyAttemptTimeout: 4_000 }
+const poolOptions = { ...socketOptions, keepAlive: true, timeout: 5_000 }
+
+export async function connectionTo(url: URL, settings: Settings, signal: AbortSignal): Promise<Connection> {
+  const isTls = url.protocol === 'https:'
+  const route = await localRoute(url, settings, signal)
+  const proxy = route ? undefined : proxyFor(url, settings.env)
+  const trust = async ({ protocol, host }: URL) =>
+    protocol === 'https:' ? { secureContext: await secureContextFor(host, settings.env) } : {}
+  const options = { ...(await trust(url)), rejectUnauthorized: !route && !settings.insecureRegistries.includes(url.host) }
+  if (proxy) {
+    const Agent = isTls ? (await import('https-proxy-agent')).HttpsProxyAgent : (await import('http-proxy-agent')).HttpProxyAgent
+    const agent = new Agent(proxy, { ...socketOptions, ...(await trust(proxy)), signal })
+    return { options: { ...options, agent }, isLocal: false, proxy }
+  }
+  const agent = isTls ? new https.Agent(poolOptions) : new http.Agent(poolOptions)
+  if (route) redirect(agent, route, isTls)
+  return { options: { ...options, agent }, isLocal: route !== undefined }
+}
+
+function redirect(agent: http.Agent, connect: Connect, isTls: boolean): void {
+  const createConnection = (options: object, done: (error: unknown, socket?: Duplex) => void): void =>
+    void connect().then((socket) => {
+      // A pooled socket must close when the server closes it.
+      socket.allowHalfOpen = false
+      done(null, isTls ? connectTls({ ...options, socket }) : socket)
+    }, done)
+  Object.assign(agent, { createConnection })
+}
+
+/** The proxy for a URL by HTTPS_PROXY, HTTP_PROXY and NO_PROXY. This machine is never proxied. */
+export function proxyFor(url: URL, env: Environment): URL | undefined {
+  const variable = (name: string) => env[name] || env[name.toLowerCase()]
+  const name = url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY'
+  const value = variable(name)
+  if (!value || isLocalName(url) || listOf(variable('NO_PROXY')).some((rule) => bypasses(rule.toLowerCase(), url))) return undefined
+  const proxy = value.includes('://') ? value : `http://${value}`
+  if (!/^https?:/.test(proxy) || !URL.canParse(proxy)) throw new CodedError('InvalidOption', `${name} must be an http:// or https:// URL`)
+  return new URL(proxy)
+}
+
+function bypasses(rule: string, url: URL): boolean {
+  const host = url.hostname.replace(/^\[|\]$/g, '')
+  const [, network = '', bits] = /^(.+)\/(\d+)$/.exec(rule) ?? []
+  if (isIP(network) !== 0) {
+    const [family, bitsMax] = isIP(network) === 4 ? (['ipv4', 32] as const) : (['ipv6', 128] as const)
+    const subnet = new BlockList()
+    subnet.addSubnet(network, Math.min(Number(bits), bitsMax), family)
+    return subnet.check(host, family)
+  }
+  const suffix = `.${rule.replace(/^\*?[.]/, '')}`
+  const port = url.port || (url.protocol === 'https:' ? 443 : 80)
+  return rule === '*' || `.${host}`.endsWith(suffix) || `.${url.hostname}:${port}`.endsWith(suffix)
+}

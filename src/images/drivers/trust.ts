@@ -1,0 +1,89 @@
+/** The certificates for a TLS connection to a registry. Node trusts only its own CAs, while Docker and containerd use the system's. */
+import { createHash } from 'node:crypto'
+import { readdir, readFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import tls, { type SecureContext } from 'node:tls'
+import { CodedError, messageOf } from '../../base/errors.js'
+import type { Environment } from '../types.js'
+import { configHomeOf, dockerHomeOf } from './settings.js'
+
+/** Debian and Alpine, Fedora, openSUSE, and macOS. */
+const systemBundles = [
+  '/etc/ssl/certs/ca-certificates.crt',
+  '/etc/pki/tls/certs/ca-bundle.crt',
+  '/etc/ssl/ca-bundle.pem',
+  '/etc/ssl/cert.pem',
+]
+
+/** From Node 22.15, this also reads the keychain of macOS and the certificate store of Windows. */
+const { getCACertificates } = tls as { getCACertificates?: (type: 'default' | 'system') => string[] }
+
+/** Parsing some 150 CAs blocks the thread, so the last few results are kept. */
+const contexts = new Map<string, SecureContext>()
+const contextsMax = 8
+
+const textOf = (path: string | undefined): Promise<string> => (path ? readFile(path, 'utf8').catch(() => '') : Promise.resolve(''))
+
+async function filesIn(directories: readonly string[]): Promise<string[]> {
+  const lists = directories.map(async (directory) => (await readdir(directory).catch(() => [])).sort().map((name) => join(directory, name)))
+  return (await Promise.all(lists)).flat()
+}
+
+/** Each has a folder for each registry. */
+const certificateDirectories = (env: Environment): string[] =>
+  [dockerHomeOf(env), join(configHomeOf(env), 'containers'), '/etc/docker', '/etc/containers', '/etc/containerd'].map((home) =>
+    join(home, 'certs.d'),
+  )
+
+/** The readable certificates and keys of all registries, by REGISTRY/FILE. */
+export async function registryCertificates(env: Environment): Promise<Map<string, string>> {
+  const found = new Map<string, string>()
+  for (const directory of await filesIn(certificateDirectories(env)))
+    for (const path of (await filesIn([directory])).filter((file) => /[.](crt|cert|key)$/.test(file))) {
+      const [name, text] = [`${basename(directory)}/${basename(path)}`, await textOf(path)]
+      if (path.endsWith('.crt')) found.set(name, `${found.get(name) ?? ''}${text}\n`)
+      else if (text && !found.has(name)) found.set(name, text)
+    }
+  return found
+}
+
+/** The CAs that are trusted for every registry, and those in the files `more`. */
+export async function trustedCertificates(env: Environment, more: readonly string[] = []): Promise<string[]> {
+  const files = [
+    ...(env['SSL_CERT_FILE'] ? [env['SSL_CERT_FILE']] : systemBundles),
+    ...(await filesIn(env['SSL_CERT_DIR']?.split(':') ?? [])),
+    env['NODE_EXTRA_CA_CERTS'] ?? process.env['NODE_EXTRA_CA_CERTS'],
+    ...more,
+  ]
+  const builtIn = getCACertificates ? [...getCACertificates('default'), ...getCACertificates('system')] : tls.rootCertificates
+  const texts = [...builtIn, ...(await Promise.all(files.map(textOf)))]
+  return [...new Set(texts.flatMap((text) => text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []))]
+}
+
+/** `host` includes the port, if the image name has one. The files are read each time, so a running cluster sees a new CA. */
+export async function secureContextFor(host: string, env: Environment): Promise<SecureContext> {
+  const own = await filesIn(certificateDirectories(env).map((directory) => join(directory, host)))
+  const ca = await trustedCertificates(
+    env,
+    own.filter((path) => path.endsWith('.crt')),
+  )
+  const clientCertificate = own.find((path) => path.endsWith('.cert'))
+  try {
+    if (!clientCertificate) return cachedContext({ ca })
+    const [cert, key] = await Promise.all([
+      readFile(clientCertificate, 'utf8'),
+      readFile(clientCertificate.replace(/cert$/, 'key'), 'utf8'),
+    ])
+    return cachedContext({ ca, cert, key })
+  } catch (cause) {
+    throw new CodedError('InvalidOption', `cannot use ${clientCertificate ?? 'the CA certificates'}: ${messageOf(cause)}`, { cause })
+  }
+}
+
+function cachedContext(options: tls.SecureContextOptions): SecureContext {
+  const key = createHash('sha256').update(JSON.stringify(options)).digest('hex')
+  if (!contexts.has(key) && contexts.size === contextsMax) contexts.clear()
+  const context = contexts.get(key) ?? tls.createSecureContext(options)
+  contexts.set(key, context)
+  return context
+}

@@ -1,0 +1,48 @@
+/** Reads what a node must know about the cluster: from troupe-config, or else from kubeadm's ConfigMaps. */
+import type { Client } from '../client/client.js'
+import { configMaps } from '../client/resources.js'
+import { reasonOf } from '../client/status-error.js'
+import type { ClusterProfile } from '../cluster/join-objects.js'
+import { canonicalCidr, canonicalIPv4 } from '../node/network/ipam.js'
+
+/** Troupe writes JSON, which spares a node the memory of the YAML parser. */
+export async function parseConfig<T>(text: string): Promise<T> {
+  return text.startsWith('{') ? JSON.parse(text) : ((await import('../api/codec/yaml.js')).parseYaml(text).value as T)
+}
+
+/** The IPv4 member of a dual-stack pair. */
+const ipv4Range = (ranges = ''): string | undefined => ranges.split(',').map(canonicalCidr).find(Boolean)
+
+export async function readProfile(client: Client): Promise<ClusterProfile> {
+  async function read<T>(name: string, key: string): Promise<T | undefined> {
+    const found = await client.get(configMaps, name, { namespace: 'kube-system' }).catch((error) => {
+      if (reasonOf(error) !== 'NotFound' && reasonOf(error) !== 'Forbidden') throw error
+    })
+    const text = found?.data?.[key]
+    return text ? parseConfig<T>(text) : undefined
+  }
+  const own = await read<ClusterProfile>('troupe-config', 'profile')
+  if (own) return checked(own)
+  const cluster = await read<{ networking?: { podSubnet?: string; serviceSubnet?: string } }>('kubeadm-config', 'ClusterConfiguration')
+  const kubelet = await read<{ clusterDNS?: string[]; clusterDomain?: string }>('kubelet-config', 'kubelet')
+  const clusterDns = kubelet?.clusterDNS?.[0]
+  return checked({
+    network: 'multi-host',
+    podSubnet: cluster?.networking?.podSubnet,
+    serviceSubnet: cluster?.networking?.serviceSubnet,
+    allocatesPodRanges: Boolean(cluster?.networking?.podSubnet),
+    approvesServingCertificates: false,
+    dns: { clusterDomain: kubelet?.clusterDomain ?? 'cluster.local', ...(clusterDns && { clusterDns }) },
+  })
+}
+
+/** The addresses become arguments of ip and nft, and `dns` becomes part of the kubelet's configuration. */
+function checked({ nodeLocalDns, dns: { clusterDomain, clusterDns, nameServer }, ...profile }: ClusterProfile): ClusterProfile {
+  return {
+    ...profile,
+    podSubnet: ipv4Range(profile.podSubnet),
+    serviceSubnet: ipv4Range(profile.serviceSubnet),
+    dns: { clusterDomain, ...(clusterDns && { clusterDns }), ...(nameServer && { nameServer }) },
+    ...(nodeLocalDns && canonicalIPv4(nodeLocalDns.ip) ? { nodeLocalDns } : {}),
+  }
+}

@@ -1,0 +1,37 @@
+/** Runs a user's command without a shell. On Windows, commands such as npm are batch files, which only cmd.exe can run. */
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
+import { statSync } from 'node:fs'
+import { join } from 'node:path'
+import { CodedError } from '../../base/errors.js'
+
+const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() ?? false
+
+/** The first match on PATH, if that is a batch file. */
+function findBatchFile(program: string): string | undefined {
+  const directories = /[\\/]/.test(program) ? [''] : (process.env['PATH'] ?? '').replaceAll('"', '').split(';').filter(Boolean)
+  const extensions = /\.(com|exe|bat|cmd)$/i.test(program) ? [''] : ['.com', '.exe', '.bat', '.cmd']
+  const found = directories.flatMap((directory) => extensions.map((extension) => join(directory, program + extension))).find(isFile)
+  return found && /\.(bat|cmd)$/i.test(found) ? found : undefined
+}
+
+/**
+ * Quotes a word so that it stays text in cmd.exe, in a batch file that passes on %*, and in the program's C runtime. A doubled quote
+ * keeps cmd.exe inside its quotes. %cd:~,% expands to nothing, and ends whatever variable name the percent sign before it could start.
+ */
+function quoteForCmd(word: string): string {
+  if (/^[\w./:@+-]+$/.test(word)) return word
+  const escaped = word.replace(/\\+(?="|$)|["%]/g, (text) => (text === '%' ? '%%cd:~,%' : text + text))
+  return `"${escaped}"`
+}
+
+/** Throws 'InvalidOption' for an argument that cannot reach a batch file. */
+export function spawnCommand(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
+  const batchFile = process.platform === 'win32' ? findBatchFile(program) : undefined
+  if (batchFile === undefined) return spawn(program, args, options)
+  if (args.some((arg) => /[\r\n]/.test(arg)))
+    throw new CodedError('InvalidOption', `Cannot run "${program}": it is a batch file, whose arguments cannot contain line breaks`)
+  const line = [batchFile, ...args].map(quoteForCmd).join(' ')
+  // No AutoRun, extensions on for %cd:~,%, and no !VARIABLE!.
+  const switches = ['/d', '/e:on', '/v:off', '/s', '/c']
+  return spawn(process.env['ComSpec'] || 'cmd.exe', [...switches, `"${line}"`], { ...options, windowsVerbatimArguments: true })
+}

@@ -1,0 +1,38 @@
+/** Imports a user's scenario module. Where Troupe is not installed beside it, its imports of Troupe resolve to this installation. */
+import { existsSync, realpathSync } from 'node:fs'
+import Module from 'node:module'
+import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { CodedError, messageOf } from '../../base/errors.js'
+import { resolve } from './resolve-hook.js'
+
+let isHookRegistered = false
+
+function seesTroupe(path: string): boolean {
+  const parent = dirname(path)
+  return parent !== path && (existsSync(join(parent, 'node_modules/troupe')) || seesTroupe(parent))
+}
+
+function registerHook(): void {
+  if (isHookRegistered) return
+  isHookRegistered = true
+  // registerHooks() needs no extra thread, but Node 20 does not have it.
+  const { registerHooks } = Module as { registerHooks?: (hooks: object) => void }
+  if (registerHooks) registerHooks({ resolve })
+  else Module.register(new URL('./resolve-hook.js', import.meta.url).href)
+}
+
+/** Throws 'FileUnusable'. */
+export async function importUserModule(file: string): Promise<Readonly<Record<string, unknown>>> {
+  const unusable = (why: string, cause?: unknown) => new CodedError('FileUnusable', `Cannot load the scenario "${file}": ${why}`, { cause })
+  if (!existsSync(file)) throw unusable('file not found')
+  if (/\.[cm]?tsx?$/.test(file) && !(process.features as { readonly typescript?: string | false }).typescript)
+    throw unusable(`Node ${process.versions.node} does not run TypeScript; use 22.18 or newer, or compile it to .mjs`)
+  const path = realpathSync(file)
+  if (!seesTroupe(path)) registerHook()
+  try {
+    return await import(pathToFileURL(path).href)
+  } catch (error) {
+    throw unusable(messageOf(error), error)
+  }
+}

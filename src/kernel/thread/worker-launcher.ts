@@ -1,0 +1,193 @@
+/**
+ * Starts an incarnation in a new thread, a preloaded spare thread, a slot of a shared thread, or a child process. The host gets the same
+ * WorkerHandle and events for all four.
+ */
+import { fileURLToPath } from 'node:url'
+import { type ResourceLimits, Worker } from 'node:worker_threads'
+import type { ExitReason, StartSpec } from '../host.js'
+import { isBundle } from './bundle.js'
+import { withHeapFloor } from './heap-floor.js'
+import type { ThreadStart } from './messages.js'
+import { openProcess } from './process-worker.js'
+import type { FromSharedWorker, ToSharedWorker } from './shared-worker.js'
+import type { WorkerEvents, WorkerHandle } from './worker-handle.js'
+
+export interface WorkerLauncher {
+  open(spec: StartSpec, start: ThreadStart, events: WorkerEvents): WorkerHandle
+  /** The number of spare threads that have loaded their code. */
+  readonly spares: number
+  /** Terminates the spare threads. */
+  close(): void
+}
+
+export interface WorkerLauncherOptions {
+  readonly entryOf: (entry: string) => URL
+  readonly heapMiBDefault: number
+  /** How many spare threads to keep, by entry. */
+  readonly spares?: Readonly<Record<string, number>>
+}
+
+/** Workers must not inherit a test runner's loader or a debugger's flags. */
+const cleanEnvironment = () => ({ execArgv: [], env: { ...process.env, NODE_OPTIONS: '' } })
+const sharedWorkerEntry = new URL('./shared-worker-entry.js', import.meta.url)
+const bundleEntry = new URL('./bundle-entry.cjs', import.meta.url)
+/** Spares are created only this long after the last start, so that they do not slow down actors that are needed now. */
+const spareAfterMs = 1_000
+
+/** Under load V8 grows every thread's young generation to 48 MiB. Only the busiest threads gain from that. */
+function limitsOf(heapMiB: number, isBusy: boolean): ResourceLimits {
+  return { maxOldGenerationSizeMb: heapMiB, ...(isBusy ? {} : { maxYoungGenerationSizeMb: 12 }) }
+}
+
+export function createWorkerLauncher({ entryOf, heapMiBDefault, spares: wanted = {} }: WorkerLauncherOptions): WorkerLauncher {
+  const shared = new Map<string, SharedThread>()
+  let spares: { readonly entry: string; readonly heapFloorMiB: number; readonly worker: Worker }[] = []
+  /** The heap floor with which each entry was last started. Its spares get the same. */
+  const heapFloors = new Map<string, number>()
+  let refillTimer: NodeJS.Timeout | undefined
+  /** The spare that is loading its code. */
+  let loadingSpare: Worker | undefined
+  let isClosed = false
+
+  const newSharedWorker = (name: string, limits: ResourceLimits) =>
+    new Worker(sharedWorkerEntry, { name, workerData: name, ...cleanEnvironment(), resourceLimits: limits })
+
+  const forget = (name: string, thread: SharedThread) => {
+    if (shared.get(name) === thread) shared.delete(name)
+  }
+
+  /** Creates the missing spares one at a time, to keep the load low on machines with few cores. */
+  function refillSpares(): void {
+    const entry = Object.keys(wanted).find((one) => spares.filter((spare) => spare.entry === one).length < (wanted[one] ?? 0))
+    if (!entry || loadingSpare || isClosed) return
+    const heapFloorMiB = heapFloors.get(entry) ?? 0
+    const worker = withHeapFloor(heapFloorMiB, () => newSharedWorker(`spare ${entry}`, limitsOf(heapMiBDefault, heapFloorMiB > 0)))
+    loadingSpare = worker
+    worker.unref()
+    const drop = () => {
+      if (loadingSpare === worker) loadingSpare = undefined
+      spares = spares.filter((spare) => spare.worker !== worker)
+    }
+    worker.once('exit', drop)
+    worker.on('error', drop)
+    worker.once('message', () => {
+      loadingSpare = undefined
+      spares.push({ entry, heapFloorMiB, worker })
+      refillSpares()
+    })
+    worker.postMessage({ type: 'load', entry: entryOf(entry).href } satisfies ToSharedWorker)
+  }
+
+  /**
+   * Takes a spare with matching heap settings, preferring one that has loaded this entry. Loading a second entry is faster than starting a
+   * thread.
+   */
+  function takeSpare({ entry, heapMiB = heapMiBDefault, heapFloorMiB = 0 }: StartSpec): Worker | undefined {
+    if (Object.keys(wanted).length === 0) return undefined
+    heapFloors.set(entry, heapFloorMiB)
+    clearTimeout(refillTimer)
+    refillTimer = setTimeout(refillSpares, spareAfterMs)
+    refillTimer.unref()
+    if (heapMiB !== heapMiBDefault) return undefined
+    const fitting = spares.filter((spare) => spare.heapFloorMiB === heapFloorMiB)
+    const spare = fitting.find((one) => one.entry === entry) ?? fitting[0]
+    spares = spares.filter((other) => other !== spare)
+    return spare?.worker
+  }
+
+  return {
+    open(spec, start, events) {
+      const { heapMiB = heapMiBDefault, heapFloorMiB = 0 } = spec
+      const entry = entryOf(spec.entry)
+      if (spec.placement?.type === 'shared') {
+        const { thread: name } = spec.placement
+        const thread =
+          shared.get(name) ?? new SharedThread(name, newSharedWorker(name, limitsOf(heapMiB, true)), (gone) => forget(name, gone))
+        shared.set(name, thread)
+        return thread.startActor(entry.href, start, events)
+      }
+      if (spec.placement?.type === 'process') return openProcess(entry, start, { heapMiB, heapFloorMiB }, events)
+      const transferList = [start.control, start.host]
+      const newDedicatedWorker = () =>
+        new Worker(isBundle(entry.href) ? bundleEntry : entry, {
+          name: start.address.name,
+          argv: [fileURLToPath(entry)],
+          workerData: start,
+          transferList,
+          ...cleanEnvironment(),
+          resourceLimits: limitsOf(heapMiB, heapFloorMiB > 0),
+        })
+      const spare = takeSpare(spec)
+      const worker = spare ?? withHeapFloor(heapFloorMiB, newDedicatedWorker)
+      spare?.removeAllListeners()
+      spare?.ref()
+      spare?.postMessage({ type: 'start', id: 0, entry: entry.href, start, solo: true } satisfies ToSharedWorker, transferList)
+      worker.on('error', events.error)
+      worker.on('messageerror', events.error)
+      worker.on('exit', (code) => events.exit(code))
+      return { worker, end: () => void worker.terminate() }
+    },
+    get spares() {
+      return spares.length
+    },
+    close() {
+      isClosed = true
+      clearTimeout(refillTimer)
+      void loadingSpare?.terminate()
+      for (const { worker } of spares) void worker.terminate()
+    },
+  }
+}
+
+/** A worker thread that runs several actors. */
+class SharedThread {
+  readonly #name: string
+  readonly #worker: Worker
+  readonly #actors = new Map<number, { readonly name: string; readonly events: WorkerEvents }>()
+  #next = 0
+  /** The actor whose kill required terminating the whole thread. */
+  #culprit: string | undefined
+
+  constructor(name: string, worker: Worker, gone: (thread: SharedThread) => void) {
+    this.#name = name
+    this.#worker = worker
+    worker.on('message', (message: FromSharedWorker) => {
+      if (message.type === 'over') this.#actorExited(message.id, message.code)
+      if (this.#actors.size > 0) return
+      gone(this)
+      void worker.terminate()
+    })
+    worker.on('error', (error) => {
+      for (const { events } of this.#actors.values()) events.error(error)
+    })
+    worker.on('exit', (code) => {
+      gone(this)
+      const why = this.#culprit ? `"${this.#culprit}" did not respond to a kill` : 'the thread exited'
+      const reason: ExitReason = { type: 'killed', message: `its shared thread "${this.#name}" ended: ${why}` }
+      for (const { events } of [...this.#actors.values()]) events.exit(code || 1, reason)
+      this.#actors.clear()
+    })
+  }
+
+  #actorExited(id: number, code: number): void {
+    const actor = this.#actors.get(id)
+    this.#actors.delete(id)
+    actor?.events.exit(code)
+  }
+
+  startActor(entry: string, start: ThreadStart, events: WorkerEvents): WorkerHandle {
+    const id = ++this.#next
+    const { name } = start.address
+    this.#actors.set(id, { name, events })
+    this.#worker.postMessage({ type: 'start', id, entry, start, solo: false } satisfies ToSharedWorker, [start.control, start.host])
+    return {
+      worker: this.#worker,
+      cancel: () => this.#worker.postMessage({ type: 'end', id } satisfies ToSharedWorker),
+      end: () => {
+        if (!this.#actors.has(id) || this.#culprit !== undefined) return
+        this.#culprit = name
+        void this.#worker.terminate()
+      },
+    }
+  }
+}

@@ -1,0 +1,26 @@
+/** Sets up the volumes that are a path on the node. runtime/drivers/node-files.ts decides where such a path is on this machine. */
+import { ownRootOf } from '../runtime/node-layout.js'
+import { runsContainers } from './config.js'
+import type { KubeletParts } from './parts.js'
+import { type PodState, podReference } from './pod-state.js'
+import type { MountedVolume, VolumeContent } from './volumes.js'
+
+/** Where a path that the kubelet reads, such as a local volume's, is on this machine. A pod may have created it through a hostPath. */
+export const locateOnNode = ({ config, volumes }: KubeletParts, path: string): string =>
+  runsContainers(config) ? volumes.locate({ directory: config.directory, path }) : path
+
+export async function setUpHostPath(
+  { config, runtime, volumes, recorder }: KubeletParts,
+  state: PodState,
+  content: Extract<VolumeContent, { type: 'host' }>,
+  readOnly: boolean,
+): Promise<MountedVolume> {
+  const { path, hostType: type, managed = false } = content
+  const access = readOnly || content.readOnly ? { readOnly: true } : { managed }
+  if (!runsContainers(config) || !runtime.prepareHostPath) return { hostPath: await volumes.setUp(path, content), ...access }
+  const onNode = { directory: config.directory, path }
+  const hostPath = await runtime.prepareHostPath(onNode, { type, shared: managed })
+  if (hostPath.startsWith(`${ownRootOf(config.directory)}/`))
+    recorder.event(podReference(state.pod), 'Normal', 'HostPathOnNode', `The hostPath ${path} of this node is stored in ${hostPath}`)
+  return { hostPath, onNode, ...access }
+}

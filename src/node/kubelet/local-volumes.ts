@@ -1,0 +1,59 @@
+/** Sets up local PersistentVolumes, and hostPath ones in Block mode. The runtime checks the path and does the mounting. */
+import type { PersistentVolume, Volume } from '../../api/types/core-v1.js'
+import { codeOf } from '../../base/errors.js'
+import type { LocalVolume } from '../runtime/runtime.js'
+import { firstUser, VolumeError } from './claims.js'
+import { completeResize } from './expansion.js'
+import { locateOnNode } from './host-paths.js'
+import type { KubeletParts } from './parts.js'
+import { type PodState, podReference } from './pod-state.js'
+import type { MountedVolume } from './volumes.js'
+
+export async function setUpLocal(
+  parts: KubeletParts,
+  state: PodState,
+  volume: Volume,
+  persistent: PersistentVolume,
+  path: string,
+): Promise<MountedVolume> {
+  const { runtime, config, recorder } = parts
+  if (!runtime.mountLocal) return { hostPath: path }
+  const { name } = persistent.metadata
+  const { volumeMode, mountOptions = [], local } = persistent.spec ?? {}
+  const block = volumeMode === 'Block'
+  if (block && persistent.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] === 'kubernetes.io/host-path')
+    throw new Error('the provisioner kubernetes.io/host-path makes directories, not block devices. Use a local PersistentVolume')
+  const readOnly = volume.persistentVolumeClaim?.readOnly === true || (!block && mountOptions.includes('ro'))
+  const request: LocalVolume = {
+    name,
+    path: locateOnNode(parts, path),
+    block,
+    readOnly,
+    mountOptions,
+    fsType: local?.fsType || 'ext4',
+    nodeDirectory: config.directory,
+    podUid: state.pod.metadata.uid ?? '',
+  }
+  const { path: hostPath, mounted } = await runtime.mountLocal(request).catch((error: unknown) => {
+    throw VolumeError.at(failedStep(block, codeOf(error)), name, error)
+  })
+  const warn = (reason: string, message: string) => recorder.event(podReference(state.pod), 'Warning', reason, message)
+  if (!block && mountOptions.length > 0 && !mounted)
+    warn('UnsupportedField', `Cannot apply the mountOptions of volume "${name}": not supported by the process runtime; use --runtime oci`)
+  if (readOnly) return { hostPath, mounted, readOnly }
+  const expand = () => completeResize(parts, state.pod, persistent, 'capacity', async () => runtime.expandLocal?.(request))
+  // Changing the group would lock out the pod that came first.
+  const first = firstUser(parts, state, volume)
+  const [wanted, given] = [state, first].map(({ pod }) => pod.spec?.securityContext?.fsGroup)
+  if (!block && wanted !== undefined && wanted !== given) {
+    const has = given === undefined ? 'is used by a pod without one' : `has GID ${given}`
+    warn('AlreadyMountedVolume', `The requested fsGroup is ${wanted}, but the volume ${name} ${has}. The volume may not be shareable.`)
+  }
+  return { hostPath, mounted, expand, managed: wanted === given, shared: first !== state }
+}
+
+function failedStep(block: boolean, code: string | undefined): string {
+  if (block) return code === 'VolumePath' ? 'MapVolume.EvalHostSymlinks' : 'MapVolume.MapBlockVolume'
+  if (code === 'VolumePath') return 'MountVolume.NewMounter initialization'
+  return code === 'MountDevice' ? 'MountVolume.MountDevice' : 'MountVolume.SetUp'
+}

@@ -1,0 +1,19 @@
+/** The scheduler's configuration, from kube-scheduler's flags and KubeSchedulerConfiguration. */
+import type { Election } from '../client/leadership.js'
+import type { ExtenderConfig } from './extenders/extender.js'
+import type { SchedulerProfile } from './profiles.js'
+
+export interface SchedulerConfig {
+  /** Default: one, 'default-scheduler'. */
+  readonly profiles?: readonly SchedulerProfile[]
+  readonly extenders?: readonly ExtenderConfig[]
+  /** 0, the default: decided by the number of nodes. */
+  readonly percentageOfNodesToScore?: number
+  /** Default 1. */
+  readonly podInitialBackoffSeconds?: number
+  /** Default 10. */
+  readonly podMaxBackoffSeconds?: number
+  /** Feature gates that are on though they are off by default. */
+  readonly gatesOn?: readonly string[]
+  readonly election?: Election
+}

@@ -1,0 +1,109 @@
+/**
+ * Exhaustive exploration: runs a small scenario once per interleaving, depth first, like loom and Shuttle's DFS. The runs differ in the
+ * order in which each actor receives its pending messages. The search is bounded by the number of varied decisions and the number of runs,
+ * and the result reports whether a bound cut it short.
+ */
+import { CodedError } from '../base/errors.js'
+import type { Plan } from '../chaos/plan/plan.js'
+import type { Crash } from './crash-watch.js'
+import { type RunEnvironment, runScenario } from './run-scenario.js'
+import type { Scenario } from './scenarios/scenario.js'
+import { createExploration, formatDeviations, ofOneActor, recorded } from './schedule/script.js'
+import type { SimulationResult } from './simulation.js'
+import { hasCrashed } from './tally.js'
+
+export interface ExhaustOptions {
+  readonly scenario: Scenario
+  readonly seed: string
+  readonly mutants?: readonly string[] | undefined
+  /** The number of decisions to vary in each run. Default: 12. */
+  readonly depth?: number
+  /** The maximum number of runs. Default: 1000. */
+  readonly ordersMax?: number
+  readonly onRun?: (run: OrderRun) => void
+}
+
+interface OrderRun {
+  readonly number: number
+  readonly result: SimulationResult
+  /** The interleaving, in the format of `--schedule`. */
+  readonly schedule: string
+}
+
+export interface Exhausted {
+  readonly orders: number
+  /** Whether every interleaving of the first `depth` decisions was run. */
+  readonly complete: boolean
+  /** Whether any run had more than `depth` decisions. */
+  readonly cutShort: boolean
+  /** The first failed run. Exploration stops there. */
+  readonly failed: OrderRun | undefined
+  /** The crashes of the first run that did not fail but had an undeclared one. */
+  readonly crashes?: readonly Crash[]
+  /** The warnings of all runs. */
+  readonly warnings?: readonly string[]
+  /** What could not be injected or observed. Set only if every run was inconclusive. */
+  readonly unchecked?: readonly string[]
+}
+
+const windowMs = 5
+
+/** Returns a plan without faults, so that only the order varies. */
+export function planWithoutFaults(seed: string): Plan {
+  return { name: 'calm', stage: 'any', seed, durationMs: 100, settleMs: 60_000, steps: [], probes: [] }
+}
+
+/** Runs the interleavings. Throws 'InvalidOption' if the scenario does not mark where exploration starts. */
+export async function exhaust(options: ExhaustOptions, environment: RunEnvironment): Promise<Exhausted> {
+  const { scenario, seed, mutants, depth = 12, ordersMax = 1_000, onRun } = options
+  if (!scenario.exhaustible)
+    throw new CodedError(
+      'InvalidOption',
+      `Scenario "${scenario.name}" is too large for exhaustive exploration; use "election", "race" or a scenario file`,
+      {
+        details: { option: 'strategy' },
+      },
+    )
+  let exploring = false
+  const exploration = createExploration({ depth, windowMs, counts: () => exploring, among: ofOneActor })
+  let failed: OrderRun | undefined
+  let complete = false
+  let orders = 0
+  let crashes: readonly Crash[] | undefined
+  let unchecked: readonly string[] | undefined
+  const warnings = new Set<string>()
+  while (!failed && !environment.signal?.aborted) {
+    const schedule = exploration.next()
+    complete = schedule === undefined
+    if (!schedule || orders >= ordersMax) break
+    exploring = false
+    const recording = recorded(schedule.strategy)
+    const explore = (): void => {
+      exploring = true
+    }
+    const request = {
+      scenario,
+      seed,
+      mutants,
+      schedule: { ...schedule, strategy: recording },
+      options: { plan: planWithoutFaults(seed), explore },
+    }
+    const outcome = await runScenario(request, environment)
+    const { result } = outcome
+    if (unchecked?.length !== 0) unchecked = outcome.unchecked
+    if (hasCrashed(result)) crashes ??= result.crashes
+    for (const warning of result.warnings ?? []) warnings.add(warning)
+    const run = { number: ++orders, result, schedule: formatDeviations(recording.deviations) }
+    onRun?.(run)
+    if (!result.ok) failed = run
+  }
+  return {
+    orders,
+    complete,
+    cutShort: exploration.cutShort,
+    failed,
+    ...(crashes && { crashes }),
+    ...(warnings.size > 0 && { warnings: [...warnings] }),
+    ...(unchecked && unchecked.length > 0 && { unchecked }),
+  }
+}

@@ -1,0 +1,53 @@
+/** Adapts the simulated cluster to the FaultTarget interface, so that chaos plans run in virtual time. */
+import type { Clock } from '../base/clock.js'
+import type { ActorEvent, FaultTarget } from '../chaos/fault-target.js'
+import type { TargetActor } from '../chaos/vocabulary.js'
+import type { Transport } from '../client/transport.js'
+import type { Context } from '../kernel/context.js'
+import type { FaultHost } from '../kernel/host.js'
+import { activatingFaults, type SupervisionEvent, type Supervisor, type TreeNode } from '../kernel/supervision/supervisor.js'
+import type { StoreProtocol } from '../store/protocol.js'
+
+export interface SimFaultTargetOptions {
+  readonly context: Context
+  readonly clock: Clock
+  readonly supervisor: Supervisor
+  readonly faults: FaultHost
+  readonly transport: Transport
+  /** Subscribes to the events of all supervisors. */
+  readonly onSupervision: (listener: (event: SupervisionEvent) => void) => { cancel(): void }
+}
+
+/** Timeout of the status call that finds the store leader. */
+const statusTimeoutMs = 100
+
+export function createSimFaultTarget({ context, clock, supervisor, faults, transport, onSupervision }: SimFaultTargetOptions): FaultTarget {
+  return {
+    name: 'sim',
+    clock,
+    faults: activatingFaults(faults, supervisor),
+    transport,
+    actors: () => actorsOf(supervisor.tree()),
+    async leader() {
+      for (const { name, role } of actorsOf(supervisor.tree())) {
+        if (role !== 'store-replica') continue
+        const pending = context.actor<StoreProtocol>(name).call('status', {}, { timeoutMs: statusTimeoutMs })
+        const status = await pending.catch(() => undefined)
+        if (status?.role === 'leader') return status.name
+      }
+      return undefined
+    },
+    kill: (actor, message) => void supervisor.kill(actor, message),
+    onEvent: (listener) =>
+      onSupervision(({ type, name, reason }) => {
+        if (type !== 'running' && type !== 'ended' && type !== 'degraded') return
+        const event: ActorEvent = { type, actor: name, ...(reason ? { reason: `${reason.type}: ${reason.message}` } : {}) }
+        listener(event)
+      }),
+  }
+}
+
+function actorsOf(node: TreeNode): TargetActor[] {
+  if (node.type === 'worker') return [{ name: node.name, role: node.role ?? '', running: node.state === 'running' }]
+  return node.children.flatMap(actorsOf)
+}

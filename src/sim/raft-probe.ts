@@ -1,0 +1,36 @@
+/**
+ * Gives scenarios direct access to the store's Raft members, bypassing actor messages. A scenario can observe each member's state after
+ * every round, in order, and propose membership changes.
+ */
+import type { StorePorts } from '../store/actor.js'
+
+type RaftProbe = NonNullable<StorePorts['probe']>
+export type RaftView = Parameters<RaftProbe['observe']>[0]
+export type MemberChange = Parameters<Parameters<RaftProbe['opened']>[1]>[0]
+
+export interface RaftInspector {
+  /** Calls the listener with every later view that has changed. `life` counts the member's starts. */
+  onView(listener: (view: RaftView, life: number) => void): void
+  /** Proposes a membership change on the member with this id. Returns false if the member is not the leader. */
+  change(id: number, change: MemberChange): boolean
+  /** The port to pass to the replicas. */
+  readonly probe: RaftProbe
+}
+
+export function createRaftInspector(): RaftInspector {
+  const lives = new Map<number, { life: number; change: (change: MemberChange) => boolean }>()
+  const listeners: ((view: RaftView, life: number) => void)[] = []
+  return {
+    onView: (listener) => void listeners.push(listener),
+    change: (id, change) => lives.get(id)?.change(change) ?? false,
+    probe: {
+      opened: (id, change) => void lives.set(id, { life: (lives.get(id)?.life ?? 0) + 1, change }),
+      get watched() {
+        return listeners.length > 0
+      },
+      observe(view) {
+        for (const listener of listeners) listener(view, lives.get(view.id)?.life ?? 0)
+      },
+    },
+  }
+}

@@ -1,0 +1,93 @@
+/** Runs one scenario in one simulated cluster and collects what it reports. Every kind of exploration goes through here. */
+import { type CodedError, codeOf } from '../base/errors.js'
+import type { LogRecord } from '../base/log.js'
+import type { Plan } from '../chaos/plan/plan.js'
+import type { ChaosResult } from '../chaos/result.js'
+import type { HostObserver } from '../kernel/recording.js'
+import type { TraceRecorder } from '../trace/recorder.js'
+import type { Scenario, ScenarioOptions } from './scenarios/scenario.js'
+import type { Schedule } from './schedule/strategy.js'
+import { type SimulateOptions, type SimulationResult, simulate } from './simulation.js'
+import type { Turn } from './timeline.js'
+
+/** The parts of a run that are not plain data. The caller supplies them. */
+export interface RunEnvironment {
+  readonly turn: Turn
+  readonly signal?: AbortSignal | undefined
+  readonly manyListeners?: SimulateOptions['manyListeners']
+  readonly onLog?: (record: LogRecord) => void
+  readonly trace?: TraceRecorder
+  /** See SimulateOptions.drive. */
+  readonly drive?: SimulateOptions['drive']
+  /** A loaded user scenario, which overrides the one that the spec names. */
+  readonly scenario?: Scenario | undefined
+}
+
+export interface ScenarioRun {
+  readonly scenario: Scenario
+  readonly seed: string
+  readonly mutants?: readonly string[] | undefined
+  readonly schedule?: Schedule | undefined
+  readonly observer?: HostObserver | undefined
+  readonly wrapBinding?: SimulateOptions['wrapBinding']
+  /** Overrides the scenario's cluster settings for this run. */
+  readonly settings?: Pick<SimulateOptions, 'nodes' | 'wire'> | undefined
+  readonly options?: Partial<ScenarioOptions> | undefined
+}
+
+export interface ScenarioOutcome {
+  readonly result: SimulationResult
+  /** The plan that ran. Absent if the scenario has fixed faults. */
+  readonly plan?: Plan | undefined
+  /** The plan's result. Absent if the plan did not finish. */
+  readonly chaos?: ChaosResult | undefined
+  /** Set if the plan does not fit the running actors (code 'InvalidPlan'). */
+  readonly refused?: CodedError | undefined
+  /** See ScenarioOptions.onJudged. Absent if no history was checked. */
+  readonly judged?: number | undefined
+  /** See ScenarioOptions.onUnchecked. */
+  readonly unchecked: readonly string[]
+}
+
+/** Runs the scenario. Never rejects. */
+export async function runScenario(request: ScenarioRun, { scenario: _, ...environment }: RunEnvironment): Promise<ScenarioOutcome> {
+  const { scenario, seed, mutants, schedule, observer, wrapBinding, settings, options } = request
+  let plan: Plan | undefined
+  let chaos: ChaosResult | undefined
+  let judged: number | undefined
+  let refused: CodedError | undefined
+  const unchecked = new Set<string>()
+  const onUnchecked = (reason: string): void => void unchecked.add(reason)
+  const { nodes, replicas } = scenario
+  const cluster = {
+    topology: scenario.topology,
+    ...(nodes === undefined ? {} : { nodes }),
+    ...(replicas === undefined ? {} : { replicas }),
+    ...scenario.settings?.(seed),
+    ...settings,
+    own: scenario.own?.(onUnchecked),
+    expectedCrashes: scenario.expectedCrashes,
+  }
+  const onPlan = (one: Plan): void => {
+    plan = one
+    options?.onPlan?.(one)
+  }
+  const onResult = (one: ChaosResult): void => {
+    chaos = one
+    // The user chose no particular step of a random plan, so it is enough that one took effect.
+    if (one.verdict.outcome === 'inconclusive' && (options?.plan || one.steps.every(({ hits }) => hits === 0)))
+      for (const reason of one.verdict.reasons) onUnchecked(reason)
+    options?.onResult?.(one)
+  }
+  const onChecked = (operations: number): void => {
+    judged = operations
+    options?.onChecked?.(operations)
+  }
+  const result = await simulate({ seed, ...cluster, mutants, schedule, observer, wrapBinding, ...environment }, (sim) =>
+    scenario.run(sim, { seed, mutants, ...options, onPlan, onResult, onChecked, onUnchecked }).catch((error: unknown) => {
+      if (codeOf(error) === 'InvalidPlan') refused = error as CodedError
+      throw error
+    }),
+  )
+  return { result, plan, chaos, judged, unchecked: [...unchecked], refused }
+}

@@ -1,0 +1,122 @@
+/**
+ * Runs a scenario's workload against the Kubernetes API under faults, and checks the result. The invariants are checked on every change in
+ * the store, from the first revision. After the faults, the cluster must converge. A directed run must also end in the same state as the
+ * reference run.
+ */
+import { sleep } from '../../base/clock.js'
+import { CodedError } from '../../base/errors.js'
+import { programmingErrorOf } from '../../base/programming-error.js'
+import { groupKindOf } from '../../chaos/invariants/cluster-state.js'
+import type { Invariant } from '../../chaos/invariants/invariant.js'
+import { kubernetesInvariants } from '../../chaos/invariants/kubernetes/catalog.js'
+import { defaultMask, type EndStateMask, sameEndState } from '../../chaos/invariants/kubernetes/same-end-state.js'
+import { createMonitor, type Monitor } from '../../chaos/invariants/monitor.js'
+import type { ObjectEvent } from '../../chaos/invariants/observed.js'
+import type { Violation } from '../../chaos/invariants/violation.js'
+import { runPlan } from '../../chaos/nemesis.js'
+import { randomPlan } from '../../chaos/plan/random-plan.js'
+import type { ChaosEvent } from '../../chaos/result.js'
+import type { WorkloadOptions } from '../../chaos/workload.js'
+import type { ScenarioContext } from '../scenario-context.js'
+import { observeObjects } from './observer.js'
+import { mustHold, mustPass, type ScenarioOptions } from './scenario.js'
+
+export interface CheckedScenario {
+  /** The workload. It starts together with the faults. */
+  readonly work: (sim: ScenarioContext) => Promise<void>
+  /** Waits for the desired state, after the workload and the faults have ended. */
+  readonly converged?: (sim: ScenarioContext) => Promise<void>
+  /** The period in which random faults start. */
+  readonly faultsMs: number
+  /** A background client that writes during the faults. Directed runs omit it. */
+  readonly workload: WorkloadOptions | false
+  /** Invariants to check in addition to the Kubernetes catalog. */
+  readonly invariants?: readonly Invariant[]
+  /** Kinds and paths to ignore in the comparison with the reference run, in addition to the default mask. */
+  readonly mask?: Partial<EndStateMask>
+  /** Whether every run must become idle. Directed runs always must. */
+  readonly mustBecomeIdle?: boolean
+}
+
+/** The cluster is idle after this long without a write to an unmasked kind. */
+const idleMs = 3_000
+const idleWithinMs = 120_000
+const pollMs = 100
+
+/** Runs the scenario. Rejects with code 'Violated' if a check fails. */
+export async function runChecked(sim: ScenarioContext, options: ScenarioOptions, scenario: CheckedScenario): Promise<void> {
+  const { clock } = sim.context
+  const { reference, onEnd } = options
+  const { invariants = [], mask = {}, mustBecomeIdle = false } = scenario
+  const whole: EndStateMask = {
+    kinds: new Set([...defaultMask.kinds, ...(mask.kinds ?? [])]),
+    paths: [...defaultMask.paths, ...(mask.paths ?? [])],
+  }
+  const monitor = createMonitor({
+    invariants: [...kubernetesInvariants, ...invariants, ...(reference ? [sameEndState(reference, whole)] : [])],
+  })
+  let lastChangeAt = 0
+  observeObjects(sim, (event) => {
+    recordViolations(sim, monitor.observe(event))
+    if (isUnmasked(event, whole)) lastChangeAt = clock.monotonic()
+  })
+  const plan = options.plan ?? generatePlan(sim, options, scenario.faultsMs)
+  options.onPlan?.(plan)
+  const directed = reference !== undefined || onEnd !== undefined
+  options.explore?.()
+  const working = scenario.work(sim)
+  // A programming error in the workload ends the run at once. Other failures wait for the plan's verdict, which often explains them.
+  working.catch((error: unknown) => programmingErrorOf(error) && sim.context.crash(error))
+  const result = await runPlan(sim.faultTarget, plan, {
+    workload: directed ? false : scenario.workload,
+    onEvent: (event) => recordViolations(sim, observeFault(monitor, event, clock.monotonic())),
+  })
+  options.onResult?.(result)
+  mustPass(result)
+  await working
+  await scenario.converged?.(sim)
+  if (mustBecomeIdle || directed) await awaitIdle(sim, monitor, () => lastChangeAt)
+  recordViolations(sim, monitor.finish())
+  mustHold(monitor.violations)
+  onEnd?.(monitor.cluster.everything())
+}
+
+function generatePlan({ faultTarget }: ScenarioContext, { seed, draw = randomPlan }: ScenarioOptions, durationMs: number) {
+  return draw({ seed, stage: 'sim', actors: faultTarget.actors(), durationMs })
+}
+
+function isUnmasked({ object }: ObjectEvent, { kinds }: EndStateMask): boolean {
+  return !kinds.has(groupKindOf(object))
+}
+
+/** Waits until the cluster is idle. */
+async function awaitIdle({ context: { clock } }: ScenarioContext, monitor: Monitor, lastChangeAt: () => number): Promise<void> {
+  const deadline = clock.monotonic() + idleWithinMs
+  while (clock.monotonic() < lastChangeAt() + idleMs) {
+    if (clock.monotonic() > deadline) {
+      // Prefer a violation, which explains the endless writes better.
+      mustHold(monitor.violations)
+      throw new CodedError(
+        'Violated',
+        `the cluster did not become idle: it is still writing ${idleWithinMs / 1000} s after the faults ended`,
+      )
+    }
+    await sleep(clock, pollMs)
+  }
+}
+
+/** Records violations in the trace at the time they are detected. */
+function recordViolations(sim: ScenarioContext, violations: readonly Violation[]): void {
+  for (const violation of violations) sim.violated(violation)
+}
+
+function observeFault(monitor: Monitor, event: ChaosEvent, timeMs: number): readonly Violation[] {
+  if (event.type === 'injected') return monitor.observe({ type: 'FAULT', id: event.id, phase: 'begin', timeMs })
+  if (event.type === 'healed') return monitor.observe({ type: 'FAULT', id: event.id, phase: 'end', timeMs })
+  // A crash counts as a fault until the actor runs again.
+  if (event.type === 'actor' && event.event === 'ended')
+    return monitor.observe({ type: 'FAULT', id: `down/${event.actor}`, phase: 'begin', timeMs })
+  if (event.type === 'actor' && event.event === 'running')
+    return monitor.observe({ type: 'FAULT', id: `down/${event.actor}`, phase: 'end', timeMs })
+  return []
+}

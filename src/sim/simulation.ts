@@ -1,0 +1,254 @@
+/** Starts a simulated cluster on one thread, under one seed, and runs a scenario against it. */
+
+import type { ApiServerSettings } from '../apiserver/protocol.js'
+import { messageOf } from '../base/errors.js'
+import type { LogRecord } from '../base/log.js'
+import { createRandom } from '../base/random.js'
+import { type ComponentSettings, resolveOptions, withComponents } from '../cluster/config/options.js'
+import { replicaNames, topology } from '../cluster/topology/topology.js'
+import type { StartSpec } from '../kernel/host.js'
+import type { HostObserver } from '../kernel/recording.js'
+import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
+import { createSupervisor, type SupervisionEvent } from '../kernel/supervision/supervisor.js'
+import { describe } from '../trace/describe.js'
+import type { TraceHeader, TracePresentation } from '../trace/event.js'
+import type { TraceRecorder } from '../trace/recorder.js'
+import { createSimulatedPorts, type SimulatedPorts } from './behaviours.js'
+import { type Crash, createCrashWatch, type ExpectedCrash, givingUpOf } from './crash-watch.js'
+import { type ActorBinding, createSimHost, type SimHost } from './host.js'
+import { createWire, type WireSettings } from './link.js'
+import { loadComponents } from './mutants/load.js'
+import { bindOwnActor, type OwnActor, withOwnActors } from './own-actor.js'
+import { createScenarioContext, type ScenarioContext, scenarioActorName } from './scenario-context.js'
+import type { Schedule } from './schedule/strategy.js'
+import { withSettings } from './settings.js'
+import { createTimeline, type Timeline, type Turn } from './timeline.js'
+
+export interface SimulateOptions {
+  readonly seed: string
+  /** Schedules a callback after all pending promise callbacks. On Node, this is setImmediate. */
+  readonly turn: Turn
+  /** Ends the run early, as a failure. */
+  readonly signal?: AbortSignal | undefined
+  readonly nodes?: number
+  readonly replicas?: number
+  /** Default 1. */
+  readonly apiServers?: number
+  /** Overrides the settings of the store replicas. */
+  readonly store?: Readonly<Record<string, unknown>> | undefined
+  /** Overrides the settings of the API server (apiserver/protocol.ts). */
+  readonly apiServer?: ApiServerSettings | undefined
+  /** The settings that upstream's component flags control (cluster/config/settings.ts). */
+  readonly components?: ComponentSettings | undefined
+  /** Overrides the message latencies. */
+  readonly wire?: WireSettings | undefined
+  /** The names of planted bugs to enable. Default: none. */
+  readonly mutants?: readonly string[] | undefined
+  /**
+   * The part of the cluster to start: all of it (the default), the store and an API server, only the store, or only the scenario's own
+   * actors.
+   */
+  readonly topology?: 'cluster' | 'api' | 'store' | 'none'
+  /** See Platform.manyListeners. */
+  readonly manyListeners?: ((signal: AbortSignal) => void) | undefined
+  readonly onLog?: (record: LogRecord) => void
+  /** Orders the events that are due at about the same time. Default: time order. */
+  readonly schedule?: Schedule | undefined
+  /** Records every message, lifecycle event and violation. */
+  readonly trace?: TraceRecorder
+  /** The scenario's own actors. */
+  readonly own?: readonly OwnActor[] | undefined
+  /** See createCrashWatch(). */
+  readonly expectedCrashes?: readonly ExpectedCrash[] | undefined
+  /** Observes the run (observer.ts). It is ignored if `trace` is set. */
+  readonly observer?: HostObserver | undefined
+  /** Wraps an actor's binding, for example to get hold of its instance. */
+  readonly wrapBinding?: ((spec: StartSpec, binding: ActorBinding) => ActorBinding) | undefined
+  /** Replaces the default event loop, for the stepper. The run ends when it resolves. */
+  readonly drive?: ((simulation: DrivenSimulation) => Promise<void>) | undefined
+}
+
+/** The simulation as `drive` sees it. */
+export interface DrivenSimulation {
+  readonly timeline: Timeline
+  readonly host: SimHost
+  /** Returns the scenario's context, or undefined until the cluster has started. */
+  scenarioContext(): ScenarioContext | undefined
+  /** Returns the outcome, or undefined while the scenario is running. */
+  over(): { readonly ok: boolean; readonly message: string } | undefined
+}
+
+export interface SimulationResult {
+  readonly seed: string
+  readonly ok: boolean
+  /** The reason for the failure. Empty if the run passed. */
+  readonly message: string
+  /** A hash of every event. Within one version of Troupe, the same seed gives the same hash. */
+  readonly hash: string
+  readonly events: number
+  readonly virtualMs: number
+  /** The actors that crashed. Kills are not listed. Absent if there were none. */
+  readonly crashes?: readonly Crash[]
+  /** Problems that do not affect the outcome, such as a supervisor that gave up. Absent if there are none. */
+  readonly warnings?: readonly string[]
+}
+
+/** A run fails if it takes longer than this in virtual time. */
+const virtualMsMax = 30 * 60_000
+const eventsMax = 5_000_000
+
+/** The start time of every simulation, in milliseconds since 1970. */
+export const simulatedEpochMs = 1_767_225_600_000
+
+export function simulationHeader(seed: string, presentation?: TracePresentation): TraceHeader {
+  return { troupeTrace: 1, source: 'simulation', epochMs: simulatedEpochMs, seed, ...presentation }
+}
+
+/** Runs the scenario. Never rejects: failures are reported in the result. */
+export async function simulate(options: SimulateOptions, scenario: (sim: ScenarioContext) => Promise<void>): Promise<SimulationResult> {
+  const components = await loadComponents(options.mutants)
+  const timeline = createTimeline(options)
+  const ports = createSimulatedPorts(timeline, components)
+  const { onLog, trace } = options
+  const watch = createCrashWatch(options.expectedCrashes)
+  const warnings = new Set<string>()
+  const fail = (message: string): void => {
+    over ??= { ok: false, message }
+  }
+  const host = createSimHost({
+    timeline,
+    wire: createWire(timeline, options.wire),
+    manyListeners: options.manyListeners,
+    bind(spec) {
+      const binding = bindOwnActor(spec, options.own) ?? ports.bind(spec)
+      return options.wrapBinding?.(spec, binding) ?? binding
+    },
+    onExit({ name }, reason) {
+      // In a simulation, only an injected fault makes an actor hang or run out of memory.
+      if (over || reason.type !== 'crashed') return
+      const { message, programmingError } = reason
+      if (name === scenarioActorName) return fail(programmingError ? `${message}\n  ${programmingError}` : message)
+      const failure = watch.exited(name, reason)
+      if (failure !== undefined) fail(failure)
+    },
+    ...(onLog ? { onLog } : {}),
+    // The teardown is not part of the trace.
+    ...(trace ? { trace: { describe, stage: (event) => (over ? undefined : trace.stage(event)) } } : {}),
+    ...(!trace && options.observer ? { trace: options.observer } : {}),
+  })
+  let over: { readonly ok: boolean; readonly message: string } | undefined
+  let sim: ScenarioContext | undefined
+  start({ timeline, host, ports, warn: (text) => void warnings.add(text) }, options, (own) => scenario((sim = own))).then(
+    () => {
+      over ??= { ok: true, message: '' }
+    },
+    (error) => fail(messageOf(error)),
+  )
+  if (options.drive) await options.drive({ timeline, host, scenarioContext: () => sim, over: () => over })
+  else await timeline.run(() => over !== undefined || options.signal?.aborted === true, { virtualMs: virtualMsMax, events: eventsMax })
+  over ??= {
+    ok: false,
+    message: `the scenario did not end${options.drive || options.signal?.aborted ? '' : `: ${whyUnfinished(timeline)}`}`,
+  }
+  const crashes = watch.crashes()
+  const { ok, message } = over
+  if (!ok) trace?.mark('violation', timeline.clock.monotonic(), 'cluster', message)
+  const result = {
+    seed: options.seed,
+    ok,
+    message,
+    hash: timeline.hash(),
+    events: timeline.events,
+    virtualMs: Math.round(timeline.clock.monotonic()),
+    ...(crashes.length > 0 && { crashes }),
+    ...(warnings.size > 0 && { warnings: [...warnings] }),
+  }
+  // A sweep runs many simulations on one thread, so pending work must not keep this one in memory.
+  host.close()
+  await new Promise<void>(options.turn)
+  return result
+}
+
+function whyUnfinished(timeline: Timeline): string {
+  if (timeline.events >= eventsMax) return `it reached the limit of ${eventsMax} events`
+  const advice = 'A simulation does not wait for real timers or I/O.'
+  if (timeline.upcoming().candidates.length === 0) return `it is still waiting, and no message or timer is left. ${advice}`
+  return `it reached the limit of ${virtualMsMax / 60_000} virtual minutes. ${advice}`
+}
+
+interface Parts {
+  readonly timeline: Timeline
+  readonly host: SimHost
+  readonly ports: SimulatedPorts
+  readonly warn: (text: string) => void
+}
+
+async function start(
+  { timeline, host, ports, warn }: Parts,
+  options: SimulateOptions,
+  scenario: (sim: ScenarioContext) => Promise<void>,
+): Promise<void> {
+  const { seed, nodes = 3, replicas = 3, apiServers = 1, onLog } = options
+  const listeners = new Set<(event: SupervisionEvent) => void>()
+  // A store-only run tests elections, and the fast profile produces more of them.
+  const raftProfile = options.topology === 'store' ? 'fast' : 'default'
+  const plain = resolveOptions({ name: 'sim', nodes, replicas, runtime: 'sim', raftProfile })
+  const settings = options.components ? withComponents(plain, options.components) : plain
+  const whole = topology(settings, { directory: '/sim', pki: noPki, port: 6443, morePorts: range(6444, apiServers - 1), runtimeSocket: '' })
+  const configured = withSettings(whole, ({ role }) =>
+    role === 'store-replica' ? options.store : role === 'apiserver' ? options.apiServer : undefined,
+  )
+  const supervisor = createSupervisor(withOwnActors(partOf(configured, options.topology ?? 'cluster'), options.own), {
+    host,
+    clock: timeline.clock,
+    random: createRandom(`${seed}/supervisor`),
+    onEvent: (event) => {
+      const { at, type, name, incarnation, reason } = event
+      onLog?.({ at, level: 'info', actor: 'supervisor', message: `${name} ${type}`, fields: { incarnation, reason: reason?.message } })
+      const gaveUp = givingUpOf(event)
+      if (gaveUp) warn(gaveUp)
+      for (const listener of [...listeners]) listener(event)
+    },
+  })
+  await supervisor.start()
+  await scenario(
+    await createScenarioContext(host, supervisor, {
+      replicas: replicaNames(replicas),
+      ports,
+      warn,
+      onSupervision: (listener) => {
+        listeners.add(listener)
+        return { cancel: () => void listeners.delete(listener) }
+      },
+      traced: options.trace !== undefined,
+      mark: (kind, name, detail, at = timeline.clock.monotonic()) => options.trace?.mark(kind, at, name, detail),
+    }),
+  )
+}
+
+const range = (first: number, count: number): number[] => Array.from({ length: count }, (_, i) => first + i)
+
+/** The top-level supervisors that each part of the cluster needs. Undefined means all of them. */
+const groups: Readonly<Record<NonNullable<SimulateOptions['topology']>, readonly string[] | undefined>> = {
+  cluster: undefined,
+  api: ['store', 'api'],
+  store: ['store'],
+  none: [],
+}
+
+/** Returns the tree with only those supervisors. */
+function partOf(whole: SupervisorSpec, topology: NonNullable<SimulateOptions['topology']>): SupervisorSpec {
+  const names = groups[topology]
+  return names ? { ...whole, children: whole.children.filter((child) => child.type === 'supervisor' && names.includes(child.name)) } : whole
+}
+
+/** The simulator checks no certificates. The service account key only has to be the same for all API servers. */
+const noPki = {
+  caCertificate: 'simulated',
+  caKey: '',
+  serverCertificate: '',
+  serverKey: '',
+  adminCertificate: '',
+  adminKey: '',
+  serviceAccountKey: 'simulated',
+}

@@ -1,0 +1,96 @@
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import t from 'tap'
+import { contentHash } from '../../src/cli/container/image.js'
+import { packageFiles } from '../../src/cli/container/package-files.js'
+
+/** Outside the checkout, whose own node_modules would be found. */
+function scratch(t): string {
+  const directory = mkdtempSync(join(tmpdir(), 'troupe-layouts-'))
+  t.teardown(() => rmSync(directory, { recursive: true }))
+  return directory
+}
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(path), { recursive: true })
+  writeFileSync(path, text)
+}
+
+/** A package whose export is its id, followed by those of its dependencies. */
+function addPackage(directory: string, id: string, needs: string[] = [], more = {}): string {
+  const dependencies = Object.fromEntries(needs.map((name) => [name, '*']))
+  const main = id === 'troupe' ? 'dist/src/index.js' : 'index.js'
+  write(join(directory, 'package.json'), JSON.stringify({ name: id, dependencies, exports: `./${main}`, ...more }))
+  write(join(directory, main), `module.exports = ['${id}', ${needs.map((name) => `require('${name}')`)}]`)
+  if (id === 'troupe')
+    for (const file of ['dist/actors/a.cjs', 'dist/actors/a.cjs.code', 'dist/test/a.js', 'src/a.ts']) write(join(directory, file), '')
+  return directory
+}
+
+function link(from: string, name: string, to: string): void {
+  mkdirSync(dirname(join(from, name)), { recursive: true })
+  symlinkSync(to, join(from, name), 'junction')
+}
+
+const native = { optionalDependencies: { native: '*' } }
+
+/** Each returns the directory of Troupe, which needs @s/a and b@1. @s/a needs b@2, and both versions of b need c. */
+const layouts = {
+  hoisted(root: string, troupe = join(root, 'node_modules/troupe')) {
+    const modules = join(root, 'node_modules')
+    addPackage(join(modules, '@s/a'), 'a', ['b'], native)
+    addPackage(join(modules, '@s/a/node_modules/b'), 'b2', ['c'])
+    addPackage(join(modules, 'b'), 'b1', ['c'])
+    for (const name of ['c', 'native', 'unrelated']) addPackage(join(modules, name), name)
+    write(join(modules, 'c/build/c.node'), '')
+    return addPackage(troupe, 'troupe', ['@s/a', 'b'])
+  },
+  checkout: (root: string) => layouts.hoisted(root, root),
+  pnpm(root: string) {
+    const modulesOf = (id: string) => join(root, 'node_modules/.pnpm', id, 'node_modules')
+    const add = (id: string, name: string, needs = {}) => {
+      for (const [other, path] of Object.entries(needs)) link(modulesOf(id), other, path)
+      return addPackage(join(modulesOf(id), name), id, Object.keys(needs), id === 'a' ? native : {})
+    }
+    const c = add('c', 'c')
+    link(
+      join(root, 'node_modules'),
+      'troupe',
+      add('troupe', 'troupe', { '@s/a': add('a', '@s/a', { b: add('b2', 'b', { c }) }), b: add('b1', 'b', { c }) }),
+    )
+    return join(root, 'node_modules/troupe')
+  },
+}
+
+t.test('every way of installing gives the same image, in which each package finds its own dependencies', async (t) => {
+  const root = scratch(t)
+  const lists = Object.entries(layouts).map(([name, create]) => packageFiles(create(join(root, name))))
+  t.equal(new Set(lists.map((files) => contentHash(files, ''))).size, 1)
+  for (const [target, source] of lists[2]) cpSync(source, join(root, 'image', target))
+  const loaded = execFileSync(process.execPath, ['-p', 'JSON.stringify(require("./dist/src/index.js"))'], { cwd: join(root, 'image') })
+  t.same(JSON.parse(loaded), ['troupe', ['a', ['b2', ['c']]], ['b1', ['c']]])
+  t.same(
+    [...lists[1].keys()].filter((path) => /native|unrelated|\.node$|\.code$|^src|test/.test(path)),
+    [],
+  )
+})
+
+t.test("the tag follows the code and the base image, and not the host's code cache", async (t) => {
+  const root = layouts.checkout(scratch(t))
+  const hash = (base = '') => contentHash(packageFiles(root), base)
+  const before = hash()
+  write(join(root, 'dist/actors/a.cjs.code'), 'another Node')
+  t.equal(hash(), before)
+  t.not(hash('sha256:1'), before)
+  write(join(root, 'node_modules/c/index.js'), 'changed')
+  t.not(hash(), before)
+})
+
+t.test('a missing dependency is named', async (t) => {
+  t.throws(() => packageFiles(addPackage(scratch(t), 'troupe', ['absent'])), {
+    code: 'RuntimeUnavailable',
+    message: /"absent", which troupe needs/,
+  })
+})

@@ -1,0 +1,44 @@
+/** The options table of docs/reference/configuration.md is generated from cluster-options.ts. UPDATE=1 rewrites it. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import t from 'tap'
+import { clusterOptions } from '../../src/cluster/config/cluster-options.js'
+import { entriesOf } from '../../src/cluster/config/option-table.js'
+
+const page = new URL('../../../docs/reference/configuration.md', import.meta.url)
+const source = readFileSync(new URL('../../../src/cluster/config/cluster-options.ts', import.meta.url), 'utf8')
+const header = '| Option | Flag | In the file | Meaning |\n|---|---|---|---|\n'
+
+const comments = [...source.matchAll(/^ {2}\/\*\*((?:(?!\*\/).)*)\*\/\n {2}(\w+): option\(/gms)].map(([, text, name]) => ({
+  name,
+  text: text.replace(/\n +\*/g, '').trim(),
+}))
+
+function commentOf(path) {
+  const found = comments.filter(({ name }) => name === path.at(-1))
+  if (found.length !== 1) throw new Error(`${path.join('.')} needs one doc comment, and a name that no other option has`)
+  return found[0].text
+}
+
+function row({ path, option }) {
+  const meaning = commentOf(path).replace(/docs\/(\w+\/([\w-]+)\.md)/g, '[$2](../$1)')
+  const flag = option.flag ? `\`${option.flag.split(' ')[0]}\`` : ''
+  const inFile = option.inFile?.expected.replace(' of at least 0', '') ?? 'no'
+  return `| \`${path.join('.')}\` | ${flag} | ${inFile} | ${meaning} |\n`
+}
+
+t.test('the page lists every option', async (t) => {
+  const [before, rest] = readFileSync(page, 'utf8').split(header)
+  const expected = before + header + entriesOf(clusterOptions).map(row).join('') + rest.replace(/^(\|.*\n)*/, '')
+  if (process.env['UPDATE']) writeFileSync(page, expected)
+  t.equal(readFileSync(page, 'utf8'), expected, 'run with UPDATE=1 to regenerate the page')
+})
+
+t.test("an option's doc comment states its default", async (t) => {
+  for (const { path, option } of entriesOf(clusterOptions))
+    if (option.default !== undefined) t.match(commentOf(path), option.default.toLocaleString('en'), path.join('.'))
+})
+
+t.test('every option that is plain data has a flag with help, or consists of such options', async (t) => {
+  for (const { path, option } of entriesOf(clusterOptions))
+    if (option.inFile && !option.fields) t.ok(option.flag && option.help, path.join('.'))
+})

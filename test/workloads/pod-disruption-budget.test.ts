@@ -1,0 +1,134 @@
+/** Conformance tests for PodDisruptionBudgets. Each test is named after the upstream test that it follows. */
+import t from 'tap'
+import { ApiError } from '../../src/api/meta/status.js'
+import type { PodDisruptionBudget } from '../../src/api/types/policy-v1.js'
+import { events, podDisruptionBudgets, pods, replicaSets, resourceType } from '../../src/client/resources.js'
+import { type Hand, playWorkload } from '../support/workload-world.js'
+import { checkCollection, namespace, podsOf, podsReady, template } from './common.js'
+
+const labels = { foo: 'bar' }
+const selector = 'foo=bar'
+const controllers = ['disruption-controller', 'replicaset-controller'] as const
+const evictions = resourceType('v1', 'pods', 'Eviction')
+
+const budget = (spec: Partial<PodDisruptionBudget['spec']>): PodDisruptionBudget => ({
+  apiVersion: 'policy/v1',
+  kind: 'PodDisruptionBudget',
+  metadata: { name: 'foo', namespace, labels },
+  spec: { selector: { matchLabels: labels }, ...spec },
+})
+const replicas = ({ client }: Hand, count: number) =>
+  client.create(replicaSets, {
+    apiVersion: 'apps/v1',
+    kind: 'ReplicaSet',
+    metadata: { name: 'rs', namespace },
+    spec: { replicas: count, selector: { matchLabels: { app: 'rs' } }, template: template({ ...labels, app: 'rs' }) },
+  })
+const statusOf = async ({ client }: Hand) => (await client.get(podDisruptionBudgets, 'foo', { namespace })).status
+const allowed = (hand: Hand, count: number) =>
+  hand.until(`${count} disruptions are allowed`, async () => {
+    const found = await hand.client.get(podDisruptionBudgets, 'foo', { namespace })
+    return found.status?.observedGeneration === found.metadata.generation && (found.status?.disruptionsAllowed ?? 0) === count
+  })
+
+/** Evicts the first Pod that is not terminating. Returns the API error if the eviction is rejected. */
+async function evict(hand: Hand): Promise<ApiError | undefined> {
+  const name = (await podsOf(hand, selector)).find(({ metadata }) => !metadata.deletionTimestamp)?.metadata.name ?? ''
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } }
+  return hand.client.create(evictions, eviction, { name, subresource: 'eviction' }).then(
+    () => undefined,
+    (error: unknown) => {
+      if (error instanceof ApiError) return error
+      throw error
+    },
+  )
+}
+
+t.test('PodDisruptionBudget: block an eviction until the PDB is updated to allow it', async (t) => {
+  await playWorkload({ controllers }, async (hand) => {
+    await replicas(hand, 3)
+    await podsReady(hand, selector, 3)
+    await hand.client.create(podDisruptionBudgets, budget({ minAvailable: 3 }))
+    await hand.until('the budget counts its pods', async () => (await statusOf(hand))?.currentHealthy === 3)
+    t.match((await evict(hand))?.status, {
+      code: 429,
+      reason: 'TooManyRequests',
+      message: "Cannot evict pod as it would violate the pod's disruption budget.",
+      details: { causes: [{ reason: 'DisruptionBudget', message: 'The disruption budget foo needs 3 healthy pods and has 3 currently' }] },
+    })
+    await hand.client.patch(podDisruptionBudgets, 'foo', 'merge', { spec: { minAvailable: 2 } }, { namespace })
+    await allowed(hand, 1)
+    t.equal(await evict(hand), undefined, 'one eviction is allowed')
+    t.equal((await evict(hand))?.status.code, 429, 'a second eviction is rejected')
+    await podsReady(hand, selector, 3)
+    await allowed(hand, 1)
+    await hand.client.patch(podDisruptionBudgets, 'foo', 'merge', { spec: { minAvailable: 3 } }, { namespace })
+    await allowed(hand, 0)
+    t.equal((await evict(hand))?.status.code, 429)
+    await hand.client.delete(podDisruptionBudgets, 'foo', { namespace })
+    t.equal(await evict(hand), undefined, 'eviction is allowed once the budget is deleted')
+  })
+})
+
+t.test('PodDisruptionBudget: Status updates', async (t) => {
+  await playWorkload({ controllers }, async (hand) => {
+    await hand.client.create(podDisruptionBudgets, budget({ maxUnavailable: '34%' }))
+    await replicas(hand, 3)
+    await podsReady(hand, selector, 3)
+    await allowed(hand, 2)
+    t.match(await statusOf(hand), {
+      currentHealthy: 3,
+      desiredHealthy: 1,
+      expectedPods: 3,
+      conditions: [{ type: 'DisruptionAllowed', status: 'True', reason: 'SufficientPods' }],
+    })
+    await hand.client.create(pods, {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'alone', namespace, labels },
+      spec: template(labels).spec,
+    })
+    await hand.until('a pod without a controller is told of', async () =>
+      (await hand.client.list(events, { namespace })).items.some(({ reason }) => reason === 'UnmanagedPods'),
+    )
+    const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'gone', uid: 'gone', controller: true }
+    await hand.client.patch(pods, 'alone', 'merge', { metadata: { ownerReferences: [owner] } }, { namespace })
+    await hand.until('what cannot be counted allows nothing', async () => (await statusOf(hand))?.conditions?.[0]?.reason === 'SyncFailed')
+    t.match(await statusOf(hand), { conditions: [{ status: 'False', message: 'found no controllers for pod "alone"' }] })
+    t.notOk((await statusOf(hand))?.disruptionsAllowed)
+  })
+})
+
+t.test('PodDisruptionBudget: create, update, patch, and delete object', async (t) => {
+  await playWorkload({ controllers }, async ({ client }) => {
+    const made = await client.create(podDisruptionBudgets, budget({ minAvailable: '1%' }))
+    const updated = await client.update(podDisruptionBudgets, { ...made, spec: { ...made.spec, minAvailable: '2%' } })
+    t.equal(updated.spec?.minAvailable, '2%')
+    const patched = await client.patch(podDisruptionBudgets, 'foo', 'strategic', { spec: { minAvailable: '3%' } }, { namespace })
+    t.equal(patched.spec?.minAvailable, '3%')
+    await client.delete(podDisruptionBudgets, 'foo', { namespace })
+    t.same((await client.list(podDisruptionBudgets, { namespace })).items, [])
+  })
+})
+
+t.test('PodDisruptionBudget: update and patch status', async (t) => {
+  // Run without the disruption controller, which would overwrite the status.
+  await playWorkload({ controllers: [] }, async ({ client }) => {
+    const made = await client.create(podDisruptionBudgets, budget({ minAvailable: 1 }))
+    const disruptedPods = { 'pod-0': '2026-01-01T00:00:00Z' }
+    const status = { disruptedPods, disruptionsAllowed: 0, currentHealthy: 0, desiredHealthy: 0, expectedPods: 0 }
+    t.same((await client.updateStatus(podDisruptionBudgets, { ...made, status })).status?.disruptedPods, disruptedPods)
+    const patch = { status: { disruptedPods: null } }
+    t.notOk((await client.patch(podDisruptionBudgets, 'foo', 'merge', patch, { namespace, subresource: 'status' })).status?.disruptedPods)
+  })
+})
+
+t.test('PodDisruptionBudget: list and delete collection', async (t) => {
+  await playWorkload({ controllers }, async (hand) => {
+    for (const name of ['foo', 'foo2']) {
+      const one = budget({ minAvailable: 2 })
+      await hand.client.create(podDisruptionBudgets, { ...one, metadata: { ...one.metadata, name } })
+    }
+    await checkCollection(t, hand, podDisruptionBudgets, selector, 2)
+  })
+})
