@@ -14,8 +14,8 @@ import { type ClientRequest, classify } from './requests.js'
 export const operatorName = 'operator'
 
 export interface OperatorListener {
-  /** Decides whether and when a write is sent. Rejecting breaks the connection. */
-  onWrite(request: ClientRequest, send: () => Promise<ApiFrame[]>): Promise<ApiFrame[]>
+  /** Decides whether, when and in what form a request is sent. Throwing breaks the connection. */
+  serve(request: ClientRequest, raw: ApiRequest, send: (raw: ApiRequest) => AsyncIterable<ApiFrame>): AsyncIterable<ApiFrame>
   onStart(): void
   /** The process ended by itself. */
   onExit(message: string): void
@@ -183,8 +183,7 @@ export class Operator {
     this.hasWatched ||= request.verb === 'watch'
     this.#open.add(request)
     try {
-      const frames = this.#relay(raw, request, signal)
-      yield* request.isWrite ? await this.#listener.onWrite(request, () => collect(frames)) : frames
+      yield* this.#listener.serve(request, raw, (sent) => this.#relay(sent, request, signal))
     } finally {
       this.#open.delete(request)
     }
@@ -201,12 +200,6 @@ export class Operator {
       yield frame
     }
   }
-}
-
-async function collect(frames: AsyncIterable<ApiFrame>): Promise<ApiFrame[]> {
-  const all: ApiFrame[] = []
-  for await (const frame of frames) all.push(frame)
-  return all
 }
 
 function adminBinding(user: string): object {

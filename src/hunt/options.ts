@@ -2,6 +2,7 @@
 import { CodedError } from '../base/errors.js'
 import {
   anyObject,
+  boolean,
   callback,
   custom,
   formatPath,
@@ -9,7 +10,6 @@ import {
   object,
   type Problem,
   parse,
-  required,
   type Schema,
   string,
   strings,
@@ -17,7 +17,16 @@ import {
 } from '../base/schema.js'
 import { type HuntOptions, huntFaults } from './types.js'
 
-const defaults = { faults: huntFaults, ignore: [], settleMs: 500, recoveryMs: 5_000, timeoutMs: 60_000, budgetMs: Number.POSITIVE_INFINITY }
+const defaults = {
+  faults: huntFaults,
+  ignore: [],
+  settleMs: 500,
+  recoveryMs: 5_000,
+  timeoutMs: 60_000,
+  installTimeoutMs: 300_000,
+  budgetMs: Number.POSITIVE_INFINITY,
+  command: [],
+}
 export type Settings = HuntOptions & Required<Pick<HuntOptions, keyof typeof defaults>>
 
 export const isRecord = (value: unknown): value is Record<string, unknown> =>
@@ -31,8 +40,20 @@ const source = custom('a path, an object or a list', (value) => isText(value) ||
 const isFault = (name: string): boolean => huntFaults.some((fault) => fault === name)
 
 const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
-  command: required(custom('a list with the program and its arguments', isCommand)),
-  workload: required(source),
+  command: custom('a list with the program and its arguments', isCommand),
+  chart: string,
+  values: strings,
+  set: strings,
+  namespace: string,
+  deployment: where(string, 'NAMESPACE/NAME', (name) => /^[\w-]+\/[\w.-]+$/.test(name)),
+  images: strings,
+  inCluster: boolean,
+  replicas: where(number, 'a whole number from 1 to 5', (count) => Number.isInteger(count) && count >= 1 && count <= 5),
+  installTimeoutMs: duration,
+  workload: source,
+  sample: source,
+  explore: boolean,
+  fields: strings,
   env: where(anyObject, 'an object with string values', (env) => isTextList(Object.entries(env).flat())),
   manifests: source,
   plan: source,
@@ -63,5 +84,5 @@ export function resolveSettings(options: HuntOptions): Settings {
   parse(schema, given, errorFor)
   if (options.plan && options.faults) throw invalid('plan and faults cannot be used together')
   if (process.platform === 'win32') throw invalid('it needs process groups, which Windows lacks; use WSL')
-  return { ...defaults, ...given, command: options.command, workload: options.workload }
+  return { ...defaults, ...given }
 }

@@ -1,6 +1,6 @@
 /** One run: reset the cluster, start the operator, run the workload, and check the state before each change and at the end. */
 import type { KubeObject } from '../api/meta/object.js'
-import type { ApiFrame } from '../apiserver/protocol.js'
+import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
 import { joinBytes } from '../base/bytes.js'
 import { sleep } from '../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
@@ -32,6 +32,8 @@ export interface RunOptions {
   readonly lingerUntil?: Moment | undefined
   /** Idle time after which the operator counts as finished. */
   readonly settleMs: number
+  /** A run without faults records its failures instead of throwing them, and the operator may exit in it. */
+  readonly isTolerant?: boolean
   /** Absent in a fault-free run. */
   readonly test?: {
     readonly plan: HuntPlan | Plan
@@ -117,12 +119,16 @@ export class Run implements RunControl, OperatorListener {
     return this
   }
 
+  get #isReference(): boolean {
+    return !this.#options.test && !this.#options.isTolerant
+  }
+
   #fail(error: unknown): void {
     const check = codeOf(error) ?? ''
     if (!symptomCodes.includes(check)) throw error
     const { isTimeout = false } = ((error as CodedError).details ?? {}) as { isTimeout?: boolean }
     if (isTimeout && this.testbed.operator.isStarved()) this.doubt = overloadAdvice
-    if (!this.#options.test) throw referenceRunError(this.testbed, check, [messageOf(error), this.doubt ?? []].flat().join('\n'))
+    if (this.#isReference) throw referenceRunError(this.testbed, check, [messageOf(error), this.doubt ?? []].flat().join('\n'))
     this.failures.push({ check, message: messageOf(error) })
     if ('steps' in this.testbed.workload) this.#recordDifferences()
   }
@@ -261,7 +267,11 @@ export class Run implements RunControl, OperatorListener {
     this.timeline.push({ atMs: Math.round(this.testbed.clock.monotonic() - this.#began), source, message })
   }
 
-  async onWrite(request: ClientRequest, send: () => Promise<ApiFrame[]>): Promise<ApiFrame[]> {
+  async *serve(request: ClientRequest, raw: ApiRequest, send: (raw: ApiRequest) => AsyncIterable<ApiFrame>): AsyncGenerator<ApiFrame> {
+    yield* request.isWrite ? await this.#write(request, () => collect(send(raw))) : send(raw)
+  }
+
+  async #write(request: ClientRequest, send: () => Promise<ApiFrame[]>): Promise<ApiFrame[]> {
     const { observer, read } = this.testbed
     const change = this.changes.length
     await this.#injector.beforeWrite?.(request)
@@ -289,7 +299,7 @@ export class Run implements RunControl, OperatorListener {
   /** Exiting on an error is a valid way to recover from a fault, but a crash loop is not. */
   onExit(message: string): void {
     this.#record('operator', `Process ${message}`)
-    if (!this.#options.test) this.#ended.abort(new CodedError('OperatorFailed', `The operator ${message} in a run without faults`))
+    if (this.#isReference) this.#ended.abort(new CodedError('OperatorFailed', `The operator ${message} in a run without faults`))
     this.exits++
     if (this.#injector.isActive?.()) return
     this.#lifeToBeatMs = this.testbed.clock.monotonic() - this.#lifeBegan
@@ -315,6 +325,12 @@ export class Run implements RunControl, OperatorListener {
   track(work: Promise<unknown>): void {
     this.#tracked.push(Promise.allSettled([work]))
   }
+}
+
+async function collect(frames: AsyncIterable<ApiFrame>): Promise<ApiFrame[]> {
+  const all: ApiFrame[] = []
+  for await (const frame of frames) all.push(frame)
+  return all
 }
 
 export const invariantsOf = ({ ignore }: Settings): Invariant[] => kubernetesInvariants.filter(({ name }) => !ignore.includes(name))

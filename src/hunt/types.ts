@@ -17,13 +17,37 @@ export type WorkloadStep = { readonly namespace?: string; readonly timeout?: str
 
 export interface HuntOptions {
   /** The operator and its arguments. It gets $KUBECONFIG, and `{kubeconfig}` in an argument is replaced by the same path. */
-  readonly command: readonly string[]
+  readonly command?: readonly string[]
+  /** A Helm chart with the operator, which then runs in its own pods. It needs `helm` and the oci runtime. */
+  readonly chart?: string
+  /** Values files for the chart. */
+  readonly values?: readonly string[]
+  /** KEY=VALUE settings for the chart, as for `helm --set`. */
+  readonly set?: readonly string[]
+  /** The namespace of the chart's release. */
+  readonly namespace?: string
+  /** NAMESPACE/NAME of the operator's Deployment in `chart` or `manifests`. Default: the chart's only Deployment. */
+  readonly deployment?: string
+  /** Image archives to import before the operator is installed. */
+  readonly images?: readonly string[]
+  /** Gives a command a pod's environment: KUBERNETES_SERVICE_HOST and the files in /var/run/secrets. */
+  readonly inCluster?: boolean
+  /** Number of operator processes, at most 5. Default: 1, or the Deployment's own number. */
+  readonly replicas?: number
+  /** Limit for installing the chart or Deployment. Default 300,000. */
+  readonly installTimeoutMs?: number
   /** Added to the operator's environment. */
   readonly env?: Readonly<Record<string, string>>
   /** Applied once, before the operator first starts. */
   readonly manifests?: ManifestSource
   /** Steps, a command, or the path of a file with either. */
-  readonly workload: string | readonly WorkloadStep[] | { readonly command: readonly string[] }
+  readonly workload?: string | readonly WorkloadStep[] | { readonly command: readonly string[] }
+  /** A custom resource. Without a workload, hunt creates it, changes it, deletes it and creates it again. */
+  readonly sample?: ManifestSource
+  /** Also tests changes to the sample that are generated from its CRD's schema. */
+  readonly explore?: boolean
+  /** Explores only these fields, such as `spec.resources`, and those below them. `*` matches any text. */
+  readonly fields?: readonly string[]
   /** NAME or NAMESPACE/NAME. Default: the operator has all permissions. */
   readonly serviceAccount?: string
   /** Default: all. */

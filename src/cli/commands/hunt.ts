@@ -71,10 +71,36 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
 
 function optionsOf(flags: HuntFlags, command: readonly string[], name: string): HuntOptions {
   const { manifests, serviceAccount, faults, ignore, plan, nodes, runtime, workloadCommand } = flags
+  const { chart, values, set, namespace, deployment, inCluster, replicas, sample, explore, image, field, installTimeout } = flags as any
+  const more = {
+    chart,
+    values,
+    set,
+    namespace,
+    deployment,
+    inCluster,
+    replicas,
+    sample,
+    explore,
+    images: image,
+    fields: field,
+    installTimeoutMs: installTimeout,
+  }
   const workload = workloadCommand ? { command: ['/bin/sh', '-c', workloadCommand] } : flags.workload
-  if (!workload) throw new CodedError('InvalidOption', 'Cannot start the hunt: --workload or --workload-command is required')
+  if (!workload && !sample) throw new CodedError('InvalidOption', 'Cannot start the hunt: --workload or --workload-command is required')
   const times = { budgetMs: flags.budget, settleMs: flags.settle, recoveryMs: flags.recovery, timeoutMs: flags.timeout }
-  return { command, workload, manifests, serviceAccount, faults, ignore, plan, ...times, cluster: { name, nodes, runtime } } as HuntOptions
+  return {
+    ...more,
+    command: command.length > 0 ? command : undefined,
+    workload,
+    manifests,
+    serviceAccount,
+    faults,
+    ignore,
+    plan,
+    ...times,
+    cluster: { name, nodes, ...(runtime && { runtime }) },
+  } as HuntOptions
 }
 
 async function freeName(name: string | undefined): Promise<string> {
