@@ -28,6 +28,8 @@ export interface ExecParams extends PodName {
   readonly stdout: boolean
   readonly stderr: boolean
   readonly tty: boolean
+  /** Kills the command when its stream closes. Only actors can set it: in Kubernetes, a command outlives its client. */
+  readonly killOnClose?: boolean
 }
 
 export type ExecUp =

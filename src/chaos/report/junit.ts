@@ -8,7 +8,7 @@ interface TestCase {
 }
 
 /** XML 1.0 cannot represent most control characters, even as references. */
-const escaped = (text: string): string =>
+export const escapeXml = (text: string): string =>
   text.replace(/[^\t\n\r -\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu, '\ufffd').replace(/[<>&"]/g, (one) => `&#${one.charCodeAt(0)};`)
 
 export function reportJunit(result: ChaosResult): string {
@@ -36,12 +36,12 @@ export function reportJunit(result: ChaosResult): string {
   const tag = verdict.outcome === 'inconclusive' ? 'error' : 'failure'
   const bad = cases.filter(({ reasons }) => reasons.length > 0).length
   const skipped = cases.filter(({ reasons, hasRun }) => reasons.length === 0 && !hasRun).length
-  const suite = escaped(plan.name)
+  const suite = escapeXml(plan.name)
   const totals = `tests="${cases.length}" failures="${tag === 'failure' ? bad : 0}" errors="${tag === 'error' ? bad : 0}" time="${(lengthMs / 1000).toFixed(3)}"`
   const elements = cases.map(({ name, reasons, hasRun }) => {
     const problem =
-      reasons[0] && `<${tag} type="${verdict.outcome}" message="${escaped(reasons[0])}">${escaped(reasons.join('\n'))}</${tag}>`
-    return `    <testcase classname="${suite}" name="${escaped(name)}">${problem ?? (hasRun ? '' : '<skipped/>')}</testcase>`
+      reasons[0] && `<${tag} type="${verdict.outcome}" message="${escapeXml(reasons[0])}">${escapeXml(reasons.join('\n'))}</${tag}>`
+    return `    <testcase classname="${suite}" name="${escapeXml(name)}">${problem ?? (hasRun ? '' : '<skipped/>')}</testcase>`
   })
   const labelled = (label: string, lines: readonly string[] = []): string[] => lines.map((line) => `${label}: ${line}`)
   const notes = [
@@ -57,7 +57,7 @@ export function reportJunit(result: ChaosResult): string {
 <testsuites ${totals}>
   <testsuite name="${suite}" ${totals} skipped="${skipped}" timestamp="${new Date(startedAt).toISOString().slice(0, 19)}">
 ${elements.join('\n')}
-    <system-out>${escaped(notes.join('\n'))}</system-out>
+    <system-out>${escapeXml(notes.join('\n'))}</system-out>
   </testsuite>
 </testsuites>
 `
