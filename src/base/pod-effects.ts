@@ -62,7 +62,8 @@ export interface HttpEffect {
 /** What happens to one pod. A peer is an IPv4 address, a range or a host name, with an optional port. No list means all traffic. */
 export type PodEffect =
   | { readonly type: 'partition'; readonly direction: 'to' | 'from' | 'both'; readonly peers: readonly string[] | undefined }
-  | ({ readonly type: 'traffic'; readonly peers: readonly string[] | undefined } & TrafficEffects)
+  /** Only the packet relay uses `seed`. The kernel has its own randomness. */
+  | ({ readonly type: 'traffic'; readonly peers: readonly string[] | undefined; readonly seed?: number } & TrafficEffects)
   | { readonly type: 'stress'; readonly containerIds: readonly string[]; readonly stressors: Stressors }
   | ({ readonly type: 'dns' } & DnsEffect)
   | ({ readonly type: 'http' } & HttpEffect)

@@ -1,9 +1,7 @@
 /** Run by oci.test.ts: the network faults as an ordinary user, and those that need cgroups as root. */
-import { spawnSync } from 'node:child_process'
 import t from 'tap'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 import { openImageStore } from '../../src/index.js'
-import { toolPath } from '../../src/kernel/drivers/host-tools.js'
 import { startCluster } from '../support/cluster.js'
 import { eventually, pod, readinessProbe } from '../support/network-cluster.js'
 import { mesh } from './support.js'
@@ -54,17 +52,14 @@ function networkCases() {
     await t.rejects(under('NetworkChaos', { action: 'bandwidth', bandwidth }, both), /peakrate .* must be above rate/)
   })
 
-  const hasNetem = spawnSync('unshare', '-rn tc qdisc add dev lo root netem'.split(' '), { env: { PATH: toolPath() } }).status === 0
-  test(`netem faults ${hasNetem ? 'act' : 'name the missing kernel module'}`, async (t) => {
+  test("netem's faults act", async (t) => {
     for (const [action, settings, seconds, expected] of [
       ['delay', { latency: '3s', jitter: '1ms' }, 1, /failed/],
       ['duplicate', { duplicate: '100' }, 25, /^\0+$/],
       ['corrupt', { corrupt: '100' }, 1, /failed/],
       ['loss', { loss: '100', correlation: '25' }, 1, /failed/],
     ]) {
-      const result = under('NetworkChaos', { action, [action]: settings }, () => get('client', 'big', seconds))
-      if (hasNetem) t.match(await result, expected, action)
-      else await t.rejects(result, { code: 'InjectionFailed', message: /default\/web: .*the kernel lacks sch_netem/ }, action)
+      t.match(await under('NetworkChaos', { action, [action]: settings }, () => get('client', 'big', seconds)), expected, action)
     }
     t.equal(await get('client'), page)
   })
@@ -74,7 +69,6 @@ function networkCases() {
     await waitFor('host', 'Ready')
     const bandwidth = { rate: '1mbps', limit: 3000, buffer: 2000, peakrate: 1_000_000, minburst: 2000 }
     for (const [fault, message] of [
-      ...(hasNetem ? [] : [[{ type: 'pod-traffic', delay: { latency: 100 } }, /the kernel lacks sch_netem/]]),
       [{ type: 'pod-traffic', bandwidth }, /peakrate .* must be above rate/],
       [{ type: 'pod-stress', stressors: { cpu: { workers: 1 } } }, /cannot create cgroups/],
       [{ type: 'pod-partition', externalTargets: 'nowhere.invalid' }, /nowhere.invalid/],

@@ -2,11 +2,14 @@
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
+import { messageOf } from '../../base/errors.js'
+import { networkSocketOf } from '../../base/network-socket.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import { type OciFinding, type OciSetup, probeOci } from '../../node/runtime/drivers/oci/probe.js'
 import { resolveOptions } from '../config/options.js'
 import type { RuntimeName } from '../config/runtime-preference.js'
 import { runtimeSocketOf } from '../environment.js'
+import { sendFaultRequest } from '../handle/drivers/fault-socket.js'
 import { podNetworkConfig, withPodNetwork } from '../topology/pod-network.js'
 import { RuntimeStartError, startRuntime } from './runtime.js'
 
@@ -48,10 +51,10 @@ export async function checkRuntimes(directory: string): Promise<{ runtime: Runti
       status: 'ok',
       message: `${setup.engine} runs containers ${setup.rootless ? 'without' : 'as'} root`,
     }
-    return { runtime: 'oci', checks: [...checks, ...warningChecks(oci.warnings, findings), started] }
+    return { runtime: 'oci', checks: [...checks, ...warningChecks(oci.warnings, findings), ...(oci.checks ?? []), started] }
   }
   if (process.platform === 'linux')
-    for (const { name } of serverChecks)
+    for (const { name } of [...serverChecks, { name: 'chaos' }])
       if (!checks.some((check) => check.name === name)) checks.push({ name, status: 'skipped', message: 'it needs the oci runtime' })
   if (oci?.problem) {
     const fix =
@@ -109,8 +112,28 @@ function warningChecks(warnings: readonly string[], findings: readonly OciFindin
   return [...known, ...others.map((message): Check => ({ name: 'oci', status: 'warning', message, fix }))]
 }
 
+async function checkPacketFaults(runtimeSocket: string): Promise<Check> {
+  const name = 'chaos'
+  try {
+    await sendFaultRequest(networkSocketOf(runtimeSocket), 'check', {
+      effect: { type: 'traffic', peers: undefined, delay: { latency: 1 } },
+    })
+    return { name, status: 'ok', message: 'plans can delay, duplicate and corrupt packets' }
+  } catch (error) {
+    const message = `plans cannot delay, duplicate or corrupt packets: ${messageOf(error)}`
+    return { name, status: 'warning', message, fix: 'Correct either cause. See "Packet faults" in docs/guides/networking.md' }
+  }
+}
+
+interface Trial {
+  readonly warnings: readonly string[]
+  readonly problem?: string
+  /** Those that need the running server. */
+  readonly checks?: readonly Check[]
+}
+
 /** Starts and stops a runtime's server, with one node and no cluster. */
-async function trialStart(name: RuntimeName, parent: string, setup?: OciSetup): Promise<{ warnings: readonly string[]; problem?: string }> {
+async function trialStart(name: RuntimeName, parent: string, setup?: OciSetup): Promise<Trial> {
   const dataDir = await mkdtemp(join(parent, '.troupe-doctor-')).catch(() => mkdtemp(join(tmpdir(), '.troupe-doctor-')))
   const cluster = basename(dataDir).slice(1)
   const socket = runtimeSocketOf(dataDir, cluster)
@@ -120,8 +143,9 @@ async function trialStart(name: RuntimeName, parent: string, setup?: OciSetup): 
       { name, ...(setup && { setup }) },
       { dataDir, cluster, socket, network, onLog: undefined, onCrash() {} },
     )
+    const checks = name === 'oci' ? [await checkPacketFaults(socket)] : []
     await server.stop()
-    return { warnings: server.warnings }
+    return { warnings: server.warnings, checks }
   } catch (error) {
     if (error instanceof RuntimeStartError) return { warnings: [], problem: error.failure.problem }
     throw error

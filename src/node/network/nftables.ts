@@ -19,6 +19,8 @@ export interface NftTable {
   readonly sets: Record<string, NftSet>
 }
 
+export type NftFamily = 'ip' | 'netdev'
+
 export const emptyTable = (): NftTable => ({ chains: {}, sets: {} })
 
 /** A packet with this mark leaves its node with the node's address as its source. */
@@ -40,8 +42,8 @@ const kindOf = ({ type }: NftSet): string => (type.includes(':') ? 'map' : 'set'
  * The steps from `before` to `after`; with no `before`, the table is replaced. Sets that the kernel fills (session affinity)
  * keep their contents. Each step refers only to what earlier steps made, so a long list can be split into transactions.
  */
-export function tableUpdate(name: string, before: NftTable | undefined, after: NftTable): string[] {
-  const table = `ip ${name}`
+export function tableUpdate(name: string, before: NftTable | undefined, after: NftTable, family: NftFamily = 'ip'): string[] {
+  const table = `${family} ${name}`
   const old = before ?? emptyTable()
   const steps = before ? [] : [`add table ${table}\ndelete table ${table}\nadd table ${table}`]
   const chains = Object.entries(after.chains)

@@ -49,7 +49,15 @@ const brokenEngine = 'echo "unknown version specified" >&2; exit 1'
 
 t.test('a working machine', async (t) => {
   const { doctor, home } = machine(t)
-  t.match(await doctor(), { code: 0, runtime: 'oci', nftables: { status: 'ok' }, oci: { status: 'ok' }, cgroups: {}, egress: {} })
+  t.match(await doctor(), {
+    code: 0,
+    runtime: 'oci',
+    nftables: { status: 'ok' },
+    oci: { status: 'ok' },
+    cgroups: {},
+    egress: {},
+    chaos: { status: 'ok' },
+  })
   t.same(readdirSync(home), ['bin'], 'the doctor leaves nothing behind')
 })
 

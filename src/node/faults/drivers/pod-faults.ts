@@ -4,11 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { PodEffect } from '../../../base/pod-effects.js'
 import type { PodNetwork } from '../../network/drivers/pod-network.js'
 import type { PodNetworkConfig } from '../../network/protocol.js'
-import type { FaultRequests } from '../protocol.js'
+import type { FaultRequests, Lapse } from '../protocol.js'
 import { NodeClasses } from './qdisc.js'
+import { relayTraffic } from './relayed-traffic.js'
 import { FaultScope } from './scope.js'
 import { type StressedContainer, stress } from './stress.js'
-import { checkSupport, noDns } from './support.js'
+import { checkSupport, noDns, whyRelayed, withoutNetem } from './support.js'
 import { dropRandomly, isPlainLoss, partition, shape } from './traffic.js'
 
 /** The previous step of a Workflow may still be healing. */
@@ -30,13 +31,16 @@ export function servePodFaults(
     if (effect.type === 'partition') return partition(scope, effect, network)
     if (effect.type === 'traffic' && isPlainLoss(effect)) return dropRandomly(scope, effect, network)
     await claim(claims, scope, effect.type === 'http' ? `HTTP fault on port ${effect.port}` : `${effect.type} fault`)
-    if (effect.type === 'traffic') return shape(scope, effect, network, classes)
+    if (effect.type === 'traffic') {
+      const cause = await whyRelayed(effect, network.routerNamespace)
+      return cause ? relayTraffic(scope, effect, network).catch(withoutNetem(cause)) : shape(scope, effect, network, classes)
+    }
     if (effect.type === 'http') return (await import('./http.js')).interceptHttp(scope, effect)
     if (!config.dns) throw new Error(noDns)
     return (await import('./dns.js')).interceptDns(scope, effect, config.dns.server)
   }
 
-  async function heal({ id }: FaultRequests['heal']): Promise<boolean> {
+  async function heal({ id }: FaultRequests['heal']): Promise<boolean | Lapse> {
     const found = active.get(id)
     if (!found) return false
     active.delete(id)
@@ -44,13 +48,13 @@ export function servePodFaults(
     await found.scope.close().finally(() => {
       for (const [key, holder] of claims) if (holder === found.scope) claims.delete(key)
     })
-    return true
+    return found.scope.lapse ? { lapse: found.scope.lapse } : true
   }
 
   async function fault({ id, uid, effect }: FaultRequests['fault']): Promise<boolean> {
     const pod = network.findPod(uid)
     if (!pod || (effect.type === 'stress' && effect.containerIds.length === 0)) return false
-    const scope = new FaultScope(id, pod)
+    const scope = new FaultScope(String(Number(id)), pod)
     const { signal } = pod.detached
     const end = () => heal({ id }).catch(() => {})
     setMaxListeners(0, signal)

@@ -20,9 +20,7 @@ export async function tc(namespace: string, commands: readonly string[], wrapper
     if (qdisc?.includes('peakrate') && message.includes('Invalid argument'))
       throw new Error(`the kernel refused "${qdisc.trim()}": peakrate is in bits per second, and must be above rate`)
     if (!/qdisc (kind is unknown|not found)/i.test(message)) throw error
-    throw new Error(
-      `the kernel lacks sch_${kind} (try "sudo modprobe sch_${kind}"). Partition, and loss without correlation, work without it`,
-    )
+    throw new Error(`the kernel lacks sch_${kind} (try "sudo modprobe sch_${kind}")`)
   }
 }
 

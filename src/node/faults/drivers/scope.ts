@@ -3,18 +3,25 @@ import type { Server, Socket } from 'node:net'
 import { nft } from '../../network/drivers/commands.js'
 import type { NodeNetwork } from '../../network/drivers/node-network.js'
 import type { AttachedPod, PodNetwork } from '../../network/drivers/pod-network.js'
-import { type NftChain, tableUpdate } from '../../network/nftables.js'
+import { type NftChain, type NftFamily, tableUpdate } from '../../network/nftables.js'
 
 export class FaultScope {
   readonly pod: AttachedPod
-  readonly #id: number
+  /** Why the fault was not in force for all of its time. */
+  lapse: string | undefined
+  readonly #id: string
   readonly #undo: (() => unknown)[] = []
-  #tables = 0
+  #names = 0
   #isClosed = false
 
-  constructor(id: number, pod: AttachedPod) {
+  constructor(id: string, pod: AttachedPod) {
     this.pod = pod
-    this.#id = Number(id)
+    this.#id = id
+  }
+
+  /** A scope for the same pod that its caller closes, where the order of clean-up matters. */
+  part(): FaultScope {
+    return new FaultScope(`${this.#id}-${++this.#names}`, this.pod)
   }
 
   defer(undo: () => unknown): void {
@@ -28,10 +35,10 @@ export class FaultScope {
     this.defer(() => this.pod.detached.signal.aborted || undo())
   }
 
-  async addTable(chains: Record<string, NftChain>, namespace = this.pod.namespace): Promise<void> {
-    const table = `fault${this.#id}-${++this.#tables}`
-    await nft(namespace, tableUpdate(table, undefined, { chains, sets: {} }))
-    const remove = () => nft(namespace, [`delete table ip ${table}`])
+  async addTable(chains: Record<string, NftChain>, namespace = this.pod.namespace, family: NftFamily = 'ip'): Promise<void> {
+    const table = `fault${this.#id}-${++this.#names}`
+    await nft(namespace, tableUpdate(table, undefined, { chains, sets: {} }, family))
+    const remove = () => nft(namespace, [`delete table ${family} ${table}`])
     if (namespace === this.pod.namespace) this.deferInPod(remove)
     else this.defer(remove)
   }

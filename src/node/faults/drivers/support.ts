@@ -4,7 +4,8 @@ import type { PodEffect } from '../../../base/pod-effects.js'
 import { runIn } from '../../network/drivers/commands.js'
 import { resolvePeers } from './peers.js'
 import { addClass, addRoot, tc } from './qdisc.js'
-import { isPlainLoss, qdiscArguments } from './traffic.js'
+import { checkRelay } from './relayed-traffic.js'
+import { isPlainLoss, qdiscArguments, type Traffic } from './traffic.js'
 
 export interface Machine {
   readonly hasCgroups: boolean
@@ -19,13 +20,31 @@ export const noDns = 'the cluster has no DNS server'
 /** The trials run in an empty network namespace, which ends with the command. */
 const inScratch = ['unshare', '--net']
 
+const tryQdisc = (namespace: string, qdisc: readonly string[]) => tc(namespace, [addRoot('lo'), ...addClass('lo', '1:1', qdisc)], inScratch)
+
+/** Why netem cannot apply the effect, which then takes the packet relay. Bandwidth never does. */
+export async function whyRelayed(effect: Traffic, namespace: string): Promise<string | undefined> {
+  return effect.bandwidth ? undefined : tryQdisc(namespace, ['netem']).then(() => undefined, messageOf)
+}
+
+/** For a failure of the relay, which netem would avoid. */
+export const withoutNetem =
+  (cause: string) =>
+  (error: unknown): never => {
+    throw new Error(`${cause}, and ${messageOf(error)}`)
+  }
+
+async function checkShaping(effect: Traffic, namespace: string): Promise<void> {
+  const cause = await whyRelayed(effect, namespace)
+  await (cause ? checkRelay().catch(withoutNetem(cause)) : tryQdisc(namespace, qdiscArguments(effect)))
+}
+
 /** Rejects with the cause. */
 export async function checkSupport(effect: PodEffect, { hasCgroups, hasDns, namespace }: Machine): Promise<void> {
   if (effect.type === 'stress' && !hasCgroups) throw new Error(noCgroups)
   if (effect.type === 'dns' && !hasDns) throw new Error(noDns)
   if (effect.type === 'partition' || effect.type === 'traffic') await resolvePeers(effect.peers)
-  if (effect.type === 'traffic' && !isPlainLoss(effect))
-    await tc(namespace, [addRoot('lo'), ...addClass('lo', '1:1', qdiscArguments(effect))], inScratch)
+  if (effect.type === 'traffic' && !isPlainLoss(effect)) await checkShaping(effect, namespace)
   if (effect.type !== 'dns' && effect.type !== 'http') return
   const redirect = 'add table t; add chain t c { type nat hook output priority 0; }; add rule t c tcp dport 1 redirect to :2'
   await runIn(namespace, [...inScratch, 'nft', redirect]).catch((error: unknown) => {

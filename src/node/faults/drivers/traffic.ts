@@ -3,14 +3,16 @@
  * show after NAT, because any node can translate a NodePort.
  */
 import type { PodEffect, TrafficEffects } from '../../../base/pod-effects.js'
+import type { NodeNetwork } from '../../network/drivers/node-network.js'
 import type { PodNetwork } from '../../network/drivers/pod-network.js'
 import type { NftChain } from '../../network/nftables.js'
 import { podInterface } from '../../network/node-tables.js'
-import { isPeer, matchesOf, resolvePeers, translatedRules } from './peers.js'
+import type { SandboxConfig } from '../../runtime/runtime.js'
+import { isPeer, matchesOf, type Peer, resolvePeers, translatedRules } from './peers.js'
 import { addClass, addRoot, type NodeClasses, tc } from './qdisc.js'
 import type { FaultScope } from './scope.js'
 
-type Traffic = Extract<PodEffect, { type: 'traffic' }>
+export type Traffic = Extract<PodEffect, { type: 'traffic' }>
 type Partition = Extract<PodEffect, { type: 'partition' }>
 
 /** These hooks come after destination NAT and before source NAT, so both addresses are the real ones. Input leads to hostNetwork pods. */
@@ -49,6 +51,22 @@ export async function dropRandomly(scope: FaultScope, effect: Traffic, network: 
   await scope.onEveryNode(network, ({ namespace }) => scope.addTable(translated, namespace))
 }
 
+/** Gives the class to the packets that the pod addresses to a peer. */
+export function classifyInPod(scope: FaultScope, peers: readonly Peer[] | undefined, classId: string): Promise<void> {
+  const rules = matchesOf(peers, 'd').map((match) => `oifname "eth0" ${match} meta priority set ${classId}`)
+  return scope.addTable({ sent: { hook: 'filter hook postrouting priority 0', rules } })
+}
+
+/** Gives the class to the pod's packets that this node translates towards a peer. */
+export function classifyAfterNat(scope: FaultScope, node: NodeNetwork, peers: readonly Peer[], classId: string): Promise<void> {
+  return scope.addTable(afterNat(translatedRules(scope.pod.config.ip, peers, `meta priority set ${classId}`)), node.namespace)
+}
+
+/** A translated packet leaves its node towards another node, or towards one of these pods. */
+export function peersOn(network: PodNetwork, node: NodeNetwork, peers: readonly Peer[]): SandboxConfig[] {
+  return network.podsOn(node.addresses.name).filter(({ ip }) => isPeer(peers, ip))
+}
+
 export async function shape(scope: FaultScope, effect: Traffic, network: PodNetwork, classes: NodeClasses): Promise<void> {
   const { namespace, config } = scope.pod
   const peers = await resolvePeers(effect.peers)
@@ -56,20 +74,17 @@ export async function shape(scope: FaultScope, effect: Traffic, network: PodNetw
   await tc(namespace, [addRoot('eth0')])
   scope.deferInPod(() => tc(namespace, ['qdisc del dev eth0 root']))
   await tc(namespace, addClass('eth0', '1:1', qdisc))
-  const rules = matchesOf(peers, 'd').map((match) => `oifname "eth0" ${match} meta priority set 1:1`)
-  await scope.addTable({ sent: { hook: 'filter hook postrouting priority 0', rules } })
+  await classifyInPod(scope, peers, '1:1')
   if (!peers) return
   // A rate is each pod's own. Other effects are shared, because some kernels allow only one duplicating netem on a link.
   const id = classes.idOf(qdisc, effect.bandwidth || effect.rate ? config.ip : undefined)
   await scope.onEveryNode(network, async (node) => {
-    // A translated packet leaves its node towards another node, or towards a peer on this one.
-    const here = network.podsOn(node.addresses.name).filter(({ ip }) => isPeer(peers, ip))
-    for (const link of ['eth0', ...here.map(({ uid }) => podInterface(uid))]) {
+    for (const link of ['eth0', ...peersOn(network, node, peers).map(({ uid }) => podInterface(uid))]) {
       const { added, release } = classes.use(node.namespace, link, id, qdisc)
       scope.defer(release)
       await added
     }
-    await scope.addTable(afterNat(translatedRules(config.ip, peers, `meta priority set ${id}`)), node.namespace)
+    await classifyAfterNat(scope, node, peers, id)
   })
 }
 

@@ -23,8 +23,8 @@ export interface NodeNetwork {
 }
 
 /** Links have fixed MAC addresses and static neighbours: the kernel limits learned ARP entries to 1024 for all namespaces together. */
-const parentMac = 'ee:ee:ee:ee:ee:ee'
-const macOf = (address: string): string =>
+export const parentMac = 'ee:ee:ee:ee:ee:ee'
+export const macOf = (address: string): string =>
   ['0a:58', ...address.split('.').map((part) => Number(part).toString(16).padStart(2, '0'))].join(':')
 
 const parentEnd = (link: string, source: string, address: string, namespace: string | number): string[] => [
