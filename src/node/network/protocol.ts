@@ -40,6 +40,8 @@ export interface IngressPort {
 
 /** An address in the pod network, dialled from the namespace of `node`, or else from the router. */
 export interface DialTarget extends Address {
+  /** Connect from inside the pod with this uid, so that its policies and faults apply. */
+  readonly fromPod?: string
   readonly node?: string
   /** Connect to this sandbox: from inside it if `host` is 'localhost', otherwise from its node to the pod's address. */
   readonly sandbox?: string

@@ -165,7 +165,12 @@ export class PodNetwork {
   }
 
   async dial(target: DialTarget): Promise<Socket> {
-    const { sandbox, port } = target
+    const { sandbox, port, fromPod } = target
+    if (fromPod !== undefined) {
+      const source = this.findPod(fromPod)
+      if (!source) throw new Error('The pod has no network namespace')
+      return source.sockets.connect(target)
+    }
     if (sandbox === undefined) return this.#socketsFor(target).connect(target)
     const pod = this.#pods.get(sandbox)
     if (!pod) throw new Error('The pod has no network namespace')
