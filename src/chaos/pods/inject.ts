@@ -1,6 +1,6 @@
 /** Applies pod and node faults. Selecting pods uses the API; healing never does. */
 import type { Pod } from '../../api/types/core-v1.js'
-import { CodedError, messageOf } from '../../base/errors.js'
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { PodEffect } from '../../base/pod-effects.js'
 import type { Random } from '../../base/random.js'
 import { type Client, createClient } from '../../client/client.js'
@@ -23,17 +23,32 @@ export const clientOf = ({ transport, clock }: FaultTarget): Client => createCli
 export const nodeNames = (actors: readonly TargetActor[]): string[] =>
   actors.filter(({ role }) => role === 'kubelet').map(({ name }) => name.slice('kubelet-'.length))
 
-/** If one target fails, the others are healed and it rejects with code 'InjectionFailed'. */
+/**
+ * If one target fails, the others are healed and it rejects with code 'InjectionFailed'. `undo` resolves with the number of targets on
+ * which the fault took effect. It rejects with that code if the fault is healed, but was not in force all the time.
+ */
 export async function applyToTargets(
   cluster: FaultTarget,
   fault: PodFault | NodeFault,
   id: string,
   random: Random,
-): Promise<{ targets: string[]; undo: Undo }> {
+): Promise<{ targets: string[]; undo: () => Promise<number> }> {
   const actions = 'nodes' in fault ? nodeActions(cluster, fault, id, random) : await podActions(cluster, fault, id, random)
   const results = await Promise.allSettled(actions.map(async ([, apply]) => apply()))
   const values = results.map((result) => result.status === 'fulfilled' && result.value)
-  const undo = () => Promise.all(values.map((value) => typeof value === 'function' && value()))
+  const undoOne = async (value: Undo | boolean, i: number): Promise<boolean> => {
+    try {
+      return typeof value === 'function' ? (await value()) !== 'no-effect' : value
+    } catch (error) {
+      if (codeOf(error) !== 'InjectionFailed') throw error
+      throw new CodedError('InjectionFailed', `${fault.type} was not always in force in ${actions[i]?.[0]}: ${messageOf(error)}`)
+    }
+  }
+  const undo = async (): Promise<number> => {
+    const undoing = values.map(undoOne)
+    await Promise.allSettled(undoing)
+    return (await Promise.all(undoing)).filter(Boolean).length
+  }
   for (const [i, result] of results.entries())
     if (result.status === 'rejected') {
       await undo()
