@@ -92,7 +92,7 @@ export const podFaults: Readonly<Record<(PodFault | NodeFault)['type'], FaultKin
   'pod-failure': podKind("Kills the pod's containers and keeps them from starting."),
   'pod-partition': podKind('Drops all packets between pods. Needs the oci runtime.', peers),
   'pod-traffic': podKind(
-    "Degrades a pod's outgoing traffic. Needs the oci runtime, and netem for all but bandwidth and uncorrelated loss.",
+    "Degrades a pod's outgoing traffic. Needs the oci runtime. Uses netem, or a packet relay if the kernel lacks it.",
     {
       ...peers,
       delay: object('latency, jitter, correlation, reorder', parseDelay),

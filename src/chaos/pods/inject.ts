@@ -117,7 +117,9 @@ async function podActions(cluster: FaultTarget, fault: PodFault, id: string, ran
     }
     case 'pod-traffic': {
       const senders = sendersOf(fault, selected, fault.target && (await select(fault.target)))
-      return senders.flatMap(({ pod, peers }) => affect(() => ({ ...fault, type: 'traffic', peers }), [pod]))
+      return senders.flatMap(({ pod, peers }) =>
+        affect(() => ({ ...fault, type: 'traffic', peers, seed: random.fork(keyOf(pod)).uint32() }), [pod]),
+      )
     }
   }
 }

@@ -22,8 +22,9 @@ export function kubeletStreams(parts: StreamParts): NonNullable<Instance<Kubelet
     logs: (params, stream) => serveLogs(parts, params, stream),
     exec: async (params, stream) => {
       const { record } = running(parts, params)
-      const { command, stdin, tty } = params
-      await serveSession(await parts.runtime.exec(record.id ?? '', { command, stdin, tty }), params, stream)
+      const { command, stdin, tty, killOnClose } = params
+      const options = { command, stdin, tty, ...(killOnClose ? { killOnClose } : {}) }
+      await serveSession(await parts.runtime.exec(record.id ?? '', options), params, stream)
     },
     attach: async (params, stream) => {
       const { record } = running(parts, params)

@@ -352,6 +352,8 @@ export interface ExecOptions {
   readonly command: readonly string[]
   readonly stdin: boolean
   readonly tty: boolean
+  /** Kills the command when the session closes. The cri runtime cannot. */
+  readonly killOnClose?: boolean
 }
 
 export type SessionOutput =

@@ -141,7 +141,8 @@ class SimulatedNode {
 
   async pullImage(image: string, command: readonly string[]): Promise<PulledImage> {
     const name = parseImage(image)?.repository
-    if (!findImage(image) && !command.length && /(^|\/)(invalid|missing|nonexistent)/.test(name ?? ''))
+    const isUnknown = !findImage(image) && !command.length && /(^|\/)(invalid|missing|nonexistent)/.test(name ?? '')
+    if (isUnknown || image.includes('troupe-missing-image'))
       throw new CodedError('ImagePull', `failed to pull and unpack image "${qualifiedImage(image)}": not found`)
     await this.#pause(this.#random.between(1, 30))
     return { id: qualifiedImage(image), sizeBytes: 1024, ...(runsAsRoot(image) ? { user: 0 } : {}) }

@@ -61,7 +61,8 @@ export function connectRuntime({ socket: path, node }: RuntimeClientOptions): Ru
       const result = await call<{ code: number; timedOut: boolean; stdout: string; stderr: string }>('execSync', { id, command, timeoutMs })
       return { ...result, stdout: Buffer.from(result.stdout, 'base64'), stderr: Buffer.from(result.stderr, 'base64') }
     },
-    exec: (container, { command, stdin, tty }: ExecOptions) => openSession(path, { type: 'exec', container, command, stdin, tty }),
+    exec: (container, { command, stdin, tty, killOnClose }: ExecOptions) =>
+      openSession(path, { type: 'exec', container, command, stdin, tty, killOnClose }),
     attach: (container, { stdin, tty }) => openSession(path, { type: 'attach', container, stdin, tty }),
     async dial(sandboxId, port, { tls = false } = {}) {
       const { sandboxes } = await call<Awaited<ReturnType<Runtime['list']>>>('list', {})

@@ -17,6 +17,7 @@ export type Hello =
       readonly command: readonly string[]
       readonly stdin: boolean
       readonly tty: boolean
+      readonly killOnClose?: boolean | undefined
     }
   | { readonly type: 'attach'; readonly container: string; readonly stdin: boolean; readonly tty: boolean }
 

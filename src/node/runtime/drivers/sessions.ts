@@ -49,7 +49,7 @@ async function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket
   })
   const hangUp = () => {
     child.stdin?.end()
-    if (hello.tty && child.exitCode === null) kill()
+    if ((hello.tty || hello.killOnClose) && child.exitCode === null) kill()
   }
   if (socket.closed) hangUp()
   else socket.once('close', hangUp)
