@@ -353,7 +353,7 @@ export interface ExecOptions {
   readonly stdin: boolean
   readonly tty: boolean
   /** Kills the command when the session closes. The cri runtime cannot. */
-  readonly killOnClose?: boolean
+  readonly killOnClose?: boolean | undefined
 }
 
 export type SessionOutput =
