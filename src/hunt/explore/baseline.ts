@@ -1,0 +1,95 @@
+/** What the operator does with the unchanged sample, and the checks that compare a trial with that. */
+import type { KubeObject } from '../../api/meta/object.js'
+import { operatorError } from '../run.js'
+import type { Testbed } from '../testbed.js'
+import type { Failure } from '../types.js'
+import { Comparer } from './compare.js'
+import { complaints, readiness } from './health.js'
+import { unreadyPods } from './pods.js'
+import type { Subject } from './subject.js'
+import { runTrial, type Snapshot, type Trial } from './trial.js'
+
+/** Frameworks catch these and carry on, so the process survives its bug. */
+const caughtCrash = /Observed a panic|\bpanic: |\bpanicked at\b|\b(NullPointerException|(Type|Key|Index|Attribute|ZeroDivision)Error)\b/
+
+export class Baseline {
+  readonly comparer: Comparer
+  readonly snapshots: readonly Snapshot[]
+  readonly #subject: Subject
+  readonly #trials: readonly Trial[]
+  readonly #start: readonly KubeObject[]
+
+  private constructor(testbed: Testbed, subject: Subject, trials: readonly Trial[]) {
+    this.#subject = subject
+    this.#trials = trials
+    this.#start = trials[0]?.start ?? []
+    this.snapshots = trials.flatMap(({ snapshots }) => snapshots)
+    this.comparer = new Comparer(testbed.read, subject.object, this.snapshots)
+  }
+
+  /** Two runs show which values are random. */
+  static async learn(testbed: Testbed, subject: Subject, settleMs: number): Promise<Baseline> {
+    const trials: Trial[] = []
+    for (const patienceMs of [settleMs, 0]) {
+      const trial = await runTrial(testbed, subject, settleMs, [
+        { description: `apply ${subject.ref}`, object: subject.object, patienceMs },
+      ])
+      const problem = trial.rejection ?? trial.run.failures[0]?.message
+      if (trial.snapshots.length === 0) throw operatorError(testbed, 'WorkloadFailed', `The unchanged sample does not work: ${problem}`)
+      trials.push(trial)
+    }
+    return new Baseline(testbed, subject, trials)
+  }
+
+  /** False for an operator whose work is all outside the API. */
+  get makesObjects(): boolean {
+    return this.snapshots.some((snapshot) => this.#hasDependents(snapshot))
+  }
+
+  /** An exit, a caught panic or an endless loop that the unchanged sample does not cause. */
+  crashOf({ run, snapshots }: Trial): Failure | undefined {
+    const usual = this.#trials.map((trial) => trial.run)
+    if (run.exits > 0 && usual.every(({ exits }) => exits === 0)) {
+      const exit = run.timeline.find(({ source, message }) => source === 'operator' && /^Process (?!started)/.test(message))
+      return { check: 'OperatorFailed', message: `The operator crashed: ${exit?.message ?? 'it exited'}` }
+    }
+    const logged = run.output.find((line) => caughtCrash.test(line))
+    const isReported = snapshots.some((snapshot) => this.refusal(snapshot))
+    if (logged && (/panic/.test(logged) || !isReported) && !usual.some(({ output }) => output.some((line) => caughtCrash.test(line))))
+      return { check: 'OperatorFailed', message: `The operator logged a crash: ${logged.trim().slice(0, 300)}` }
+    const loop = run.failures.find(({ message }) => message.includes('did not settle'))
+    return loop && { check: 'NotSettled', message: loop.message }
+  }
+
+  /** A problem that the operator reports now, but neither did `before` nor does for the sample. */
+  refusal(snapshot: Snapshot, before?: Snapshot): string | undefined {
+    const { object } = this.#subject
+    const known = new Set([...this.snapshots, ...(before ? [before] : [])].flatMap((one) => complaints(object, one)))
+    return complaints(object, snapshot).find((text) => !known.has(text))
+  }
+
+  /** Whether a creation got as far as that of the sample. Otherwise it is no model for how an update should end. */
+  isWorking(snapshot: Snapshot): boolean {
+    const { object } = this.#subject
+    const signs = readiness(object, snapshot)
+    return this.snapshots.some(
+      (usual) =>
+        !this.refusal(snapshot) &&
+        (!snapshot.hasInvalidWrite || usual.hasInvalidWrite) &&
+        (this.#hasDependents(snapshot) || !this.#hasDependents(usual)) &&
+        (unreadyPods(snapshot.objects).length === 0 || unreadyPods(usual.objects).length > 0) &&
+        (readiness(object, usual).every((sign) => signs.includes(sign)) || isScaledToZero(snapshot, usual)),
+    )
+  }
+
+  #hasDependents(snapshot: Snapshot): boolean {
+    return this.comparer.dependents(this.#start, [this.#subject.object, ...this.#subject.others], snapshot).length > 0
+  }
+}
+
+/** Without pods an application is not ready, although the operator has done all its work. */
+function isScaledToZero(snapshot: Snapshot, usual: Snapshot): boolean {
+  const count = ({ objects }: Snapshot, kinds: readonly string[]): number => objects.filter(({ kind }) => kinds.includes(kind)).length
+  const workloads = ['Deployment', 'StatefulSet']
+  return count(snapshot, ['Pod']) < count(usual, ['Pod']) && count(snapshot, workloads) === count(usual, workloads)
+}

@@ -1,0 +1,110 @@
+/** Lists the changes to a sample that are worth testing, the most promising first. */
+import { basicContext } from './contexts.js'
+import type { Edit } from './edits.js'
+import { ancestorsOf, childrenOf, type Field, isCount, isNamed, isPause, isReference, isScalar } from './field.js'
+import { badValue, isImage, shapeValues } from './shapes.js'
+import { edgeValues, usualValues } from './values.js'
+
+export interface Change {
+  readonly field: Field
+  readonly type: 'usual' | 'edge' | 'remove' | 'bad'
+  /** The first that is valid is tested. For a usual change, the others are tried if it has no effect. */
+  readonly values: readonly unknown[]
+  /** Lower is more promising. */
+  readonly rank: number
+}
+
+export const fieldsMax = 20_000
+const depthMax = 12
+const enumValuesMax = 6
+
+/** Breadth first. `isWanted` also leads into the Kubernetes types that are otherwise changed as a whole. */
+export function fieldsOf(root: Field, leadsToWanted: (field: Field) => boolean = () => false): Field[] {
+  const fields = childrenOf(root)
+  for (const field of fields) {
+    if (fields.length >= fieldsMax) break
+    const isWhole =
+      (shapeValues(field) && !leadsToWanted(field) && (field.value === undefined || !field.schema.properties)) ||
+      field.path.length >= depthMax
+    if (!isWhole) fields.push(...childrenOf(field))
+  }
+  return fields.slice(0, fieldsMax)
+}
+
+export function changesOf(fields: readonly Field[]): Change[] {
+  return fields.flatMap(changesOfField).sort((a, b) => a.rank - b.rank)
+}
+
+function changesOfField(field: Field): Change[] {
+  const isItem = typeof field.path.at(-1) === 'number'
+  if (isItem || (field.path.length === 1 && field.name === 'spec')) return []
+  const isSet = field.value !== undefined
+  // An operator's own fields are near the sample's, and embedded pod templates go deep.
+  const distance = ancestorsOf(field).filter(({ value, path }) => value === undefined && path.length > 1).length
+  const base = (isSet ? 0 : 1) + 2 * distance + field.path.length / 100
+  const usual = usualValues(field)
+  const isChoice = Boolean(field.schema.enum) || field.schema.type === 'boolean'
+  const further = isChoice ? usual.slice(1, enumValuesMax) : []
+  const bad = badValue(field)
+  const changes: Omit<Change, 'field'>[] = [
+    { type: 'usual', values: usual.slice(0, enumValuesMax), rank: base },
+    ...further.map((value) => ({ type: 'edge' as const, values: [value], rank: base + 1.5 })),
+    ...edgeValues(field).map((value, i) => ({ type: 'edge' as const, values: [value], rank: base + (isSet ? 1.5 : 2.5) + i })),
+    { type: 'remove', values: isSet && !field.isRequired ? [undefined] : [], rank: base + 1.2 },
+    { type: 'bad', values: bad === undefined ? [] : [bad], rank: base + 0.5 },
+  ]
+  return changes.filter(({ values }) => values.length > 0).map((change) => ({ ...change, field }))
+}
+
+/** Edits that are likely to give the operator work, and unlikely to be refused. `canPull`: whether any image can be pulled. */
+export function safeEdits(fields: readonly Field[], canPull: boolean): Edit[] {
+  const rankOf = (field: Field): number | undefined => {
+    const isSet = field.value !== undefined
+    if (isFixed(field) || basicContext(field).some(({ path }) => path.length > 1)) return undefined
+    if (isCount(field)) return isSet ? 0 : 2
+    if (isImage(field)) return isSet && canPull ? 1 : undefined
+    if (isPause(field) || isReference(field) || isNamed(field, /\b(name|version|storage|size|id|mode|type)$/)) return undefined
+    if (isNamed(field, /\b(labels|annotations|env|requests)$/)) return isSet ? 4 : 5
+    if (!isScalar(field)) return isSet ? 6 : undefined
+    return isSet ? 3 : 7
+  }
+  return fields
+    .flatMap((field) => {
+      const rank = typeof field.path.at(-1) === 'number' ? undefined : rankOf(field)
+      const [value] = rank === undefined ? [] : usualValues(field)
+      return rank === undefined || value === undefined ? [] : [{ rank, path: field.path, value }]
+    })
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ path, value }) => ({ path, value }))
+}
+
+/** A dry run of a create cannot show that an update is refused. */
+function isFixed(field: Field): boolean {
+  const line = [field, ...ancestorsOf(field)]
+  const names = (rule: string, one: Field): boolean =>
+    one === field || /self\s*==\s*oldSelf|oldSelf\s*==\s*self\b(?!\.)/.test(rule) || rule.includes(field.name)
+  const hasRule = line.some((one) =>
+    one.schema['x-kubernetes-validations']?.some(({ rule }) => rule.includes('oldSelf') && names(rule, one)),
+  )
+  return hasRule || isCreateOnly(field) || line.some((one) => isNamed(one, /\b(storage|persistence|selector|claim)\b/))
+}
+
+/** By its description. */
+export const isCreateOnly = ({ schema: { description = '' } }: Field): boolean =>
+  /\bimmutable\b|\b(cannot|can't|can not|may not) be (changed|updated|modified)|\bonly (\w+ ){0,3}(at|on|during|upon) creation/i.test(
+    description,
+  )
+
+/** Why a correct operator may show no effect of this field, if there is such a reason. */
+export function whyUnobservable(field: Field): string | undefined {
+  const { description = '', type, enum: choices } = field.schema
+  if (
+    /deprecated|no effect|\b(not|never|no longer) (yet )?(used|implemented|supported)|\b(is|are) ignored|informational/i.test(description)
+  )
+    return 'its description says that it may be unused'
+  if (isNamed(field, /\b(resync|requeue|reconcil\w+|refresh|poll\w*|renew\w*|retry|retries|backoff|ttl|sync)\b/))
+    return "it may only set the operator's own timers"
+  if (type === 'string' && !choices && field.value === undefined && isNamed(field, /\b(mode|type|policy|strategy|format|provider|kind)$/))
+    return 'its schema does not list its values'
+  return undefined
+}

@@ -1,0 +1,148 @@
+/** The two comparisons of --explore: whether a change had an effect, and whether the path to a spec left a trace. */
+import type { KubeObject } from '../../api/meta/object.js'
+import { describeObject } from '../../chaos/invariants/cluster-state.js'
+import type { Unstructured } from '../../cluster/handle/kinds.js'
+import { type FieldReader, orderKey } from '../fields.js'
+import { Oracle, type State } from '../oracle.js'
+import type { Difference } from '../types.js'
+import type { Edit } from './edits.js'
+import { isRefusal } from './health.js'
+import type { Snapshot } from './trial.js'
+
+type FieldDifference = Difference['fields'][number]
+
+const kindOf = ({ object }: Difference): string => object.slice(0, object.indexOf(' '))
+const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Job']
+/** Kubernetes does not let an operator update these, or only in some clusters. */
+const immutable: Readonly<Record<string, RegExp>> = {
+  PersistentVolumeClaim: /./,
+  StatefulSet: /^spec\.(volumeClaimTemplates|podManagementPolicy|serviceName|selector)/,
+  Deployment: /^spec\.selector/,
+  DaemonSet: /^spec\.selector/,
+  Job: /^spec\.(template|selector)/,
+  Service: /^spec\.(clusterIP|ipFamilies|healthCheckNodePort)/,
+}
+const isNote = (path: string): boolean => /(^|\.)metadata\.(annotations|labels)\./.test(path)
+const isTime = ({ expected, actual }: FieldDifference): boolean => (expected ?? actual) === '"<time>"'
+
+function withFields(differences: readonly Difference[], keep: (field: FieldDifference, of: Difference) => boolean): Difference[] {
+  return differences
+    .map((one) => (one.type === 'changed' ? { ...one, fields: one.fields.filter((field) => keep(field, one)) } : one))
+    .filter(({ type, fields }) => type !== 'changed' || fields.length > 0)
+}
+
+export class Comparer {
+  readonly #read: FieldReader
+  readonly #subject: Unstructured
+  readonly #varying: ReadonlySet<string>
+  readonly #randomlyNamedKinds: ReadonlySet<string>
+
+  /** `baselines` are from separate runs with the same spec. */
+  constructor(read: FieldReader, subject: Unstructured, baselines: readonly Snapshot[]) {
+    this.#read = read
+    this.#subject = subject
+    const names = baselines.map(({ objects }) => new Set(objects.map(describeObject)))
+    const random = baselines
+      .flatMap(({ objects }) => objects)
+      .filter((one) => !one.metadata.generateName && !names.every((run) => run.has(describeObject(one))))
+    this.#randomlyNamedKinds = new Set(random.map(({ kind }) => kind))
+    this.#varying = this.#oracle(baselines, []).varying
+  }
+
+  /** What `after` shows of the edit, beyond the spec itself and records of it. `isSameRun`: random values are then comparable too. */
+  effects(before: readonly Snapshot[], after: Snapshot, edit: Edit, isSameRun = false): Difference[] {
+    const name = String(edit.path.findLast((key) => typeof key === 'string'))
+    const copies = leaves(edit.value)
+    const differences = withFields(this.#differences(before, after, isSameRun ? [] : this.#varying), (field, of) => {
+      const { path, actual = '', expected } = field
+      const isOwn = this.#isOwn(of)
+      if (isTime(field) || path.endsWith(orderKey) || /observedGeneration$/.test(path)) return false
+      if (!isNote(path) && !isOwn)
+        return !(workloadKinds.includes(kindOf(of)) && path.startsWith('status.')) && !(kindOf(of) === 'Pod' && path.startsWith('status.'))
+      if (isOwn && !isNote(path) && !path.startsWith('status.')) return path.startsWith('metadata.')
+      const isRecordOfSpec =
+        /hash|checksum|digest|revision|generation|last-?applied/i.test(path) ||
+        /^"[0-9a-f]{8,}"$/.test(actual) ||
+        `${actual}${expected}`.includes(`\\"${name}\\"`)
+      const isEcho =
+        isOwn && path.startsWith('status.') && !path.includes('.conditions.') && (copies.includes(actual) || path.split('.').includes(name))
+      return !isRecordOfSpec && !isEcho
+    })
+    const sizes = new Set(before.map(secretSizes))
+    const isResized = sizes.size === 1 && !sizes.has(secretSizes(after))
+    return isResized ? [...differences, { object: 'Secret *', type: 'changed', fields: [] }] : differences
+  }
+
+  /** How `reached` differs from a creation with the same spec. `origin` is a creation with the spec that it had before. */
+  traces(created: readonly Snapshot[], reached: Snapshot, origin: Snapshot | undefined): Difference[] {
+    const bySpec = new Set(
+      (origin ? this.#differences(created, origin) : []).flatMap(({ object, fields }) => fields.map(({ path }) => `${object}: ${path}`)),
+    )
+    const all = withFields(this.#differences(created.map(withoutFinishedJobs), withoutFinishedJobs(reached)), (field, of) => {
+      const { path, expected, actual = '' } = field
+      const kind = kindOf(of)
+      if (isTime(field) || path.endsWith(orderKey) || immutable[kind]?.test(path)) return false
+      if (kind === 'Pod' && path.startsWith('status.')) return path === 'status.conditions.Ready'
+      const isStatus = path.startsWith('status.')
+      if (this.#isOwn(of) && !isStatus && !isNote(path)) return false
+      if (isStatus && path.includes('.conditions.') && !(expected && actual)) return actual === '"True"' && isRefusal(path)
+      // Counters, histories and restart markers record the path on purpose. They are the same after any creation.
+      const isRecordOfPath =
+        (isStatus || /(^|\.)metadata\.annotations\./.test(path) || /generation|revision/i.test(path)) &&
+        !bySpec.has(`${of.object}: ${path}`)
+      return !isRecordOfPath || (isStatus && /\.conditions\.|\.(phase|state|ready\w*|observedGeneration)$/.test(path))
+    }).filter((one) => kindOf(one) !== 'PersistentVolumeClaim' || one.type === 'missing')
+    // Pods only repeat what is wrong with their workload.
+    return all.some((one) => workloadKinds.includes(kindOf(one))) ? all.filter((one) => kindOf(one) !== 'Pod') : all
+  }
+
+  /** The objects that the operator has made. */
+  dependents(start: readonly KubeObject[], given: readonly KubeObject[], { objects }: Snapshot): KubeObject[] {
+    const known = new Set([...start, ...given].map(({ kind, metadata }) => `${kind}/${metadata.name}`))
+    return objects.filter((one) => this.#read(one) && !known.has(`${one.kind}/${one.metadata.name}`))
+  }
+
+  #isOwn(difference: Difference): boolean {
+    return kindOf(difference) === this.#subject.kind && difference.object.split(/[ /]/).at(-1) === this.#subject.metadata.name
+  }
+
+  #differences(expected: readonly Snapshot[], actual: Snapshot, varying: Iterable<string> = this.#varying): Difference[] {
+    return this.#oracle(expected, varying).compare(0, stateOf(actual.objects))
+  }
+
+  /** The oracle takes a name as generated if the runs disagree on it. A renamed copy of each snapshot lets one run suffice. */
+  #oracle(snapshots: readonly Snapshot[], varying: Iterable<string>): Oracle {
+    const renamed = (one: KubeObject): KubeObject =>
+      one.metadata.generateName || this.#randomlyNamedKinds.has(one.kind)
+        ? { ...one, metadata: { ...one.metadata, name: `${one.metadata.name}-` } }
+        : one
+    const runs = snapshots.flatMap(({ objects }) => [[stateOf(objects)], [stateOf(objects.map(renamed))]])
+    return new Oracle(runs, this.#read, varying)
+  }
+}
+
+/** Nodes and volumes follow from the pods and claims. */
+function stateOf(objects: readonly KubeObject[]): State {
+  return { objects: objects.filter(({ kind }) => kind !== 'Node' && kind !== 'PersistentVolume'), deleted: [] }
+}
+
+/** A migration or set-up Job is history once it has finished. */
+function withoutFinishedJobs(snapshot: Snapshot): Snapshot {
+  const isFinished = ({ kind, status }: Unstructured): boolean =>
+    (kind === 'Job' && status?.completionTime) || (kind === 'Pod' && status?.phase === 'Succeeded')
+  return { ...snapshot, objects: snapshot.objects.filter((one) => !isFinished(one as Unstructured)) }
+}
+
+/** A random password cannot be compared between runs, but its length can. */
+function secretSizes({ objects }: Snapshot): string {
+  const secrets = objects.filter(({ kind }) => kind === 'Secret') as Unstructured[]
+  const sizeOf = (base64: unknown): number => String(base64).replaceAll('=', '').length
+  return secrets
+    .flatMap(({ data = {} }) => Object.values(data).map(sizeOf))
+    .sort()
+    .join()
+}
+
+function leaves(value: unknown): string[] {
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(leaves) : [JSON.stringify(value)]
+}

@@ -1,0 +1,58 @@
+/** Changes to a JSON object, as plain data. */
+import { isSame } from '../../chaos/invariants/kubernetes/same.js'
+import { isRecord } from '../options.js'
+
+export type Path = readonly (string | number)[]
+
+/** Without a value, it removes the field. */
+export interface Edit {
+  readonly path: Path
+  readonly value?: unknown
+}
+
+const valueLengthMax = 80
+
+export const dotted = (path: Path): string => path.join('.')
+
+export function valueAt(root: unknown, path: Path): unknown {
+  return path.reduce<unknown>(
+    (value, key) => (typeof value === 'object' && value !== null && Object.hasOwn(value, key) ? Reflect.get(value, key) : undefined),
+    root,
+  )
+}
+
+/** Returns a copy. Missing parents are created. */
+export function edited<T>(root: T, edits: readonly Edit[]): T {
+  return edits.reduce<unknown>((result, { path, value }) => withValue(result, path, value), root) as T
+}
+
+function withValue(parent: unknown, [key, ...rest]: Path, value: unknown): unknown {
+  if (key === undefined) return value
+  const old = valueAt(parent, [key])
+  if (old === undefined && value === undefined) return parent
+  const child = withValue(old, rest, value)
+  if (typeof key === 'number') return (Array.isArray(parent) ? parent : []).toSpliced(key, 1, ...(child === undefined ? [] : [child]))
+  return Object.fromEntries(Object.entries({ ...(isRecord(parent) ? parent : {}), [key]: child }).filter(([, one]) => one !== undefined))
+}
+
+/** The JSON merge patch from one object to the other. It leaves alone what the operator has written into the object. */
+export function mergePatchOf(from: Record<string, unknown>, to: Record<string, unknown>): Record<string, unknown> {
+  const changed = [...new Set([...Object.keys(from), ...Object.keys(to)])].filter((key) => !isSame(from[key], to[key]))
+  return Object.fromEntries(
+    changed.map((key) => {
+      const [before, after] = [valueAt(from, [key]), valueAt(to, [key])]
+      return [key, isRecord(before) && isRecord(after) ? mergePatchOf(before, after) : (after ?? null)]
+    }),
+  )
+}
+
+export function describeEdit({ path, value }: Edit): string {
+  if (value === undefined) return `remove ${dotted(path)}`
+  const text = JSON.stringify(value)
+  return `set ${dotted(path)} to ${text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}...` : text}`
+}
+
+/** Without repeated and undefined values. */
+export function distinct<T>(values: readonly (T | undefined)[]): T[] {
+  return values.filter((value, i): value is T => value !== undefined && values.findIndex((one) => isSame(one, value)) === i)
+}

@@ -1,0 +1,65 @@
+/** The custom resource of a sample, with its CRD's schema. */
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import type { Unstructured } from '../../cluster/handle/kinds.js'
+import type { Cluster } from '../../cluster/types.js'
+import { type Field, rootField } from './field.js'
+
+export interface Subject {
+  readonly object: Unstructured
+  /** The sample's other objects. */
+  readonly others: readonly Unstructured[]
+  /** Such as 'widget/demo'. */
+  readonly ref: string
+  readonly root: Field
+  /** The object as the API server would store it, without its metadata. Undefined if it is rejected. */
+  admit(object: Unstructured): Promise<object | undefined>
+}
+
+/** A webhook that denies a request can give any reason, or none. One that cannot be reached has rejected nothing. */
+export function isRejection(error: unknown): boolean {
+  return ['Invalid', 'BadRequest', 'Forbidden'].includes(codeOf(error) ?? '') || /denied the request/.test(messageOf(error))
+}
+
+const isWebhookDown = (error: unknown): boolean => /failed calling webhook|conversion webhook/.test(messageOf(error))
+
+/** Takes the last object that has a CRD. */
+export async function findSubject(objects: readonly Unstructured[], cluster: Cluster): Promise<Subject> {
+  const definitions: Unstructured[] = await cluster.client.list<Unstructured>('customresourcedefinitions')
+  const definitionOf = ({ apiVersion, kind }: Unstructured): Unstructured | undefined =>
+    definitions.find(({ spec }) => spec.names.kind === kind && apiVersion.startsWith(`${spec.group}/`))
+  const object = objects.findLast(definitionOf)
+  if (!object) {
+    const kinds = [...new Set(objects.map(({ kind, apiVersion }) => `${kind} (${apiVersion})`))].join(', ')
+    throw new CodedError('InvalidWorkload', `Cannot use the sample: no CRD is installed for ${kinds}. Add the CRD to --manifests.`)
+  }
+  const versions: Unstructured[] = definitionOf(object)?.spec.versions
+  const version = versions.find(({ name }) => object.apiVersion.endsWith(`/${name}`))
+  const others = objects.filter((one) => one !== object)
+  const ref = `${object.kind.toLowerCase()}/${object.metadata.name}`
+  // The sample's own namespace does not exist before a run.
+  const isNamespaceNew = others.some(({ kind, metadata }) => kind === 'Namespace' && metadata.name === object.metadata.namespace)
+  const placed = (one: Unstructured): Unstructured =>
+    isNamespaceNew ? { ...one, metadata: { ...one.metadata, namespace: 'default' } } : one
+  await cluster.apply(placed(object), { dryRun: true }).catch((error: unknown) => {
+    if (!isWebhookDown(error)) throw new CodedError('InvalidWorkload', `Cannot use the sample: ${messageOf(error)}`, { cause: error })
+  })
+  return { object, others, ref, root: rootField(version?.schema?.openAPIV3Schema, object), admit: (one) => admit(cluster, placed(one)) }
+}
+
+async function admit(cluster: Cluster, object: Unstructured): Promise<object | undefined> {
+  const content = ({ metadata: _, status: __, ...rest }: Unstructured): object => rest
+  // The last run can have left the sample in the cluster.
+  const metadata = { ...object.metadata, name: `${object.metadata.name.slice(0, -1)}${object.metadata.name.endsWith('x') ? 'y' : 'x'}` }
+  const create = (one: Unstructured): Promise<Unstructured> => cluster.client.create(one, { dryRun: true })
+  try {
+    return content(
+      await create(object).catch((error: unknown) =>
+        codeOf(error) === 'AlreadyExists' ? create({ ...object, metadata }) : Promise.reject(error),
+      ),
+    )
+  } catch (error) {
+    if (isWebhookDown(error)) return content(object)
+    if (isRejection(error)) return undefined
+    throw error
+  }
+}

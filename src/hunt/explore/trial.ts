@@ -1,0 +1,103 @@
+/** Runs the operator through successive versions of the sample, and records the cluster after each. */
+import type { KubeObject } from '../../api/meta/object.js'
+import { sleep } from '../../base/clock.js'
+import { codeOf, messageOf } from '../../base/errors.js'
+import type { Unstructured } from '../../cluster/handle/kinds.js'
+import type { NamespaceOptions } from '../../cluster/handle/options.js'
+import { Run } from '../run.js'
+import { type Testbed, untilIdle } from '../testbed.js'
+import type { Step } from '../workload.js'
+import { mergePatchOf } from './edits.js'
+import { hasPodInTransit, podsBlockingRollback } from './pods.js'
+import { isRejection, type Subject } from './subject.js'
+
+export interface Version {
+  readonly description: string
+  /** Absent to delete the object. */
+  readonly object?: Unstructured
+  /** Further idle time to allow after it. */
+  readonly patienceMs?: number
+}
+
+export interface Snapshot {
+  readonly objects: readonly KubeObject[]
+  /** Whether the API server rejected a write of the operator as invalid since the previous version. */
+  readonly hasInvalidWrite: boolean
+}
+
+export interface Trial {
+  readonly run: Run
+  /** The cluster before the first version. */
+  readonly start: readonly KubeObject[]
+  /** One for each version, until one was rejected or the run failed. */
+  readonly snapshots: readonly Snapshot[]
+  /** The API server's or a webhook's reason. */
+  readonly rejection: string | undefined
+  /** Pods were still starting or stopping when a snapshot was taken. */
+  readonly isUnfinished: boolean
+  readonly hasForcedRollback: boolean
+}
+
+const pollMs = 50
+/** The steps do the waiting, so the run need not. */
+const runSettleMs = 40
+
+export async function runTrial(testbed: Testbed, subject: Subject, settleMs: number, versions: readonly Version[]): Promise<Trial> {
+  const { cluster, observer } = testbed
+  const snapshots: Snapshot[] = []
+  const result = {
+    start: [] as readonly KubeObject[],
+    rejection: undefined as string | undefined,
+    isUnfinished: false,
+    hasForcedRollback: false,
+  }
+  async function step({ object, patienceMs = 0 }: Version, previous: Unstructured | undefined, options: NamespaceOptions): Promise<void> {
+    if (result.rejection !== undefined) return
+    if (!previous) result.start = observer.objects()
+    const offset = run.timeline.length
+    try {
+      if (!object) await cluster.delete(subject.object, { ...options, wait: false })
+      else if (previous) await cluster.client.patch(object, mergePatchOf(previous, object), options)
+      else await cluster.apply([...subject.others, object], options)
+    } catch (error) {
+      if (!isRejection(error)) throw error
+      result.rejection = messageOf(error)
+      return
+    }
+    const outcome = await settle(testbed, settleMs + patienceMs, run.signal)
+    result.isUnfinished ||= outcome.isUnfinished
+    result.hasForcedRollback ||= outcome.hasForcedRollback
+    const hasInvalidWrite = run.timeline.slice(offset).some(({ source, message }) => source === 'operator' && /: (400|422)$/.test(message))
+    snapshots.push({ objects: observer.objects(), hasInvalidWrite })
+  }
+  const steps = versions.map(
+    (version, i): Step => ({
+      description: version.description,
+      names: [subject.object.metadata.name],
+      run: (_, options) => step(version, versions[i - 1]?.object, options),
+    }),
+  )
+  const run: Run = new Run({ ...testbed, workload: { steps } }, { settleMs: runSettleMs, isTolerant: true })
+  await run.execute()
+  return { ...result, run, snapshots }
+}
+
+/** Waits for the operator and for pods, in turns. */
+async function settle(testbed: Testbed, idleMs: number, signal: AbortSignal): Promise<Pick<Trial, 'isUnfinished' | 'hasForcedRollback'>> {
+  const { cluster, observer, clock, settings } = testbed
+  const deadline = clock.monotonic() + settings.timeoutMs
+  let hasForcedRollback = false
+  const isInTransit = (): boolean => hasPodInTransit(observer.objects())
+  while (clock.monotonic() < deadline + idleMs) {
+    await untilIdle(testbed, () => idleMs, signal, isInTransit)
+    const blocking = isInTransit() ? undefined : podsBlockingRollback(observer.objects())
+    if (blocking?.length === 0) return { isUnfinished: false, hasForcedRollback }
+    hasForcedRollback ||= blocking !== undefined
+    for (const pod of blocking ?? [])
+      await cluster.client
+        .delete(pod, { signal })
+        .catch((error: unknown) => (codeOf(error) === 'NotFound' ? undefined : Promise.reject(error)))
+    await sleep(clock, pollMs, signal)
+  }
+  return { isUnfinished: true, hasForcedRollback }
+}
