@@ -1,9 +1,10 @@
 /** Shrinks a failing run: first its faults, then its schedule. A smaller run is kept only if it fails with the same kind of message. */
+
+import { shrink } from '../base/shrink.js'
 import type { Plan } from '../chaos/plan/plan.js'
 import { shrinkPlan } from '../chaos/plan/random-plan.js'
 import type { RunResult, RunSpec } from './run.js'
 import { formatDeviations, parseDeviations } from './schedule/script.js'
-import { shrink } from './schedule/shrink.js'
 
 export interface Minimized {
   readonly spec: RunSpec

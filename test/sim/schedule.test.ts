@@ -1,7 +1,7 @@
 /** Scheduling strategies: what they may reorder, which bugs they find, and their replay and shrinking. */
 import t from 'tap'
+import { shrink } from '../../src/base/shrink.js'
 import { createExploration, createScript, formatDeviations, parseDeviations, recorded } from '../../src/sim/schedule/script.js'
-import { shrink } from '../../src/sim/schedule/shrink.js'
 import { memberOf, scheduleOf } from '../../src/sim/schedule/strategies.js'
 import type { Schedule } from '../../src/sim/schedule/strategy.js'
 import { createTimeline } from '../../src/sim/timeline.js'
