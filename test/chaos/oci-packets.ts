@@ -149,7 +149,10 @@ function relayCases() {
     const { id } = await chaos.inject(traffic('client', 'server', { delay: { latency: 200 } }))
     process.kill(relays()[0], 'SIGKILL')
     await eventually('packets are delayed again', async () => Number(/time=([\d.]+)/.exec(await ping('client', serverIp, 1))?.[1]) >= 200)
-    await t.rejects(chaos.heal(id), { code: 'InjectionFailed', message: /interrupted: the packet relay failed: it ended with SIGKILL/ })
+    await t.rejects(chaos.heal(id), {
+      code: 'InjectionFailed',
+      message: /not always in force in default\/client: the packet relay failed: it ended with SIGKILL/,
+    })
     t.equal(await sumFrom('client', 60), sum)
     await eventually('nothing is left', async () => !/fault/.test(await networkState()) && relays().length === 0)
   })

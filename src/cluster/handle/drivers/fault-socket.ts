@@ -16,7 +16,6 @@ export async function sendFaultRequest<Name extends keyof Requests>(
   params: Requests[Name],
 ): Promise<boolean> {
   const response = await postRequest<boolean | Partial<Lapse>>(socketPath, name, params, AbortSignal.timeout(timeoutMs))
-  if (typeof response === 'object' && response.lapse)
-    throw new CodedError('InjectionFailed', `The fault is healed, but it was interrupted: ${response.lapse}`)
+  if (typeof response === 'object' && response.lapse) throw new CodedError('InjectionFailed', response.lapse)
   return response === true
 }
