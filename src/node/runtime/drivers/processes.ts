@@ -92,6 +92,15 @@ export function outputClosed({ stdout, stderr }: ChildProcess): Promise<unknown>
   return Promise.all([stdout, stderr].map((stream) => stream && !stream.closed && new Promise((resolve) => stream.once('close', resolve))))
 }
 
+/** Undefined when the process or group has gone meanwhile. */
+export function attempt<T>(read: () => T): T | undefined {
+  try {
+    return read()
+  } catch {
+    return undefined
+  }
+}
+
 export function send(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal)

@@ -3,7 +3,7 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSyn
 import { constants } from 'node:os'
 import type { Readable } from 'node:stream'
 import type { ContainerGroup } from '../cgroups.js'
-import { type ContainerProcess, send } from '../processes.js'
+import { attempt, type ContainerProcess, send } from '../processes.js'
 import { type EngineProcess, isRunning } from './engine.js'
 
 /** The number of a stop signal as pods and images spell it: SIGQUIT, quit, 3 or SIGRTMIN+3. */
@@ -14,15 +14,6 @@ export function signalNumber(signal: string): number {
   const number = end ? (end === 'MIN' ? 34 : 64) + Number(offset) : (named ?? Number(name))
   if (!Number.isInteger(number) || number < 1 || number > 64) throw new Error(`invalid stop signal "${signal}"`)
   return number
-}
-
-/** Undefined when the process or group has gone meanwhile. */
-function attempt<T>(read: () => T): T | undefined {
-  try {
-    return read()
-  } catch {
-    return undefined
-  }
 }
 
 /**

@@ -19,7 +19,9 @@ import { mountHooks, mountsOf } from './mounts.js'
 import { PodUsers, seenFromPod } from './pod-users.js'
 import type { EngineName } from './probe.js'
 import { type Pause, type PauseRequest, startPause } from './sandbox.js'
+import { killsOnUnknownCall } from './seccomp.js'
 import { containerSpec, type OciNamespace, type OciProcess, processOf, withTerminal } from './spec.js'
+import { ContainerFaults, type RunningContainer } from './tracer/container-faults.js'
 import { noSubordinateIds, requireMapped, resolveUser } from './users.js'
 
 interface OciSandbox extends SandboxEntry {
@@ -43,6 +45,7 @@ interface OciEntry extends BundledEntry {
 }
 
 export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
+  readonly faults = new ContainerFaults((podUid, name) => this.#findRunning(podUid, name))
   readonly #host: Host
   readonly #images: LayeredImageStore
   readonly #network: PodNetwork
@@ -170,19 +173,31 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     const keyring = this.#host.rootless ? ['--no-new-keyring'] : []
     const command = [...engineCommand(this.#host, sandbox.engine, 'run', bundle.path), ...keyring, `--bundle=${bundle.path}`, id]
     const sharesPids = (sandbox.config.namespaces?.pid ?? 'container') !== 'container' || config.targetContainerId !== undefined
-    return this.run(entry, async () => {
-      entry.engine = await startEngine({ command, directory: bundle.path, group, mounting, stdin: config.stdin, tty: config.tty })
-      return containerProcess(entry.engine, sharesPids, group)
-    })
+    const run = { command, directory: bundle.path, group, mounting, stdin: config.stdin, tty: config.tty }
+    return this.run(entry, () =>
+      this.faults.launch(sandbox.config.uid, config.name, async (beforeEngine) => {
+        entry.engine = await startEngine({ ...run, beforeEngine })
+        return containerProcess(entry.engine, sharesPids, group)
+      }),
+    )
   }
 
-  async exec({ id, sandbox, spec, group }: OciEntry, { command: args, stdin, tty }: ExecOptions): Promise<ExecProcess> {
+  #findRunning(podUid: string, name: string): RunningContainer | undefined {
+    for (const { sandbox, config, engine } of this.containers.values())
+      if (sandbox.config.uid === podUid && config.name === name && engine && isRunning(engine.child))
+        return { pid: engine.pid, killsOnUnknownCall: () => killsOnUnknownCall(config.security) }
+    return undefined
+  }
+
+  async exec({ id, sandbox, config, spec, group }: OciEntry, { command: args, stdin, tty }: ExecOptions): Promise<ExecProcess> {
     const directory = mkdtempSync(join(this.#host.runDirectory, 'exec-'))
     try {
       const file = join(directory, 'process.json')
       writeFileSync(file, JSON.stringify(withTerminal({ ...spec, args }, tty)))
       const command = [...engineCommand(this.#host, sandbox.engine, 'exec', directory), `--process=${file}`, id]
-      const { child, pid, resize } = await startEngine({ command, directory, group, stdin, tty })
+      const { child, pid, resize } = await this.faults.launch(sandbox.config.uid, config.name, (beforeEngine) =>
+        startEngine({ command, directory, group, stdin, tty, beforeEngine }),
+      )
       return { child, resize, kill: () => void (isRunning(child) && killTree(pid)) }
     } catch (error) {
       throw new CodedError('StartContainer', `OCI runtime exec failed: ${messageOf(error)}`)

@@ -14,6 +14,7 @@ import { quoted } from '../shell.js'
 import type { Host } from './host.js'
 import type { EngineName } from './probe.js'
 import { readHolder, releaseHolder, startHolder } from './terminal-holder.js'
+import { statusOf } from './tracer/procfs.js'
 
 /** Engines act on variables such as NOTIFY_SOCKET and LISTEN_FDS, so they inherit none. script(1) runs its command with SHELL. */
 export const engineEnvironment = { PATH: process.env['PATH'], SHELL: '/bin/sh' }
@@ -62,6 +63,8 @@ export interface EngineRun {
   readonly tty: boolean
   /** Shell commands to run first, in a new mount namespace. What they mount goes away when the engine exits. */
   readonly mounting?: readonly string[]
+  /** Gets the pid of the process that will become the engine. That process is stopped until this resolves. */
+  readonly beforeEngine?: ((pid: number) => Promise<void>) | undefined
 }
 
 export interface EngineProcess {
@@ -75,16 +78,18 @@ export interface EngineProcess {
 const startTimeoutMs = 120_000
 
 /** Resolves when the process runs in the container. Its output waits in the pipes until it is read. */
-export async function startEngine({ command, directory, group, stdin, tty, mounting }: EngineRun): Promise<EngineProcess> {
+export async function startEngine({ command, directory, group, stdin, tty, mounting, beforeEngine }: EngineRun): Promise<EngineProcess> {
   if (tty && !findTool('script')) throw new Error('a terminal needs the program "script" from util-linux, which is not installed')
   const needsHolder = tty && command[0] === 'crun'
   const joining = (group?.joining ?? []).map((file) => `echo 0 > ${quoted(file)}`)
   const engine = [...(needsHolder ? [startHolder(directory)] : []), ...joining, `exec ${shellWords(command)}`].join(' && ')
   // The engine creates the container's terminal and relays it to its own. Node cannot create one, and script(1) can.
-  const script = [...(mounting ?? []), tty ? `exec script -qefc ${quoted(`stty raw -echo && ${engine}`)} /dev/null` : engine].join('\n')
+  const last = tty ? `exec script -qefc ${quoted(`stty raw -echo && ${engine}`)} /dev/null` : engine
+  const script = [...(mounting ?? []), ...(beforeEngine ? ['kill -STOP $$'] : []), last].join('\n')
   const argv = [...(mounting ? ['unshare', '-m', '--propagation', 'unchanged'] : []), '/bin/sh', '-ec', script]
   const child = await spawnWithPipes(argv, { stdin: stdin || tty, env: engineEnvironment, cwd: '/', detached: true })
   const exited = exitOf(child)
+  if (beforeEngine) await whileStopped(child, beforeEngine)
   const pid = await untilStarted(child, directory)
   if (pid === undefined) {
     const output = await Promise.all([child.stderr?.toArray(), child.stdout?.toArray()])
@@ -97,6 +102,15 @@ export async function startEngine({ command, directory, group, stdin, tty, mount
 }
 
 export const isRunning = (child: ChildProcess): boolean => child.exitCode === null && child.signalCode === null
+
+/** Waits until the shell has stopped itself, and lets it continue after the action. */
+async function whileStopped(shell: ChildProcess, action: (pid: number) => Promise<void>): Promise<void> {
+  const { pid } = shell
+  if (pid === undefined) return
+  for (const deadline = performance.now() + startTimeoutMs; isRunning(shell) && statusOf(pid, 'State') !== 'T'; await sleep(3))
+    if (performance.now() > deadline) killTree(pid)
+  if (isRunning(shell)) await action(pid).finally(() => shell.kill('SIGCONT'))
+}
 
 async function untilStarted(child: ChildProcess, directory: string): Promise<number | undefined> {
   const startedAt = performance.now()

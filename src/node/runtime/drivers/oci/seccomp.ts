@@ -119,6 +119,12 @@ function readProfile(path: string): object {
   }
 }
 
+/** Whether a system call that the profile does not list ends the process. */
+export function killsOnUnknownCall(security: ContainerSecurity): boolean {
+  const { defaultAction = '' } = (seccompProfile(security, []) ?? {}) as { defaultAction?: string }
+  return /KILL|TRAP/.test(defaultAction)
+}
+
 /** Undefined means unconfined, which privileged containers always are. */
 export function seccompProfile(security: ContainerSecurity, capabilities: readonly string[]): object | undefined {
   const { seccomp } = security
