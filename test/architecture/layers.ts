@@ -70,6 +70,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: [...apiClient, 'pki', 'images', 'http', 'kubelet-api'],
     parts: {
       endpoints: ['proxy/endpoints'],
+      dial: ['network/drivers/dial', 'network/drivers/client'],
       simulated: ['kubelet/simulated', 'runtime/simulated', 'network/forwarder'],
       launchers: ['runtime/drivers/keep-server', 'runtime/drivers/*/launch', 'runtime/drivers/oci/probe'],
       'host-setup': [
@@ -105,6 +106,7 @@ export const layers: Readonly<Record<string, Layer>> = {
         'addons:definitions',
         'federation:hub',
         'node:launchers',
+        'node:dial',
         'etcd:client',
         'http:listener',
         'http:websocket',
@@ -247,6 +249,7 @@ export const packages: Readonly<Record<string, string>> = {
   protobufjs: '^src/(api/(codec/protobuf|openapi/gnostic)[^/]*|etcd/codec|node/runtime/drivers/grpc)[.]ts$',
   'tar-stream': '^src/images/drivers/(tar|shell-image)[.]ts$',
   fzstd: '^src/images/drivers/tar[.]ts$',
+  koffi: '^src/node/(faults/drivers/packet-socket|runtime/drivers/oci/tracer/ptrace)[.]ts$',
   httpxy: '^src/addons/ingress/drivers/proxy[.]ts$',
   'http-proxy-agent': '^src/images/drivers/connections[.]ts$',
   'https-proxy-agent': '^src/images/drivers/connections[.]ts$',
