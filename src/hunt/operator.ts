@@ -1,14 +1,17 @@
-/** Runs the user's command as the supervised actor "operator": one process for each incarnation of the actor. */
+/** Runs the operator's replicas as the supervised actor "operator". Each incarnation of the actor has new processes. */
 
 import { type ApiFrame, type ApiRequest, userOfActor } from '../apiserver/protocol.js'
+import { sleep } from '../base/clock.js'
+import { messageOf } from '../base/errors.js'
 import type { Started } from '../cluster/lifecycle.js'
 import type { Cluster } from '../cluster/types.js'
 import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
 import type { ExternalProtocol } from './external/protocol.js'
-import { isLeaderLock } from './fields.js'
 import type { Observer } from './observer.js'
+import type { OperatorHost } from './operator/host.js'
+import { Locks } from './operator/locks.js'
 import type { Settings } from './options.js'
-import type { Gateway, Launcher, RunningProcess } from './ports.js'
+import type { RunningProcess } from './ports.js'
 import { type ClientRequest, classify } from './requests.js'
 
 export const operatorName = 'operator'
@@ -17,19 +20,32 @@ export interface OperatorListener {
   /** Decides whether, when and in what form a request is sent. Throwing breaks the connection. */
   serve(request: ClientRequest, raw: ApiRequest, send: (raw: ApiRequest) => AsyncIterable<ApiFrame>): AsyncIterable<ApiFrame>
   onStart(): void
-  /** The process ended by itself. */
+  /** A process ended by itself. */
   onExit(message: string): void
 }
+
+export interface Replica {
+  /** From 0. */
+  readonly index: number
+  process: RunningProcess | undefined
+  /** Whether the current process has sent a request. */
+  isConnected: boolean
+  /** It is not restarted before this settles. */
+  downUntil?: Promise<unknown>
+  readonly open: Set<ClientRequest>
+}
+
+type Incarnation = NonNullable<ReturnType<Started['supervisor']['incarnation']>>
 
 const outputLinesMax = 200
 /** client-go waits up to 1.6 s before it lists again. */
 const rewatchMsMin = 5_000
+const pollMs = 5
+const webhookAttemptsMax = 5
 
 export class Operator {
   /** The last lines of this run. */
   output: string[] = []
-  /** Whether the current process has sent a request. */
-  isConnected = false
   /** By label, the reads that may return an old state. */
   readonly cachedReads = new Map<string, ClientRequest>()
   hasWatched = false
@@ -37,42 +53,56 @@ export class Operator {
   readonly forbidden = new Set<string>()
   /** The watches that it opens when it starts, once they are known. */
   startupWatches: readonly string[] | undefined
+  /** What the report should say about how the operator was installed. */
+  readonly notes: string[] = []
+  readonly replicas: readonly Replica[]
+  /** Follows the holders only if there are several replicas. */
+  readonly locks: Locks
+  /** By label, the writes that need no leadership: a process that had never held a lock made them. */
+  readonly standbyWrites = new Set<string>()
   readonly #cluster: Cluster
   readonly #system: Started
   readonly #settings: Settings
   readonly #observer: Observer
-  readonly #launcher: Launcher
-  readonly #open = new Set<ClientRequest>()
+  readonly #host: OperatorHost
+  readonly #senders = new WeakMap<ClientRequest, RunningProcess>()
+  readonly #leaders = new WeakSet<RunningProcess>()
   #awaited = new Set<string>()
   #awaitedSince = 0
-  #headers: Record<string, string> = {}
-  #gateway: Gateway | undefined
   #listener: OperatorListener | undefined
-  #process: RunningProcess | undefined
   #lives: Promise<void> = Promise.resolve()
+  #lastWriter: Replica | undefined
+  #starts = 0
 
-  constructor(cluster: Cluster, system: Started, settings: Settings, observer: Observer, launcher: Launcher) {
-    this.#launcher = launcher
+  constructor(cluster: Cluster, system: Started, settings: Settings, observer: Observer, host: OperatorHost) {
+    this.#host = host
     this.#observer = observer
     this.#cluster = cluster
     this.#system = system
     this.#settings = settings
+    this.locks = new Locks(cluster, observer)
+    this.replicas = Array.from({ length: host.replicas }, (_, index) => ({
+      index,
+      process: undefined,
+      isConnected: false,
+      open: new Set(),
+    }))
+  }
+
+  /** Whether each replica's current process has sent a request. */
+  get isConnected(): boolean {
+    return this.replicas.every(({ isConnected }) => isConnected)
   }
 
   /** Creates its identity and its endpoint. */
   async install(): Promise<void> {
-    let user = userOfActor('external', operatorName)
-    await this.#cluster.apply(adminBinding(user.name))
-    const [account, namespace = 'default'] = this.#settings.serviceAccount?.split('/').reverse() ?? []
-    if (account) {
-      await this.#cluster.client.get(`serviceaccount/${account}`, { namespace })
-      user = {
-        name: `system:serviceaccount:${namespace}:${account}`,
-        groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`],
-      }
-      this.#headers = { 'impersonate-user': user.name }
+    await this.#cluster.apply(adminBinding(userOfActor('external', operatorName).name))
+    try {
+      await this.#host.open(this.#serve.bind(this))
+    } finally {
+      if (this.#system.signal.aborted) this.#host.close()
+      else this.#system.signal.addEventListener('abort', () => this.#host.close(), { once: true })
     }
-    this.#gateway = await this.#launcher.openGateway(this.#system, { name: operatorName, namespace, user, serve: this.#serve.bind(this) })
     this.#system.context.monitor(operatorName, ({ type }) => {
       if (type === 'up')
         this.#lives = this.#lives.then(() => this.#live()).catch((error) => this.#listener?.onExit(`could not be run (${error})`))
@@ -90,23 +120,39 @@ export class Operator {
   async stop(): Promise<void> {
     const { supervisor, signal } = this.#system
     this.#listener = undefined
-    this.#killProcess()
+    for (const replica of this.replicas) this.kill(replica)
     if (!signal.aborted && supervisor.names().includes(operatorName)) await supervisor.stopChild('external')
     await this.#lives
+    await this.#host.untilStopped?.()
   }
 
-  close(): void {
-    this.#gateway?.close()
+  /** Sends SIGKILL to the replica that sent `request`, or else to the leader, before it returns. The replica is restarted. */
+  async crash(reason: string, request?: ClientRequest): Promise<void> {
+    const sender = request && this.replicas.find(({ process }) => process && process === this.senderOf(request))
+    const replica = sender ?? this.leader() ?? this.#lastWriter ?? this.replicas[0]
+    if (replica) this.kill(replica)
+    if (this.replicas.length === 1) await this.#system.supervisor.kill(operatorName, reason)
   }
 
-  /** The process gets SIGKILL before this returns. The supervisor restarts it. */
-  async crash(reason: string): Promise<void> {
-    this.#killProcess()
-    await this.#system.supervisor.kill(operatorName, reason)
+  kill(replica: Replica): void {
+    if (!replica.process) return
+    replica.process.kill()
+    replica.process = undefined
+    replica.isConnected = false
+    replica.open.clear()
+    this.#host.disconnect(replica.index)
+  }
+
+  leader(): Replica | undefined {
+    return this.replicas[this.locks.leader() ?? -1]
+  }
+
+  senderOf(request: ClientRequest): RunningProcess | undefined {
+    return this.#senders.get(request)
   }
 
   watches(): string[] {
-    return [...this.#open].filter(({ verb }) => verb === 'watch').map(({ label }) => label)
+    return this.replicas.flatMap(({ open }) => [...open].filter(({ verb }) => verb === 'watch').map(({ label }) => label))
   }
 
   /** It counts as starting until it has opened these watches, or has opened none of them for a long time. */
@@ -116,87 +162,124 @@ export class Operator {
   }
 
   isStarting(): boolean {
+    if (!this.isConnected || !this.#isServing()) return true
     const silentMs = this.#system.context.clock.monotonic() - this.#awaitedSince
-    return !this.isConnected || (this.#awaited.size > 0 && silentMs < Math.max(rewatchMsMin, this.#settings.recoveryMs))
+    const isElecting = this.locks.wereUsed && this.replicas.every(({ index }) => this.locks.heldBy(index).length === 0)
+    return (this.#awaited.size > 0 || isElecting) && silentMs < Math.max(rewatchMsMin, this.#settings.recoveryMs)
   }
 
   isBusy(): boolean {
-    return [...this.#open].some(({ isStream }) => !isStream) || this.#process?.isRunnable() === true
+    return this.replicas.some(({ open, process }) => [...open].some(({ isStream }) => !isStream) || process?.isRunnable() === true)
   }
 
   isStarved(): boolean {
-    return this.#process?.isStarved() === true
+    return this.replicas.some(({ process }) => process?.isStarved() === true)
   }
 
-  #killProcess(): void {
-    this.#process?.kill()
-    this.#process = undefined
-    this.isConnected = false
-    this.#gateway?.disconnect()
-    this.#open.clear()
+  /** Runs a write of the workload once the operator's webhooks are up, and repeats it if it failed because a replica went down. */
+  async withWebhooks<T>(write: () => Promise<T>, signal: AbortSignal): Promise<T> {
+    for (let attempt = 1; ; attempt++) {
+      while (!this.#isServing()) await sleep(this.#system.context.clock, pollMs, signal)
+      const starts = this.#starts
+      try {
+        return await write()
+      } catch (error) {
+        const wasDown = starts !== this.#starts || !this.#isServing()
+        if (!wasDown || attempt === webhookAttemptsMax || !/failed calling webhook|conversion webhook/.test(messageOf(error))) throw error
+      }
+    }
   }
 
-  /** Whichever ends first, the actor or the process, takes the other with it. */
+  #isServing(): boolean {
+    return this.replicas.every(({ index }) => this.#host.isServing(index))
+  }
+
+  /** The end of the actor ends all processes. */
   async #live(): Promise<void> {
-    await this.#releaseLeases()
+    await this.locks.releaseAll()
     const incarnation = this.#system.supervisor.incarnation(operatorName)
     if (!incarnation?.isReady || !this.#listener) return
-    const actor = this.#system.context.actor<ExternalProtocol>(operatorName)
-    const path = this.#gateway?.kubeconfigPath ?? ''
-    const child = this.#launcher.startProcess(
-      this.#settings.command.map((word) => word.replaceAll('{kubeconfig}', () => path)),
-      {
-        env: { ...this.#settings.env, KUBECONFIG: path },
-        onOutput: (lines) => {
-          this.output = [...this.output, ...lines].slice(-outputLinesMax)
-          if (incarnation.isReady) actor.cast('output', { lines })
-        },
-      },
-    )
-    this.#process = child
-    if (child.pid !== undefined) actor.cast('started', { pid: child.pid })
-    this.#listener.onStart()
-    const exit = await Promise.race([child.exit, incarnation.exit.then(() => undefined)])
-    if (exit && this.#process === child) {
-      this.#listener?.onExit(exit.message)
-      incarnation.kill('killed', `the process ${exit.message}`)
+    const ended = new AbortController()
+    void incarnation.exit.then(() => ended.abort())
+    const signal = AbortSignal.any([ended.signal, this.#system.signal])
+    const keep = (replica: Replica): Promise<void> =>
+      this.#keep(replica, incarnation, signal).catch((error) => {
+        if (signal.aborted) return
+        this.#listener?.onExit(`could not be run (${error})`)
+        incarnation.kill('killed', 'a process could not be run')
+      })
+    await Promise.all([...this.replicas.map(keep), incarnation.exit])
+  }
+
+  /** One of several replicas is restarted here. A single one takes the actor with it, and the supervisor restarts both. */
+  async #keep(replica: Replica, incarnation: Incarnation, signal: AbortSignal): Promise<void> {
+    while (this.#listener && !signal.aborted) {
+      const child = await this.#startProcess(replica, incarnation, signal)
+      const exit = this.#listener && (await Promise.race([child.exit, incarnation.exit.then(() => undefined)]))
+      const isOwnExit = exit && replica.process === child
+      this.kill(replica)
+      if (isOwnExit) this.#listener?.onExit(exit.message)
+      if (isOwnExit && this.replicas.length === 1) incarnation.kill('killed', `the process ${exit.message}`)
+      await child.exit
+      if (this.replicas.length === 1 || !this.#listener || signal.aborted) return
+      await this.locks.release(replica.index)
+      await Promise.race([replica.downUntil, incarnation.exit])
     }
-    this.#killProcess()
-    await Promise.all([child.exit, incarnation.exit])
   }
 
-  /** Saves a restarted operator the wait for its predecessor's leader lease to expire. */
-  async #releaseLeases(): Promise<void> {
-    const locks = this.#observer.events.filter(({ type, object }) => type === 'ADDED' && isLeaderLock(object))
-    await this.#cluster.delete(
-      locks.map(({ object }) => object),
-      { wait: false },
-    )
+  async #startProcess(replica: Replica, incarnation: Incarnation, signal: AbortSignal): Promise<RunningProcess> {
+    const actor = this.#system.context.actor<ExternalProtocol>(operatorName)
+    const prefix = this.replicas.length > 1 ? `[${replica.index + 1}] ` : ''
+    const onOutput = (own: readonly string[]): void => {
+      const lines = own.map((line) => prefix + line)
+      this.output = [...this.output, ...lines].slice(-outputLinesMax)
+      if (incarnation.isReady) actor.cast('output', { lines })
+    }
+    const child = await this.#host.start(replica.index, onOutput, signal)
+    replica.process = child
+    this.#starts++
+    if (child.pid !== undefined && incarnation.isReady) actor.cast('started', { pid: child.pid, replica: replica.index })
+    this.#listener?.onStart()
+    return child
   }
 
-  async *#serve(raw: ApiRequest, signal: AbortSignal): AsyncGenerator<ApiFrame> {
-    if (!this.#process || !this.#listener) return
+  async *#serve(index: number, user: string | undefined, raw: ApiRequest, signal: AbortSignal): AsyncGenerator<ApiFrame> {
+    const replica = this.replicas[index]
+    const process = replica?.process
+    if (!process || !this.#listener) return
     const request = classify(raw)
-    if (!this.isConnected) this.awaitWatches(this.startupWatches ?? [])
-    this.isConnected = true
+    this.#senders.set(request, process)
+    // A replica that joins as a standby need not open any watch.
+    if (!replica.isConnected && !this.leader()) this.awaitWatches(this.startupWatches ?? [])
+    replica.isConnected = true
     if (request.allowsStale) this.cachedReads.set(request.label, request)
     this.hasWatched ||= request.verb === 'watch'
-    this.#open.add(request)
+    if (request.isWrite) this.#lastWriter = replica
+    if (request.isWrite && !this.#leaders.has(process)) this.standbyWrites.add(request.label)
+    replica.open.add(request)
+    const headers = user ? { 'impersonate-user': user } : {}
     try {
-      yield* this.#listener.serve(request, raw, (sent) => this.#relay(sent, request, signal))
+      yield* this.#listener.serve(request, raw, (sent) =>
+        this.#relay(replica, { ...sent, headers: { ...sent.headers, ...headers } }, request, signal),
+      )
     } finally {
-      this.#open.delete(request)
+      replica.open.delete(request)
     }
   }
 
-  async *#relay(raw: ApiRequest, { label }: ClientRequest, signal: AbortSignal): AsyncGenerator<ApiFrame> {
+  async *#relay(replica: Replica, raw: ApiRequest, request: ClientRequest, signal: AbortSignal): AsyncGenerator<ApiFrame> {
     signal.throwIfAborted()
-    const request = { ...raw, headers: { ...raw.headers, ...this.#headers } }
-    const stream = this.#system.context.actor<ExternalProtocol>(operatorName).stream('open', request, { signal })
+    const { process, index } = replica
+    const offset = this.#observer.events.length
+    const stream = this.#system.context.actor<ExternalProtocol>(operatorName).stream('open', raw, { signal })
     stream.end()
     for await (const frame of stream) {
-      if ('head' in frame && frame.head.status === 403) this.forbidden.add(label)
-      if ('head' in frame && this.#awaited.delete(label)) this.awaitWatches([...this.#awaited])
+      if ('head' in frame) {
+        if (frame.head.status === 403) this.forbidden.add(request.label)
+        if (this.#awaited.delete(request.label)) this.awaitWatches([...this.#awaited])
+        if (frame.head.status < 300 && this.replicas.length > 1) await this.locks.observe(index, request, offset)
+        if (process && this.locks.heldBy(index).length > 0) this.#leaders.add(process)
+      }
       yield frame
     }
   }

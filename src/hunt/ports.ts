@@ -22,12 +22,22 @@ export interface GatewayOptions {
   /** The user of exec, attach and port-forward connections, which go straight to the API server. */
   readonly user: { readonly name: string; readonly groups: readonly string[] }
   /** Throwing breaks the connection. */
-  serve(request: ApiRequest, signal: AbortSignal): AsyncIterable<ApiFrame>
+  serve(request: ApiRequest, signal: AbortSignal, client: GatewayClient): AsyncIterable<ApiFrame>
+  /** Serves pods on this port. Their own tokens are then accepted instead of the gateway's. */
+  readonly pods?: { readonly port: number; authenticate(token: string): Promise<GatewayClient | undefined> }
+}
+
+export interface GatewayClient {
+  readonly user: GatewayOptions['user']
+  /** The pod that its token is bound to. */
+  readonly pod?: string | undefined
 }
 
 export interface Gateway {
   readonly kubeconfigPath: string
-  disconnect(): void
+  readonly access: { readonly host: string; readonly port: number; readonly token: string; readonly ca: string }
+  /** Breaks the connections of one pod, or all. */
+  disconnect(pod?: string): void
   close(): void
 }
 
@@ -36,11 +46,19 @@ export interface ProcessOptions {
   onOutput(lines: readonly string[]): void
 }
 
+/** The first process of a container on the oci runtime. */
+export interface ContainerProcess extends Omit<RunningProcess, 'exit'> {
+  readonly ended: Promise<void>
+  /** Whether a TCP socket of its pod listens on the port. */
+  isListening(port: number): boolean
+}
+
 export interface RunningProcess {
   /** Undefined if the command could not be started. */
   readonly pid: number | undefined
   readonly exit: Promise<{ readonly ok: boolean; readonly message: string }>
   kill(): void
+  setSuspended(suspended: boolean): void
   /** Whether it is computing or waiting for a CPU. Always false without Linux's /proc. */
   isRunnable(): boolean
   /** Whether it has waited for a CPU for longer than it has run. Always false without Linux's /proc. */

@@ -7,9 +7,11 @@ import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { type Duplex, pipeline } from 'node:stream'
 import { connect } from 'node:tls'
+import { routerAddresses } from '../../base/cluster-names.js'
 import { issueByClusterCa } from '../../cluster/handle/drivers/test-certificates.js'
 import type { Started } from '../../cluster/lifecycle.js'
-import type { Gateway, GatewayOptions } from '../ports.js'
+import { apiServerNames } from '../operator/pod-template.js'
+import type { Gateway, GatewayClient, GatewayOptions } from '../ports.js'
 
 const host = '127.0.0.1'
 /** Above the API server's limit, so that a client normally gets the API server's error. */
@@ -18,22 +20,36 @@ const localHeaders = ['authorization', 'connection', 'keep-alive', 'transfer-enc
 
 export async function openGateway(cluster: Started, options: GatewayOptions): Promise<Gateway> {
   const { pki, directory } = cluster.environment
-  const { name, namespace } = options
-  const { certificate: cert, key, ca } = issueByClusterCa(pki, { subject: { commonName: name }, usage: 'server', ipAddresses: [host] })
+  const { name, namespace, user, pods } = options
+  const names = pods ? { ipAddresses: [routerAddresses.host], dnsNames: apiServerNames } : { ipAddresses: [host] }
+  const { certificate: cert, key, ca } = issueByClusterCa(pki, { subject: { commonName: name }, usage: 'server', ...names })
   const token = randomBytes(24).toString('hex')
   const sockets = new Set<Duplex>()
+  const podSockets = new Map<Duplex, string | undefined>()
+  async function authenticate({ headers, socket }: IncomingMessage): Promise<GatewayClient | undefined> {
+    const given = headers.authorization?.replace(/^bearer /i, '') ?? ''
+    if (!pods) return isSame(given, token) ? { user } : undefined
+    const client = await pods.authenticate(given)
+    if (socket.destroyed) throw new Error('the connection has closed')
+    if (!podSockets.has(socket)) socket.once('close', () => podSockets.delete(socket))
+    podSockets.set(socket, client?.pod ?? podSockets.get(socket))
+    return client
+  }
   const server = createServer({ cert, key, keepAliveTimeout: 0 }, (request, response) => {
-    if (hasToken(request, token)) forward(request, response, options).catch(() => response.destroy())
-    else response.writeHead(401).end('Unauthorized\n')
+    authenticate(request)
+      .then((client) => (client ? forward(request, response, options, client) : void response.writeHead(401).end('Unauthorized\n')))
+      .catch(() => response.destroy())
   })
   server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))))
   server.on('upgrade', (request, socket, head) => {
-    if (!hasToken(request, token)) return void socket.destroy()
-    socket.unshift(head)
-    tunnel(cluster, options, request, socket)
+    socket.on('error', () => {}).unshift(head)
+    authenticate(request)
+      .then((client) => (client ? tunnel(cluster, client, request, socket) : void socket.destroy()))
+      .catch(() => socket.destroy())
   })
-  await once(server.listen(0, host).unref(), 'listening')
-  const url = `https://${host}:${(server.address() as AddressInfo).port}`
+  await once(server.listen(pods?.port ?? 0, host).unref(), 'listening')
+  const { port } = server.address() as AddressInfo
+  const url = `https://${host}:${port}`
   const kubeconfig = {
     apiVersion: 'v1',
     kind: 'Config',
@@ -44,11 +60,12 @@ export async function openGateway(cluster: Started, options: GatewayOptions): Pr
   }
   const kubeconfigPath = `${directory}/${name}.kubeconfig`
   await writeFile(kubeconfigPath, JSON.stringify(kubeconfig), { mode: 0o600 })
-  const disconnect = (): void => {
-    for (const socket of sockets) socket.destroy()
+  const disconnect = (pod?: string): void => {
+    for (const socket of pod ? podSockets.keys() : sockets) if (!pod || podSockets.get(socket) === pod) socket.destroy()
   }
   return {
     kubeconfigPath,
+    access: { host, port, token, ca },
     disconnect,
     close() {
       server.close()
@@ -57,12 +74,17 @@ export async function openGateway(cluster: Started, options: GatewayOptions): Pr
   }
 }
 
-function hasToken({ headers }: IncomingMessage, token: string): boolean {
-  const [given, expected] = [Buffer.from(headers.authorization?.replace(/^bearer /i, '') ?? ''), Buffer.from(token)]
+function isSame(text: string, token: string): boolean {
+  const [given, expected] = [Buffer.from(text), Buffer.from(token)]
   return given.length === expected.length && timingSafeEqual(given, expected)
 }
 
-async function forward(request: IncomingMessage, response: ServerResponse, { serve }: GatewayOptions): Promise<void> {
+async function forward(
+  request: IncomingMessage,
+  response: ServerResponse,
+  { serve }: GatewayOptions,
+  client: GatewayClient,
+): Promise<void> {
   const closed = new AbortController()
   response.once('close', () => closed.abort())
   const chunks: Buffer[] = []
@@ -76,7 +98,7 @@ async function forward(request: IncomingMessage, response: ServerResponse, { ser
   const headers = Object.fromEntries(
     Object.entries(request.headers).flatMap(([name, value]) => (localHeaders.includes(name) ? [] : [[name, String(value)]])),
   )
-  for await (const frame of serve({ method, path, headers, body: Buffer.concat(chunks) }, closed.signal)) {
+  for await (const frame of serve({ method, path, headers, body: Buffer.concat(chunks) }, closed.signal, client)) {
     if ('head' in frame) response.writeHead(frame.head.status, frame.head.headers).flushHeaders()
     else if (!response.write(frame.bytes)) await once(response, 'drain', { signal: closed.signal })
   }
@@ -84,7 +106,7 @@ async function forward(request: IncomingMessage, response: ServerResponse, { ser
   else response.destroy()
 }
 
-function tunnel({ server, environment: { pki } }: Started, { user }: GatewayOptions, request: IncomingMessage, socket: Duplex): void {
+function tunnel({ server, environment: { pki } }: Started, { user }: GatewayClient, request: IncomingMessage, socket: Duplex): void {
   const { certificate: cert, key } = issueByClusterCa(pki, {
     subject: { commonName: user.name, organizations: user.groups },
     usage: 'client',

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import type { ProcessOptions, RunningProcess } from '../ports.js'
-import { signalGroup } from './signals.js'
+import { setSuspended, signalGroup } from './signals.js'
 
 const lineLengthMax = 2_000
 /** A descendant that left the group can hold the output pipes open. */
@@ -29,6 +29,7 @@ export function startProcess([program = '', ...args]: readonly string[], { env, 
   return {
     pid,
     kill,
+    setSuspended: (suspended) => void (pid !== undefined && !hasExited && setSuspended(pid, suspended)),
     isRunnable: () => pid !== undefined && !hasExited && isRunnable(String(pid)),
     isStarved: () => pid !== undefined && !hasExited && isStarved(String(pid)),
     exit: new Promise((resolve) => {
@@ -72,9 +73,9 @@ function readThreads(pid: string, file: string): string[] {
   })
 }
 
-const isRunnable = (pid: string): boolean => readThreads(pid, 'stat').some((stat) => /\) [RD] [^)]*$/.test(stat))
+export const isRunnable = (pid: string): boolean => readThreads(pid, 'stat').some((stat) => /\) [RD] [^)]*$/.test(stat))
 
-function isStarved(pid: string): boolean {
+export function isStarved(pid: string): boolean {
   const times = readThreads(pid, 'schedstat').map((line) => line.split(' ').map(Number))
   return times.reduce((sum, [ran = 0, queued = 0]) => sum + queued - ran, 0) > 0
 }

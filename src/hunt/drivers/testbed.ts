@@ -1,21 +1,38 @@
 /** Starts a temporary cluster and installs the operator in it. */
 import { assert } from '../../base/assert.js'
 import type { Clock } from '../../base/clock.js'
+import { CodedError } from '../../base/errors.js'
 import { createCluster, internals } from '../../cluster/cluster.js'
-import { createFieldReader } from '../fields.js'
+import { probePort } from '../../cluster/drivers/port.js'
+import { createFieldReader, type FieldReader } from '../fields.js'
 import { Observer } from '../observer.js'
+import { CommandHost } from '../operator/command-host.js'
+import { Installer } from '../operator/installer.js'
+import { checkOperatorOptions, runsInPods } from '../operator/options.js'
+import { PodHost } from '../operator/pod-host.js'
+import { isOfInstallation } from '../operator/release.js'
 import { Operator } from '../operator.js'
 import type { Settings } from '../options.js'
 import type { Launcher } from '../ports.js'
 import type { Testbed } from '../testbed.js'
 import { openGateway } from './gateway.js'
+import { findContainer } from './operator/container.js'
+import { inCluster } from './operator/in-cluster.js'
+import { addNodes, importImages, podClusterOptions, readRelease } from './operator/pod-cluster.js'
 import { startProcess } from './process.js'
+
+type Base = Pick<Testbed, 'settings' | 'cluster' | 'system' | 'clock' | 'launcher'>
+type Installed = Pick<Testbed, 'observer' | 'operator' | 'read'>
 
 const launcher: Launcher = { openGateway, startProcess }
 
 /** Stopping its cluster releases everything. Several testbeds can be open at once. */
 export async function openTestbed(settings: Settings, clock: Clock): Promise<Omit<Testbed, 'workload'>> {
   const { manifests = [], signal } = settings
+  checkOperatorOptions(settings)
+  await importImages(settings)
+  // The cluster must know the gateway's port from its start, to let pods reach it.
+  const port = runsInPods(settings) ? await probePort('127.0.0.1', 0) : undefined
   const cluster = await createCluster({
     name: 'hunt',
     nodes: 1,
@@ -23,20 +40,43 @@ export async function openTestbed(settings: Settings, clock: Clock): Promise<Omi
     replicas: 1,
     ...settings.cluster,
     manifests,
+    ...(port !== undefined && podClusterOptions(settings, port)),
     ...(signal && { signal }),
   })
   try {
     const system = internals.get(cluster)
     assert(system !== undefined, 'the cluster has started')
-    const read = createFieldReader(settings.ignore)
-    const observer = new Observer(system, clock, createFieldReader(settings.ignore, { exact: true }))
-    const operator = new Operator(cluster, system, settings, observer, launcher)
-    await settings.setup?.(cluster)
-    await operator.install()
-    system.signal.addEventListener('abort', () => operator.close(), { once: true })
-    return { settings, cluster, system, checkpoint: await cluster.checkpoint(), clock, observer, operator, read, launcher }
+    const base = { settings, cluster, system, clock, launcher }
+    const installed = await (port === undefined ? installCommand(base) : installPods(base, port))
+    return { ...base, ...installed, checkpoint: await cluster.checkpoint() }
   } catch (error) {
     await cluster.stop()
-    throw error
+    throw signal?.aborted ? new CodedError('Aborted', 'The hunt was aborted', { cause: signal.reason }) : error
   }
+}
+
+async function installCommand(base: Base): Promise<Installed> {
+  const { settings, cluster, system, clock } = base
+  const observer = new Observer(system, clock, createFieldReader(settings.ignore, { exact: true }))
+  const operator = new Operator(cluster, system, settings, observer, new CommandHost({ ...base, inCluster }))
+  await settings.setup?.(cluster)
+  await operator.install()
+  return { observer, operator, read: createFieldReader(settings.ignore) }
+}
+
+async function installPods(base: Base, port: number): Promise<Installed> {
+  const { settings, cluster, system, clock } = base
+  const release = await readRelease(system, settings)
+  await addNodes(cluster, system, settings)
+  const withoutInstallation =
+    (read: FieldReader): FieldReader =>
+    (object) =>
+      isOfInstallation(release, object) ? undefined : read(object)
+  const observer = new Observer(system, clock, withoutInstallation(createFieldReader(settings.ignore, { exact: true })))
+  const parts = { ...base, observer, release, port, findContainer }
+  const host = new PodHost(parts)
+  const operator = new Operator(cluster, system, settings, observer, host)
+  await operator.install()
+  await new Installer({ ...parts, operator, host }).run()
+  return { observer, operator, read: withoutInstallation(createFieldReader(settings.ignore)) }
 }

@@ -13,15 +13,18 @@ export interface ExternalPorts {
 export const externalActor: Behaviour<ExternalProtocol, { readonly command: readonly string[] }, ExternalPorts> = {
   role: 'external',
   init(context, { command }, ports) {
-    let pid: number | undefined
+    const pids = new Map<number, number>()
+    let wasPaused = false
     context.faults?.onChange(() => {
-      const isPaused = context.faults?.of('actor').some(({ type }) => type === 'pause')
-      if (pid !== undefined) ports.setSuspended(pid, isPaused === true)
+      const isPaused = context.faults?.of('actor').some(({ type }) => type === 'pause') === true
+      if (isPaused === wasPaused) return
+      wasPaused = isPaused
+      for (const pid of pids.values()) ports.setSuspended(pid, isPaused)
     })
     return {
       casts: {
-        started(process) {
-          pid = process.pid
+        started({ pid, replica }) {
+          pids.set(replica, pid)
         },
         output({ lines }) {
           for (const line of lines) context.log.info(line)
@@ -35,7 +38,7 @@ export const externalActor: Behaviour<ExternalProtocol, { readonly command: read
           for await (const frame of upstream) await stream.send(frame)
         },
       },
-      inspect: () => ({ command, pid }),
+      inspect: () => ({ command, pid: pids.get(0), ...(pids.size > 1 && { pids: [...pids.values()] }) }),
     }
   },
 }

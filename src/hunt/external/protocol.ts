@@ -3,8 +3,8 @@ import type { Protocol } from '../../kernel/protocol.js'
 
 export interface ExternalProtocol extends Protocol {
   casts: {
-    /** The process of this incarnation has started. */
-    started: { readonly pid: number }
+    /** A process of this incarnation has started. `replica` counts from 0. */
+    started: { readonly pid: number; readonly replica: number }
     output: { readonly lines: readonly string[] }
   }
   /** One API request of the process, of any verb. */

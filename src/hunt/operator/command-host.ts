@@ -1,0 +1,74 @@
+/** Runs the operator as a command on this machine. Each replica has its own gateway. */
+import { userOfActor } from '../../apiserver/protocol.js'
+import type { Started } from '../../cluster/lifecycle.js'
+import type { Cluster } from '../../cluster/types.js'
+import { operatorName } from '../operator.js'
+import type { Settings } from '../options.js'
+import type { Gateway, Launcher, ProcessOptions, RunningProcess } from '../ports.js'
+import type { OperatorHost, ServeReplica } from './host.js'
+
+/** What a command needs to see a pod's environment: words to put before it, and variables. */
+export interface Wrapper {
+  readonly prefix: readonly string[]
+  readonly env: Readonly<Record<string, string>>
+}
+
+export interface CommandParts {
+  readonly cluster: Cluster
+  readonly system: Started
+  readonly settings: Settings
+  readonly launcher: Launcher
+  inCluster(gateway: Gateway, namespace: string): Promise<Wrapper>
+}
+
+export class CommandHost implements OperatorHost {
+  readonly replicas: number
+  readonly #parts: CommandParts
+  readonly #gateways: Gateway[] = []
+  readonly #wrappers: Wrapper[] = []
+
+  constructor(parts: CommandParts) {
+    this.#parts = parts
+    this.replicas = parts.settings.replicas ?? 1
+  }
+
+  async open(serve: ServeReplica): Promise<void> {
+    const { cluster, system, settings, launcher, inCluster } = this.#parts
+    const [account, home = settings.namespace ?? 'default'] = settings.serviceAccount?.split('/').reverse() ?? []
+    const namespace = settings.namespace ?? home
+    if (account) await cluster.client.get(`serviceaccount/${account}`, { namespace: home })
+    const user = account
+      ? { name: `system:serviceaccount:${home}:${account}`, groups: ['system:serviceaccounts', `system:serviceaccounts:${home}`] }
+      : userOfActor('external', operatorName)
+    for (let replica = 0; replica < this.replicas; replica++) {
+      const gateway = await launcher.openGateway(system, {
+        name: replica === 0 ? operatorName : `${operatorName}-${replica + 1}`,
+        namespace,
+        user,
+        serve: (raw, signal) => serve(replica, account && user.name, raw, signal),
+      })
+      this.#gateways.push(gateway)
+      if (settings.inCluster) this.#wrappers.push(await inCluster(gateway, namespace))
+    }
+  }
+
+  async start(replica: number, onOutput: ProcessOptions['onOutput']): Promise<RunningProcess> {
+    const { settings, launcher } = this.#parts
+    const path = this.#gateways[replica]?.kubeconfigPath ?? ''
+    const { prefix = [], env = {} } = this.#wrappers[replica] ?? {}
+    const words = settings.command.map((word) => word.replaceAll('{replica}', String(replica + 1)).replaceAll('{kubeconfig}', () => path))
+    return launcher.startProcess([...prefix, ...words], { env: { ...settings.env, ...env, KUBECONFIG: path }, onOutput })
+  }
+
+  disconnect(replica: number): void {
+    this.#gateways[replica]?.disconnect()
+  }
+
+  isServing(): boolean {
+    return true
+  }
+
+  close(): void {
+    for (const gateway of this.#gateways) gateway.close()
+  }
+}

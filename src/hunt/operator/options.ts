@@ -1,0 +1,35 @@
+/** Checks the options that say how the operator runs. */
+import { CodedError } from '../../base/errors.js'
+import type { Settings } from '../options.js'
+
+export const invalidOption = (problem: string): CodedError => new CodedError('InvalidOption', `Cannot start the hunt: ${problem}`)
+
+export const runsInPods = ({ chart, deployment }: Settings): boolean => chart !== undefined || deployment !== undefined
+
+const isGiven = (value: unknown): boolean => (Array.isArray(value) ? value.length > 0 : value !== undefined && value !== false)
+
+/** Throws 'InvalidOption' for an option that would have no effect. */
+export function checkOperatorOptions(settings: Settings): void {
+  const { command, chart, manifests, namespace, inCluster, images, cluster } = settings
+  const refuse = (names: readonly (keyof Settings)[], problem: string): void => {
+    const name = names.find((one) => isGiven(settings[one]))
+    if (name) throw invalidOption(`${name} ${problem}`)
+  }
+  if (chart === undefined) refuse(['values', 'set'], 'needs a chart')
+  if (namespace !== undefined && !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(namespace))
+    throw invalidOption('namespace must be at most 63 lower-case letters, digits and dashes')
+  if (!runsInPods(settings)) {
+    if (command.length === 0) throw invalidOption('name the operator with a command, a chart, or manifests and a deployment')
+    if (!inCluster) refuse(['namespace'], 'needs a chart, a deployment or inCluster')
+    if (inCluster && process.platform !== 'linux') throw invalidOption('inCluster needs the mount namespaces of Linux')
+    if (isGiven(images) && !String(cluster?.runtime).includes('oci'))
+      throw invalidOption('images needs a chart, a deployment or the oci runtime')
+    return
+  }
+  refuse(['command'], 'cannot be used with a chart or a deployment')
+  refuse(['serviceAccount', 'inCluster'], 'applies only to a command. An operator in pods has the service account of its Deployment')
+  if (chart === '') throw invalidOption('chart must not be empty')
+  if (chart === undefined && !isGiven(manifests)) throw invalidOption('deployment needs the chart or manifests that contain it')
+  if (!['sim', 'oci'].includes(String(cluster?.runtime ?? 'sim')))
+    throw invalidOption('with an operator in pods, runtime must be sim or oci')
+}
