@@ -1,4 +1,5 @@
 /** The settings of faults inside pods. Plans describe them (src/chaos) and the oci runtime applies them (src/node/faults). */
+import type { ContainerEffect } from './container-effects.js'
 
 type Strings = Readonly<Record<string, string>>
 type Pairs = readonly (readonly [string, string])[]
@@ -67,3 +68,4 @@ export type PodEffect =
   | { readonly type: 'stress'; readonly containerIds: readonly string[]; readonly stressors: Stressors }
   | ({ readonly type: 'dns' } & DnsEffect)
   | ({ readonly type: 'http' } & HttpEffect)
+  | ContainerEffect

@@ -1,5 +1,7 @@
 /** The translation of Chaos Mesh resources. */
 import t from 'tap'
+import { regexOf } from '../../src/api/regex.js'
+import { pathPattern } from '../../src/base/container-effects.js'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 import { roundStarts } from '../../src/chaos/plan/schedule.js'
 import { qdiscArguments } from '../../src/node/faults/drivers/traffic.js'
@@ -7,6 +9,7 @@ import { mesh } from './support.js'
 
 const web = { mode: 'all', selector: { labelSelectors: { app: 'web' } } }
 const failure = { action: 'pod-failure', ...web }
+const io = { action: 'fault', errno: 5, volumePath: '/data' }
 const http = { target: 'Request', port: 80 }
 
 t.test('what cannot be done is refused by name', async (t) => {
@@ -21,11 +24,64 @@ t.test('what cannot be done is refused by name', async (t) => {
     ['NetworkChaos', { action: 'delay', delay: { latency: '0ms', reorder: { reorder: '5' } } }, /reorder needs a latency above zero/],
     ['StressChaos', { stressors: { cpu: { workers: 1, options: ['--hdd 1'] } } }, /cpu.options is not supported/],
     ['DNSChaos', { action: 'error', patterns: ['*.test'] }, /patterns contains/],
+    ['IOChaos', { ...io, action: 'attrOverride' }, /action is "attrOverride", which is not supported for pods/],
+    ['IOChaos', { ...io, action: 'mistake' }, /action is "mistake", which is not supported for pods/],
+    ['IOChaos', { ...io, delay: '1s' }, /delay does not apply to action fault/],
+    ['IOChaos', { ...io, action: 'latency', delay: '1s' }, /errno does not apply to action latency/],
+    ['IOChaos', { ...io, errno: undefined }, /errno is missing/],
+    ['IOChaos', { ...io, errno: 512 }, /errno is 512/],
+    ['IOChaos', { ...io, percent: 101 }, /percent is 101/],
+    ['IOChaos', { ...io, volumePath: undefined }, /volumePath is missing/],
+    ['IOChaos', { ...io, volumePath: '/data/..' }, /volumePath .* must be an absolute path/],
+    ['IOChaos', { ...io, path: '*.log' }, /path .* must be an absolute path/],
+    ['IOChaos', { ...io, path: '/database/*' }, /path .* is outside volumePath/],
+    ['IOChaos', { ...io, path: '/data/[a' }, /not a valid glob/],
+    ['IOChaos', { ...io, path: '/data/a**' }, /not a valid glob/],
+    ['IOChaos', { ...io, methods: ['BMAP'] }, /methods contains "BMAP", which is not supported/],
+    ['IOChaos', { ...io, methods: ['send'] }, /methods contains "send"; valid values: lookup/],
+    ['TimeChaos', { timeOffset: '1000000h' }, /timeOffset .* within 100 years/],
+    ['TimeChaos', { timeOffset: '1h', clockIds: ['CLOCK_TAI'] }, /clockIds contains "CLOCK_TAI"/],
     ['HTTPChaos', { ...http, tls: {} }, /tls is not supported/],
     ['HTTPChaos', { ...http, replace: { code: 500 } }, /replace.code does not apply/],
     ['HTTPChaos', { ...http, replace: { headers: { a: 'b\r\nc: d' } } }, /not a valid HTTP header/],
   ])
     t.throws(() => parsePlan(mesh(kind, { ...web, ...spec })), { code: 'InvalidPlan', message })
+})
+
+t.test("IOChaos and TimeChaos become pod faults with Chaos Mesh's defaults", async (t) => {
+  const target = { mode: 'all', selector: { ...web.selector, namespaces: ['default'] } }
+  const filter = { path: '/data/**/*', percent: 50, containerNames: ['db'] }
+  for (const [kind, spec, fault] of [
+    ['IOChaos', { ...io, path: '', methods: [] }, { type: 'pod-io-error', volumePath: '/data', percent: 100, errno: 5 }],
+    [
+      'IOChaos',
+      { ...filter, action: 'latency', volumePath: '/data/', methods: ['READ', 'fsync'], delay: '0.1s' },
+      { ...filter, type: 'pod-io-latency', volumePath: '/data', methods: ['read', 'fsync'], delay: 100 },
+    ],
+    ['TimeChaos', { timeOffset: '-1h30m', clockIds: [] }, { type: 'pod-clock-skew', timeOffset: -5_400_000, clockIds: ['CLOCK_REALTIME'] }],
+  ]) {
+    const plan = parsePlan(mesh(kind, { ...web, ...spec }))
+    t.strictSame(plan.steps[0].fault, { ...target, ...fault })
+    t.same(parsePlan(JSON.parse(JSON.stringify(plan))), plan)
+  }
+})
+
+t.test('the glob of an I/O fault', async (t) => {
+  const paths = ['/d', '/d/a.log', '/d/b.log', '/d/axlog', '/d/e/f/a.log', '/d/(a)+']
+  for (const [glob, expected] of Object.entries({
+    '/d/*.log': ['/d/a.log', '/d/b.log'],
+    '/d/**/a.log': ['/d/a.log', '/d/e/f/a.log'],
+    '/d/**': paths.slice(1),
+    '/d/**/**/f/*': ['/d/e/f/a.log'],
+    '/d/[!b-z]?log': ['/d/a.log', '/d/axlog'],
+    '/d?a.log': [],
+    '/d/(a)+': ['/d/(a)+'],
+  }))
+    t.same(
+      paths.filter((path) => regexOf(pathPattern(glob)).matches(path)),
+      expected,
+      glob,
+    )
 })
 
 t.test('a field that means nothing for actors gets a warning', async (t) => {

@@ -261,8 +261,8 @@ spec:
     refusal(() => parsePlanText(`{apiVersion: chaos-mesh.org/v1alpha1, kind: ${kind}, spec: ${spec}}`))
   t.equal(mesh('KernelChaos', '{}'), 'kind is "KernelChaos", which is not supported')
   t.equal(
-    mesh('TimeChaos', '{timeOffset: 1s, mode: all, selector: {}}'),
-    'kind is "TimeChaos", which is not supported for pods; it can only select actors',
+    mesh('IOChaos', '{action: mistake, mode: all, selector: {}}'),
+    'documents[0].spec.action is "mistake", which is not supported for pods; use latency or fault',
   )
 })
 

@@ -15,7 +15,8 @@ const named = (name) => ({ mode: 'all', selector: { pods: { default: [name] } } 
 
 test('a name means a pod if there is one, and otherwise an actor', async (t) => {
   await cluster.apply(pod('store-1'))
-  await t.rejects(run(mesh('TimeChaos', { ...named('store-1'), timeOffset: '1s' })), /selects the pod "store-1".*not supported for pods/)
+  await t.rejects(run(mesh('IOChaos', { ...named('store-1'), action: 'mistake' })), /selects the pod "store-1".*not supported for pods/)
+  await t.rejects(run(mesh('TimeChaos', { ...named('store-1'), timeOffset: '1s' })), /pod-clock-skew, which needs the oci runtime/)
   const kill = mesh('PodChaos', { action: 'pod-kill', ...named('store-1'), duration: '100ms' })
   const first = await run(kill)
   t.same([injected(first)[0].actors, first.recoveries], [['default/store-1'], []])

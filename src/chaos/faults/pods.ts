@@ -1,6 +1,8 @@
 /** Faults of pods and of whole nodes. The parameters of pod faults have Chaos Mesh's names. pods/inject.ts applies them. */
+import { clockNames, ioMethods } from '../../base/container-effects.js'
 import type { DnsEffect, HttpEffect, Stressors, TrafficEffects } from '../../base/pod-effects.js'
 import { type PlanReader, refusePlan } from '../plan/plan-reader.js'
+import { type IoTimeFault, parseAbsolutePath, parseMethods, parsePathGlob, parseTimeOffset } from '../pods/io-time.js'
 import {
   parseBandwidth,
   parseDelay,
@@ -29,6 +31,7 @@ export type PodFault = PodTarget &
     | ({ readonly type: 'pod-partition' } & Peers)
     | ({ readonly type: 'pod-traffic' } & Peers & TrafficEffects)
     | { readonly type: 'pod-stress'; readonly stressors: Stressors; readonly containerNames?: readonly string[] }
+    | IoTimeFault
     | ({ readonly type: 'pod-dns' } & DnsEffect)
     | ({ readonly type: 'pod-http' } & HttpEffect)
   )
@@ -38,7 +41,8 @@ export type NodeFault = Sample & { readonly nodes: readonly string[] } & (
     | { readonly type: 'node-partition' }
   )
 
-export const ociFaultTypes: readonly string[] = ['pod-partition', 'pod-traffic', 'pod-stress', 'pod-dns', 'pod-http']
+export const networkFaultTypes: readonly string[] = ['pod-partition', 'pod-traffic', 'pod-dns', 'pod-http']
+export const ociFaultTypes = [...networkFaultTypes, 'pod-stress', 'pod-io-error', 'pod-io-latency', 'pod-disk-full', 'pod-clock-skew']
 export const netemFields = ['delay', 'loss', 'duplicate', 'corrupt', 'rate'] as const
 
 const object = (about: string, parse: (reader: PlanReader, name: string) => unknown): Parameter => ({
@@ -62,6 +66,20 @@ const peers: FaultKind['parameters'] = {
   })),
   externalTargets: { type: 'list', about: 'IPv4 addresses, ranges or host names, each with an optional port', parse: parseExternalTargets },
 }
+const containerNames: Parameter = { type: 'list', about: 'Containers to affect (default: the first)' }
+const volumePath = required({
+  type: 'text',
+  about: "A directory in the container, such as a volume's mount path",
+  parse: parseAbsolutePath,
+})
+const ioFilter: FaultKind['parameters'] = {
+  volumePath,
+  path: { type: 'text', about: 'A glob for the whole path, such as `/data/**/*.log` (default: all files)', parse: parsePathGlob },
+  methods: { type: 'choices', about: 'File operations to affect (default: all)', choices: ioMethods, parse: parseMethods },
+  percent: { type: 'number', about: 'Percentage of the matching calls to affect', default: 100, min: 0, max: 100 },
+  containerNames,
+}
+const needsTracer = 'Needs the oci runtime on x86-64.'
 
 const podKind = (about: string, parameters: FaultKind['parameters'] = {}): FaultKind => ({
   layer: 'pod',
@@ -106,6 +124,23 @@ export const podFaults: Readonly<Record<(PodFault | NodeFault)['type'], FaultKin
   'pod-stress': podKind("Uses CPU or memory in a container's cgroup. Needs the oci runtime with cgroups.", {
     stressors: required(object('cpu (workers, load) and memory (workers, size, oomScoreAdj)', parseStressors)),
     containerNames: { type: 'list', about: 'Containers to stress (default: the first)' },
+  }),
+  'pod-io-error': podKind(`Fails a container's file operations in a directory. ${needsTracer}`, {
+    ...ioFilter,
+    errno: { type: 'integer', about: 'Linux error number; 5 is EIO', default: 5, min: 1, max: 133 },
+  }),
+  'pod-io-latency': podKind(`Delays a container's file operations in a directory. ${needsTracer}`, {
+    ...ioFilter,
+    delay: required({ type: 'duration', about: 'Delay added to each call', min: 1, max: 3_600_000 }),
+  }),
+  'pod-disk-full': podKind(`Fails a container's writes and new files in a directory with ENOSPC. ${needsTracer}`, {
+    volumePath,
+    containerNames,
+  }),
+  'pod-clock-skew': podKind(`Shifts the clocks of a container. ${needsTracer}`, {
+    timeOffset: required({ type: 'duration', about: 'Offset, which may be negative; at most 100 years', parse: parseTimeOffset }),
+    clockIds: { type: 'choices', about: 'Clocks to shift', choices: clockNames, default: ['CLOCK_REALTIME'] },
+    containerNames,
   }),
   'pod-dns': podKind("Falsifies the responses to a pod's DNS queries. Needs the oci runtime.", {
     action: required({ type: 'choice', about: 'Respond with SERVFAIL, or with a random address', choices: ['error', 'random'] }),

@@ -44,7 +44,8 @@ export function experimentSteps(kind: string, spec: PlanReader, slot: Slot): Tim
   const names = namesIn(selectors)
   if (Object.keys(names).length === 0) return hasActorLabel ? onActors() : onPods()
   const actors = hasActorLabel ? onActors() : attempt(onActors)
-  if (typeof actors === 'string') return ['IOChaos', 'TimeChaos'].includes(kind) ? onActors() : onPods()
+  // For pods, IOChaos needs a volumePath. Without one, the problem with actors is the one to report.
+  if (typeof actors === 'string') return kind === 'IOChaos' && !spec.has('volumePath') ? onActors() : onPods()
   const pods = hasActorLabel ? 'a troupe.dev label selects actors; one resource cannot select both' : attempt(onPods)
   const instead = typeof pods === 'string' ? { refusal: pods } : { step: pods.steps[0] as Step }
   return {

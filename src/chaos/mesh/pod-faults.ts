@@ -27,9 +27,27 @@ function translate(kind: string, spec: PlanReader, fields: Record<string, unknow
     case 'HTTPChaos':
       unsupported('tls', 'only plain HTTP/1 can be intercepted')
       return { ...fields, type: 'pod-http' }
+    case 'IOChaos':
+      return ioFault(spec, withoutEmpty(withoutAction))
+    case 'TimeChaos':
+      return { ...withoutEmpty(fields), type: 'pod-clock-skew' }
     default:
-      return refusePlan('kind', `is ${show(kind)}, which is not supported for pods; it can only select actors`)
+      return refusePlan('kind', `is ${show(kind)}, which is not supported for pods`)
   }
+}
+
+/** Chaos Mesh reads an empty string or list as an absent field. */
+const withoutEmpty = (fields: Record<string, unknown>): Record<string, unknown> =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => !['""', '[]'].includes(show(value))))
+
+function ioFault(spec: PlanReader, fields: Record<string, unknown>): object {
+  const action = spec.choice('action', ['latency', 'fault', 'attrOverride', 'mistake'])
+  if (action === 'attrOverride' || action === 'mistake')
+    refusePlan(spec.at('action'), `is "${action}", which is not supported for pods; use latency or fault`)
+  for (const name of ['attr', 'mistake', action === 'fault' ? 'delay' : 'errno'])
+    if (fields[name]) refusePlan(spec.at(name), `does not apply to action ${action}`)
+  const { errno: _, ...others } = fields
+  return action === 'fault' ? { ...others, type: 'pod-io-error', errno: spec.integer('errno') } : { ...others, type: 'pod-io-latency' }
 }
 
 function networkFault(spec: PlanReader, { device, targetDevice, ...fields }: Record<string, unknown>, namespace: string): object {

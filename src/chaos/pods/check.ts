@@ -5,9 +5,10 @@ import type { PodEffect } from '../../base/pod-effects.js'
 import { keyOf } from '../../client/resources.js'
 import { reasonOf } from '../../client/status-error.js'
 import type { FaultTarget } from '../fault-target.js'
-import { ociFaultTypes, type PodFault } from '../faults/pods.js'
+import { networkFaultTypes, type PodFault } from '../faults/pods.js'
 import { refusePlan } from '../plan/plan-reader.js'
 import { candidatesOf, clientOf, remotePodRefusal } from './inject.js'
+import { containerEffectOf } from './io-time.js'
 import type { PodTarget } from './selector.js'
 
 /** Throws code 'InvalidPlan'. A selector that matches nothing yet is accepted: its pods may come later. */
@@ -39,7 +40,7 @@ function sidesOf(fault: PodFault): { target: PodTarget; isAffected: boolean }[] 
 
 function whyUnfit(fault: PodFault, pod: Pod): string | undefined {
   const { hostNetwork, containers = [], initContainers = [] } = pod.spec ?? {}
-  if (hostNetwork && fault.type !== 'pod-stress' && ociFaultTypes.includes(fault.type))
+  if (hostNetwork && networkFaultTypes.includes(fault.type))
     return `${keyOf(pod)}: the pod uses hostNetwork, so the fault would affect its whole node`
   const names = [...containers, ...initContainers].map(({ name }) => name)
   const missing = 'containerNames' in fault ? fault.containerNames?.find((name) => !names.includes(name)) : undefined
@@ -55,6 +56,11 @@ function effectOf(fault: PodFault): PodEffect | undefined {
       return { ...fault, type: 'traffic', peers: fault.externalTargets }
     case 'pod-stress':
       return { type: 'stress', stressors: fault.stressors, containerIds: [] }
+    case 'pod-io-error':
+    case 'pod-io-latency':
+    case 'pod-disk-full':
+    case 'pod-clock-skew':
+      return containerEffectOf(fault, [])
     case 'pod-dns':
       return { ...fault, type: 'dns' }
     case 'pod-http':

@@ -13,6 +13,7 @@ import type { NodeFault, Peers, PodFault } from '../faults/pods.js'
 import { hasRunningContainer } from '../invariants/kubernetes/pods.js'
 import { userAgent } from '../probes.js'
 import type { FaultCommand, TargetActor } from '../vocabulary.js'
+import { containerEffectOf } from './io-time.js'
 import { matchingPods, type PodTarget, sample } from './selector.js'
 
 /** The part of a fault for one pod or node. It resolves with false if there was nothing to act on. */
@@ -41,7 +42,7 @@ export async function applyToTargets(
       return typeof value === 'function' ? (await value()) !== 'no-effect' : value
     } catch (error) {
       if (codeOf(error) !== 'InjectionFailed') throw error
-      throw new CodedError('InjectionFailed', `${fault.type} was not always in force in ${actions[i]?.[0]}: ${messageOf(error)}`)
+      throw new CodedError('InjectionFailed', `${messageOf(error)} (${fault.type} in ${actions[i]?.[0]})`)
     }
   }
   const undo = async (): Promise<number> => {
@@ -51,7 +52,7 @@ export async function applyToTargets(
   }
   for (const [i, result] of results.entries())
     if (result.status === 'rejected') {
-      await undo()
+      await undo().catch((error: unknown) => codeOf(error) === 'InjectionFailed' || Promise.reject(error))
       throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${actions[i]?.[0]}: ${messageOf(result.reason)}`)
     }
   return { targets: actions.filter((_, i) => values[i]).map(([target]) => target), undo }
@@ -106,6 +107,14 @@ async function podActions(cluster: FaultTarget, fault: PodFault, id: string, ran
       )
     case 'pod-stress':
       return affect((pod) => ({ type: 'stress', stressors: fault.stressors, containerIds: containerIds(pod, fault.containerNames) }))
+    case 'pod-io-error':
+    case 'pod-io-latency':
+    case 'pod-disk-full':
+    case 'pod-clock-skew':
+      return each(async (pod) => {
+        const effect = containerEffectOf(fault, fault.containerNames ?? firstContainer(pod), random.fork(keyOf(pod)).uint32())
+        return containerIds(pod, effect.containerNames).length > 0 && controlOf(cluster).affectPod(pod.metadata.uid ?? '', effect)
+      })
     case 'pod-dns':
       return affect(() => ({ ...fault, type: 'dns' }))
     case 'pod-http':
@@ -155,8 +164,11 @@ async function deletePod(
   }
 }
 
+const firstContainer = ({ spec }: Pod): string[] => [spec?.containers[0]?.name ?? '']
+
 /** Of those that are running. */
-function containerIds({ spec, status }: Pod, names: readonly string[] = [spec?.containers[0]?.name ?? '']): string[] {
+function containerIds(pod: Pod, names: readonly string[] = firstContainer(pod)): string[] {
+  const { status } = pod
   const all = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])]
   return names.flatMap((name) => {
     const found = all.find((container) => container.name === name)

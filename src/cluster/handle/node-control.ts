@@ -61,11 +61,14 @@ export class LiveNodes implements NodeControl {
 
   async affectPod(uid: string, effect: PodEffect): Promise<Undo | false> {
     const id = ++this.#faults
-    const heal = () =>
-      sendFaultRequest(this.#socket, 'heal', { id }).catch((error: NodeJS.ErrnoException) => {
+    const heal = async () => {
+      const hasActed = await sendFaultRequest(this.#socket, 'heal', { id }).catch((error: NodeJS.ErrnoException) => {
         // The faults of a runtime server end with it.
         if (!['ENOENT', 'ECONNREFUSED', 'ECONNRESET'].includes(error.code ?? '')) throw error
       })
+      // Only these faults can tell that they acted on nothing.
+      return !hasActed && (effect.type === 'io' || effect.type === 'clock') ? 'no-effect' : undefined
+    }
     try {
       return (await sendFaultRequest(this.#socket, 'fault', { id, uid, effect })) && heal
     } catch (error) {

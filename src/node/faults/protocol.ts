@@ -11,6 +11,6 @@ export interface FaultRequests {
   readonly fault: { readonly id: number; readonly uid: string; readonly effect: PodEffect }
   /** Fails with the cause if this machine cannot apply the effect to any pod. Changes nothing. */
   readonly check: { readonly effect: PodEffect }
-  /** Responds with false for an unknown id, and with a Lapse if the fault was interrupted. */
+  /** Responds with false for an unknown id or a fault that acted on nothing, and with a Lapse if the fault was interrupted. */
   readonly heal: { readonly id: number }
 }

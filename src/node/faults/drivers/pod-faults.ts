@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { PodEffect } from '../../../base/pod-effects.js'
 import type { PodNetwork } from '../../network/drivers/pod-network.js'
 import type { PodNetworkConfig } from '../../network/protocol.js'
+import type { ContainerFaults } from '../../runtime/drivers/oci/tracer/container-faults.js'
 import type { FaultRequests, Lapse } from '../protocol.js'
 import { NodeClasses } from './qdisc.js'
 import { relayTraffic } from './relayed-traffic.js'
@@ -20,13 +21,17 @@ export function servePodFaults(
   config: PodNetworkConfig,
   containerOf: (id: string) => StressedContainer,
   hasCgroups: boolean,
+  containerFaults: ContainerFaults,
 ): void {
   const active = new Map<number, { readonly scope: FaultScope; readonly applied: Promise<void> }>()
+  /** The results of the faults that ended with their pod, until they are healed. */
+  const ended = new Map<number, Promise<boolean | Lapse>>()
   const claims = new Map<string, FaultScope>()
   const classes = new NodeClasses()
 
   async function apply(scope: FaultScope, effect: PodEffect): Promise<void> {
     if (effect.type === 'stress') return stress(scope, effect.containerIds.map(containerOf), effect.stressors)
+    if (effect.type === 'io' || effect.type === 'clock') return containerFaults.apply(scope, effect)
     if (scope.pod.config.hostNetwork) throw new Error('the pod uses hostNetwork, so the fault would affect its whole node')
     if (effect.type === 'partition') return partition(scope, effect, network)
     if (effect.type === 'traffic' && isPlainLoss(effect)) return dropRandomly(scope, effect, network)
@@ -42,13 +47,13 @@ export function servePodFaults(
 
   async function heal({ id }: FaultRequests['heal']): Promise<boolean | Lapse> {
     const found = active.get(id)
-    if (!found) return false
+    if (!found) return (ended.get(id) ?? Promise.resolve(false)).finally(() => ended.delete(id))
     active.delete(id)
     await found.applied.catch(() => {})
     await found.scope.close().finally(() => {
       for (const [key, holder] of claims) if (holder === found.scope) claims.delete(key)
     })
-    return found.scope.lapse ? { lapse: found.scope.lapse } : true
+    return found.scope.lapse ? { lapse: found.scope.lapse } : !found.scope.isIdle
   }
 
   async function fault({ id, uid, effect }: FaultRequests['fault']): Promise<boolean> {
@@ -56,10 +61,11 @@ export function servePodFaults(
     if (!pod || (effect.type === 'stress' && effect.containerIds.length === 0)) return false
     const scope = new FaultScope(String(Number(id)), pod)
     const { signal } = pod.detached
-    const end = () => heal({ id }).catch(() => {})
+    const end = () => heal({ id }).catch(() => true)
     setMaxListeners(0, signal)
-    signal.addEventListener('abort', end)
-    scope.defer(() => signal.removeEventListener('abort', end))
+    const onPodEnd = () => ended.set(id, end())
+    signal.addEventListener('abort', onPodEnd)
+    scope.defer(() => signal.removeEventListener('abort', onPodEnd))
     const applied = apply(scope, effect)
     active.set(id, { scope, applied })
     await applied.catch(async (error) => {
@@ -69,8 +75,11 @@ export function servePodFaults(
     return !signal.aborted
   }
 
-  const check = ({ effect }: FaultRequests['check']) =>
-    checkSupport(effect, { hasCgroups, hasDns: Boolean(config.dns), namespace: network.routerNamespace }).then(() => true)
+  async function check({ effect }: FaultRequests['check']): Promise<boolean> {
+    if (effect.type === 'io' || effect.type === 'clock') await containerFaults.check(effect)
+    else await checkSupport(effect, { hasCgroups, hasDns: Boolean(config.dns), namespace: network.routerNamespace })
+    return true
+  }
 
   network.handle({ fault, heal, check })
 }

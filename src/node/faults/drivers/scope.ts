@@ -9,6 +9,8 @@ export class FaultScope {
   readonly pod: AttachedPod
   /** Why the fault was not in force for all of its time. */
   lapse: string | undefined
+  /** Set while a fault that can tell has acted on nothing. */
+  isIdle = false
   readonly #id: string
   readonly #undo: (() => unknown)[] = []
   #names = 0
