@@ -45,7 +45,13 @@ export class TracedContainer {
   remove(fault: TracedFault): Promise<void> {
     return this.#inTurn(() => {
       this.#faults.delete(fault)
-      return this.#configure().finally(() => this.#outcomes.delete(fault.id))
+      // If the tracer dies meanwhile, another one must restore the clocks.
+      return this.#configure()
+        .catch((error: unknown) => {
+          this.#lapse(messageOf(error))
+          return this.#configure()
+        })
+        .finally(() => this.#outcomes.delete(fault.id))
     })
   }
 
