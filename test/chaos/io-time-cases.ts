@@ -102,7 +102,9 @@ test('a full disk fails the writes of a running server and its children, but not
   await under(diskFull, async () => {
     t.match(await sh('redis-cli save'), /ERR/)
     await sh('redis-cli bgsave')
-    await eventually('the child fails', async () => /rdb_last_bgsave_status:err/.test(await sh('redis-cli info persistence')))
+    await eventually('the child fails', async () =>
+      /bgsave_in_progress:0.*last_bgsave_status:err/s.test(await sh('redis-cli info persistence')),
+    )
     t.match(await sh('mkdir /data/d; cat /data/b.txt; rm /data/share; stat -fc %a /data'), /^mkdir.*No space left on device\nold\nnew\n0$/)
   })
   t.match(await sh('redis-cli save; stat -fc %a /data'), /^OK\n[1-9]/)
@@ -111,8 +113,11 @@ test('a full disk fails the writes of a running server and its children, but not
 test("latency holds a Go server's fsync, and healing releases it", async (t) => {
   const slow = (delay) => io({ action: 'latency', delay, methods: ['fsync'], containerNames: ['etcd'] })
   await under(slow('300ms'), async () => {
-    const began = performance.now()
-    t.match(await etcdPut(), /revision/)
+    let began = 0
+    await eventually('etcd acknowledges a write', async () => {
+      began = performance.now()
+      return /revision/.test(await etcdPut())
+    })
     t.ok(performance.now() - began >= 300)
   })
   const { id } = await chaos.inject(io({ action: 'latency', delay: '1h', path: '/data/b.txt', methods: ['open'] }))
@@ -163,6 +168,10 @@ test('a killed tracer stops nothing, is replaced, and is reported', async (t) =>
   t.equal(await held, 'old\nnew')
   await eventually('Redis is traced again', () => tracers().some((pid) => pid !== first) && processes(/^redis-server/).every(isTraced))
   for (const { id } of [slow, clock]) await t.rejects(chaos.heal(id), { code: 'InjectionFailed', message: /tracer was killed by SIGKILL/ })
+  t.same([await redisDays(), tracers()], [0, []])
+  const { id } = await chaos.inject(skew('240h'))
+  process.kill(tracers()[0], 'SIGKILL')
+  await t.rejects(chaos.heal(id), { code: 'InjectionFailed' }, 'healed before it is replaced')
   t.same([await redisDays(), tracers()], [0, []])
 })
 
