@@ -179,7 +179,11 @@ export class Installer {
   /** Warnings, and the logs of containers that are in trouble. */
   async #evidence(): Promise<string[]> {
     const { cluster, observer, operator } = this.#parts
-    const warnings = (observer.objects() as Unstructured[]).filter(({ kind, type }) => kind === 'Event' && type === 'Warning')
+    const objects = observer.objects() as Unstructured[]
+    const uids = new Set(objects.map(({ metadata }) => metadata.uid))
+    const warnings = objects.filter(
+      ({ kind, type, involvedObject }) => kind === 'Event' && type === 'Warning' && uids.has(involvedObject?.uid),
+    )
     const lines = warnings.slice(-5).map(({ involvedObject, message }) => `${involvedObject?.kind} ${involvedObject?.name}: ${message}`)
     if (operator.forbidden.size > 0) lines.push(`Forbidden requests: ${[...operator.forbidden].join(', ')}`)
     for (const pod of this.#pods())

@@ -49,6 +49,7 @@ export function redirected(deployment: Unstructured, { port, serviceIp, env, rep
     ...Object.entries(added).map(([name, value]) => ({ name, value })),
     ...(container.env ?? []).filter(({ name }: { name: string }) => !Object.hasOwn(added, name)),
   ]
+  delete container.tty
   delete container.livenessProbe
   delete container.startupProbe
   delete container.resources?.limits?.cpu

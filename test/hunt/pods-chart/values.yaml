@@ -1,0 +1,2 @@
+image: widgets:1
+bug: none
