@@ -19,7 +19,7 @@ const some = (names: readonly string[]): string =>
   names.slice(0, namesShown).join(', ') + (names.length > namesShown ? ` and ${names.length - namesShown} more` : '')
 
 export function coverageOf(result: ChaosResult, { summary, awaitedRecovery, doubts }: Extent): { checked: string[]; notChecked: string[] } {
-  const { plan, workload, probes, verdict, preexisting = [] } = result
+  const { plan, workload, probes, verdict, preexisting = [], clients = [] } = result
   const checked: string[] = []
   const notChecked = doubts.filter((doubt) => !verdict.reasons.includes(doubt))
   if (workload)
@@ -42,7 +42,14 @@ export function coverageOf(result: ChaosResult, { summary, awaitedRecovery, doub
     for (const phase of phases)
       if (!probes.some((one) => one.name === name && one.phase === phase)) notChecked.push(`probe "${name}" never ran ${phase} the plan`)
   notChecked.push(...unprobedSteps(result))
-  notChecked.push(`your applications' data and responses${probes.length > 0 ? ', except by these probes' : ': add probes to check them'}`)
+  for (const { name, model, outcome, operations, notChecked: gaps } of clients) {
+    if (outcome !== 'inconclusive')
+      checked.push(`client "${name}": linearizability of ${count(operations.ok, 'successful operation')}, with the model ${model}`)
+    notChecked.push(...gaps.map((gap) => `client "${name}": ${gap}`))
+  }
+  for (const { name } of plan.clients ?? []) if (!clients.some((one) => one.name === name)) notChecked.push(`client "${name}" never ran`)
+  const means = [...(probes.length > 0 ? ['probes'] : []), ...(clients.length > 0 ? ['clients'] : [])].join(' and ')
+  notChecked.push(`your applications' data and responses${means ? `, except by these ${means}` : ': add probes to check them'}`)
   return { checked, notChecked }
 }
 

@@ -3,6 +3,7 @@
  * it.
  */
 
+import type { Pod } from '../api/types/core-v1.js'
 import type { Clock } from '../base/clock.js'
 import type { PodEffect } from '../base/pod-effects.js'
 import type { Transport } from '../client/transport.js'
@@ -21,11 +22,33 @@ export interface ActorEvent {
 
 export type Undo = () => Promise<unknown>
 
-export interface CommandOptions {
+export interface ProgramOptions {
   /** Kills the program. */
   readonly signal: AbortSignal
   /** Called with its stdout and stderr. */
-  readonly onOutput: (text: string) => void
+  readonly onOutput: (text: string, stream: 'stdout' | 'stderr') => void
+  /** Its stdin stays open until this is aborted. Default: it has no input. */
+  readonly closeStdin?: AbortSignal
+  /** In the cluster: called when Troupe has done its part, so that any further delay is the application's. */
+  readonly onStart?: () => void
+}
+
+export interface ServiceRequest {
+  /** The cluster IP. */
+  readonly host: string
+  readonly port: number
+  readonly hostName: string
+  /** The uid of the pod to connect from. Default: a node. */
+  readonly fromPod: string | undefined
+  /** The path of a GET. Default: only connect. */
+  readonly path: string | undefined
+}
+
+/** Access to real pods. A method rejects with code 'Unavailable' if the cause is not the application. */
+export interface PodAccess {
+  exec(pod: Pod, container: string, command: readonly string[], options: ProgramOptions): Promise<number>
+  /** Resolves with the HTTP status, or with 0 if the request has no path. */
+  request(request: ServiceRequest, signal: AbortSignal): Promise<number>
 }
 
 /** Access to the nodes of a live cluster. A method resolves with false if there was nothing to act on. */
@@ -41,6 +64,7 @@ export interface NodeControl {
 
 export interface FaultTarget {
   readonly nodes?: NodeControl
+  readonly pods?: PodAccess
   readonly name: ExecutionMode
   readonly clock: Clock
   /** Returns all actors, running or not, in supervision tree order. */
@@ -68,5 +92,5 @@ export interface FaultTarget {
   /** Sends a GET and returns its status code. Absent where there are no sockets. */
   readonly http?: (url: string, signal: AbortSignal) => Promise<number>
   /** Runs a program and returns its exit code. Rejects with code 'InvalidPlan' if it cannot be started. Absent in the simulator. */
-  readonly command?: (command: readonly string[], options: CommandOptions) => Promise<number>
+  readonly command?: (command: readonly string[], options: ProgramOptions) => Promise<number>
 }

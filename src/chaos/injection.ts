@@ -31,7 +31,7 @@ export async function inject(cluster: FaultTarget, fault: Fault, options: Inject
   const { targets, undo } = await applyToTargets(cluster, fault, id, random)
   if (targets.length > 0) onHit?.(targets.length)
   let healed: Promise<number> | undefined
-  return { id, fault, actors: targets, hits: () => targets.length, heal: () => (healed ??= undo().then(() => targets.length)) }
+  return { id, fault, actors: targets, hits: () => targets.length, heal: () => (healed ??= undo()) }
 }
 
 async function injectIntoActors(cluster: FaultTarget, fault: Fault, { id, random, signal, onHit }: InjectOptions): Promise<Injection> {

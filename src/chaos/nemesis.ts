@@ -1,10 +1,10 @@
 /**
  * The nemesis executes a chaos plan:
  *
- * 1. It runs the `before` probes.
+ * 1. It runs the `before` probes, and starts the plan's clients.
  * 2. It starts the workload and the `during` probes, and injects each step at its time or on its trigger.
  * 3. It heals every fault and waits for the cluster to recover.
- * 4. It reads back the acknowledged writes and runs the `after` probes.
+ * 4. It reads back the acknowledged writes, runs the `after` probes, and checks the clients' histories.
  *
  * Once started it never rejects, and reports problems in the verdict. However a run ends, it heals all its faults. A triggered step does
  * not fire again while its fault is active.
@@ -14,6 +14,7 @@ import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import { createRandom, type Random } from '../base/random.js'
 import { type FaultSpec, matchesActor } from '../kernel/faults.js'
 import { faultCatalog } from './catalog.js'
+import { type ClientResult, ClientRunner } from './clients/client-runner.js'
 import { coverageOf } from './coverage.js'
 import type { ActorEvent, FaultTarget } from './fault-target.js'
 import { Findings } from './findings.js'
@@ -75,6 +76,7 @@ class Run {
   >()
   readonly #steps = new Map<string, StepRecord>()
   readonly #probes: readonly ProbeRunner[]
+  readonly #clients: readonly ClientRunner[]
   readonly #recoveries: { actor: string; atMs: number; ms?: number; reason: string }[] = []
   readonly #tasks: Promise<void>[] = []
   /** The wake-up callbacks of pending sleeps, which are called at the end of the fault phase. */
@@ -95,6 +97,7 @@ class Run {
     const context = { cluster, meter: this.#meter, findings: this.#findings, signal: this.#cancelled.signal }
     this.#recovery = new RecoveryCheck(plan, context)
     this.#probes = plan.probes.map((probe) => new ProbeRunner(probe, { ...context, emit: (event) => this.#emit(event) }))
+    this.#clients = (plan.clients ?? []).map((client) => new ClientRunner(client, context))
     this.#safety = safety
     this.#options = options
     this.#random = createRandom(`nemesis/${plan.seed}`)
@@ -114,6 +117,7 @@ class Run {
     const earlierCrashes = new Set(this.#cluster.crashes?.())
     this.#faultPhaseEnd.signal.addEventListener('abort', () => this.#wakeAll(), { once: true })
     let workload: WorkloadResult | undefined
+    const clients: ClientResult[] = []
     try {
       this.#emit({ type: 'begun', plan: this.#plan.name, within: this.#safety.within })
       if (await this.#prepare()) workload = await this.#injectAndCheck()
@@ -122,6 +126,7 @@ class Run {
     } finally {
       await this.#healAll()
       this.#recovery.stop()
+      for (const client of await Promise.all(this.#clients.map((runner) => runner.finish()))) if (client) clients.push(client)
       this.#meter.stop()
       listening.cancel()
       signal?.removeEventListener('abort', stop)
@@ -129,10 +134,10 @@ class Run {
     }
     for (const crash of this.#cluster.crashes?.() ?? [])
       if (!earlierCrashes.has(crash)) this.#findings.warnings.push(`"${crash.actor}" crashed, and no fault caused it: ${crash.message}`)
-    return this.#result(startedAt, workload)
+    return this.#result(startedAt, workload, clients)
   }
 
-  #result(startedAt: number, workload: WorkloadResult | undefined): ChaosResult {
+  #result(startedAt: number, workload: WorkloadResult | undefined, clients: readonly ClientResult[]): ChaosResult {
     const { doubts, warnings } = this.#findings
     const steps = [...this.#steps.values()]
     const summary = this.#recovery.summary()
@@ -151,6 +156,7 @@ class Run {
       probes: probePhases.flatMap((phase) => this.#probes.flatMap((probe) => probe.result(phase) ?? [])),
       recoveries: this.#recoveries as Recovery[],
       ...(workload ? { workload } : {}),
+      ...(clients.length > 0 ? { clients } : {}),
       verdict,
       preexisting: this.#recovery.preexisting,
       warnings: [
@@ -180,7 +186,8 @@ class Run {
     if (failures.length > 0) this.#aborted.push('the cluster was not healthy before the plan started', ...failures)
     if (this.#aborted.length + doubts.length === 0 && this.#cluster.monitor && this.#options.checks !== false)
       await this.#recovery.start().catch((error: unknown) => doubts.push(`cannot read the store before the plan: ${messageOf(error)}`))
-    return this.#aborted.length + doubts.length === 0
+    if (this.#aborted.length + doubts.length > 0) return false
+    return (await Promise.all(this.#clients.map((client) => client.start()))).every(Boolean)
   }
 
   async #injectAndCheck(): Promise<WorkloadResult | undefined> {
@@ -349,8 +356,11 @@ class Run {
     const { injection, step, plannedMs, sinceMs } = live
     const activeMs = this.#meter.awakeMs() - sinceMs
     const hits = await injection.heal().catch((error: unknown) => {
-      this.#isUnhealed = true
-      this.#findings.doubts.push(`Cannot heal step "${step.name}", so its fault may still be active: ${messageOf(error)}`)
+      // Such a fault is healed, but it was interrupted before its time.
+      const wasInterrupted = codeOf(error) === 'InjectionFailed'
+      this.#isUnhealed ||= !wasInterrupted
+      const unhealed = `Cannot heal step "${step.name}", so its fault may still be active: ${messageOf(error)}`
+      this.#findings.doubts.push(wasInterrupted ? `${messageOf(error)} (step "${step.name}")` : unhealed)
       return injection.hits()
     })
     this.#steps.get(step.name)?.add({ hits, plannedMs, activeMs })
@@ -427,6 +437,7 @@ class Run {
     const stamped = { atMs: this.#now(), ...event } as ChaosEvent
     this.#events.push(stamped)
     this.#recovery.observe(stamped)
+    for (const client of this.#clients) client.observe(stamped)
     this.#options.onEvent?.(stamped)
   }
 }

@@ -6,7 +6,7 @@ import { Deadline, type LoadMeter } from './load.js'
 import { formatDuration } from './plan/duration.js'
 import type { Probe, ProbePhase } from './plan/plan.js'
 import { type FaultPhase, ProbeTime } from './probe-time.js'
-import { type CheckResult, runCheck } from './probes.js'
+import { type CheckResult, isInconclusive, runCheck } from './probes.js'
 import type { ChaosEvent, ProbeResult } from './result.js'
 
 export interface ProbeContext {
@@ -48,12 +48,13 @@ export class ProbeRunner {
     const deadline = new Deadline(meter, limitMs)
     let isExtended = false
     for (let passes = 0, retryMs = firstRetryMs; ; ) {
-      const { outcome, found } = await this.#check(phase, signal)
+      const result = await this.#check(phase, signal)
+      const { outcome, found } = result
       if (outcome === 'cancelled') return undefined
       passes = outcome === 'passed' ? passes + 1 : 0
       if (passes === successThreshold) break
       if (outcome === 'failed' && (strict || deadline.isOver())) return `probe "${name}" failed ${phase} the plan: ${found}`
-      if (outcome === 'unusable' || (outcome === 'overloaded' && deadline.isOver())) {
+      if (outcome === 'unusable' || (isInconclusive(result) && deadline.isOver())) {
         findings.doubts.push(`probe "${name}" could not be checked ${phase} the plan: ${found}`)
         return undefined
       }
@@ -92,7 +93,7 @@ export class ProbeRunner {
       })
       pending.add(checking)
       await phase.rest(Math.max(0, (slot + 1) * everyMs - time.elapsedMs()))
-      if (pending.size >= (check.type === 'command' ? 1 : overlappingChecksMax)) await Promise.race(pending)
+      if (pending.size >= ('command' in check ? 1 : overlappingChecksMax)) await Promise.race(pending)
       if (ended.aborted) break
       slot = Math.max(slot + 1, Math.floor(time.elapsedMs() / everyMs))
     }
@@ -124,7 +125,7 @@ export class ProbeRunner {
     const { outcome, output, ...details } = result
     if (outcome === 'cancelled') return result
     const counts = this.#countsOf(phase)
-    const inconclusive = outcome === 'overloaded' || outcome === 'unusable'
+    const inconclusive = isInconclusive(result)
     counts.looks++
     if (inconclusive) counts.inconclusive = (counts.inconclusive ?? 0) + 1
     if (outcome === 'passed' || outcome === 'overloaded') this.#usualMs = result.ms

@@ -3,7 +3,7 @@
 import type { LoadMeter } from './load.js'
 import { formatDuration } from './plan/duration.js'
 import type { Probe } from './plan/plan.js'
-import type { CheckResult } from './probes.js'
+import { type CheckResult, isInconclusive } from './probes.js'
 
 /** The time in which faults are injected. */
 export interface FaultPhase {
@@ -106,7 +106,7 @@ export class ProbeTime {
 
   #add(result: CheckResult, ms: number): void {
     if (result.outcome === 'failed') this.failedMs += ms
-    if (result.outcome !== 'overloaded' && result.outcome !== 'unusable') return
+    if (!isInconclusive(result)) return
     this.#unknownMs += ms
     this.#unknown = result
   }

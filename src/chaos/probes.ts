@@ -1,7 +1,8 @@
 /** Runs a single check of a probe. */
 import { codeOf, messageOf } from '../base/errors.js'
 import { matchesActor } from '../kernel/faults.js'
-import type { CommandOptions, FaultTarget } from './fault-target.js'
+import type { FaultTarget, ProgramOptions } from './fault-target.js'
+import { callService, runInPod, unavailable } from './in-cluster.js'
 import { isSame } from './invariants/kubernetes/same.js'
 import type { LoadMeter } from './load.js'
 import type { Check, Probe } from './plan/plan.js'
@@ -12,8 +13,9 @@ type Finding = string | undefined
 export interface CheckResult {
   /**
    * 'overloaded' means that it passed after its timeout on a slow machine, which is inconclusive. 'unusable' means that it could not start.
+   * 'unavailable' means that its pod or Service could not be used this time.
    */
-  readonly outcome: 'passed' | 'failed' | 'overloaded' | 'unusable' | 'cancelled'
+  readonly outcome: 'passed' | 'failed' | 'overloaded' | 'unusable' | 'unavailable' | 'cancelled'
   readonly ms: number
   readonly found?: string
   readonly output?: string
@@ -28,6 +30,11 @@ export interface CheckOptions {
 
 const outputMax = 2_000
 const dayMs = 86_400_000
+const killedCode = 137
+const outcomeByCode: Readonly<Record<string, CheckResult['outcome']>> = { InvalidPlan: 'unusable', Unavailable: 'unavailable' }
+
+export const isInconclusive = ({ outcome }: CheckResult): boolean =>
+  outcome === 'overloaded' || outcome === 'unusable' || outcome === 'unavailable'
 
 /** Never rejects. */
 export function runCheck(
@@ -37,10 +44,12 @@ export function runCheck(
 ): Promise<CheckResult> {
   return new Promise((resolve) => {
     const { clock } = cluster
-    const [began, beganAwake] = [clock.monotonic(), meter.awakeMs()]
+    const began = clock.monotonic()
+    let beganAwake = meter.awakeMs()
     const abandon = new AbortController()
     let output = ''
     let isLate = false
+    let hasStarted = check.type !== 'exec' && !('service' in check)
     const finish = (outcome: CheckResult['outcome'], found?: string): void => {
       timer.cancel()
       signal.removeEventListener('abort', cancel)
@@ -54,6 +63,7 @@ export function runCheck(
     const cancel = (): void => giveUp('cancelled')
     // A check gets more time only if load can explain its delay: one that usually takes 10 ms does not need 5 s on any machine.
     const onTimeout = (): void => {
+      if (!hasStarted) return giveUp('unavailable', `the API server or the kubelet did not respond within ${timeoutMs} ms`)
       const limitMs = Math.max(timeoutMs, Math.min(timeoutMs, 2 * (usualMs ?? timeoutMs)) * meter.slowdown())
       const leftMs = limitMs - (meter.awakeMs() - beganAwake)
       if (leftMs <= 2) return giveUp('failed', `no response within ${timeoutMs} ms`)
@@ -64,31 +74,44 @@ export function runCheck(
     if (signal.aborted) return cancel()
     signal.addEventListener('abort', cancel, { once: true })
     const onOutput = (text: string): void => void (output = (output + text).slice(-outputMax))
-    perform(cluster, check, { signal: abandon.signal, onOutput }).then(
+    // The lookups do not count against the application.
+    const onStart = (): void => {
+      if (abandon.signal.aborted) return
+      hasStarted = true
+      beganAwake = meter.awakeMs()
+      timer.cancel()
+      timer = clock.after(timeoutMs, onTimeout)
+    }
+    perform(cluster, check, { signal: abandon.signal, onOutput, onStart }).then(
       (found) => {
         if (found !== undefined) finish('failed', found)
         else if (isLate) finish('overloaded', `no response within ${timeoutMs} ms on an overloaded machine`)
         else finish('passed')
       },
-      (error: unknown) => finish(codeOf(error) === 'InvalidPlan' ? 'unusable' : 'failed', messageOf(error)),
+      (error: unknown) => finish(outcomeByCode[codeOf(error) ?? ''] ?? 'failed', messageOf(error)),
     )
   })
 }
 
 /** Returns the last line of output, without control characters because it is printed to a terminal. */
-function lastLineOf(output: string): string {
+export function lastLineOf(output: string): string {
   const line = output.trim().split('\n').at(-1) ?? ''
   return line && `: ${line.replace(/\p{Cc}/gu, ' ').slice(-200)}`
 }
 
-async function perform(cluster: FaultTarget, check: Check, options: CommandOptions): Promise<Finding> {
+async function perform(cluster: FaultTarget, check: Check, options: ProgramOptions): Promise<Finding> {
   switch (check.type) {
     case 'http': {
-      const status = await cluster.http?.(check.url, options.signal)
-      return status === check.status ? undefined : `${check.url} returned ${status}, expected ${check.status}`
+      const status = await ('url' in check ? cluster.http?.(check.url, options.signal) : callService(cluster, check, options))
+      const target = 'url' in check ? check.url : `${check.path} of the Service ${check.service}`
+      return status === check.status ? undefined : `${target} returned ${status}, expected ${check.status}`
     }
+    case 'tcp':
+      return callService(cluster, check, options).then(() => undefined)
+    case 'exec':
     case 'command': {
-      const code = await cluster.command?.(check.command, options)
+      const code = await ('pod' in check ? runInPod(cluster, check.pod, check.command, options) : cluster.command?.(check.command, options))
+      if ('pod' in check && code === killedCode && code !== check.exitCode) throw unavailable(`${check.command[0]} was killed in its pod`)
       return code === check.exitCode ? undefined : `${check.command[0]} exited with ${code}, expected ${check.exitCode}`
     }
     case 'actor': {

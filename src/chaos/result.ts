@@ -1,5 +1,6 @@
 /** The events and the result of a chaos run, as plain JSON. Times are in milliseconds since the start of the run. */
 import type { Fault } from './catalog.js'
+import type { ClientResult } from './clients/client-runner.js'
 import type { Plan, ProbePhase } from './plan/plan.js'
 import type { ExecutionMode } from './vocabulary.js'
 import type { WorkloadResult } from './workload.js'
@@ -21,7 +22,7 @@ export type ChaosEvent = { readonly atMs: number } & (
       readonly ms?: number
       /** The end of a command's stdout and stderr. */
       readonly output?: string
-      /** The check neither passed nor failed: it could not start, or the machine was overloaded. */
+      /** The check neither passed nor failed: it could not run, or the machine was overloaded. */
       readonly inconclusive?: boolean
     }
   | { readonly type: 'phase'; readonly phase: 'before' | 'during' | 'healed' | 'after' }
@@ -30,7 +31,7 @@ export type ChaosEvent = { readonly atMs: number } & (
 
 /**
  * - passed: every check held.
- * - failed: an acknowledged write was lost, a probe failed, or the cluster did not recover.
+ * - failed: an acknowledged write was lost, a probe failed, a client's history is not linearizable, or the cluster did not recover.
  * - inconclusive: nothing failed, but something could not be injected or observed.
  * - aborted: the run ended early.
  */
@@ -82,6 +83,8 @@ export interface ChaosResult {
   readonly probes: readonly ProbeResult[]
   readonly recoveries: readonly Recovery[]
   readonly workload?: WorkloadResult
+  /** Those of the plan's clients that were started. */
+  readonly clients?: readonly ClientResult[]
   readonly verdict: Verdict
   /** What was already broken before the plan. It does not affect the verdict. */
   readonly preexisting?: readonly string[]

@@ -43,6 +43,7 @@ const byErrorCode: Readonly<Record<string, number>> = {
   DataDirInUse: exitCodes.unavailable,
   DataDirUnusable: exitCodes.unavailable,
   FileUnusable: exitCodes.badFile,
+  InvalidHistory: exitCodes.badFile,
   InvalidWorkload: exitCodes.badFile,
   InvalidScenario: exitCodes.badFile,
   DataCorrupt: exitCodes.badFile,

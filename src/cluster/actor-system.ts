@@ -16,12 +16,14 @@ import type { ClusterOptions, ClusterSettings } from './config/options.js'
 import type { Prepared } from './environment.js'
 import { type ClusterChaos, createClusterChaos, createThreadTarget } from './handle/chaos.js'
 import { openHealedFile } from './handle/drivers/healed-file.js'
+import { createPodAccess } from './handle/drivers/pod-access.js'
 import { httpStatus, runCommand } from './handle/drivers/probes.js'
 import { Journal } from './handle/journal.js'
 import { LiveNodes } from './handle/node-control.js'
 import { createTraceFeed, type TraceFeed } from './handle/trace-feed.js'
 import { entryOf } from './topology/entries.js'
 import { sparesOf, withPlacement } from './topology/placement.js'
+import { podRouteOf } from './topology/pod-network.js'
 import { replicaNames, topology } from './topology/topology.js'
 
 export interface ActorSystem {
@@ -91,6 +93,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const nodeControl = new LiveNodes(context, settings.runtime, environment.runtimeSocket, signal)
   const faultTarget = createThreadTarget({
     nodes: nodeControl,
+    pods: createPodAccess(context, podRouteOf(settings, environment)),
     context,
     clock,
     supervisor: () => supervisor,

@@ -20,6 +20,8 @@ import type { Model } from './model.js'
 export interface LinearizableOptions {
   /** The maximum number of model steps for the whole history. */
   readonly stepsMax?: number
+  /** Roughly the most memory that the search may keep. Default: no limit. */
+  readonly bytesMax?: number
 }
 
 /** An operation that could not be linearized. */
@@ -58,8 +60,20 @@ const turnStepsMin = 4096
 export function checkLinearizable<State, Input, Output>(
   model: Model<State, Input, Output>,
   operations: readonly Operation<Input, Output>[],
-  { stepsMax = linearizableStepsMax }: LinearizableOptions = {},
+  options: LinearizableOptions = {},
 ): Linearizability<Input, Output> {
+  for (const search = searchLinearizable(model, operations, options); ; ) {
+    const { done, value } = search.next()
+    if (done) return value
+  }
+}
+
+/** As checkLinearizable, but it yields every few thousand steps, so that the caller can do other work or give up. */
+export function* searchLinearizable<State, Input, Output>(
+  model: Model<State, Input, Output>,
+  operations: readonly Operation<Input, Output>[],
+  { stepsMax = linearizableStepsMax, bytesMax = Number.POSITIVE_INFINITY }: LinearizableOptions,
+): Generator<void, Linearizability<Input, Output>> {
   const parts = new Map<string, Operation<Input, Output>[]>()
   for (const operation of operations) {
     if (operation.outcome === 'failed') continue
@@ -70,16 +84,23 @@ export function checkLinearizable<State, Input, Output>(
   }
   let searches = [...parts].map(([partition, part]) => ({ partition, part, search: new Search(model, part) }))
   const order = new Map<string, readonly Operation<Input, Output>[]>()
-  let steps = 0
+  let [steps, bytes, yieldedAt] = [0, 0, 0]
+  const isSpent = (): boolean => steps >= stepsMax || bytes >= bytesMax
   // Search the partitions round-robin with a doubling budget, so that a hard one cannot hide an easy violation in another.
   for (let turn = turnStepsMin; searches.length > 0; turn *= 2) {
     const hard: typeof searches = []
     for (const one of searches) {
       const { partition, part, search } = one
-      const allowed = Math.min(turn, stepsMax - steps)
-      const before = search.steps
-      const verdict = search.run(allowed)
-      steps += search.steps - before
+      let verdict = search.run(0)
+      for (let used = 0; verdict === 'unknown' && used < turn && !isSpent(); used += turnStepsMin) {
+        const [stepsBefore, bytesBefore] = [search.steps, search.bytes]
+        verdict = search.run(Math.min(turnStepsMin, stepsMax - steps))
+        steps += search.steps - stepsBefore
+        bytes += search.bytes - bytesBefore
+        if (steps - yieldedAt < turnStepsMin) continue
+        yieldedAt = steps
+        yield
+      }
       if (verdict === 'illegal') return { verdict, steps, counterexample: { partition, ...search.counterexample() } }
       if (verdict === 'unknown') hard.push(one)
       else
@@ -89,7 +110,7 @@ export function checkLinearizable<State, Input, Output>(
         )
     }
     const [first] = hard
-    if (first && steps >= stepsMax) return { verdict: 'unknown', steps, partition: first.partition, reached: first.search.longest.length }
+    if (first && isSpent()) return { verdict: 'unknown', steps, partition: first.partition, reached: first.search.longest.length }
     searches = hard
   }
   return { verdict: 'ok', steps, order }
@@ -116,8 +137,10 @@ export function describeCounterexample<State, Input, Output>(
 /** The search over one partition. Entry 0 is the head of a doubly linked list of the remaining calls and returns. */
 class Search<State, Input, Output> {
   readonly taken: number[] = []
-  longest: readonly number[] = []
+  readonly longest: number[] = []
   steps = 0
+  /** `taken` and `longest` begin with this many equal entries. */
+  #shared = 0
   readonly #model: Model<State, Input, Output>
   readonly #operations: readonly Operation<Input, Output>[]
   readonly #next: Int32Array
@@ -163,6 +186,10 @@ class Search<State, Input, Output> {
     this.#cursor = this.#next[0] as number
   }
 
+  get bytes(): number {
+    return this.#tried.bytes
+  }
+
   /** Continues the search for at most `stepsMax` steps. 'unknown' means that it has not finished. */
   run(stepsMax: number): 'ok' | 'illegal' | 'unknown' {
     const model = this.#model
@@ -188,7 +215,8 @@ class Search<State, Input, Output> {
       this.#forced.push(isCompleted && model.changesNothing(input, output as Output))
       this.#state = step.state
       this.#take(at)
-      if (this.taken.length > this.longest.length) this.longest = [...this.taken]
+      if (this.taken.length > this.longest.length)
+        for (; this.#shared < this.taken.length; this.#shared++) this.longest[this.#shared] = this.taken[this.#shared] as number
       this.#cursor = this.#next[0] as number
     }
     return 'ok'
@@ -218,6 +246,7 @@ class Search<State, Input, Output> {
   /** Undoes the last #take and returns its call entry. */
   #putBack(): number {
     const at = this.taken.pop() as number
+    this.#shared = Math.min(this.#shared, this.taken.length)
     this.#tried.remove(at)
     const back = this.#returnOf[at] as number
     if (back !== 0) {
@@ -258,6 +287,9 @@ class Search<State, Input, Output> {
   }
 }
 
+/** The objects around one entry of the cache. */
+const entryBytes = 400
+
 interface Tried<State> {
   /** The words of the bit set before this index are all ones, and are not stored. */
   readonly from: number
@@ -267,6 +299,8 @@ interface Tried<State> {
 
 /** The current set of linearized operations, as a bit set, and the cache of all (set, state) pairs tried. */
 class TriedSet<State, Input, Output> {
+  /** An estimate of the cache's size. */
+  bytes = 0
   readonly #model: Model<State, Input, Output>
   readonly #bits: Int32Array
   /** An incremental hash of the set: the XOR of one pseudorandom word per member. */
@@ -289,6 +323,7 @@ class TriedSet<State, Input, Output> {
       this.#flip(at)
       return false
     } else known.push(tried)
+    this.bytes += entryBytes + key.length + tried.words.byteLength
     return true
   }
 

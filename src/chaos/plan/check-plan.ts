@@ -28,12 +28,13 @@ export function checkPlan(plan: Plan, mode: ExecutionMode, actors: readonly Targ
   }
   for (const [i, { check }] of plan.probes.entries()) {
     if (check.type === 'actor') requireMatch(check.actors, actors, `probes[${i}].check.actors`)
-    if (mode === 'sim' && (check.type === 'command' || check.type === 'http'))
+    if (mode === 'sim' && check.type !== 'actor' && check.type !== 'object')
       refusePlan(
         `probes[${i}].check.type`,
         `is ${show(check.type)}, which the simulator does not support: it cannot run programs or open sockets`,
       )
   }
+  if (mode === 'sim' && plan.clients) refusePlan('clients', 'is not supported in the simulator: it cannot run programs')
   const unsafeSteps = plan.steps.filter(({ fault }) => withinOf(fault, actors) === 'unsafe').map(({ name }) => name)
   return { within: unsafeSteps.length > 0 ? 'unsafe' : 'safe', unsafeSteps }
 }

@@ -8,11 +8,13 @@ import { actorGlobs, type Fault, faultCatalog } from '../catalog.js'
 import { isChaosMesh, planOfChaosMesh } from '../mesh/chaos-mesh.js'
 import { parsePodNames, parseSample } from '../pods/selector.js'
 import { parseFault, parseRequests } from './parse-fault.js'
+import { parseClient, parseInClusterCheck } from './parse-in-cluster.js'
 import type { Check, Plan, Probe, Step, Trigger } from './plan.js'
 import { PlanReader, refusePlan, show } from './plan-reader.js'
 import { parseStepSchedule } from './schedule.js'
 
 const dayMs = 86_400_000
+const clientsMax = 8
 const notOverADay = { min: 0, max: dayMs }
 
 /** Parses YAML that holds one plan, or any number of Chaos Mesh resources. Throws code 'InvalidPlan'. */
@@ -37,6 +39,8 @@ export function parsePlanText(text: string): Plan {
 export function parsePlan(value: unknown): Plan {
   const reader = new PlanReader(isChaosMesh(value) ? planOfChaosMesh([value]) : value, '')
   const stableFor = reader.has('stableForMs') ? 'stableForMs' : 'stableFor'
+  const clients = reader.list('clients').map((client, i) => parseClient(client, i))
+  if (clients.length > clientsMax) refusePlan('clients', `has ${clients.length} entries, but at most ${clientsMax} are allowed`)
   const plan: Plan = {
     name: reader.text('name'),
     stage: reader.choice('stage', ['threads', 'sim', 'any'], 'any'),
@@ -46,12 +50,13 @@ export function parsePlan(value: unknown): Plan {
     ...(reader.has(stableFor) ? { stableForMs: reader.duration(stableFor, notOverADay) } : {}),
     steps: reader.list('steps').map((step, i) => parseStep(step, i)),
     probes: reader.list('probes').map((probe, i) => parseProbe(probe, i)),
+    ...(clients.length > 0 ? { clients } : {}),
   }
   reader.take(stableFor)
   reader.end()
-  for (const list of ['steps', 'probes'] as const) {
+  for (const list of ['steps', 'probes', 'clients'] as const) {
     const seen = new Set<string>()
-    for (const [i, { name }] of plan[list].entries()) {
+    for (const [i, { name }] of (plan[list] ?? []).entries()) {
       if (seen.has(name)) refusePlan(`${list}[${i}].name`, `is ${show(name)}, but ${list} must have unique names`)
       seen.add(name)
     }
@@ -173,12 +178,15 @@ function parseProbe(value: unknown, i: number): Probe {
 }
 
 function parseCheck(reader: PlanReader): Check {
-  const type = reader.choice('type', ['http', 'object', 'actor', 'command'])
+  const type = reader.choice('type', ['http', 'object', 'actor', 'command', 'tcp', 'exec'])
   let check: Check
   switch (type) {
     case 'http':
-      check = { type, url: reader.text('url'), status: reader.integer('status', { min: 100, max: 599 }, 200) }
-      if (!/^https?:\/\//.test(check.url)) refusePlan(reader.at('url'), `is ${show(check.url)}, but must begin with http:// or https://`)
+      check = reader.has('service') ? parseInClusterCheck(type, reader) : parseUrlCheck(reader)
+      break
+    case 'tcp':
+    case 'exec':
+      check = parseInClusterCheck(type, reader)
       break
     case 'object':
       check = parseObjectCheck(reader)
@@ -192,6 +200,12 @@ function parseCheck(reader: PlanReader): Check {
   }
   reader.end()
   return check
+}
+
+function parseUrlCheck(reader: PlanReader): Check {
+  const url = reader.text('url')
+  if (!/^https?:\/\//.test(url)) refusePlan(reader.at('url'), `is ${show(url)}, but must begin with http:// or https://`)
+  return { type: 'http', url, status: reader.integer('status', { min: 100, max: 599 }, 200) }
 }
 
 function parseObjectCheck(reader: PlanReader): Check {

@@ -1,7 +1,7 @@
 /** Plans and faults as users write them: defaults can be left out, a duration can be text, and a string can stand for a list. */
 import type { Fault } from '../catalog.js'
 import type { RequestSelector } from '../faults/api.js'
-import type { Plan, ProbePhase } from './plan.js'
+import type { Plan, PlanClient, PodRef, ProbePhase } from './plan.js'
 import type { StepSchedule } from './schedule.js'
 
 /** Milliseconds, or text such as '1.5s'. */
@@ -25,7 +25,10 @@ type Defaulted =
   | 'mode'
   | 'gracePeriod'
   | 'workers'
-type Timed = `${string}Ms` | 'latency' | 'jitter' | 'delay'
+  | 'percent'
+  | 'errno'
+  | 'clockIds'
+type Timed = `${string}Ms` | 'latency' | 'jitter' | 'delay' | 'timeOffset'
 
 type Value<Key, T> = T extends number
   ? Key extends Timed
@@ -63,6 +66,24 @@ export interface StepInput {
     | { readonly actors: OneOrMore<string>; readonly event: 'running' | 'ended'; readonly count?: number }
 }
 
+/** Text is `NAME` or `NAMESPACE/NAME`. */
+type PodInput = string | Partial<PodRef>
+
+interface ServiceInput {
+  /** `NAME` or `NAMESPACE/NAME`. */
+  readonly service: string
+  readonly port?: number | string
+  readonly from?: PodInput
+}
+
+export interface ClientInput {
+  readonly name: string
+  readonly model: PlanClient['model']
+  readonly command: OneOrMore<string>
+  readonly pod?: PodInput
+  readonly timeout?: Duration
+}
+
 export interface ProbeInput {
   readonly name: string
   readonly phases?: OneOrMore<ProbePhase>
@@ -74,6 +95,9 @@ export interface ProbeInput {
   readonly successThreshold?: number
   readonly check:
     | { readonly type: 'http'; readonly url: string; readonly status?: number }
+    | ({ readonly type: 'http'; readonly path?: string; readonly status?: number } & ServiceInput)
+    | ({ readonly type: 'tcp' } & ServiceInput)
+    | { readonly type: 'exec'; readonly pod: PodInput; readonly command: OneOrMore<string>; readonly exitCode?: number }
     | {
         readonly type: 'object'
         readonly path: string
@@ -95,6 +119,7 @@ export interface PlanInput {
   readonly stage?: Plan['stage']
   readonly steps?: readonly StepInput[]
   readonly probes?: readonly ProbeInput[]
+  readonly clients?: readonly ClientInput[]
 }
 
 /** Accepts any value, such as parsed YAML, which is checked at run time. Unlike `unknown`, it keeps an editor's completions in a union. */

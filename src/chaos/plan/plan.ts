@@ -5,6 +5,7 @@
  */
 
 import type { Fault } from '../catalog.js'
+import type { ModelName } from '../clients/signatures.js'
 import type { RequestSelector } from '../faults/api.js'
 import type { PodNames, Sample } from '../pods/selector.js'
 import type { ExecutionMode } from '../vocabulary.js'
@@ -24,6 +25,37 @@ export interface Plan {
   readonly stableForMs?: number
   readonly steps: readonly Step[]
   readonly probes: readonly Probe[]
+  readonly clients?: readonly PlanClient[]
+}
+
+/** A pod by its name, or any running pod with these labels. */
+export interface PodRef {
+  readonly namespace: string
+  readonly name?: string
+  readonly labels?: Readonly<Record<string, string>>
+  /** Default: as for kubectl exec. */
+  readonly container?: string
+}
+
+export interface ServiceRef {
+  /** `namespace/name`. */
+  readonly service: string
+  /** A number or a name. Default: the Service's only TCP port. */
+  readonly port?: number | string
+  /** The pod from whose network to connect. Default: a node. */
+  readonly from?: PodRef
+}
+
+/** A user's program that prints its operations. Live clusters only. */
+export interface PlanClient {
+  /** Must be unique in the plan. */
+  readonly name: string
+  readonly model: ModelName
+  readonly command: readonly string[]
+  /** Where it runs. Default: on the host. */
+  readonly pod?: PodRef
+  /** For its first successful operation, and for its exit once its stdin is closed. */
+  readonly timeoutMs: number
 }
 
 export interface Step {
@@ -84,6 +116,9 @@ export interface Probe {
 
 export type Check =
   | { readonly type: 'http'; readonly url: string; readonly status: number }
+  | ({ readonly type: 'http'; readonly path: string; readonly status: number } & ServiceRef)
+  | ({ readonly type: 'tcp' } & ServiceRef)
+  | { readonly type: 'exec'; readonly pod: PodRef; readonly command: readonly string[]; readonly exitCode: number }
   /**
    * A GET of an API path. With `field`, a dotted path, the value there must equal `equals`. With `condition`, the object must have that
    * condition.

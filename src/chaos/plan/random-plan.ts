@@ -119,28 +119,45 @@ export function randomPlan(options: RandomPlanOptions): Plan {
   const wanted = safeKinds.filter((kind) => (options.kinds ?? safeKinds).includes(kind) && faultCatalog[kind].stages.includes(stage))
   const effective = wanted.filter((kind) => replicas.length > 1 || !castKinds.includes(kind))
   const allowed = effective.length > 0 ? effective : wanted
-  const on = options.everyKind ? allowed : allowed.filter(() => random.chance(0.4))
-  const kinds = on.length > 0 ? on : [random.pick(allowed)]
+  const kinds = options.everyKind ? allowed : swarm(random, allowed)
   const draw: Draw = {
     random,
     replicas,
     others: actors.filter(({ role }) => role !== 'store-replica').map(({ name }) => name),
     roles: new Set(actors.map(({ role }) => role)),
   }
+  const steps = randomSteps(random, { durationMs, stepsMax, forMsMin: 100 }, kinds, (type) => ({ type, ...generators[type](draw) }))
+  let ends = 0
+  const tolerated = steps.filter(({ fault }) => (ends += exitsOf(fault)) <= endsMax)
+  return parsePlan({ name: `random-${seed}`, stage, seed, duration: durationMs, steps: tolerated })
+}
+
+/** A random subset that is never empty. */
+export function swarm<Kind>(random: Random, kinds: readonly Kind[]): Kind[] {
+  const on = kinds.filter(() => random.chance(0.4))
+  return on.length > 0 ? on : [random.pick(kinds)]
+}
+
+/** Steps for parsePlan(), in the order of their times. */
+export function randomSteps<Kind extends string, Drawn extends { readonly type: string }>(
+  random: Random,
+  { durationMs, stepsMax, forMsMin }: { readonly durationMs: number; readonly stepsMax: number; readonly forMsMin: number },
+  kinds: readonly Kind[],
+  faultOf: (kind: Kind) => Drawn,
+): { name: string; at: number; fault: Drawn; for?: number }[] {
   const steps = Array.from({ length: random.between(1, stepsMax) }, (_, i) => {
-    const type = random.pick(kinds)
+    const kind = random.pick(kinds)
     const at = random.below(Math.floor(durationMs * 0.8))
-    const lasts = faultCatalog[type].lasts
+    const fault = faultOf(kind)
+    const { lasts } = faultCatalog[fault.type as FaultType]
     return {
-      name: `${i + 1}-${type}`,
+      name: `${i + 1}-${kind}`,
       at,
-      fault: { type, ...generators[type](draw) } as { type: SafeKind; kills?: number },
-      ...(lasts ? { for: random.between(100, Math.max(101, durationMs - at)) } : {}),
+      fault,
+      ...(lasts ? { for: random.between(forMsMin, Math.max(forMsMin + 1, durationMs - at)) } : {}),
     }
   })
-  let ends = 0
-  const tolerated = steps.sort((a, b) => a.at - b.at).filter(({ fault }) => (ends += exitsOf(fault)) <= endsMax)
-  return parsePlan({ name: `random-${seed}`, stage, seed, duration: durationMs, steps: tolerated })
+  return steps.sort((a, b) => a.at - b.at)
 }
 
 /** Returns the number of actor exits that a generated fault causes. */
@@ -150,10 +167,10 @@ function exitsOf(fault: { readonly type: SafeKind; readonly kills?: number }): n
 }
 
 /**
- * Shrinks a failing plan by removing steps (ddmin) and then halving their durations. `fails` runs a plan, and is called at most `triesMax`
+ * Shrinks a failing plan by removing steps (ddmin) and then halving those durations that exceed `shortMs`. `fails` runs a plan, and is called at most `triesMax`
  * times.
  */
-export async function shrinkPlan(plan: Plan, fails: (plan: Plan) => Promise<boolean>, triesMax = 100): Promise<Plan> {
+export async function shrinkPlan(plan: Plan, fails: (plan: Plan) => Promise<boolean>, triesMax = 100, shortMs = 50): Promise<Plan> {
   let tries = 0
   let best = plan
   const attempt = async (steps: readonly Step[]): Promise<boolean> => {
@@ -171,7 +188,7 @@ export async function shrinkPlan(plan: Plan, fails: (plan: Plan) => Promise<bool
     }
   for (let i = 0; i < best.steps.length; i++) {
     let step = best.steps[i]
-    while (step?.forMs !== undefined && step.forMs > 50) {
+    while (step?.forMs !== undefined && step.forMs > shortMs) {
       const shorter: Step = { ...step, forMs: Math.floor(step.forMs / 2) }
       if (!(await attempt(best.steps.map((one, at) => (at === i ? shorter : one))))) break
       step = shorter

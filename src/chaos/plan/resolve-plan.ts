@@ -5,6 +5,7 @@ import { matchesActor, matchesGlob } from '../../kernel/faults.js'
 import { actorGlobs, type Fault } from '../catalog.js'
 import type { FaultTarget } from '../fault-target.js'
 import { ociFaultTypes } from '../faults/pods.js'
+import { checkRuntime } from '../in-cluster.js'
 import { checkPodFault } from '../pods/check.js'
 import { clientOf, nodeNames } from '../pods/inject.js'
 import { matchingPods, sample } from '../pods/selector.js'
@@ -14,6 +15,7 @@ import { refusePlan, show } from './plan-reader.js'
 
 /** Decided once for the whole run, so that an actor is not hit while the pod of the same name is being replaced. Throws 'InvalidPlan'. */
 export async function resolvePlan(cluster: FaultTarget, plan: Plan): Promise<Plan> {
+  checkRuntime(cluster, plan)
   const steps = (await Promise.all(plan.steps.map((step) => resolveStep(cluster, step)))).flat()
   const checked = new Set<string>()
   for (const { name, fault } of cluster.nodes ? steps : []) {

@@ -2,27 +2,29 @@
  * Renders a chaos result as one HTML page: the verdict, a timeline of faults and outages, write latency and throughput, recoveries and
  * probes. The page is a pure function of the result, and has no scripts or external resources.
  */
+import type { HistoryResult } from '../clients/check-history.js'
 import { formatDuration } from '../plan/duration.js'
 import { describeFault } from '../plan/random-plan.js'
 import type { ChaosResult } from '../result.js'
 import type { WorkloadResult } from '../workload.js'
 import { bandsOf, latencyPlot, rateChart, timelineChart } from './charts.js'
 import { checksSection, commandsSection, memorySection, type ReportMore } from './extra-sections.js'
+import { historySection } from './history.js'
 import { percentile, table, text } from './parts.js'
 import { style } from './style.js'
 
 export function reportHtml(result: ChaosResult, { checks = [], commands = [], memory = [] }: ReportMore = {}): string {
   const { plan, verdict, stage, startedAt, lengthMs, workload } = result
   const title = `${plan.name}: ${verdict.outcome}`
-  return `<!doctype html>
-<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${text(title)}</title><style>${style}</style></head><body><main>
-<header><h1>${text(plan.name)}</h1><p class="verdict ${verdict.outcome}">${text(headline(result))}</p>
+  return page(
+    title,
+    `<header><h1>${text(plan.name)}</h1><p class="verdict ${verdict.outcome}">${text(headline(result))}</p>
 <p class="meta">${stage === 'sim' ? 'simulated, virtual time' : 'real threads'} · ${new Date(startedAt).toISOString()} · ${formatDuration(lengthMs)} · seed ${text(plan.seed)} · ${
-    verdict.within === 'safe' ? 'all faults are within the fault model' : 'unsafe faults: failures and data loss are possible'
-  }</p></header>
+      verdict.within === 'safe' ? 'all faults are within the fault model' : 'unsafe faults: failures and data loss are possible'
+    }</p></header>
 ${reasonList(verdict.reasons)}
 ${listSection('Ended worse than it began', result.worse)}${listSection('Warnings', result.warnings)}${listSection('Broken before the run', result.preexisting)}
+${(result.clients ?? []).map((client) => historySection(`Client ${client.name}`, client)).join('')}
 <section class="cards">${cards(result)}</section>
 ${listSection('Checked', result.checked, 'plain')}${listSection('Not checked', result.notChecked, 'plain')}
 ${checks.length > 0 ? checksSection(checks) : ''}
@@ -33,7 +35,20 @@ ${memorySection(memory, lengthMs)}
 <section><h2>Faults</h2>${faultTable(result)}</section>
 ${recoverySection(result)}
 ${probeSection(result)}
-<details><summary>Plan</summary><pre>${text(JSON.stringify(plan, null, 2))}</pre></details>
+<details><summary>Plan</summary><pre>${text(JSON.stringify(plan, null, 2))}</pre></details>`,
+  )
+}
+
+/** The report of a saved history. */
+export function reportHistoryHtml(name: string, result: HistoryResult): string {
+  return page(`${name}: ${result.outcome}`, historySection(name, result) + listSection('Not checked', result.notChecked, 'plain'))
+}
+
+function page(title: string, body: string): string {
+  return `<!doctype html>
+<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
+<title>${text(title)}</title><style>${style}</style></head><body><main>
+${body}
 </main></body></html>
 `
 }

@@ -1,4 +1,4 @@
-/** A run as JUnit XML: a test case for the verdict, and one for each step and probe. An inconclusive run is an error, not a failure. */
+/** A run as JUnit XML: a test case for the verdict, and one for each step, probe and client. An inconclusive run is an error, not a failure. */
 import type { ChaosResult } from '../result.js'
 
 interface TestCase {
@@ -31,6 +31,9 @@ export function reportJunit(result: ChaosResult): string {
         `probe "${name}"`,
         phases.every((phase) => probes.some((one) => one.name === name && one.phase === phase && one.looks > (one.inconclusive ?? 0))),
       ),
+    ),
+    ...(plan.clients ?? []).map(({ name }) =>
+      caseOf(`client "${name}"`, result.clients?.some((client) => client.name === name && client.outcome === 'passed') ?? false),
     ),
   ]
   const tag = verdict.outcome === 'inconclusive' ? 'error' : 'failure'

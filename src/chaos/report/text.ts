@@ -1,6 +1,7 @@
 /** A run's summary for a terminal. */
 import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
+import { anomalyLines, describeCounts } from './history.js'
 
 export function reportText(result: ChaosResult, htmlPath: string | undefined): string {
   const { plan, verdict, workload, recoveries, probes, lengthMs } = result
@@ -8,6 +9,11 @@ export function reportText(result: ChaosResult, htmlPath: string | undefined): s
   const outputs = probes.flatMap(({ name, phase, lastOutput }) =>
     lastOutput ? [`probe "${name}" ${phase} the plan, last failure:`, ...printable(lastOutput).map((line) => `  ${line}`)] : [],
   )
+  const clients = (result.clients ?? []).flatMap((client) => [
+    `${client.name}: ${client.outcome} (${describeCounts(client)})`,
+    ...(client.anomaly ? anomalyLines(client.anomaly) : []),
+    ...(client.outcome === 'inconclusive' && client.stderr ? printable(client.stderr).map((line) => `  ${line}`) : []),
+  ])
   const writes = workload && [
     `${workload.acknowledged} acknowledged, ${workload.refused} refused, ${workload.unknown} with an unknown outcome; ${workload.lost.length} lost`,
     "(ConfigMaps written by Troupe's own test client, not your applications' data)",
@@ -15,6 +21,7 @@ export function reportText(result: ChaosResult, htmlPath: string | undefined): s
   const sections: Record<string, readonly string[] | undefined> = {
     Plan: [`${plan.name}, ${formatDuration(lengthMs)}, seed ${plan.seed}`],
     Verdict: [`${verdict.outcome}${verdict.within === 'unsafe' ? ' (the plan contains unsafe faults)' : ''}`, ...verdict.reasons],
+    Clients: clients,
     'Ended worse': result.worse,
     Warning: result.warnings,
     Preexisting: result.preexisting,
@@ -26,6 +33,10 @@ export function reportText(result: ChaosResult, htmlPath: string | undefined): s
     Recoveries: times.length > 0 ? [`${recoveries.length}, longest ${formatDuration(Math.max(...times))}`] : [],
     Report: htmlPath ? [htmlPath] : [],
   }
+  return formatSections(sections)
+}
+
+export function formatSections(sections: Readonly<Record<string, readonly string[] | undefined>>): string {
   return Object.entries(sections)
     .flatMap(([title, lines = []]) => lines.map((line, i) => (i === 0 ? title : '').padEnd(12) + line))
     .join('\n')

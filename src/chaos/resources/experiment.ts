@@ -4,9 +4,11 @@
  */
 import type { ApiObject } from '../../client/resources.js'
 import { faultCatalog } from '../catalog.js'
+import { inClusterUses } from '../in-cluster.js'
 import { planOfChaosMesh } from '../mesh/chaos-mesh.js'
 import { parsePlan } from '../plan/parse-plan.js'
 import type { Plan } from '../plan/plan.js'
+import { refusePlan, show } from '../plan/plan-reader.js'
 import type { ChaosEvent, ChaosResult } from '../result.js'
 import { planGroup } from './definitions.js'
 
@@ -69,13 +71,23 @@ export function planOf(object: ChaosObject): { readonly plan: Plan; readonly wri
   const seed = metadata.uid ?? name
   if (apiVersion.startsWith(`${planGroup}/`)) {
     const { workload = true, ...rest } = (spec ?? {}) as { workload?: unknown }
-    return { plan: parsePlan({ seed, ...rest, name }), writes: workload !== false }
+    return { plan: confined(parsePlan({ seed, ...rest, name }), metadata.namespace), writes: workload !== false }
   }
   const input = planOfChaosMesh(
     [{ apiVersion, kind, metadata: { name: metadata.name, namespace: metadata.namespace }, spec: spec ?? {} }],
     { openEndMs },
   ) as object
   return { plan: parsePlan({ ...input, name, seed }), writes: false }
+}
+
+/** The controller acts as the administrator, so the right to create a ChaosPlan must not reach the host or other namespaces through it. */
+function confined(plan: Plan, own: string | undefined): Plan {
+  for (const [i, { pod }] of (plan.clients ?? []).entries())
+    if (!pod) refusePlan(`clients[${i}].pod`, 'is missing: a ChaosPlan resource cannot run a client on the host')
+  for (const { path, namespace } of inClusterUses(plan))
+    if (namespace !== own)
+      refusePlan(path, `is in the namespace ${show(namespace)}, but a ChaosPlan resource can use only its own, ${show(own)}`)
+  return plan
 }
 
 /** Tracks a run's progress from its events. */

@@ -1,6 +1,7 @@
 /** Subcommands of `troupe chaos`. */
-import type { Command } from 'commander'
-import { clusterName, integer, type Run } from './arguments.js'
+import { type Command, Option } from 'commander'
+import { modelNames } from '../../chaos/clients/signatures.js'
+import { clusterName, collected, duration, integer, type Run } from './arguments.js'
 
 export function addChaos(program: Command, run: Run): void {
   const chaos = program.command('chaos').description('Inject faults into a live cluster and check the result')
@@ -8,15 +9,38 @@ export function addChaos(program: Command, run: Run): void {
   chaos
     .command('run')
     .description('Run a fault plan while a client writes to the cluster; the exit code is the verdict')
-    .argument('<plan>', 'YAML or JSON file, or a module that exports `plan`')
+    .argument('[plan]', 'YAML or JSON file, or a module that exports `plan`; optional with --random')
     .addOption(clusterName())
-    .option('--ephemeral', 'Run on a temporary cluster with simulated pods')
+    .option('--ephemeral', 'Run on a temporary cluster')
     .option('--nodes <n>', 'With --ephemeral: number of nodes', integer, 1)
+    .option('--runtime <runtime>', 'With --ephemeral: container runtime (default: sim)')
+    .option('--manifests <path>', 'With --ephemeral: file or folder to apply and wait for first (repeatable)', collected, [])
+    .option(
+      '--start-timeout <time>',
+      'With --ephemeral: time limit for the start (default: 60s) and for each rollout (default: 5m)',
+      duration,
+    )
+    .option('--random', 'Generate pod and network faults from the seed, in place of the steps of the plan')
+    .option('--namespace <name>', 'With --random: namespace of the workloads')
+    .option('--dry-run', 'With --random: print the plan without running it')
+    .option('--duration <time>', "Override the plan's duration (default without a plan file: 30s)", duration)
+    .option('--save-plan <file>', 'Write the plan to this file as JSON before it runs')
+    .option('--shrink-runs <n>', 'Shrink a failing plan in at most this many runs (default: 20 with --random, otherwise 0)', integer)
+    .option('--histories <dir>', "Write each client's history to this folder")
     .option('--report <file>', 'Write an HTML report to this file')
     .option('--junit <file>', 'Write a JUnit XML report to this file')
-    .option('--seed <seed>', "Override the plan's seed")
+    .option('--seed <seed>', "Override the plan's seed (default with --random: a new one)")
     .option('--json', 'Print the full result as JSON')
-    .action((plan: string, options) => run(async () => (await commands()).run(options, plan)))
+    .action((plan: string | undefined, options) => run(async () => (await import('../commands/chaos-run.js')).run(options, plan)))
+  chaos
+    .command('check')
+    .description('Check that a saved history of operations is linearizable; the exit code is the verdict')
+    .argument('<history>', 'File with one JSON object for each invocation and completion')
+    .addOption(new Option('--model <model>', 'Data type of the operations').choices(modelNames).makeOptionMandatory())
+    .option('--max-steps <n>', 'Give up after this many steps of the search (default: 5000000)', integer)
+    .option('--report <file>', 'Write an HTML report to this file')
+    .option('--json', 'Print the result as JSON')
+    .action((history: string, options) => run(async () => (await commands()).check(options, history)))
   chaos
     .command('validate')
     .description('Check a fault plan without running it')

@@ -9,7 +9,8 @@ const stoppedCluster: Rule = [['--name'], ({ dataDir }) => dataDir, 'with --data
 
 const rules: Readonly<Record<string, readonly Rule[]>> = {
   'chaos run': [
-    [['--nodes'], ({ ephemeral }) => !ephemeral, 'without --ephemeral'],
+    [['--nodes', '--start-timeout'], ({ ephemeral }) => !ephemeral, 'without --ephemeral'],
+    [['--report', '--junit', '--histories', '--shrink-runs'], ({ dryRun }) => dryRun, 'with --dry-run'],
     [['--name'], ({ ephemeral }) => ephemeral, 'with --ephemeral'],
   ],
   delete: [stoppedCluster],

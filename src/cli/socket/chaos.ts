@@ -15,7 +15,7 @@ export type ChaosLine =
 const runs = new Map<string, AbortController>()
 
 /** Runs the plan in the request's body. If the client disconnects, the plan is cancelled and its faults are healed. */
-export async function streamChaos(cluster: Cluster, request: IncomingMessage, response: ServerResponse): Promise<void> {
+export async function streamChaos(cluster: Cluster, request: IncomingMessage, response: ServerResponse, mayIdle: boolean): Promise<void> {
   const id = randomUUID()
   const cancel = new AbortController()
   response.once('close', () => cancel.abort())
@@ -24,7 +24,7 @@ export async function streamChaos(cluster: Cluster, request: IncomingMessage, re
   response.writeHead(200, { 'content-type': 'application/x-ndjson' })
   runs.set(id, cancel)
   try {
-    const run = cluster.chaos.run(JSON.parse(body), { signal: cancel.signal })
+    const run = cluster.chaos.run(JSON.parse(body), { signal: cancel.signal, mayIdle })
     for await (const event of run) send(event.type === 'begun' ? { event, run: id } : { event })
     send({ result: await run.result })
   } catch (error) {

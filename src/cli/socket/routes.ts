@@ -51,7 +51,11 @@ function controlPlaneRoutes(cluster: Cluster): Routes {
   const { chaos, store } = cluster
   const controls = controlsOf(cluster)
   return {
-    'POST /chaos': ({ request, response }) => streamChaos(cluster, request, response),
+    'POST /chaos': ({ request, response, query }) => streamChaos(cluster, request, response, query.has('mayIdle')),
+    'POST /chaos/random': async ({ request }) => {
+      const { plan, namespace } = (await json(request)) as { plan: object; namespace: string }
+      return chaos.randomPlan(plan, namespace)
+    },
     'POST /chaos/cancel/*': ({ params: [id = ''] }) => cancelChaos(id),
     'POST /chaos/heal': () => chaos.healAll(),
     'POST /chaos/install': async () => void (await chaos.install()),

@@ -8,7 +8,7 @@ import { CodedError } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
 import { ActiveRuns } from '../../chaos/active-runs.js'
 import type { Fault } from '../../chaos/catalog.js'
-import type { ActorEvent, FaultTarget, NodeControl } from '../../chaos/fault-target.js'
+import type { ActorEvent, FaultTarget, NodeControl, PodAccess } from '../../chaos/fault-target.js'
 import { type ClusterMonitor, monitorCluster, type StoreReader } from '../../chaos/live-checks.js'
 import { Injections, type RunOptions } from '../../chaos/nemesis.js'
 import { checkFault } from '../../chaos/plan/check-plan.js'
@@ -16,6 +16,7 @@ import { parseFault } from '../../chaos/plan/parse-fault.js'
 import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import type { FaultInput, PlanInput, Unchecked } from '../../chaos/plan/plan-input.js'
+import { type GeneratedPlan, randomPodPlan } from '../../chaos/plan/random-pod-plan.js'
 import { checkNodes } from '../../chaos/plan/resolve-plan.js'
 import { type ChaosController, installChaosKinds, startChaosController } from '../../chaos/resources/controller.js'
 import { type HealedRecord, storedChaosIds } from '../../chaos/resources/healed.js'
@@ -43,6 +44,11 @@ export interface ClusterChaos {
    * `workload` is false.
    */
   run(plan: PlanInput | string | Unchecked, options?: RunOptions): ChaosRun
+  /**
+   * Replaces the plan's steps with pod and network faults for the workloads of a namespace, drawn from its seed. Run the result with
+   * `mayIdle`, because a step can find its pod gone. Rejects with code 'InvalidPlan'.
+   */
+  randomPlan(plan: PlanInput | string | Unchecked, namespace: string): Promise<GeneratedPlan>
   /** Injects one fault. A lasting fault stays active until heal(). Rejects with code 'InvalidPlan'. */
   inject(fault: FaultInput | Unchecked): Promise<{ readonly id: string; readonly actors: readonly string[] }>
   /** Ends an injected fault, and resolves with how often it took effect. Rejects with code 'NoSuchFault'. */
@@ -68,6 +74,7 @@ export interface ThreadTargetOptions {
   readonly clock: Clock
   readonly supervisor: () => Supervisor | undefined
   readonly nodes: NodeControl
+  readonly pods: PodAccess
   readonly replicas: readonly string[]
   readonly faults: FaultHost
   readonly transport: Transport
@@ -96,6 +103,7 @@ export function createThreadTarget(options: ThreadTargetOptions): ThreadTarget {
   return {
     name: 'threads',
     nodes: options.nodes,
+    pods: options.pods,
     store,
     slowdown,
     crashes: options.crashes,
@@ -156,6 +164,8 @@ function actorsOf(node: TreeNode | undefined): TargetActor[] {
   return node.children.flatMap(actorsOf)
 }
 
+const planOf = (given: unknown): Plan => (typeof given === 'string' ? parsePlanText(given) : parsePlan(given))
+
 /** `context` belongs to the actor through which the main thread sends messages. */
 export function createClusterChaos(
   currentTarget: () => ThreadTarget | undefined,
@@ -173,7 +183,7 @@ export function createClusterChaos(
   }
   return {
     run(given, options = {}) {
-      const plan: Plan = typeof given === 'string' ? parsePlanText(given) : parsePlan(given)
+      const plan = planOf(given)
       const events = createEventStream<ChaosEvent>()
       // Subscribe now, so that a caller who iterates later misses no event.
       const reading = events[Symbol.asyncIterator]()
@@ -185,6 +195,7 @@ export function createClusterChaos(
       result.catch(() => {})
       return { result, [Symbol.asyncIterator]: () => reading }
     },
+    randomPlan: async (given, namespace) => randomPodPlan(running(), planOf(given), namespace),
     async inject(given) {
       const fault: Fault = parseFault(given)
       await checkNodes(running(), fault, 'fault')

@@ -1,20 +1,23 @@
 /** A model of one initially empty register under read, write and compare-and-swap, as in Jepsen's etcd tests. */
 import type { Model } from '../model.js'
 
+export type Scalar = number | string
+
 export type RegisterInput =
   | { readonly type: 'read' }
-  | { readonly type: 'write'; readonly value: number }
-  | { readonly type: 'cas'; readonly from: number; readonly to: number }
+  | { readonly type: 'write'; readonly value: Scalar }
+  | { readonly type: 'cas'; readonly from: Scalar | null; readonly to: Scalar }
 
 /** The value of a read (null if the register is empty), the success of a compare-and-swap, or 'done' for a write. */
 export type RegisterOutput =
-  | { readonly type: 'value'; readonly value: number | null }
+  | { readonly type: 'value'; readonly value: Scalar | null }
   | { readonly type: 'swapped'; readonly swapped: boolean }
   | { readonly type: 'done' }
 
 const done: RegisterOutput = { type: 'done' }
+const show = (value: Scalar | null): string => (value === null ? 'nothing' : JSON.stringify(value))
 
-export const registerModel: Model<number | null, RegisterInput, RegisterOutput> = {
+export const registerModel: Model<Scalar | null, RegisterInput, RegisterOutput> = {
   name: 'register',
   initial: null,
   apply(state, input) {
@@ -29,10 +32,9 @@ export const registerModel: Model<number | null, RegisterInput, RegisterOutput> 
     return seen.type === 'done'
   },
   changesNothing: (input, output) => input.type === 'read' || (output.type === 'swapped' && !output.swapped),
-  key: (state) => state ?? 'nothing',
-  describeState: (state) => `the register holds ${state ?? 'nothing'}`,
+  key: (state) => JSON.stringify(state),
+  describeState: (state) => `the register holds ${show(state)}`,
   describe: (input) =>
-    input.type === 'read' ? 'read' : input.type === 'write' ? `write ${input.value}` : `cas ${input.from} to ${input.to}`,
-  describeOutput: (output) =>
-    output.type === 'value' ? String(output.value ?? 'nothing') : output.type === 'swapped' ? String(output.swapped) : 'done',
+    input.type === 'read' ? 'read' : input.type === 'write' ? `write ${show(input.value)}` : `cas ${show(input.from)} to ${show(input.to)}`,
+  describeOutput: (output) => (output.type === 'value' ? show(output.value) : output.type === 'swapped' ? String(output.swapped) : 'done'),
 }

@@ -85,6 +85,7 @@ export function withCheckedTestApi<Api extends TestApi & Pick<Cluster, 'chaos'>>
   withCheckedOptions('cluster.webhooks', cluster.webhooks, { install: ['rejects', 'value', { ...apply, port: number }] })
   withCheckedOptions('cluster.chaos', cluster.chaos, {
     run: ['throws', 'value', { signal, onEvent: callback, workload, mayIdle: boolean, checks: boolean }],
+    randomPlan: ['rejects', 'value', 'value'],
     inject: ['rejects', 'value'],
     heal: ['rejects', 'value'],
     healAll: ['rejects'],

@@ -1,7 +1,7 @@
-/** The HTTP requests and commands that a chaos plan's probes run. */
+/** The HTTP requests and commands that a chaos plan's probes and clients run on the host. */
 import type { Socket } from 'node:net'
 import { CodedError, messageOf } from '../../../base/errors.js'
-import type { CommandOptions } from '../../../chaos/fault-target.js'
+import type { ProgramOptions } from '../../../chaos/fault-target.js'
 import { spawnCommand } from '../../../kernel/drivers/spawn-command.js'
 
 export async function httpStatus(url: string, signal: AbortSignal): Promise<number> {
@@ -18,12 +18,12 @@ const drainMs = 200
 /** Implements FaultTarget.command. The program gets its own process group, so that the signal also ends its children. */
 export function runCommand(
   [program = '', ...args]: readonly string[],
-  { signal, onOutput }: CommandOptions,
+  { signal, onOutput, closeStdin }: ProgramOptions,
   env: NodeJS.ProcessEnv,
 ): Promise<number> {
   return new Promise((resolve, reject) => {
     const hasGroups = process.platform !== 'win32'
-    const child = spawnCommand(program, args, { stdio: ['ignore', 'pipe', 'pipe'], env, detached: hasGroups })
+    const child = spawnCommand(program, args, { stdio: [closeStdin ? 'pipe' : 'ignore', 'pipe', 'pipe'], env, detached: hasGroups })
     const kill = (): void => {
       try {
         if (child.pid) process.kill(hasGroups ? -child.pid : child.pid, 'SIGKILL')
@@ -33,12 +33,16 @@ export function runCommand(
     }
     signal.addEventListener('abort', kill, { once: true })
     const streams = [child.stdout, child.stderr] as (Socket | undefined)[]
-    for (const stream of streams) stream?.setEncoding('utf8').on('data', onOutput)
+    for (const name of ['stdout', 'stderr'] as const) child[name]?.setEncoding('utf8').on('data', (text: string) => onOutput(text, name))
+    child.stdin?.on('error', () => {})
+    closeStdin?.addEventListener('abort', () => child.stdin?.end(), { once: true })
     child.once('error', (error) =>
       reject(new CodedError('InvalidPlan', `Cannot run "${program}" in ${process.cwd()}: ${messageOf(error)}`)),
     )
     child.once('exit', (code) => {
       signal.removeEventListener('abort', kill)
+      // The workers of a client must not go on writing after it.
+      if (closeStdin) kill()
       const finish = (): void => {
         clearTimeout(timer)
         for (const stream of streams) if (!stream?.destroyed) stream?.unref()

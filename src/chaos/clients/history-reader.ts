@@ -1,0 +1,126 @@
+/**
+ * Reads a client's history: one JSON object for each line, with Jepsen's fields `process`, `type`, `f`, `value` and `key`.
+ *
+ * The line numbers are the history's clock. A client prints `invoke` before it sends a request and the completion afterwards, so two lines
+ * of one stream are in the order of their events, however late they arrive. No timestamp can promise that.
+ */
+import { messageOf } from '../../base/errors.js'
+import type { Operation } from '../history.js'
+import { show } from '../plan/plan-reader.js'
+import { type Invocation, type ModelName, signatures } from './signatures.js'
+
+/** `call` and `return` are line numbers, and `output` is the value of a read. */
+export type ClientOperation = Operation<Invocation, unknown>
+
+type Open = { -readonly [Key in keyof ClientOperation]: ClientOperation[Key] }
+
+const linesMax = 200_000
+const lineMiBMax = 4
+export const historyMiBMax = 32
+const outcomes: Readonly<Record<string, ClientOperation['outcome']>> = { ok: 'ok', fail: 'failed', info: 'unknown' }
+
+const isScalar = (value: unknown): boolean => typeof value === 'string' || typeof value === 'number'
+
+export class HistoryReader {
+  readonly model: ModelName
+  /** In call order. One without a completion has an unknown outcome. */
+  readonly operations: Open[] = []
+  /** The lines that were accepted. */
+  readonly lines: string[] = []
+  /** Why reading stopped. The operations before it are still a valid history. */
+  problem: string | undefined
+  /** Whether `time` fields contradict the order of the lines, as in two logs that were joined. */
+  hasTimeGoneBack = false
+  readonly #open = new Map<string, Open>()
+  #rest = ''
+  #size = 0
+  #time = Number.NEGATIVE_INFINITY
+
+  constructor(model: ModelName) {
+    this.model = model
+  }
+
+  write(text: string): void {
+    for (const [i, part] of text.split('\n').entries()) {
+      if (i > 0) this.#takeLine()
+      if (this.problem) return
+      this.#rest += part
+      this.#size += part.length
+      if (this.#rest.length > lineMiBMax * 2 ** 20) this.#stop(`is longer than ${lineMiBMax} MiB`)
+      else if (this.#size > historyMiBMax * 2 ** 20) this.#stop(`exceeds the limit of ${historyMiBMax} MiB for a history`)
+    }
+  }
+
+  end(): void {
+    if (this.#rest !== '') this.#takeLine()
+  }
+
+  #stop(problem: string): void {
+    this.problem = `line ${this.lines.length + 1} ${problem.replace(/\p{Cc}/gu, ' ')}`
+  }
+
+  #takeLine(): void {
+    if (this.problem) return
+    const line = this.#rest
+    this.#rest = ''
+    try {
+      if (this.lines.length === linesMax) throw new Error(`exceeds the limit of ${linesMax} lines for a history`)
+      if (line.trim() !== '') this.#takeEvent(objectOf(line), this.lines.length + 1)
+      this.lines.push(line)
+    } catch (error) {
+      this.#stop(messageOf(error))
+    }
+  }
+
+  #takeEvent({ process, type, f, key, value = null, time }: Record<string, unknown>, line: number): void {
+    // Jepsen logs its faults in the same history.
+    if (process === 'nemesis' && type === 'info') return
+    const functions = signatures[this.model]
+    const signature = typeof f === 'string' && Object.hasOwn(functions, f) ? functions[f] : undefined
+    const outcome = typeof type === 'string' && Object.hasOwn(outcomes, type) ? outcomes[type] : undefined
+    if (!isScalar(process)) refuse('process', process, 'a string or a number')
+    if (type !== 'invoke' && !outcome) refuse('type', type, 'one of invoke, ok, fail, info')
+    if (!signature) refuse('f', f, `one of ${Object.keys(functions).join(', ')} in the model ${this.model}`)
+    if (key !== undefined && !isScalar(key)) refuse('key', key, 'a string or a number')
+    if (type === (signature.isRead ? 'ok' : 'invoke') && !signature.accepts(value)) refuse('value', value, signature.expected)
+    if (typeof time === 'number') {
+      this.hasTimeGoneBack ||= time < this.#time
+      this.#time = time
+    }
+    const client = String(process)
+    const open = this.#open.get(client)
+    if (!outcome) {
+      if (open) throw new Error(`invokes an operation of process ${show(process)}, whose operation of line ${open.call} has not completed`)
+      const input = { f: String(f), key: String(key ?? ''), value: signature.isRead ? null : value }
+      const operation: Open = { client, input, outcome: 'unknown', call: line }
+      this.operations.push(operation)
+      this.#open.set(client, operation)
+      return
+    }
+    if (!open) throw new Error(`completes an operation of process ${show(process)}, which has invoked none`)
+    const isOtherValue = outcome === 'ok' && !signature.isRead && value !== null && !isSameValue(value, open.input.value)
+    if (open.input.f !== f || (key !== undefined && String(key) !== open.input.key) || isOtherValue)
+      throw new Error(`has another "f", "key" or "value" than its invocation in line ${open.call}`)
+    this.#open.delete(client)
+    if (outcome !== 'unknown')
+      Object.assign(open, { outcome, return: line, ...(outcome === 'ok' && signature.isRead ? { output: value } : {}) })
+  }
+}
+
+const isSameValue = (a: unknown, b: unknown): boolean =>
+  Array.isArray(a) && Array.isArray(b) ? a.length === b.length && a.every((one, i) => one === b[i]) : a === b
+
+function objectOf(line: string): Record<string, unknown> {
+  let value: unknown
+  try {
+    value = JSON.parse(line)
+  } catch {
+    // Reported below, with the line.
+  }
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new Error(`is not a JSON object: ${show(line)}`)
+  return value as Record<string, unknown>
+}
+
+function refuse(field: string, value: unknown, expected: string): never {
+  throw new Error(value === undefined ? `has no "${field}"` : `has the "${field}" ${show(value)}, but it must be ${expected}`)
+}

@@ -1,0 +1,175 @@
+/** Generates a plan of pod and network faults for the workloads of one namespace on a live cluster. */
+import type { LabelSelector } from '../../api/meta/object.js'
+import type { Pod } from '../../api/types/core-v1.js'
+import { CodedError, codeOf } from '../../base/errors.js'
+import { createRandom, type Random } from '../../base/random.js'
+import { daemonSets, deployments, keyOf, statefulSets } from '../../client/resources.js'
+import type { FaultTarget } from '../fault-target.js'
+import type { PodFault } from '../faults/pods.js'
+import { podsOf } from '../in-cluster.js'
+import { hasRunningContainer } from '../invariants/kubernetes/pods.js'
+import { checkPodFault } from '../pods/check.js'
+import { clientOf } from '../pods/inject.js'
+import { matchingPods, type PodSelector } from '../pods/selector.js'
+import { parseFault } from './parse-fault.js'
+import { parseNamespace } from './parse-in-cluster.js'
+import { parsePlan } from './parse-plan.js'
+import type { Plan, Step } from './plan.js'
+import { randomSteps, swarm } from './random-plan.js'
+import { checkNodes } from './resolve-plan.js'
+
+export interface GeneratedPlan {
+  readonly plan: Plan
+  /** The pods and faults that were left out, and why. */
+  readonly skipped: readonly string[]
+}
+
+interface Workload {
+  /** Such as `Deployment web`. */
+  readonly name: string
+  readonly selector: PodSelector
+  readonly pods: readonly Pod[]
+  /** Whether its pods keep their names, so that a step can name one. */
+  readonly isStateful: boolean
+}
+
+interface Draw {
+  readonly random: Random
+  readonly workload: Workload
+  /** The workloads that can be the other side of a network fault. */
+  readonly peers: readonly Workload[]
+}
+
+const traffic = (effect: (random: Random) => object) => (draw: Draw) => ({ type: 'pod-traffic', ...effect(draw.random) })
+
+const generators = {
+  'pod-kill': ({ random }: Draw) => ({ type: 'pod-kill', gracePeriod: random.pick([0, 5]) }),
+  'container-kill': ({ random, workload }: Draw) => ({
+    type: 'container-kill',
+    containerNames: random.pick(workload.pods[0]?.spec?.containers ?? []).name,
+  }),
+  'pod-failure': () => ({ type: 'pod-failure' }),
+  partition: ({ random, workload, peers }: Draw) => {
+    const others = peers.filter((peer) => peer !== workload || peer.pods.length > 1)
+    const target = others.length > 0 && random.chance(0.7) ? { target: { selector: random.pick(others).selector } } : {}
+    return { type: 'pod-partition', direction: random.pick(['both', 'both', 'to', 'from']), ...target }
+  },
+  delay: traffic((random) => ({ delay: { latency: random.between(50, 500), jitter: random.between(0, 50) } })),
+  loss: traffic((random) => ({ loss: { loss: random.pick([5, 20, 50]) } })),
+  duplicate: traffic((random) => ({ duplicate: { duplicate: random.pick([5, 20, 50]) } })),
+  corrupt: traffic((random) => ({ corrupt: { corrupt: random.pick([1, 5, 20]) } })),
+}
+
+type Kind = keyof typeof generators
+
+const killers: readonly string[] = ['pod-kill', 'container-kill', 'pod-failure']
+const stepsMax = 8
+const forMsMin = 1_000
+const durationMsMin = 5 * forMsMin
+/** Each restart doubles the kubelet's back-off, which would soon outlast the default `settle`. */
+const restartsMax = 2
+/** A pod takes one traffic fault at a time, and healing takes a while. */
+const trafficGapMs = 1_000
+
+/**
+ * Replaces the steps of `base`. The same seed, duration, workloads and available faults give the same steps. Throws code 'InvalidPlan'.
+ */
+export async function randomPodPlan(cluster: FaultTarget, base: Plan, namespace: string): Promise<GeneratedPlan> {
+  const { seed, durationMs } = base
+  const refuse = (cause: string): never => {
+    throw new CodedError('InvalidPlan', `Cannot generate a plan for the namespace "${namespace}": ${cause}`)
+  }
+  if (durationMs < durationMsMin) refuse(`the duration must be at least ${durationMsMin / 1000}s`)
+  const skipped: string[] = []
+  const workloads = await workloadsIn(cluster, parseNamespace(namespace), skipped)
+  if (workloads.length === 0) refuse('it has no Deployment, StatefulSet or DaemonSet with a running pod')
+  const usable = await usableKinds(cluster, base, workloads, skipped)
+  if (usable.size === 0) refuse(`no fault can be injected: ${skipped.join('; ')}`)
+  const random = createRandom(`pod-plan/${seed}`)
+  const kinds = swarm(random, [...usable.keys()])
+  const peers = workloads.filter(({ pods }) => pods.every(({ spec }) => !spec?.hostNetwork))
+  const steps = randomSteps(random, { durationMs, stepsMax, forMsMin }, kinds, (kind) => {
+    const workload = random.pick(usable.get(kind) ?? [])
+    return { ...generators[kind]({ random, workload, peers }), ...onePodOf(workload, random) }
+  })
+  const plan = parsePlan({ ...base, steps })
+  return { plan: { ...plan, steps: tolerable(plan.steps) }, skipped }
+}
+
+/** A StatefulSet's pod is named, so that a step hits the same member when the other steps are removed. */
+function onePodOf({ selector, pods, isStateful }: Workload, random: Random): object {
+  if (!isStateful) return { selector, mode: 'one' }
+  const { namespace = '', name } = random.pick(pods).metadata
+  return { selector: { pods: { [namespace]: [name] } } }
+}
+
+async function workloadsIn(cluster: FaultTarget, namespace: string, skipped: string[]): Promise<Workload[]> {
+  const client = clientOf(cluster)
+  const running = async (selector: PodSelector): Promise<Pod[]> =>
+    (await matchingPods(client, selector)).filter((pod) => hasRunningContainer(pod) && !pod.metadata.deletionTimestamp)
+  const workloads: Workload[] = []
+  for (const type of [deployments, statefulSets, daemonSets])
+    for (const { metadata, spec } of (await client.list(type as typeof deployments, { namespace })).items) {
+      const { matchLabels, matchExpressions }: LabelSelector = spec?.selector ?? {}
+      const selector: PodSelector = {
+        namespaces: [namespace],
+        ...(matchLabels ? { labelSelectors: matchLabels } : {}),
+        ...(matchExpressions
+          ? { expressionSelectors: matchExpressions.map(({ values, ...rest }) => ({ ...rest, ...(values ? { values } : {}) })) }
+          : {}),
+      }
+      const [name, pods] = [`${type.kind} ${metadata.name}`, await running(selector)]
+      if (pods.length === 0) skipped.push(`${name}: it has no running pod`)
+      else workloads.push({ name, selector, pods, isStateful: type === statefulSets })
+    }
+  const covered = new Set(workloads.flatMap(({ pods }) => pods.map(keyOf)))
+  for (const pod of await running({ namespaces: [namespace] }))
+    if (!covered.has(keyOf(pod))) skipped.push(`Pod ${pod.metadata.name}: it belongs to no Deployment, StatefulSet or DaemonSet`)
+  return workloads
+}
+
+/** The workloads that can take each kind of fault. A pod that runs a client, or a probe during the faults, is not killed. */
+async function usableKinds(cluster: FaultTarget, base: Plan, workloads: Workload[], skipped: string[]): Promise<Map<Kind, Workload[]>> {
+  const checks = base.probes.flatMap(({ phases, check }) => (phases.includes('during') ? [check] : []))
+  const refs = [...(base.clients ?? []), ...checks].flatMap((user) => ('pod' in user ? user.pod : 'from' in user && user.from) || [])
+  const needed = new Set((await Promise.all(refs.map((ref) => podsOf(cluster, ref)))).flat().map(keyOf))
+  const usable = new Map<Kind, Workload[]>()
+  const refused = new Map<string, Set<Kind>>()
+  for (const kind of Object.keys(generators) as Kind[])
+    for (const workload of workloads) {
+      const example = generators[kind]({ random: createRandom(0), workload, peers: [] })
+      const refusal =
+        killers.includes(kind) && workload.pods.some((pod) => needed.has(keyOf(pod)))
+          ? `${workload.name} runs a client or a probe`
+          : await refusalOf(cluster, parseFault({ ...example, selector: workload.selector }) as PodFault)
+      if (refusal) refused.set(refusal, (refused.get(refusal) ?? new Set<Kind>()).add(kind))
+      else usable.set(kind, [...(usable.get(kind) ?? []), workload])
+    }
+  for (const [refusal, kinds] of refused) skipped.push(`${[...kinds].join(', ')}: ${refusal}`)
+  return usable
+}
+
+async function refusalOf(cluster: FaultTarget, fault: PodFault): Promise<string | undefined> {
+  try {
+    await checkNodes(cluster, fault, 'a step')
+    await checkPodFault(cluster, fault, 'a step')
+    return undefined
+  } catch (error) {
+    if (codeOf(error) !== 'InvalidPlan') throw error
+    return (error as Error).message.replace('Invalid plan: ', '')
+  }
+}
+
+/** Drops the steps that would fail a correct application, or that could not be injected. */
+function tolerable(steps: readonly Step[]): Step[] {
+  const kept: Step[] = []
+  const restarts = ({ fault }: Step): boolean => fault.type === 'container-kill' || fault.type === 'pod-failure'
+  for (const step of steps) {
+    const same = kept.filter(
+      ({ fault }) => JSON.stringify((fault as PodFault).selector) === JSON.stringify((step.fault as PodFault).selector),
+    )
+    const isBusy = same.some(({ fault, atMs, forMs = 0 }) => fault.type === 'pod-traffic' && atMs + forMs + trafficGapMs > step.atMs)
+    if (step.fault.type === 'pod-traffic' ? !isBusy : !restarts(step) || same.filter(restarts).length < restartsMax) kept.push(step)
+  }
+  return kept
+}

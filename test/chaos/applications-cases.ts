@@ -1,0 +1,87 @@
+/** Run by applications.test.ts, in its own network. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { until } from '../support/cluster.js'
+import { docExamples } from '../support/doc-examples.js'
+
+const { sh, up, block, dir } = docExamples(t, 'docs/guides/chaos-applications.md')
+const test = (name, body) => t.test(name, { timeout: 400_000 }, body)
+await sh(`troupe image import ${process.env.ETCD_ARCHIVE}; troupe image import ${process.env.REDIS_ARCHIVE}`)
+await up('troupe up --runtime oci --nodes 1 --replicas 1')
+
+/** Resolves with the result, whatever the verdict. */
+async function run(plan) {
+  writeFileSync(join(dir, 'plan.json'), JSON.stringify({ name: 'p', duration: '100ms', stableFor: 0, ...plan }))
+  return JSON.parse((await sh('troupe chaos run plan.json --json || true')).stdout)
+}
+
+test('etcd passes', async (t) => {
+  const { stdout } = await sh(block('Example: etcd passes', 'sh'))
+  t.comment(stdout)
+  t.match(stdout, /^Verdict +passed\nClients +registers: passed \(register, \d\d+ ok/m)
+  t.match(stdout, /^History +histories\/registers.jsonl: .*\nVerdict +passed$/m)
+})
+
+test('Redis loses acknowledged writes', async (t) => {
+  const { stdout } = await sh(block('Example: Redis loses writes', 'sh'), 6)
+  t.comment(stdout)
+  t.match(stdout, /client "numbers": not linearizable: the read in line \d+ lacks \d+ of \d+ acknowledged adds/)
+  t.match(readFileSync(join(dir, 'redis.html'), 'utf8'), /<svg[^>]*Operations that cannot be ordered.*acknowledged, but missing/s)
+})
+
+test('a probe sees the faults of the pod that it connects from', async (t) => {
+  const service = 'etcd/etcd'
+  const during = { phases: 'during', every: '1s', timeout: '1s', tolerance: 1 }
+  const { events, verdict } = await run({
+    duration: '5s',
+    steps: [{ fault: { type: 'pod-partition', selector: { pods: { redis: ['client'] } }, direction: 'both' } }],
+    probes: [
+      { name: 'healed', timeout: '30s', check: { type: 'http', service, path: '/version', from: 'redis/client' } },
+      {
+        name: 'exec',
+        timeout: '30s',
+        check: { type: 'exec', pod: { namespace: 'redis', labels: { app: 'redis' } }, command: ['redis-cli', 'ping'] },
+      },
+      { name: 'pod', ...during, check: { type: 'tcp', service, from: 'redis/client' } },
+      { name: 'node', ...during, timeout: '30s', check: { type: 'tcp', service, port: 2379 } },
+    ],
+  })
+  const checks = (name) => events.filter(({ probe }) => probe === name)
+  t.not(verdict.outcome, 'aborted')
+  t.match(checks('healed').at(-1), { phase: 'after', ok: true })
+  t.match(checks('exec').at(-1), { phase: 'after', ok: true, output: 'PONG' })
+  t.ok(checks('pod').some(({ ok }) => !ok))
+  t.ok(checks('node').length > 0 && checks('node').every(({ ok }) => ok))
+})
+
+test('a probe that cannot run is inconclusive, and one that the application fails is not', async (t) => {
+  await sh('kubectl create service clusterip empty --tcp=80')
+  const checks = {
+    status: { type: 'http', service: 'etcd/etcd', path: '/nothing' },
+    refused: { type: 'tcp', service: 'empty' },
+    exit: { type: 'exec', pod: 'redis/client', command: 'false' },
+    program: { type: 'exec', pod: 'redis/client', command: 'absent' },
+    pod: { type: 'exec', pod: 'redis/absent', command: 'true' },
+    service: { type: 'tcp', service: 'absent' },
+    headless: { type: 'tcp', service: 'redis/redis' },
+  }
+  const probes = Object.entries(checks).map(([name, check]) => ({ name, check, phases: 'during', timeout: '30s' }))
+  const { verdict, notChecked } = await run({ duration: '2s', probes })
+  const named = (lines) => lines.flatMap((line) => /^probe "(\w+)" (failed|could not be checked)/.exec(line)?.[1] ?? []).sort()
+  t.same(named(verdict.reasons), ['exit', 'refused', 'status'])
+  t.same(named(notChecked), ['headless', 'pod', 'program', 'service'])
+})
+
+test('a client that hangs in its pod is killed', async (t) => {
+  const script = 'touch /tmp/started; echo oops; exec sleep 4321'
+  const { verdict } = await run({ clients: [{ name: 'c', model: 'set', pod: 'redis/client', command: ['sh', '-c', script] }] })
+  t.match(verdict, { outcome: 'inconclusive', reasons: [/line 1 is not a JSON object: "oops"/] })
+  await until('it is gone', () => sh(`kubectl exec -n redis client -- sh -c 'test -e /tmp/started && ! ps | grep -q "[s]leep 4321"'`))
+})
+
+test('a random plan on oci has network faults', async (t) => {
+  const { steps } = JSON.parse((await sh(block('Random plans', 'sh').split('\n')[0])).stdout)
+  t.comment(JSON.stringify(steps))
+  t.ok(steps.some(({ fault }) => ['pod-partition', 'pod-traffic'].includes(fault.type)))
+})
