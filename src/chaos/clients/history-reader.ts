@@ -72,7 +72,7 @@ export class HistoryReader {
     }
   }
 
-  #takeEvent({ process, type, f, key, value = null, time }: Record<string, unknown>, line: number): void {
+  #takeEvent({ process, type, f, key, value, time }: Record<string, unknown>, line: number): void {
     // Jepsen logs its faults in the same history.
     if (process === 'nemesis' && type === 'info') return
     const functions = signatures[this.model]
@@ -98,7 +98,7 @@ export class HistoryReader {
       return
     }
     if (!open) throw new Error(`completes an operation of process ${show(process)}, which has invoked none`)
-    const isOtherValue = outcome === 'ok' && !signature.isRead && value !== null && !isSameValue(value, open.input.value)
+    const isOtherValue = outcome === 'ok' && !signature.isRead && (value ?? null) !== null && !isSameValue(value, open.input.value)
     if (open.input.f !== f || (key !== undefined && String(key) !== open.input.key) || isOtherValue)
       throw new Error(`has another "f", "key" or "value" than its invocation in line ${open.call}`)
     this.#open.delete(client)

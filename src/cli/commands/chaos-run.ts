@@ -11,7 +11,7 @@ import { describeFault } from '../../chaos/plan/random-plan.js'
 import { reportHtml } from '../../chaos/report/html.js'
 import { reportJunit } from '../../chaos/report/junit.js'
 import { formatSections, reportText } from '../../chaos/report/text.js'
-import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
+import type { ChaosEvent, ChaosResult, Verdict } from '../../chaos/result.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
@@ -37,13 +37,17 @@ export interface RunOptions extends EphemeralOptions {
 const randomDurationMs = 30_000
 const shrinkRunsDefault = 20
 
+const shrinkRunsOf = ({ shrinkRuns, random }: RunOptions): number => shrinkRuns ?? (random ? shrinkRunsDefault : 0)
+const shrunkFileOf = ({ savePlan }: RunOptions, { name }: Plan): string =>
+  `${savePlan?.replace(/\.(json|ya?ml)$/, '') ?? name.replace(/^\W|[^\w.-]/g, '_')}.shrunk.json`
+
 const note = (line: string): void => void process.stderr.write(`${line}\n`)
 
 /** The exit code reflects the verdict of the first run. */
 export async function run(options: RunOptions, path: string | undefined): Promise<number> {
   checkFlags(options, path)
   const given = await basePlan(options, path)
-  await checkOutputs(options)
+  await checkOutputs(options, given)
   const interrupt = interruption()
   const cluster = options.ephemeral ? ephemeralCluster(options, interrupt) : await runningCluster(options.name, interrupt)
   try {
@@ -53,7 +57,7 @@ export async function run(options: RunOptions, path: string | undefined): Promis
       process.stdout.write(`${formatPlan(plan)}\n`)
       return exitCodes.ok
     }
-    const result = requireHit(await cluster.run(plan, { mayIdle: Boolean(options.random), onEvent: printProgress }))
+    const result = await firstRun(cluster, plan, Boolean(options.random))
     await writeReports(options, result)
     if (!options.json) process.stdout.write(`${reportText(result, options.report)}\n`)
     const shrunk = await shrink(options, cluster, result, interrupt)
@@ -81,20 +85,24 @@ function checkFlags({ random, namespace, dryRun, ephemeral, manifests = [], runt
 async function basePlan({ seed, duration, random }: RunOptions, path: string | undefined): Promise<Plan> {
   const chosen = seed ?? (random ? String(randomInt(1e9)) : undefined)
   const plan = path ? await readPlan(path, chosen) : parsePlan({ name: `random-${chosen}`, seed: chosen, duration: randomDurationMs })
-  return duration === undefined ? plan : parsePlan({ ...plan, durationMs: duration })
+  if (random && plan.steps.length > 0) note("Warning: --random replaces the plan's own steps")
+  const steps = random ? [] : plan.steps
+  return duration === undefined ? { ...plan, steps } : parsePlan({ ...plan, steps, durationMs: duration })
 }
 
 /** Fails before the run instead of after it. */
-async function checkOutputs({ report, junit, histories, savePlan }: RunOptions): Promise<void> {
-  const unwritable = (path: string) => (error: unknown) => {
-    throw new CodedError('FileUnusable', `Cannot write the report to "${path}": ${messageOf(error)}`)
+async function checkOutputs(options: RunOptions, plan: Plan): Promise<void> {
+  const { report, junit, histories, savePlan, dryRun } = options
+  const unwritable = (what: string, path: string) => (error: unknown) => {
+    throw new CodedError('FileUnusable', `Cannot write ${what} to "${path}": ${messageOf(error)}`)
   }
-  for (const file of [report, junit, savePlan]) if (file) await access(dirname(resolve(file)), constants.W_OK).catch(unwritable(file))
-  if (histories) await mkdir(histories, { recursive: true }).catch(unwritable(histories))
+  const check = (what: string, file: string) => access(dirname(resolve(file)), constants.W_OK).catch(unwritable(what, file))
+  for (const file of [report, junit]) if (file) await check('the report', file)
+  if (savePlan || (shrinkRunsOf(options) > 0 && !dryRun)) await check('the plan', savePlan ?? shrunkFileOf(options, plan))
+  if (histories) await mkdir(histories, { recursive: true }).catch(unwritable('the histories', histories))
 }
 
 async function generate(cluster: PlanCluster, base: Plan, namespace: string): Promise<Plan> {
-  if (base.steps.length > 0) note("Warning: --random replaces the plan's own steps")
   const { plan, skipped } = await cluster.generate(base, namespace)
   for (const line of skipped) note(`Left out: ${line}`)
   note(formatSections({ Seed: [plan.seed], Steps: plan.steps.map(describeStep) }))
@@ -102,10 +110,12 @@ async function generate(cluster: PlanCluster, base: Plan, namespace: string): Pr
 }
 
 /** One step of a generated plan may find its pod gone, but a run in which all did has tested nothing. */
-function requireHit(result: ChaosResult): ChaosResult {
-  const { verdict, steps } = result
-  if (verdict.outcome !== 'passed' || steps.length === 0 || steps.some(({ hits }) => hits > 0)) return result
-  return { ...result, verdict: { ...verdict, outcome: 'inconclusive', reasons: ['no step took effect'] } }
+async function firstRun(cluster: PlanCluster, plan: Plan, mayIdle: boolean): Promise<ChaosResult> {
+  const result = await cluster.run(plan, { mayIdle, onEvent: (event) => event.type === 'ended' || printProgress(event) })
+  const isIdle = mayIdle && result.verdict.outcome === 'passed' && result.steps.every(({ hits }) => hits === 0)
+  const verdict: Verdict = isIdle ? { ...result.verdict, outcome: 'inconclusive', reasons: ['no step took effect'] } : result.verdict
+  printProgress({ type: 'ended', atMs: result.lengthMs, verdict })
+  return { ...result, verdict, events: result.events.map((event) => (event.type === 'ended' ? { ...event, verdict } : event)) }
 }
 
 async function writeReports({ report, junit, histories }: RunOptions, result: ChaosResult): Promise<void> {
@@ -119,7 +129,7 @@ async function writeReports({ report, junit, histories }: RunOptions, result: Ch
 type Saved = Shrunk & { readonly file: string; readonly replay: string }
 
 async function shrink(options: RunOptions, cluster: PlanCluster, failed: ChaosResult, signal: AbortSignal): Promise<Saved | undefined> {
-  const { shrinkRuns: runsMax = options.random ? shrinkRunsDefault : 0, ephemeral: isFresh = false } = options
+  const [runsMax, isFresh] = [shrinkRunsOf(options), Boolean(options.ephemeral)]
   if (failed.verdict.outcome !== 'failed' || runsMax === 0 || failed.plan.steps.length === 0) return undefined
   note(`Shrinking the plan in at most ${runsMax} runs. Ctrl-C keeps the smallest one so far.`)
   const run = async (plan: Plan): Promise<ChaosResult> => {
@@ -129,8 +139,7 @@ async function shrink(options: RunOptions, cluster: PlanCluster, failed: ChaosRe
     return result
   }
   const shrunk = await shrinkLive(failed, { run, isFresh, runsMax, signal })
-  const stem = options.savePlan?.replace(/\.(json|ya?ml)$/, '') ?? failed.plan.name.replace(/^\W|[^\w.-]/g, '_')
-  const file = `${stem}.shrunk.json`
+  const file = shrunkFileOf(options, failed.plan)
   await writeText(file, `${formatPlan(shrunk.plan)}\n`)
   return { ...shrunk, file, replay: replayCommand(options, file) }
 }
