@@ -6,12 +6,18 @@
 import type { Pod } from '../api/types/core-v1.js'
 import type { Clock } from '../base/clock.js'
 import type { PodEffect } from '../base/pod-effects.js'
+import { type Client, createClient } from '../client/client.js'
 import type { Transport } from '../client/transport.js'
 import type { FaultHost } from '../kernel/host.js'
 import type { RecoveryLimits } from './invariants/workload-health.js'
 import type { ClusterMonitor } from './live-checks.js'
 import type { Slowdown } from './load.js'
 import type { ExecutionMode, TargetActor } from './vocabulary.js'
+
+/** The User-Agent of probes and the workload. A fault's request selector can use it to include or exclude them. */
+export const userAgent = 'troupe-chaos'
+
+export const clientOf = ({ transport, clock }: FaultTarget): Client => createClient({ transport, clock, userAgent })
 
 /** A lifecycle event of an actor. */
 export interface ActorEvent {

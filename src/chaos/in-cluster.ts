@@ -3,10 +3,9 @@ import type { Pod, Service } from '../api/types/core-v1.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import { services } from '../client/resources.js'
 import { isNotFound } from '../client/status-error.js'
-import type { FaultTarget, PodAccess, ProgramOptions, ServiceRequest } from './fault-target.js'
+import { clientOf, type FaultTarget, type PodAccess, type ProgramOptions, type ServiceRequest } from './fault-target.js'
 import type { Plan, PodRef, ServiceRef } from './plan/plan.js'
 import { refusePlan, show } from './plan/plan-reader.js'
-import { clientOf, nodeNames } from './pods/inject.js'
 import { matchingPods } from './pods/selector.js'
 
 /** The error of a check that could not be made now, which says nothing about the application. */
@@ -79,7 +78,7 @@ function findPod(cluster: FaultTarget, ref: PodRef): Promise<Pod> {
   return lookUp(cluster, ref, async () => {
     const found = await podsOf(cluster, ref)
     const running = found.filter((pod) => runs(pod) && !pod.metadata.deletionTimestamp)
-    const local = running.find(({ spec }) => nodeNames(cluster.actors()).includes(spec?.nodeName ?? ''))
+    const local = running.find(({ spec }) => cluster.actors().some(({ name }) => name === `kubelet-${spec?.nodeName}`))
     if (local) return local
     if (running.length > 0)
       throw new CodedError('InvalidPlan', `${describePod(ref)} is on a node that has no kubelet in this cluster's process`)

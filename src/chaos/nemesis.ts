@@ -14,7 +14,7 @@ import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import { createRandom, type Random } from '../base/random.js'
 import { type FaultSpec, matchesActor } from '../kernel/faults.js'
 import { faultCatalog } from './catalog.js'
-import { type ClientResult, ClientRunner } from './clients/client-runner.js'
+import { ClientRunner } from './clients/client-runner.js'
 import { coverageOf } from './coverage.js'
 import type { ActorEvent, FaultTarget } from './fault-target.js'
 import { Findings } from './findings.js'
@@ -26,7 +26,7 @@ import { resolvePlan, sampleActors } from './plan/resolve-plan.js'
 import { roundStarts, type StepSchedule } from './plan/schedule.js'
 import { ProbeRunner } from './probe-runner.js'
 import { RecoveryCheck } from './recovery.js'
-import type { ChaosEvent, ChaosResult, Recovery, Verdict } from './result.js'
+import type { ChaosEvent, ChaosResult, ClientResult, Recovery, Verdict } from './result.js'
 import { StepRecord } from './step-record.js'
 import { startWorkload, type Workload, type WorkloadOptions, type WorkloadResult } from './workload.js'
 
@@ -492,7 +492,9 @@ export class Injections {
   /** Resolves with the ids of the healed faults. */
   async healAll(): Promise<string[]> {
     const ids = [...this.#live.keys()]
-    await Promise.all(ids.map((id) => this.heal(id)))
+    // A fault that was interrupted is healed all the same.
+    const unlessInterrupted = (error: unknown) => (codeOf(error) === 'InjectionFailed' ? 0 : Promise.reject(error))
+    await Promise.all(ids.map((id) => this.heal(id).catch(unlessInterrupted)))
     return ids
   }
 }

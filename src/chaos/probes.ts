@@ -1,7 +1,7 @@
 /** Runs a single check of a probe. */
 import { codeOf, messageOf } from '../base/errors.js'
 import { matchesActor } from '../kernel/faults.js'
-import type { FaultTarget, ProgramOptions } from './fault-target.js'
+import { type FaultTarget, type ProgramOptions, userAgent } from './fault-target.js'
 import { callService, runInPod, unavailable } from './in-cluster.js'
 import { isSame } from './invariants/kubernetes/same.js'
 import type { LoadMeter } from './load.js'
@@ -150,5 +150,4 @@ async function checkObject({ transport }: FaultTarget, check: Check & { type: 'o
   return undefined
 }
 
-/** The User-Agent of probes and the workload. A fault's request selector can use it to include or exclude them. */
-export const userAgent = 'troupe-chaos'
+export { userAgent }

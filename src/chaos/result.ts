@@ -1,6 +1,6 @@
 /** The events and the result of a chaos run, as plain JSON. Times are in milliseconds since the start of the run. */
 import type { Fault } from './catalog.js'
-import type { ClientResult } from './clients/client-runner.js'
+import type { HistoryResult } from './clients/check-history.js'
 import type { Plan, ProbePhase } from './plan/plan.js'
 import type { ExecutionMode } from './vocabulary.js'
 import type { WorkloadResult } from './workload.js'
@@ -61,6 +61,14 @@ export interface ProbeResult {
   /** In phase 'during': for how long checks failed, out of the time observed. */
   readonly failedMs?: number
   readonly observedMs?: number
+}
+
+export interface ClientResult extends HistoryResult {
+  readonly name: string
+  /** The lines that it printed, up to a malformed one. */
+  readonly history: string
+  /** The end of its stderr. */
+  readonly stderr?: string
 }
 
 /** An actor's outage, from its exit until it is ready again. */

@@ -8,7 +8,7 @@
 import { type Clock, sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
 import type { ApiResponse, Transport } from '../client/transport.js'
-import { userAgent } from './probes.js'
+import { userAgent } from './fault-target.js'
 import { workloadLabel } from './vocabulary.js'
 
 export interface WorkloadOptions {

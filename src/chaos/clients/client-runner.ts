@@ -12,18 +12,10 @@ import { formatDuration } from '../plan/duration.js'
 import type { PlanClient } from '../plan/plan.js'
 import { lastLineOf } from '../probes.js'
 import type { RecoveryContext } from '../recovery.js'
-import type { ChaosEvent } from '../result.js'
-import { checkHistory, type HistoryResult } from './check-history.js'
+import type { ChaosEvent, ClientResult } from '../result.js'
+import { checkHistory } from './check-history.js'
 import { HistoryReader } from './history-reader.js'
 import { observes } from './signatures.js'
-
-export interface ClientResult extends HistoryResult {
-  readonly name: string
-  /** The lines that it printed, up to a malformed one. */
-  readonly history: string
-  /** The end of its stderr. */
-  readonly stderr?: string
-}
 
 /** The lines after `from`, up to and including `to`. */
 interface Span {

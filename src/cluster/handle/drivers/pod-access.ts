@@ -5,13 +5,10 @@ import type { Socket } from 'node:net'
 import type { Pod } from '../../../api/types/core-v1.js'
 import { messageOf } from '../../../base/errors.js'
 import type { PodRoute } from '../../../base/pod-route.js'
-import type { PodAccess, ProgramOptions, ServiceRequest } from '../../../chaos/fault-target.js'
+import { type PodAccess, type ProgramOptions, type ServiceRequest, userAgent } from '../../../chaos/fault-target.js'
 import { unavailable } from '../../../chaos/in-cluster.js'
-import { userAgent } from '../../../chaos/probes.js'
 import type { Context } from '../../../kernel/context.js'
 import type { KubeletProtocol } from '../../../node/kubelet/protocol.js'
-import { dialPodNetwork } from '../../../node/network/drivers/client.js'
-import { loopbackDialer } from '../../../node/network/drivers/dial.js'
 
 export function createPodAccess(context: Context, route: PodRoute | undefined): PodAccess {
   return {
@@ -63,6 +60,9 @@ async function connect(
   { host, port, fromPod, hostName }: ServiceRequest,
   signal: AbortSignal,
 ): Promise<Socket> {
+  // Most clusters never run such a probe, so the main thread loads these on demand.
+  const { dialPodNetwork } = await import('../../../node/network/drivers/client.js')
+  const { loopbackDialer } = await import('../../../node/network/drivers/dial.js')
   const isOwnNetwork = route && 'socket' in route
   try {
     if (isOwnNetwork) return await dialPodNetwork(route.socket, { host, port, ...(fromPod ? { fromPod } : {}) }, signal)
