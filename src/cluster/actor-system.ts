@@ -16,7 +16,7 @@ import type { ClusterOptions, ClusterSettings } from './config/options.js'
 import type { Prepared } from './environment.js'
 import { type ClusterChaos, createClusterChaos, createThreadTarget } from './handle/chaos.js'
 import { openHealedFile } from './handle/drivers/healed-file.js'
-import { createPodAccess } from './handle/drivers/pod-access.js'
+import { createPodAccess, type ServiceRoute } from './handle/drivers/pod-access.js'
 import { httpStatus, runCommand } from './handle/drivers/probes.js'
 import { Journal } from './handle/journal.js'
 import { LiveNodes } from './handle/node-control.js'
@@ -49,6 +49,12 @@ export interface ActorSystemConfig extends Prepared {
   readonly signal: AbortSignal
   onHostEvent(event: HostEvent): void
   onSupervisionEvent(event: SupervisionEvent): void
+}
+
+function serviceRouteOf({ settings, environment }: ActorSystemConfig): ServiceRoute {
+  const route = podRouteOf(settings, environment)
+  if (route) return 'socket' in route ? route : undefined
+  return settings.runtime === 'process' && !settings.advertiseAddress ? 'loopback' : undefined
 }
 
 /** No actor runs until `supervisor.start()`. */
@@ -93,7 +99,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const nodeControl = new LiveNodes(context, settings.runtime, environment.runtimeSocket, signal)
   const faultTarget = createThreadTarget({
     nodes: nodeControl,
-    pods: createPodAccess(context, podRouteOf(settings, environment)),
+    pods: createPodAccess(context, serviceRouteOf(config)),
     context,
     clock,
     supervisor: () => supervisor,

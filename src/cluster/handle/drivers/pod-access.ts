@@ -1,16 +1,20 @@
 /** How a chaos plan's probes and clients reach pods and Services. Neither path needs the API server. */
 import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
-import type { Socket } from 'node:net'
+import { createConnection, type Socket } from 'node:net'
 import type { Pod } from '../../../api/types/core-v1.js'
-import { messageOf } from '../../../base/errors.js'
-import type { PodRoute } from '../../../base/pod-route.js'
+import { CodedError, messageOf } from '../../../base/errors.js'
 import { type PodAccess, type ProgramOptions, type ServiceRequest, userAgent } from '../../../chaos/fault-target.js'
 import { unavailable } from '../../../chaos/in-cluster.js'
 import type { Context } from '../../../kernel/context.js'
+import { openTunnel } from '../../../kernel/drivers/socket-request.js'
 import type { KubeletProtocol } from '../../../node/kubelet/protocol.js'
+import type { DialTarget } from '../../../node/network/protocol.js'
 
-export function createPodAccess(context: Context, route: PodRoute | undefined): PodAccess {
+/** Where cluster IPs are: behind the pod network's socket, on the host's loopback, or out of reach. */
+export type ServiceRoute = { readonly socket: string } | 'loopback' | undefined
+
+export function createPodAccess(context: Context, route: ServiceRoute): PodAccess {
   return {
     exec: (pod, container, command, options) =>
       exec(context, pod, container, command, options).catch((error: unknown) => {
@@ -55,22 +59,17 @@ async function exec(context: Context, pod: Pod, container: string, command: read
 /** What the network answers. Any other error is Troupe's own, such as a runtime server that is restarting. */
 const networkErrors: readonly unknown[] = ['ECONNREFUSED', 'ECONNRESET', 'EHOSTUNREACH', 'ENETUNREACH', 'ETIMEDOUT', 'EPERM']
 
-async function connect(
-  route: PodRoute | undefined,
-  { host, port, fromPod, hostName }: ServiceRequest,
-  signal: AbortSignal,
-): Promise<Socket> {
-  // Most clusters never run such a probe, so the main thread loads these on demand.
-  const { dialPodNetwork } = await import('../../../node/network/drivers/client.js')
-  const { loopbackDialer } = await import('../../../node/network/drivers/dial.js')
-  const isOwnNetwork = route && 'socket' in route
+async function connect(route: ServiceRoute, { host, port, fromPod, hostName }: ServiceRequest, signal: AbortSignal): Promise<Socket> {
+  if (!route) throw new CodedError('InvalidPlan', 'Service probes need the oci runtime, or the process runtime on Linux')
   try {
-    if (isOwnNetwork) return await dialPodNetwork(route.socket, { host, port, ...(fromPod ? { fromPod } : {}) }, signal)
-    return await loopbackDialer(route?.portMap)({ host, port }, signal)
+    const target: DialTarget = { host, port, ...(fromPod ? { fromPod } : {}) }
+    if (route !== 'loopback') return await openTunnel(route.socket, target, signal)
+    const socket = createConnection({ host, port, signal }).on('error', () => {})
+    return await once(socket, 'connect').then(() => socket)
   } catch (error) {
     const { code, address } = error as NodeJS.ErrnoException & { address?: string }
     const message = `cannot connect to ${hostName}:${port}: ${messageOf(error)}`
-    throw networkErrors.includes(code) && (!isOwnNetwork || address === host) ? new Error(message) : unavailable(message)
+    throw networkErrors.includes(code) && address === host ? new Error(message) : unavailable(message)
   }
 }
 
