@@ -187,5 +187,5 @@ test('a fault ends with its pod', async (t) => {
   const { id } = await chaos.inject(skew('1h'))
   await client.delete('pod/app')
   await eventually('the tracer exits', () => tracers().length === 0)
-  await t.resolves(chaos.heal(id))
+  t.equal(await chaos.heal(id), 1)
 })

@@ -3,23 +3,20 @@ import type { Pod } from '../../api/types/core-v1.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { PodEffect } from '../../base/pod-effects.js'
 import type { Random } from '../../base/random.js'
-import { type Client, createClient } from '../../client/client.js'
+import type { Client } from '../../client/client.js'
 import { keyOf, pods } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
 import { matchesGlob } from '../../kernel/faults.js'
-import type { FaultTarget, NodeControl, Undo } from '../fault-target.js'
+import { clientOf, type FaultTarget, type NodeControl, type Undo } from '../fault-target.js'
 import { messageCommands } from '../faults/message.js'
 import type { NodeFault, Peers, PodFault } from '../faults/pods.js'
 import { hasRunningContainer } from '../invariants/kubernetes/pods.js'
-import { userAgent } from '../probes.js'
 import type { FaultCommand, TargetActor } from '../vocabulary.js'
 import { containerEffectOf } from './io-time.js'
 import { matchingPods, type PodTarget, sample } from './selector.js'
 
 /** The part of a fault for one pod or node. It resolves with false if there was nothing to act on. */
 type Action = readonly [target: string, apply: () => Promise<Undo | boolean>]
-
-export const clientOf = ({ transport, clock }: FaultTarget): Client => createClient({ transport, clock, userAgent })
 
 export const nodeNames = (actors: readonly TargetActor[]): string[] =>
   actors.filter(({ role }) => role === 'kubelet').map(({ name }) => name.slice('kubelet-'.length))
