@@ -6,8 +6,8 @@
 import { notFound, timeout } from '../../api/meta/status.js'
 import type { Context } from '../../kernel/context.js'
 import type { Faults } from '../../kernel/faults.js'
-import { Call } from '../pipeline/call.js'
 import type { ApiCall, Handler, HandlerResult, ResourceTarget } from '../pipeline/request.js'
+import { atRevision, startsWithAnyState, watchFromPast } from './past-reads.js'
 import { createPositions } from './positions.js'
 import { type ApiSpec, apiSpecs, type FaultRequest, type HitCounter, selects } from './selector.js'
 import { WatchView } from './watch-view.js'
@@ -32,10 +32,11 @@ export function createViews({ context, faults, turns, revision }: ViewsOptions):
   })
 
   /** Returns the past revision at which to serve a read, or undefined to serve it normally. */
-  function revisionFor(request: FaultRequest, query: URLSearchParams): number | undefined {
+  function revisionFor(request: FaultRequest, query: URLSearchParams, isWatch = false): number | undefined {
     const wanted = query.get('resourceVersion') ?? ''
     for (const spec of active()) {
       if (spec.type !== 'frozen' && spec.type !== 'lagging' && spec.type !== 'past') continue
+      if (spec.type === 'past' && isWatch) continue
       if (spec.type !== 'past' && spec.scope === 'allowed' && wanted === '') continue
       if ((query.get('continue') ?? '') !== '' || query.get('resourceVersionMatch') === 'Exact' || !selects(spec.requests, request))
         continue
@@ -63,8 +64,9 @@ export function createViews({ context, faults, turns, revision }: ViewsOptions):
     return { type: 'object', code: 200, served, kind: target.kind }
   }
 
-  async function watch(request: FaultRequest, handler: Handler, call: ApiCall): Promise<HandlerResult> {
-    const result = await handler(call)
+  async function watch(request: FaultRequest, handler: Handler, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
+    const at = active().length > 0 && startsWithAnyState(call.query) ? revisionFor(request, call.query, true) : undefined
+    const result = await (at === undefined ? handler(call) : watchFromPast(request, handler, call, target, at))
     if (result.type !== 'watch') return result
     const view: WatchView = new WatchView({
       inner: result.events,
@@ -84,16 +86,9 @@ export function createViews({ context, faults, turns, revision }: ViewsOptions):
     of: (request, handler) => (call) => {
       const { target } = call
       if (target.type !== 'resource' || target.subresource) return handler(call)
-      if (target.verb === 'watch') return watch(request, handler, call)
+      if (target.verb === 'watch') return watch(request, handler, call, target)
       if ((target.verb === 'list' || target.verb === 'get') && active().length > 0) return read(request, handler, call, target)
       return handler(call)
     },
   }
-}
-
-/** Rewrites a read as a list at an exact revision. */
-function atRevision({ incoming }: FaultRequest, call: ApiCall, target: ResourceTarget, revision: number): Call {
-  const kept = [...call.query].filter(([name]) => name !== 'resourceVersion' && name !== 'resourceVersionMatch')
-  const query = new URLSearchParams([...kept, ['resourceVersion', String(revision)], ['resourceVersionMatch', 'Exact']])
-  return new Call(incoming, { target, path: call.path, query, body: call.body, user: call.user })
 }
