@@ -1,17 +1,23 @@
-/** troupe/hunt: finds bugs in an unmodified operator by injecting one fault per run. See docs/guides/hunt.md. */
+/** troupe/hunt: finds bugs in an unmodified operator by injecting faults. See docs/guides/hunt.md. */
+import type { Clock } from '../base/clock.js'
 import { CodedError } from '../base/errors.js'
 import { readManifests } from '../cluster/handle/drivers/manifests.js'
-import { besideFile, readDocument } from '../hunt/drivers/files.js'
+import { besideFile, readDocument, readJson } from '../hunt/drivers/files.js'
 import { openTestbed } from '../hunt/drivers/testbed.js'
-import { resolveSettings } from '../hunt/options.js'
-import { readPlan } from '../hunt/points.js'
+import { readSample, type Sample, sampleWorkload } from '../hunt/explore/sample.js'
+import { resolveSettings, type Settings, settingsOfJob } from '../hunt/options.js'
 import type { Files } from '../hunt/ports.js'
-import { Search } from '../hunt/search.js'
+import { Job } from '../hunt/search/job.js'
+import { type AnyPlan, isExplorePlan, readPlan, withoutChanges } from '../hunt/search/plans.js'
+import { fingerprintOf, readEarlier } from '../hunt/search/resume.js'
+import { Search } from '../hunt/search/search.js'
+import type { Testbed } from '../hunt/testbed.js'
 import type { HuntOptions, HuntResult } from '../hunt/types.js'
-import { readWorkload } from '../hunt/workload.js'
+import { readWorkload, type Workload } from '../hunt/workload.js'
 import { createSystemClock } from '../kernel/thread/platform.js'
 
 export { htmlReport } from '../hunt/report-html.js'
+export { junitReport } from '../hunt/report-junit.js'
 export { textReport } from '../hunt/report-text.js'
 export type {
   Difference,
@@ -29,23 +35,56 @@ export type {
 
 const files: Files = { readDocument, readManifests, besideFile }
 
+interface Inputs {
+  readonly workload: Workload | undefined
+  readonly sample: Sample | undefined
+  readonly only: AnyPlan | undefined
+}
+
 /**
- * Tests an operator on a temporary cluster. Findings are part of the result. If a run without faults does not work, it rejects with
- * 'OperatorFailed', 'NotSettled', 'NoWrites' or 'WorkloadFailed'.
+ * Tests an operator on temporary clusters. Findings are part of the result. If a run without faults does not work, it rejects with
+ * 'OperatorFailed', 'NotSettled', 'NoWrites', 'WorkloadFailed', 'CheckFailed' or 'ResetFailed'. After an abort, the error's
+ * `details.result` is the result so far, if the points were known.
  */
 export async function hunt(options: HuntOptions): Promise<HuntResult> {
   const settings = resolveSettings(options)
-  const { signal } = settings
-  const workload = await readWorkload(settings.workload ?? [], files)
-  const plan = settings.plan === undefined ? undefined : await readPlan(settings.plan, files)
+  const { signal, resume } = settings
+  const inputs = await readInputs(settings)
+  const workloadFile = typeof settings.workload === 'string' ? await readDocument(settings.workload) : undefined
+  const fingerprint = fingerprintOf(settings, [workloadFile, inputs.sample])
+  const earlier = resume === undefined ? undefined : await readEarlier(resume, fingerprint, readJson)
   const clock = createSystemClock()
   const began = clock.monotonic()
-  const testbed = await openTestbed(settings, clock)
+  const opened: Omit<Testbed, 'workload'>[] = []
+  let search: Search | undefined
   try {
-    return await new Search({ ...testbed, workload }).run(plan, began)
+    const jobs: [Job, ...Job[]] = [await openJob(settingsOfJob(settings, 1), inputs, clock, opened)]
+    for (let job = 2; job <= settings.jobs; job++) jobs.push(await openJob(settingsOfJob(settings, job), inputs, clock, opened))
+    search = new Search(jobs, { settings, clock, began, fingerprint, only: inputs.only, earlier })
+    return await search.run()
   } catch (error) {
-    throw signal?.aborted ? new CodedError('Aborted', 'The hunt was aborted', { cause: signal.reason }) : error
+    if (!signal?.aborted) throw error
+    throw new CodedError('Aborted', 'The hunt was aborted', {
+      cause: signal.reason,
+      ...(search?.hasPoints && { details: { result: search.result() } }),
+    })
   } finally {
-    await testbed.cluster.stop()
+    await Promise.all(opened.map(({ cluster, operator }) => cluster.stop().finally(() => operator.stop())))
   }
+}
+
+async function readInputs({ workload, sample, plan }: Settings): Promise<Inputs> {
+  return {
+    workload: workload === undefined ? undefined : await readWorkload(workload, files),
+    sample: sample === undefined ? undefined : await readSample(sample, files),
+    only: plan === undefined ? undefined : await readPlan(plan, files),
+  }
+}
+
+async function openJob(settings: Settings, { workload, sample, only }: Inputs, clock: Clock, opened: object[]): Promise<Job> {
+  const testbed = await openTestbed(settings, clock)
+  opened.push(testbed)
+  const whole = workload ?? (sample ? await sampleWorkload(sample, testbed.cluster) : { steps: [] })
+  const omitted = only && 'point' in only && !isExplorePlan(only) ? only.omitChanges : undefined
+  return new Job({ ...testbed, workload: withoutChanges(whole, omitted ?? []) }, sample)
 }

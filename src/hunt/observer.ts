@@ -8,9 +8,11 @@ import { replicaNames } from '../cluster/topology/topology.js'
 import { createStoreClient, type StoreClient } from '../store/client.js'
 import type { FieldReader, Fields } from './fields.js'
 import type { ClientRequest } from './requests.js'
+import { SecretValues } from './secrets.js'
 
 export interface StoredEvent extends ObjectEvent {
   readonly key: string
+  readonly previous: KubeObject | undefined
 }
 
 export class Observer {
@@ -18,6 +20,8 @@ export class Observer {
   events: StoredEvent[] = []
   /** The last event that changed a compared field. */
   lastChange: (StoredEvent & { readonly path: string | undefined }) | undefined
+  /** The values of all Secrets that have existed. */
+  readonly secrets = new SecretValues()
   readonly #objects = new Map<string, StoredEvent>()
   readonly #store: StoreClient
   readonly #clock: Clock
@@ -42,9 +46,11 @@ export class Observer {
         this.#revision = modRevision
         const [decoded] = registryEvents({ ...item, events: [stored] }, this.#clock.monotonic())
         if (!decoded) continue
-        const event = { ...decoded, key }
-        const [previous, fields] = [this.#objects.get(key), read(event.object)]
-        const path = fields && previous && changedPath(fields, read(previous.object))
+        const previous = this.#objects.get(key)?.object
+        const event = { ...decoded, key, previous }
+        const fields = read(event.object)
+        const path = fields && previous && changedPath(fields, read(previous))
+        this.secrets.learn(event.object)
         if (fields && (event.type !== 'MODIFIED' || path)) this.lastChange = { ...event, path }
         if (event.type === 'DELETED') this.#objects.delete(key)
         else this.#objects.set(key, event)
@@ -73,7 +79,11 @@ export class Observer {
   /** Gives the request's object a new resourceVersion and changes nothing else. False if there is no such object. */
   async touch(request: ClientRequest): Promise<boolean> {
     const key = [...this.#objects.values()].find((event) => concerns(request, event))?.key
-    const [item] = key ? (await this.#store.range({ key })).items : []
+    return key !== undefined && this.touchKey(key)
+  }
+
+  async touchKey(key: string): Promise<boolean> {
+    const [item] = (await this.#store.range({ key })).items
     if (!item) return false
     await this.#store.txn({
       compare: [{ key: item.key, target: 'modRevision', is: '=', value: item.modRevision }],

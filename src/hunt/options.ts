@@ -18,14 +18,19 @@ import {
 import { type HuntOptions, huntFaults } from './types.js'
 
 const defaults = {
+  command: [],
   faults: huntFaults,
   ignore: [],
+  allowDrift: [],
+  seed: 1,
+  shrink: true,
+  jobs: 1,
   settleMs: 500,
   recoveryMs: 5_000,
   timeoutMs: 60_000,
+  resetTimeoutMs: 60_000,
   installTimeoutMs: 300_000,
   budgetMs: Number.POSITIVE_INFINITY,
-  command: [],
 }
 export type Settings = HuntOptions & Required<Pick<HuntOptions, keyof typeof defaults>>
 
@@ -37,10 +42,14 @@ export const isCommand = (value: unknown): value is string[] => isTextList(value
 
 const duration = where(number, 'a duration above 0 and up to 24 hours', (ms) => ms > 0 && ms <= 86_400_000)
 const source = custom('a path, an object or a list', (value) => isText(value) || (typeof value === 'object' && value !== null))
+const command = custom('a list with the program and its arguments', isCommand)
+const count = (max: number): Schema<number> =>
+  where(number, `a whole number from 1 to ${max}`, (n) => Number.isInteger(n) && n >= 1 && n <= max)
+const isShard = (text: string): boolean => /^[1-9]\d{0,3}\/\d{1,4}$/.test(text) && Number(text.split('/')[0]) <= Number(text.split('/')[1])
 const isFault = (name: string): boolean => huntFaults.some((fault) => fault === name)
 
 const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
-  command: custom('a list with the program and its arguments', isCommand),
+  command,
   chart: string,
   values: strings,
   set: strings,
@@ -48,7 +57,7 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
   deployment: where(string, 'NAMESPACE/NAME', (name) => /^[\w-]+\/[\w.-]+$/.test(name)),
   images: strings,
   inCluster: boolean,
-  replicas: where(number, 'a whole number from 1 to 5', (count) => Number.isInteger(count) && count >= 1 && count <= 5),
+  replicas: count(5),
   installTimeoutMs: duration,
   workload: source,
   sample: source,
@@ -63,6 +72,19 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
     'a list of Kind or Kind:field.path',
     (value) => isTextList(value) && value.every((one) => /^[A-Z*][\w*]*(:.+)?$/.test(one)),
   ),
+  allowDrift: custom(
+    'a list of Kind, Kind/NAME or Kind:field.path',
+    (value) => isTextList(value) && value.every((one) => /^[A-Z*][\w*]*(\/[^/:]+)?(:.+)?$/.test(one)),
+  ),
+  check: command,
+  reset: command,
+  random: count(10_000),
+  seed: where(number, 'a whole number', Number.isSafeInteger),
+  shrink: boolean,
+  jobs: count(16),
+  shard: where(string, 'I/N with I from 1 to N, such as 2/4', isShard),
+  resume: source,
+  resetTimeoutMs: duration,
   budgetMs: duration,
   settleMs: duration,
   recoveryMs: duration,
@@ -73,6 +95,7 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
   signal: where(anyObject, 'an AbortSignal', (signal) => 'aborted' in signal),
   setup: callback,
   onProgress: callback,
+  onResult: callback,
 })
 
 const invalid = (problem: string): CodedError => new CodedError('InvalidOption', `Cannot start the hunt: ${problem}`)
@@ -82,7 +105,41 @@ const errorFor = (problem: Problem): CodedError =>
 export function resolveSettings(options: HuntOptions): Settings {
   const given = Object.fromEntries(Object.entries({ ...options }).filter(([, value]) => value !== undefined))
   parse(schema, given, errorFor)
-  if (options.plan && options.faults) throw invalid('plan and faults cannot be used together')
+  const settings: Settings = { ...defaults, ...given }
+  const problem = combinationProblem(options, settings)
+  if (problem) throw invalid(problem)
   if (process.platform === 'win32') throw invalid('it needs process groups, which Windows lacks; use WSL')
-  return { ...defaults, ...given }
+  return settings
+}
+
+function combinationProblem(given: HuntOptions, { jobs, faults, check, reset }: Settings): string | undefined {
+  const has = (name: keyof HuntOptions): boolean => given[name] !== undefined && given[name] !== false
+  const excluded = (['faults', 'allowDrift', 'random', 'explore', 'fields', 'shard', 'resume'] as const).find(has)
+  if (has('plan') && (excluded || jobs > 1)) return `plan and ${excluded ?? 'jobs'} cannot be used together`
+  if (!has('workload') && !has('sample')) return 'workload or sample is required'
+  if (has('workload') && has('sample') && !has('explore') && !has('plan')) return 'with a workload, sample is used only by explore'
+  const needs = [
+    ['explore', 'sample'],
+    ['fields', 'explore'],
+    ['seed', 'random'],
+  ] as const
+  const [option, needed] = needs.find(([one, other]) => has(one) && !has(other)) ?? []
+  if (option) return `${option} needs ${needed}`
+  if (has('allowDrift') && !faults.includes('drift')) return 'allowDrift needs the drift fault'
+  if (jobs > 1 && [check, reset].some((command) => command?.every((word) => !word.includes('{job}'))))
+    return "with several jobs, check and reset must contain {job}, so that one job does not see or clear another's state"
+  return undefined
+}
+
+/** The settings of one of the `jobs` clusters, numbered from 1. */
+export function settingsOfJob(settings: Settings, job: number): Settings {
+  const numbered = (words: readonly string[]): string[] => words.map((word) => word.replaceAll('{job}', String(job)))
+  const { command, check, reset, cluster } = settings
+  return {
+    ...settings,
+    command: numbered(command),
+    ...(check && { check: numbered(check) }),
+    ...(reset && { reset: numbered(reset) }),
+    ...(job > 1 && { cluster: { ...cluster, name: `${cluster?.name ?? 'hunt'}-job-${job}` } }),
+  }
 }

@@ -2,18 +2,16 @@
 import type { KubeObject } from '../api/meta/object.js'
 import { describeObject } from '../chaos/invariants/cluster-state.js'
 import type { FieldReader, Fields } from './fields.js'
+import { GeneratedValues, type Group, type IdentifiedUpdate } from './generated.js'
+import { isOfCheck } from './outside-state.js'
 import type { Difference } from './types.js'
 
 export interface State {
   readonly objects: readonly KubeObject[]
   /** Objects deleted so far, except those created after the fault. */
   readonly deleted: readonly KubeObject[]
-}
-
-/** Objects with generated names are compared as a group. */
-interface Group {
-  readonly count: number
-  readonly fields: Fields
+  /** The operator's updates so far. Absent if generated values may change. */
+  readonly updates?: readonly { readonly before: KubeObject; readonly after: KubeObject }[]
 }
 
 const absent: Group = { count: 0, fields: new Map() }
@@ -33,6 +31,7 @@ export class Oracle {
   readonly #randomNames = new Set<string>()
   /** By stage, then by run. */
   readonly #samples: Map<string, Group>[][]
+  readonly #generated: GeneratedValues
 
   /** Each run has one state per stage. `varying` is what is known to vary although these runs may agree on it. */
   constructor(runs: readonly (readonly State[])[], read: FieldReader, varying: Iterable<string> = []) {
@@ -51,12 +50,34 @@ export class Oracle {
           id,
           samples.map((sample) => sample.get(id) ?? absent),
         )
+    this.#generated = new GeneratedValues(
+      this.varying,
+      this.#samples,
+      runs.flatMap((states) => this.#updates(states.at(-1))),
+    )
   }
 
   compare(stage: number, state: State): Difference[] {
-    const samples = this.#samples[stage] ?? []
     const actual = this.#group(state.objects)
+    return [
+      ...this.#compareGroups(stage, state, actual),
+      ...this.#generated.regenerated(this.#updates(state)),
+      ...(state.updates ? this.#generated.inconsistent(stage, actual) : []),
+    ]
+  }
+
+  #updates(state: State | undefined): IdentifiedUpdate[] {
+    return (state?.updates ?? []).flatMap(({ before, after }) => {
+      const [old, fields] = [this.#read(before), this.#read(after)]
+      return old && fields ? [{ id: this.#identify(after, new Map()), before: old, after: fields }] : []
+    })
+  }
+
+  #compareGroups(stage: number, state: State, actual: ReadonlyMap<string, Group>): Difference[] {
+    const samples = this.#samples[stage] ?? []
+    // The check command has no result while the run is still waiting.
     return keysOf([...samples, actual])
+      .filter((object) => actual.has(object) || !isOfCheck({ object }))
       .sort()
       .flatMap((id): Difference[] => {
         const found = actual.get(id) ?? absent

@@ -55,7 +55,7 @@ export function htmlReport(result: HuntResult): string {
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
 <title>Troupe hunt: ${verdict}</title><style>${style}${ownStyle}</style></head><body><main>
-<h1>Troupe hunt</h1><p class="meta"><code>${text(command.join(' '))}</code></p>
+<h1>Troupe hunt</h1><p class="meta"><code>${text(result.deployed ?? command.join(' '))}</code></p>
 <p><span class="verdict ${verdict}">${verdict}</span> ${text(summary(result))}</p>
 ${[...checked, ...notes].map((note) => `<p>${text(note)}</p>`).join('')}${coverage(points)}
 ${findings.map(findingHtml).join('\n')}

@@ -1,6 +1,6 @@
 /** A hunt's result for a terminal or an assertion message. */
 import { formatDuration } from '../chaos/plan/duration.js'
-import type { Difference, Finding, HuntResult } from './types.js'
+import type { Difference, Finding, HuntPlan, HuntResult } from './types.js'
 
 const linesMax = 8
 const valueLengthMax = 200
@@ -9,6 +9,8 @@ const effects: Readonly<Record<Difference['type'], string>> = {
   extra: 'should not exist',
   changed: 'differs',
   recreated: 'was deleted and created again',
+  regenerated: 'has a generated value that was replaced',
+  inconsistent: 'has a copy of a generated value that does not match',
 }
 
 const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
@@ -20,7 +22,7 @@ const limited = (lines: readonly string[]): string[] => [
 const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`)
 
 export function headline({ object, type }: Difference): string {
-  if (object.endsWith('*') && type !== 'changed') return `${object}: too ${type === 'extra' ? 'many' : 'few'} objects`
+  if (object.endsWith('*') && (type === 'extra' || type === 'missing')) return `${object}: too ${type === 'extra' ? 'many' : 'few'} objects`
   return `${object} ${effects[type]}`
 }
 
@@ -38,13 +40,17 @@ export function summary({ findings, points, durationMs }: HuntResult): string {
   return `${counted(findings.length, 'finding')} in ${counted(points.length, 'point')} (${[...counts, formatDuration(durationMs)].join(', ')})`
 }
 
-function findingLines({ description, differences, failures, timeline }: Finding, i: number): string[] {
-  const nearFault = timeline.slice(Math.max(0, timeline.findIndex(({ source }) => source === 'fault') - 2))
+export function findingLines({ fault, description, differences, failures, timeline, plan }: Finding, i: number): string[] {
+  const faultIndex = timeline.findIndex(({ source }) => source === 'fault')
+  const nearFault = timeline.slice(faultIndex < 0 ? -linesMax : Math.max(0, faultIndex - 2))
+  const { omitChanges = [] } = plan as Partial<HuntPlan>
   const details = [
     ...limited(failures.map(({ check, message }) => `${check}: ${message}`)),
     ...differences.flatMap((difference) => [headline(difference), ...indented(limited(diffLines(difference)))]),
-    'Timeline around the fault:',
+    faultIndex < 0 ? 'End of the timeline:' : 'Timeline around the fault:',
     ...indented(limited(nearFault.map(({ atMs, source, message }) => `${String(atMs).padStart(6)} ms  ${source.padEnd(8)}  ${message}`))),
+    ...(omitChanges.length > 0 ? [`Not needed to reproduce it: change ${omitChanges.join(', ')}`] : []),
+    ...(fault === 'drift' ? ['If the operator need not repair this, declare it with --allow-drift KIND[/NAME][:FIELD].'] : []),
   ]
   return [`Finding ${i + 1}: ${description}`, ...indented(details), '']
 }

@@ -6,9 +6,15 @@ import type { ApiRequest } from '../apiserver/protocol.js'
 export interface ClientRequest extends RequestInfo {
   /** Such as 'update widgets.example.com/status'. */
   readonly label: string
+  /** Such as 'widgets.example.com' or 'pods'. */
+  readonly qualified: string
+  /** The resource, namespace and selectors. A list and the watch that follows it have the same one. */
+  readonly collection: string
   /** NAMESPACE/NAME, or '' for a collection. */
   readonly object: string
-  /** False for events, leases, reviews and dry runs. */
+  /** For events, leases, reviews, and paths such as discovery. */
+  readonly isIncidental: boolean
+  /** False for incidental requests and dry runs. */
   readonly isWrite: boolean
   readonly isStream: boolean
   /** Whether it carries a resourceVersion, so that it can conflict. */
@@ -32,16 +38,21 @@ export function classify({ method, path, headers, body }: ApiRequest): ClientReq
   const info = requestInfo(method, pathname, query)
   const { verb, group, resource, subresource } = info
   const qualified = group ? `${resource}.${group}` : resource
-  const isIncidental = /^(events|events\.events\.k8s\.io|leases\.coordination\.k8s\.io|\w+reviews\.auth\w+\.k8s\.io)$/.test(qualified)
-  const isWrite = info.type === 'resource' && /^(create|update|patch|delete)/.test(verb) && !isIncidental && !query.has('dryRun')
+  const isIncidental =
+    info.type !== 'resource' ||
+    /^(events|events\.events\.k8s\.io|leases\.coordination\.k8s\.io|\w+reviews\.auth\w+\.k8s\.io)$/.test(qualified)
+  const isWrite = /^(create|update|patch|delete)/.test(verb) && !isIncidental && !query.has('dryRun')
   const hasVersion = headers?.['content-type']?.includes('protobuf') ? verb === 'update' : decoder.decode(body).includes('resourceVersion')
   return {
     ...info,
     label: `${verb} ${qualified}${subresource && `/${subresource}`}`,
+    qualified,
+    collection: JSON.stringify([qualified, info.namespace, query.get('labelSelector') ?? '', query.get('fieldSelector') ?? '']),
     object: objectId(info),
+    isIncidental,
     isWrite,
     isStream: verb === 'watch' || query.has('follow'),
     isConditional: verb !== 'create' && hasVersion,
-    allowsStale: (verb === 'list' || verb === 'get') && query.get('resourceVersion') === '0',
+    allowsStale: ['list', 'get', 'watch'].includes(verb) && query.get('resourceVersion') === '0',
   }
 }

@@ -1,7 +1,6 @@
 /** One run: reset the cluster, start the operator, run the workload, and check the state before each change and at the end. */
 import type { KubeObject } from '../api/meta/object.js'
 import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
-import { joinBytes } from '../base/bytes.js'
 import { sleep } from '../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import type { RequestSelector } from '../chaos/faults/api.js'
@@ -9,15 +8,20 @@ import type { Invariant } from '../chaos/invariants/invariant.js'
 import { kubernetesInvariants } from '../chaos/invariants/kubernetes/catalog.js'
 import { createMonitor } from '../chaos/invariants/monitor.js'
 import type { Plan } from '../chaos/plan/plan.js'
-import { createInjector, type Injector, type RunControl } from './injectors.js'
-import { concerns } from './observer.js'
+import { createInjector, pointsOf } from './faults/catalog.js'
+import type { Injector, RunControl } from './faults/fault.js'
+import { Hurry } from './hurry.js'
+import type { StoredEvent } from './observer.js'
 import { type OperatorListener, operatorName } from './operator.js'
 import type { Settings } from './options.js'
 import type { Oracle, State } from './oracle.js'
-import type { Change, Write } from './points.js'
-import { type ClientRequest, objectId, stableId } from './requests.js'
+import { isOfCheck, type OutsideState, readOutsideState, resetOutsideState } from './outside-state.js'
+import type { Recording } from './recording.js'
+import type { ClientRequest } from './requests.js'
+import { referenceRunError, symptomCodes } from './run-errors.js'
+import { RunLog, type Send } from './run-log.js'
 import { type Testbed, untilIdle } from './testbed.js'
-import type { Difference, Failure, HuntPlan, TimelineEntry } from './types.js'
+import type { Difference, Failure, HuntPlan, Point } from './types.js'
 import type { Step } from './workload.js'
 import { runWorkloadCommand } from './workload-command.js'
 
@@ -38,7 +42,10 @@ export interface RunOptions {
   readonly test?: {
     readonly plan: HuntPlan | Plan
     readonly oracle: Oracle
+    readonly references: readonly Recording[]
     readonly recoveryMs: number
+    /** Idle time to wait for the request at which a fault is due. */
+    readonly dueMs: number
     /** The longest time that a step took without faults. */
     readonly stepMs: number
     /** How long the run goes on after the workload, before its last check. */
@@ -46,39 +53,41 @@ export interface RunOptions {
   }
 }
 
-/** With a fault, these errors are symptoms. Without one, they end the hunt. */
-export const symptomCodes = ['WorkloadFailed', 'OperatorFailed', 'NotSettled', 'PlanFailed']
+export { operatorError } from './run-errors.js'
+
 const exitsMax = 5
 const overloadAdvice = 'The machine was overloaded, so a time limit may be the cause. Raise --timeout, or use a quieter machine.'
-const timelineEntriesMax = 2_000
 
-export class Run implements RunControl, OperatorListener {
+export const invariantsOf = ({ ignore }: Settings): Invariant[] => kubernetesInvariants.filter(({ name }) => !ignore.includes(name))
+
+export class Run extends RunLog implements RunControl, OperatorListener {
   readonly testbed: Testbed
   readonly signal: AbortSignal
-  readonly writes: Write[] = []
-  readonly changes: Change[] = []
+  readonly settleMs: number
+  readonly references: readonly Recording[]
+  readonly hasSeveralFaults: boolean
   readonly states: State[] = []
-  readonly timeline: TimelineEntry[] = []
   readonly failures: Failure[] = []
   output: readonly string[] = []
   /** The last state that was compared. */
   compared: (Moment & { readonly state: State }) | undefined
   longestPauseMs = 0
   longestStepMs = 0
-  /** The number of store events before the fault acted; undefined if it has not. */
-  faultOffset: number | undefined
   /** False if a wrong state or a failure stopped it before its last check. */
   isComplete = false
   /** Set if it failed in a way that a slow machine can cause, and the machine was slow. */
   doubt: string | undefined
   exits = 0
   readonly #options: RunOptions
+  readonly #points: readonly Point[]
   readonly #injector: Injector
-  readonly #ended = new AbortController()
+  readonly #ended: AbortController
   readonly #faults = new Set<string>()
   readonly #tracked: Promise<unknown>[] = []
+  readonly #holds = new Set<Promise<unknown>>()
+  readonly #hurry = new Hurry()
+  #outside: OutsideState | undefined
   #isWrong = false
-  #began = 0
   #changedAt = 0
   /** The exits that count towards a crash loop. */
   #loopExits = 0
@@ -89,20 +98,28 @@ export class Run implements RunControl, OperatorListener {
   #isRecovering = false
 
   constructor(testbed: Testbed, options: RunOptions) {
+    const ended = new AbortController()
+    const signal = AbortSignal.any([testbed.system.signal, ended.signal])
+    super(testbed, signal)
+    const { test, settleMs } = options
     this.testbed = testbed
-    this.signal = AbortSignal.any([testbed.system.signal, this.#ended.signal])
+    this.signal = signal
+    this.settleMs = settleMs
+    this.references = test?.references ?? []
+    this.#ended = ended
     this.#options = options
-    this.#injector = options.test ? createInjector(options.test.plan, this) : {}
+    this.#points = test && 'point' in test.plan ? pointsOf(test.plan) : []
+    this.hasSeveralFaults = this.#points.length > 1
+    this.#injector = test ? createInjector(test.plan, this) : {}
   }
 
+  /** Throws 'ResetFailed' if the run could not begin. */
   async execute(): Promise<this> {
-    const { cluster, checkpoint, observer, operator, clock } = this.testbed
-    await cluster.reset(checkpoint)
-    await observer.catchUp()
-    observer.clear()
+    const { cluster, observer, operator } = this.testbed
+    await this.#reset()
+    this.begin()
     const initial = observer.objects()
-    this.#began = clock.monotonic()
-    this.#changedAt = this.#began
+    this.#changedAt = this.began
     try {
       await operator.start(this)
       await this.#runWorkload()
@@ -110,6 +127,7 @@ export class Run implements RunControl, OperatorListener {
       this.#fail(this.signal.aborted ? this.signal.reason : error)
     } finally {
       this.#ended.abort()
+      this.#hurry.end()
       await operator.stop()
       await Promise.all(this.#tracked)
     }
@@ -117,6 +135,19 @@ export class Run implements RunControl, OperatorListener {
     this.#checkInvariants(initial)
     for (const id of this.#faults) await cluster.chaos.heal(id)
     return this
+  }
+
+  async #reset(): Promise<void> {
+    const { cluster, checkpoint, observer, settings } = this.testbed
+    try {
+      await cluster.reset(checkpoint, { timeoutMs: settings.resetTimeoutMs })
+      await resetOutsideState(this.testbed, this.signal)
+      await observer.catchUp()
+    } catch (error) {
+      if (this.signal.aborted) throw error
+      const message = `Cannot reset before a run (--reset-timeout sets the limit): ${messageOf(error)}`
+      throw new CodedError('ResetFailed', observer.secrets.mask(message))
+    }
   }
 
   get #isReference(): boolean {
@@ -129,62 +160,89 @@ export class Run implements RunControl, OperatorListener {
     const { isTimeout = false } = ((error as CodedError).details ?? {}) as { isTimeout?: boolean }
     if (isTimeout && this.testbed.operator.isStarved()) this.doubt = overloadAdvice
     if (this.#isReference) throw referenceRunError(this.testbed, check, [messageOf(error), this.doubt ?? []].flat().join('\n'))
-    this.failures.push({ check, message: messageOf(error) })
+    this.fail(check, messageOf(error))
+    // The outside state is that of an earlier stage.
+    this.#outside = undefined
     if ('steps' in this.testbed.workload) this.#recordDifferences()
   }
 
   /** Stops at the first wrong state, because a later step could hide it. */
   async #runWorkload(): Promise<void> {
     const { workload, operator } = this.testbed
-    if (!(await this.#checkState())) return
+    if (!(await this.#checkStage())) return
     operator.startupWatches ??= operator.watches()
     this.#injector.afterStart?.()
     if ('command' in workload) await runWorkloadCommand(this.testbed, workload.command, this.#beforeCommandWrite.bind(this), this.signal)
-    else
-      for (const step of workload.steps) {
-        if (step.names && this.changes.length > 0 && !(await this.#checkState())) return
-        if (step.names) await this.#beginChange(step.description, step.names)
-        else this.#record('workload', step.description)
-        await this.#runStep(step)
-      }
+    else for (const step of workload.steps) if (!(await this.#takeStep(step))) return
     // The expected state can be a passing one, so the end is checked only when the operator is idle.
     this.#isRecovering = true
-    if (!(await this.#checkState()) || !this.#options.test) return
+    this.#hurry.end()
+    if (!(await this.#checkStage())) return
+    if (this.#isReference && this.#outside?.problem)
+      throw new CodedError(
+        'CheckFailed',
+        this.testbed.observer.secrets.mask(`At the end of a run without faults: ${this.#outside.problem}`),
+      )
+    if (!this.#options.test) return
     await this.#injector.afterWorkload?.()
     this.states.pop()
     const { watchMs } = this.#options.test
     await sleep(this.testbed.clock, watchMs, this.signal)
     this.#isRecovering ||= watchMs > 0
-    await this.#checkState()
+    await this.#checkStage()
     this.isComplete = true
+  }
+
+  /** False if the state before the step is wrong. */
+  async #takeStep(step: Step): Promise<boolean> {
+    if (!step.names) {
+      await this.#hurry.unlessWanted(this.signal, (signal) => {
+        this.record('workload', step.description)
+        return this.#runStep(step, signal)
+      })
+      return true
+    }
+    if (this.changes.length > 0 && !(await this.#checkStage())) return false
+    await this.#beginChange(step.description, step.names)
+    const release = this.#hurry.beginChange()
+    // A deletion may wait for the operator, whose write is held until the deletion is stored.
+    if (release) this.track(this.#untilDeleting(step.names).finally(release))
+    await this.#runStep(step, this.signal)
+    release?.()
+    this.#injector.afterStep?.()
+    return true
   }
 
   /** A command need not make the same writes in every run, so the states between them are not compared. */
   async #beforeCommandWrite(description: string, names: readonly string[]): Promise<void> {
     await this.#injector.afterChange?.()
-    if (this.changes.length > 0) await untilIdle(this.testbed, () => this.testbed.settings.settleMs, this.signal)
+    if (this.changes.length > 0)
+      do await this.#untilIdle(() => this.testbed.settings.settleMs, this.signal)
+      while (!this.#injector.isActive?.() && (await this.#injector.atRest?.()))
     await this.#beginChange(description, names)
+    await this.testbed.operator.withWebhooks(async () => {}, this.signal)
   }
 
   async #beginChange(description: string, names: readonly string[]): Promise<void> {
     await this.#injector.beforeChange?.()
     this.#changedAt = this.testbed.clock.monotonic()
-    this.changes.push({ description, names, offset: this.testbed.observer.events.length })
-    this.#record('workload', `Change ${this.changes.length}: ${description}`)
+    this.changes.push({ description, names, offset: this.events.length })
+    this.record('workload', `Change ${this.changes.length}: ${description}`)
   }
 
   /** With a fault, a step fails as soon as the operator has had its time to recover, which is long before the step's timeout. */
-  async #runStep(step: Step): Promise<void> {
-    const { cluster, clock, settings } = this.testbed
+  async #runStep(step: Step, stopped: AbortSignal): Promise<void> {
+    const { cluster, clock, settings, operator } = this.testbed
     const { test, settleMs } = this.#options
     const began = clock.monotonic()
     const options = { ...step.options, timeoutMs: step.options?.timeoutMs ?? settings.timeoutMs }
     const over = new AbortController()
-    const signal = AbortSignal.any([this.signal, over.signal])
+    const signal = AbortSignal.any([stopped, over.signal])
     if (test && 'point' in test.plan)
-      this.track(untilIdle(this.testbed, () => test.recoveryMs + test.stepMs + 2 * settleMs, signal).then(() => over.abort()))
+      this.track(this.#untilIdle(() => test.recoveryMs + test.stepMs + 2 * settleMs, signal).then(() => over.abort()))
     try {
-      await step.run(cluster, { ...options, signal })
+      const take = (): Promise<unknown> => step.run(cluster, { ...options, signal })
+      await (step.names ? operator.withWebhooks(take, signal) : take())
       this.longestStepMs = Math.max(this.longestStepMs, clock.monotonic() - began)
     } catch (error) {
       const isIdle = over.signal.aborted
@@ -196,21 +254,58 @@ export class Run implements RunControl, OperatorListener {
     }
   }
 
-  async #checkState(): Promise<boolean> {
+  async #untilDeleting(names: readonly string[]): Promise<void> {
+    const offset = this.events.length
+    const isChange = ({ object: { metadata } }: StoredEvent): boolean =>
+      names.includes(metadata.name) && Boolean(metadata.deletionTimestamp)
+    while (!this.events.slice(offset).some(isChange)) await sleep(this.testbed.clock, 5, this.signal)
+  }
+
+  /** False if the state is wrong. A stage that a fault cuts short is not checked. */
+  async #checkStage(): Promise<boolean> {
     await this.#injector.afterChange?.()
-    const { lingerUntil } = this.#options
-    const { clock } = this.testbed
-    if (lingerUntil?.stage === this.states.length)
-      await sleep(clock, Math.max(0, this.#changedAt + lingerUntil.afterMs - clock.monotonic()), this.signal)
-    const wasActive = this.#injector.isActive?.()
-    do this.longestPauseMs = Math.max(this.longestPauseMs, await untilIdle(this.testbed, () => this.#idleMsNeeded(), this.signal))
-    while (await this.#outliveLastExit())
-    if (!wasActive) {
-      this.#isRecovering = false
-      this.#recordDifferences()
-    }
+    await this.#hurry.unlessWanted(this.signal, async (signal) => {
+      const { lingerUntil } = this.#options
+      const { clock } = this.testbed
+      if (lingerUntil?.stage === this.states.length)
+        await sleep(clock, Math.max(0, this.#changedAt + lingerUntil.afterMs - clock.monotonic()), signal)
+      while ((await this.#checkState(signal)) && (await this.#injector.atRest?.()));
+    })
     this.states.push(this.#state())
     return !this.#isWrong
+  }
+
+  /** True if the state was compared, and is right. */
+  async #checkState(signal: AbortSignal): Promise<boolean> {
+    const wasActive = this.#injector.isActive?.()
+    this.#outside = undefined
+    do this.longestPauseMs = Math.max(this.longestPauseMs, await this.#untilIdle(() => this.#idleMsNeeded(), signal))
+    while (await this.#outliveLastExit())
+    if (wasActive) return false
+    await this.#readOutside(signal)
+    this.#isRecovering = false
+    this.#recordDifferences()
+    return !this.#isWrong
+  }
+
+  /** Work outside the API cannot be observed, so a wrong result is read again until the recovery time is over. */
+  async #readOutside(signal: AbortSignal): Promise<void> {
+    const { check } = this.testbed.settings
+    const { test, settleMs } = this.#options
+    for (let waitedMs = 0; check; waitedMs += settleMs) {
+      this.#outside = await readOutsideState(this.testbed, check, signal)
+      if (!test || waitedMs >= test.recoveryMs + settleMs || !this.#compare().some(isOfCheck)) return
+      await this.#untilIdle(() => settleMs, signal)
+    }
+  }
+
+  /** The wait begins again after each fault that holds the run. */
+  async #untilIdle(neededMs: () => number, signal: AbortSignal): Promise<number> {
+    for (;;) {
+      while (this.#holds.size > 0) await sleep(this.testbed.clock, 5, signal)
+      const pauseMs = await untilIdle(this.testbed, neededMs, signal, () => this.#holds.size > 0)
+      if (this.#holds.size === 0) return pauseMs
+    }
   }
 
   /** False if the operator has not exited since the last call. It need not be idle meanwhile, as it may write a heartbeat. */
@@ -228,9 +323,9 @@ export class Run implements RunControl, OperatorListener {
     if (!test) return settleMs
     if (this.#injector.isActive?.()) return this.testbed.settings.settleMs / 2
     if (this.#compare().length > 0) return settleMs + test.recoveryMs
-    const point = 'point' in test.plan ? test.plan.point : undefined
-    const isFaultDue = point && 'request' in point && point.change === this.changes.length && this.faultOffset === undefined
-    return this.#isRecovering || isFaultDue ? settleMs : 0
+    const points = this.#points.filter(({ change }) => change === this.changes.length)
+    if (this.faultOffset === undefined && points.some((point) => 'request' in point)) return test.dueMs
+    return this.#isRecovering || (points.length > 0 && (this.hasSeveralFaults || this.faultOffset === undefined)) ? settleMs : 0
   }
 
   #recordDifferences(): void {
@@ -243,74 +338,48 @@ export class Run implements RunControl, OperatorListener {
   }
 
   #state(): State {
-    const { observer } = this.testbed
-    const { events } = observer
-    const late = new Set(
-      events.slice(this.faultOffset ?? events.length).flatMap(({ type, object }) => (type === 'ADDED' ? object.metadata.uid : [])),
-    )
-    const deleted = events.filter(({ type, object }) => type === 'DELETED' && !late.has(object.metadata.uid))
-    return { objects: observer.objects(), deleted: deleted.map(({ object }) => object) }
+    const state = this.state()
+    return this.#outside ? { ...state, objects: [...state.objects, this.#outside.object] } : state
   }
 
   #checkInvariants(initial: readonly KubeObject[]): void {
     const monitor = createMonitor({ invariants: invariantsOf(this.testbed.settings) })
     const inOrder = initial.toSorted((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
-    for (const object of inOrder) monitor.observe({ type: 'ADDED', object, timeMs: this.#began, isInitial: true })
+    for (const object of inOrder) monitor.observe({ type: 'ADDED', object, timeMs: this.began, isInitial: true })
     // Hunt itself releases the leases of a killed operator.
-    const events = this.testbed.observer.events.filter(({ object }) => object.kind !== 'Lease')
+    const events = this.events.filter(({ object }) => object.kind !== 'Lease')
     for (const { invariant, objects, message } of [...events.flatMap((event) => monitor.observe(event)), ...monitor.finish()])
-      this.failures.push({ check: invariant, message: `${objects.join(', ')}: ${message}` })
+      this.fail(invariant, `${objects.join(', ')}: ${message}`)
   }
 
-  #record(source: TimelineEntry['source'], message: string): void {
-    if (this.signal.aborted || (source === 'operator' && this.timeline.length >= timelineEntriesMax)) return
-    this.timeline.push({ atMs: Math.round(this.testbed.clock.monotonic() - this.#began), source, message })
-  }
-
-  async *serve(request: ClientRequest, raw: ApiRequest, send: (raw: ApiRequest) => AsyncIterable<ApiFrame>): AsyncGenerator<ApiFrame> {
-    yield* request.isWrite ? await this.#write(request, () => collect(send(raw))) : send(raw)
-  }
-
-  async #write(request: ClientRequest, send: () => Promise<ApiFrame[]>): Promise<ApiFrame[]> {
-    const { observer, read } = this.testbed
-    const change = this.changes.length
-    await this.#injector.beforeWrite?.(request)
-    const offset = observer.events.length
-    const frames = await send()
-    await observer.catchUp()
-    this.signal.throwIfAborted()
-    const status = frames[0] && 'head' in frames[0] ? frames[0].head.status : 500
-    // The uid of a created object is plain text in JSON, protobuf and CBOR responses alike.
-    const body = request.name ? '' : new TextDecoder().decode(joinBytes(frames.flatMap((frame) => ('bytes' in frame ? [frame.bytes] : []))))
-    const isOwn = ({ metadata }: KubeObject): boolean => request.verb !== 'create' || !body || body.includes(metadata.uid ?? '')
-    const event = status < 300 ? observer.events.slice(offset).find((one) => concerns(request, one) && isOwn(one.object)) : undefined
-    const object = event ? objectId(event.object.metadata) : request.object
-    if (event && read(event.object)) this.writes.push({ change, request, object: stableId(event.object) })
-    if ((event && read(event.object)) || status >= 300) this.#record('operator', `${request.label}${object && ` ${object}`}: ${status}`)
-    await this.#injector.afterWrite?.(request)
-    return frames
+  serve(request: ClientRequest, raw: ApiRequest, send: Send): AsyncIterable<ApiFrame> {
+    return this.relay(this.#injector, request, raw, send)
   }
 
   onStart(): void {
     this.#lifeBegan = this.testbed.clock.monotonic()
-    this.#record('operator', 'Process started')
+    this.record('operator', 'Process started')
   }
 
   /** Exiting on an error is a valid way to recover from a fault, but a crash loop is not. */
   onExit(message: string): void {
-    this.#record('operator', `Process ${message}`)
+    this.record('operator', `Process ${message}`)
     if (this.#isReference) this.#ended.abort(new CodedError('OperatorFailed', `The operator ${message} in a run without faults`))
     this.exits++
-    if (this.#injector.isActive?.()) return
+    if (this.#injector.isActive?.() || this.#holds.size > 0) return
     this.#lifeToBeatMs = this.testbed.clock.monotonic() - this.#lifeBegan
     if (++this.#loopExits >= exitsMax) this.#ended.abort(new CodedError('OperatorFailed', `The operator is in a crash loop: it ${message}`))
   }
 
   acted(message: string): void {
-    this.faultOffset ??= this.testbed.observer.events.length
+    this.faultOffset ??= this.events.length
     this.#isRecovering = true
     this.#lifeBegan = this.testbed.clock.monotonic()
-    this.#record('fault', message)
+    this.record('fault', message)
+  }
+
+  fail(check: string, message: string): void {
+    this.failures.push({ check, message })
   }
 
   async inject(fault: object, requests: RequestSelector): Promise<() => Promise<void>> {
@@ -325,33 +394,13 @@ export class Run implements RunControl, OperatorListener {
   track(work: Promise<unknown>): void {
     this.#tracked.push(Promise.allSettled([work]))
   }
-}
 
-async function collect(frames: AsyncIterable<ApiFrame>): Promise<ApiFrame[]> {
-  const all: ApiFrame[] = []
-  for await (const frame of frames) all.push(frame)
-  return all
-}
+  hold(work: Promise<unknown>): void {
+    this.#holds.add(work)
+    this.track(work.catch((error: unknown) => this.#ended.abort(error)).finally(() => this.#holds.delete(work)))
+  }
 
-export const invariantsOf = ({ ignore }: Settings): Invariant[] => kubernetesInvariants.filter(({ name }) => !ignore.includes(name))
-
-/** An operator that retries a forbidden list never settles, and the permission is then the cause to report. */
-function referenceRunError(testbed: Testbed, code: string, message: string): CodedError {
-  const { forbidden, hasWatched } = testbed.operator
-  if (code !== 'NotSettled' || forbidden.size === 0 || hasWatched) return operatorError(testbed, code, message)
-  return operatorError(
-    testbed,
-    'NoWrites',
-    'The operator did not start watching, and some of its requests are forbidden. Check its permissions.',
-  )
-}
-
-/** Adds the evidence that usually explains the problem. */
-export function operatorError({ operator: { output, forbidden } }: Testbed, code: string, message: string): CodedError {
-  const lines = [
-    message,
-    ...(forbidden.size > 0 ? [`Forbidden requests: ${[...forbidden].join(', ')}`] : []),
-    ...(output.length > 0 ? ["The operator's last output:", ...output.slice(-20).map((line) => `  ${line}`)] : []),
-  ]
-  return new CodedError(code, lines.join('\n'))
+  hurry(): Promise<void> {
+    return this.#hurry.request()
+  }
 }

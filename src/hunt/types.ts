@@ -3,9 +3,22 @@ import type { ClusterOptions } from '../cluster/config/options.js'
 import type { ManifestSource } from '../cluster/handle/options.js'
 import type { Cluster } from '../cluster/types.js'
 
-export const writeFaults = ['crash-after', 'crash-before', 'lost-response', 'conflict'] as const
-export const huntFaults = [...writeFaults, 'stale-view', 'missed-event'] as const
+export const huntFaults = [
+  'crash-after',
+  'crash-before',
+  'lost-response',
+  'conflict',
+  'stale-view',
+  'missed-event',
+  'api-error',
+  'lagging-cache',
+  'drift',
+  'early-change',
+  'unready-pods',
+  'restart',
+] as const
 export type HuntFault = (typeof huntFaults)[number]
+export const errorCodes = [500, 503, 429] as const
 
 export type WorkloadStep = { readonly namespace?: string; readonly timeout?: string | number } & (
   | { readonly apply: ManifestSource }
@@ -54,6 +67,24 @@ export interface HuntOptions {
   readonly faults?: readonly HuntFault[]
   /** `Kind` or `Kind:field.path` to leave out of comparisons. `*` matches any text. An invariant's name turns its check off. */
   readonly ignore?: readonly string[]
+  /** `Kind`, `Kind/NAME`, or either with `:field.path`: drift that the operator need not repair. `*` matches any text. */
+  readonly allowDrift?: readonly string[]
+  /** A command that prints state outside the API. Its output and exit status are compared like an object. */
+  readonly check?: readonly string[]
+  /** A command that clears state outside the API before each run. */
+  readonly reset?: readonly string[]
+  /** Instead of each point, tests this many runs with two to four random points each. At most 10,000. */
+  readonly random?: number
+  /** Chooses the random runs. Default 1. */
+  readonly seed?: number
+  /** Reduces each finding to the fewest faults and changes. Default true. */
+  readonly shrink?: boolean
+  /** Number of clusters that test points at once, at most 16. `{job}` in `command`, `check` and `reset` is its number. Default 1. */
+  readonly jobs?: number
+  /** 'I/N': tests only the Ith of N parts of the points. */
+  readonly shard?: string
+  /** The result of an earlier hunt with the same options, or the path of its JSON. Points that passed or failed are not tested again. */
+  readonly resume?: string | HuntResult
   /** Runs only this: a finding's plan or a chaos plan, or the path of either. */
   readonly plan?: string | object
   /** No new point starts after this time. Default: no limit. */
@@ -64,16 +95,20 @@ export interface HuntOptions {
   readonly recoveryMs?: number
   /** Limit for starting, for one step and for settling. Default 60,000. */
   readonly timeoutMs?: number
+  /** Limit for resetting the cluster, and for the `reset` command. Default 60,000. */
+  readonly resetTimeoutMs?: number
   /** Default: one node, the sim runtime and one store replica. */
   readonly cluster?: Omit<ClusterOptions, 'manifests' | 'signal' | 'dataDir' | 'store'>
   readonly signal?: AbortSignal
-  /** Called before the first run. Every run starts from the state that it leaves. */
+  /** Called for each job's cluster before its first run. Every run starts from the state that it leaves. */
   readonly setup?: (cluster: Cluster) => unknown
   readonly onProgress?: (progress: HuntProgress) => void
+  /** Called with the result so far, once the points are known and after each one. It can be saved for `resume`. */
+  readonly onResult?: (result: HuntResult) => unknown
 }
 
 export interface HuntProgress {
-  readonly phase: 'learning' | 'testing' | 'confirming'
+  readonly phase: 'learning' | 'testing' | 'confirming' | 'installing' | 'shrinking'
   readonly done: number
   readonly of: number
   readonly findings: number
@@ -81,39 +116,84 @@ export interface HuntProgress {
 }
 
 /** A fault and the moment at which it happens. `change` counts the workload's changes from 1; 0 is the operator's start. */
-export type Point = WritePoint | ViewPoint
+export type Point = WritePoint | ErrorPoint | LagPoint | EarlyPoint | StalePoint | MissedPoint | DriftPoint | ChangePoint
 
-export interface WritePoint {
-  readonly fault: (typeof writeFaults)[number]
+/** One request of the operator. */
+export interface Place {
   readonly change: number
   /** Such as 'update widgets.example.com/status'. */
   readonly request: string
   /** NAMESPACE/NAME. Absent for creates and for names that vary. */
   readonly object?: string
-  /** Among the matching writes that changed an object, from 1. */
+  /** From 1. An api-error point counts all matching requests, and other points count the writes that changed an object. */
   readonly occurrence: number
 }
 
-export type ViewPoint =
+export interface WritePoint extends Place {
+  readonly fault: 'crash-after' | 'crash-before' | 'lost-response' | 'conflict'
+}
+
+export interface ErrorPoint extends Place {
+  readonly fault: 'api-error'
+  readonly code: (typeof errorCodes)[number]
+}
+
+export interface LagPoint extends Place {
+  readonly fault: 'lagging-cache'
+  /** Such as 'deployments.apps'. */
+  readonly resource: string
+}
+
+export interface EarlyPoint extends Place {
+  readonly fault: 'early-change'
+}
+
+export interface StalePoint {
+  readonly fault: 'stale-view'
+  readonly change: number
   /** Watch caches lag independently. With 'changed', only the resource types of the change are stale. */
-  | { readonly fault: 'stale-view'; readonly change: number; readonly resources: 'all' | 'changed' }
-  | { readonly fault: 'missed-event'; readonly change: number; readonly through: number }
+  readonly resources: 'all' | 'changed'
+}
+
+export interface MissedPoint {
+  readonly fault: 'missed-event'
+  readonly change: number
+  readonly through: number
+}
+
+export interface DriftPoint {
+  readonly fault: 'drift'
+  readonly change: number
+  /** Such as 'ConfigMap default/web'. */
+  readonly object: string
+  /** The field to edit. Without it, the object is deleted. */
+  readonly field?: string
+}
+
+export interface ChangePoint {
+  readonly fault: 'restart' | 'unready-pods'
+  readonly change: number
+}
 
 export interface HuntPlan {
   readonly kind: 'HuntPlan'
   readonly description: string
   readonly point: Point
+  /** Further faults in the same run. */
+  readonly morePoints?: readonly Point[]
+  /** The workload's changes to leave out, with their wait steps. The others keep their numbers. */
+  readonly omitChanges?: readonly number[]
 }
 
 export interface Difference {
   /** Such as 'ConfigMap default/web'. `*` stands for a generated name. */
   readonly object: string
-  readonly type: 'missing' | 'extra' | 'changed' | 'recreated'
+  readonly type: 'missing' | 'extra' | 'changed' | 'recreated' | 'regenerated' | 'inconsistent'
   /** Values are JSON text. An absent value means an absent field. */
   readonly fields: readonly { readonly path: string; readonly expected?: string; readonly actual?: string }[]
 }
 
-/** A violated invariant, or 'WorkloadFailed', 'OperatorFailed', 'NotSettled' or 'PlanFailed'. */
+/** A violated invariant, or 'WorkloadFailed', 'OperatorFailed', 'NotSettled', 'PlanFailed', 'Duplicates', or a check of `explore`. */
 export interface Failure {
   readonly check: string
   readonly message: string
@@ -125,22 +205,34 @@ export interface TimelineEntry {
   readonly message: string
 }
 
-export interface Finding {
-  readonly fault: HuntFault | 'plan'
-  readonly description: string
+export interface Evidence {
   readonly differences: readonly Difference[]
   readonly failures: readonly Failure[]
   readonly timeline: readonly TimelineEntry[]
   /** The operator's last lines of output. */
   readonly output: readonly string[]
+}
+
+/** 'plan' is a chaos plan, and 'random' a run with several faults. */
+export type PointKind = HuntFault | 'plan' | 'random' | 'explore'
+
+export interface Finding extends Evidence {
+  readonly fault: PointKind
+  readonly description: string
+  /** The points that show these symptoms share the finding. */
+  readonly symptoms?: readonly string[]
+  /** Whether hunt has tried to leave faults and changes out of the plan. */
+  readonly isShrunk?: boolean
   /** Pass it as the `plan` option to reproduce the finding. */
   readonly plan: object
 }
 
 export interface PointResult {
-  readonly fault: HuntFault | 'plan'
+  /** The same point has the same id in every hunt. */
+  readonly id?: string
+  readonly fault: PointKind
   readonly description: string
-  /** unconfirmed: a failure did not repeat, or load may explain it. not-reached: the fault never acted. skipped: the budget ran out. */
+  /** unconfirmed: a failure did not repeat, or load may explain it. not-reached: the fault never acted. skipped: it was not tested. */
   readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'not-reached' | 'skipped'
   /** The finding's number, from 1. Points with the same symptoms share one. */
   readonly finding?: number
@@ -151,7 +243,10 @@ export interface PointResult {
 export interface HuntResult {
   /** 'passed' means that every point passed. */
   readonly verdict: 'passed' | 'failed' | 'inconclusive'
+  /** Empty for an operator in pods. */
   readonly command: readonly string[]
+  /** The chart or Deployment of an operator in pods. */
+  readonly deployed?: string
   readonly findings: readonly Finding[]
   readonly points: readonly PointResult[]
   /** Fields and objects that differed between fault-free runs. */
@@ -160,6 +255,8 @@ export interface HuntResult {
   readonly checked: readonly string[]
   /** Limits of this result. */
   readonly notes: readonly string[]
+  /** Identifies the options that must be the same to resume this hunt. */
+  readonly fingerprint?: string
   readonly durationMs: number
   readonly pointsPerMinute: number
 }

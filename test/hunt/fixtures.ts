@@ -1,9 +1,10 @@
-/** The Widget operator in two languages, its planted bugs and its workload. */
+/** The Widget operator in two languages, an operator with caches and owned objects, their planted bugs and their workloads. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buildSync } from 'esbuild'
+import { hunt } from '../../src/entry/hunt.js'
 
 export const operators = join(import.meta.dirname, '../../../test/hunt/operators')
 /** The interpreter itself. `python3` can be a version manager's script, which costs as much as the operator on every start. */
@@ -25,7 +26,9 @@ export function nodeOperator(): string[] {
 
 export const widget = { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'demo' } }
 export const workload = [{ apply: widget }, { wait: 'widget/demo', for: 'Ready' }, { delete: 'widget/demo' }, { apply: widget }]
-export const base = { manifests: join(operators, 'crd.yaml'), workload, settleMs: 160, recoveryMs: 300 }
+export const base = { manifests: join(operators, 'crd.yaml'), workload, settleMs: 160, recoveryMs: 300, shrink: false }
+/** The Widget operators watch only Widgets, so they are right only under these. */
+export const widgetFaults = ['crash-after', 'crash-before', 'lost-response', 'conflict', 'stale-view', 'missed-event']
 
 /** `steps` is how much of the workload the bug needs. */
 export const plantedBugs = [
@@ -35,3 +38,14 @@ export const plantedBugs = [
   { bug: 'trusted-cache', fault: 'stale-view', steps: 4, object: 'ConfigMap default/demo', type: 'recreated' },
   { bug: 'edge-triggered', fault: 'missed-event', steps: 3, object: 'ConfigMap default/demo', type: 'extra' },
 ]
+
+export const app = (bug?: string) => [interpreter, '-S', join(operators, 'app.py'), ...(bug ? [bug] : [])]
+export const createApp = (spec = {}) => ({ apply: { ...widget, spec: { color: 'red', ...spec } } })
+export const repaint = { patch: 'widget/demo', merge: { spec: { color: 'blue' } } }
+
+/** Stops the hunt at its first finding. */
+export async function huntUntilFinding(options) {
+  const stop = new AbortController()
+  const onResult = ({ findings }) => findings.length > 0 && stop.abort()
+  return hunt({ ...base, ...options, signal: stop.signal, onResult }).catch((error) => error.details?.result ?? Promise.reject(error))
+}

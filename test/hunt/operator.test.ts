@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import t from 'tap'
 import { hunt, textReport } from '../../src/entry/hunt.js'
 import { until } from '../support/cluster.js'
-import { base, needsPython, python, widget } from './fixtures.js'
+import { base, needsPython, python, widget, widgetFaults } from './fixtures.js'
 
 t.setTimeout(1_200_000)
 const small = { ...base, command: python, workload: [{ apply: widget }] }
@@ -28,7 +28,7 @@ for (const [title, options, code, message] of [
   t.test(`an operator that ${title} is an error`, { ...needsPython }, (t) => t.rejects(hunt({ ...small, ...options }), { code, message }))
 
 t.test('a hunt that runs out of time does not pass', { ...needsPython }, async (t) => {
-  const result = await hunt({ ...small, budgetMs: 1 })
+  const result = await hunt({ ...small, faults: widgetFaults, budgetMs: 1 })
   t.match(textReport(result), /12 of 12 points untested.*inconclusive/s)
 })
 

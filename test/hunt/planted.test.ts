@@ -1,8 +1,7 @@
 /** TROUPE_HUNT_RUNS=20 repeats the hunts of the correct operators. */
 import t from 'tap'
 import { hunt, textReport } from '../../src/entry/hunt.js'
-import { huntFaults } from '../../src/hunt/types.js'
-import { base, needsPython, nodeOperator, plantedBugs, python, workload } from './fixtures.js'
+import { base, needsPython, nodeOperator, plantedBugs, python, widgetFaults, workload } from './fixtures.js'
 
 const runs = Number(process.env.TROUPE_HUNT_RUNS ?? 1)
 t.setTimeout(runs * 1_200_000)
@@ -20,9 +19,9 @@ for (const [language, command, options] of [
 
   for (let run = 1; run <= runs; run++)
     t.test(`${language}: the correct operator passes (run ${run})`, { ...options }, async (t) => {
-      const result = await hunt({ ...base, command })
+      const result = await hunt({ ...base, command, faults: widgetFaults })
       t.equal(result.verdict, 'passed', textReport(result))
-      t.same(new Set(result.points.filter(({ outcome }) => outcome === 'passed').map(({ fault }) => fault)), new Set(huntFaults))
+      t.same(new Set(result.points.filter(({ outcome }) => outcome === 'passed').map(({ fault }) => fault)), new Set(widgetFaults))
       t.ok(result.varying.includes('Secret default/*: data.password'))
     })
 }

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import t from 'tap'
 import { hunt, textReport } from '../../src/entry/hunt.js'
-import { decide } from '../../src/hunt/verdict.js'
+import { decide } from '../../src/hunt/search/verdict.js'
 import { interpreter, needsPython, operators } from './fixtures.js'
 
 t.setTimeout(1_200_000)

@@ -5,102 +5,58 @@ import { constants as os } from 'node:os'
 import { dirname, join } from 'node:path'
 import { toYaml } from '../../api/codec/yaml-text.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { type HuntOptions, type HuntProgress, type HuntResult, htmlReport, hunt, textReport } from '../../entry/hunt.js'
-import type { Cluster, RuntimePreference } from '../../index.js'
+import { type HuntProgress, type HuntResult, htmlReport, hunt, junitReport, textReport } from '../../entry/hunt.js'
+import type { Cluster } from '../../index.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
+import { type HuntFlags, optionsOf } from '../hunt-options.js'
 import { print } from '../output.js'
 import { progressBar } from '../progress.js'
 import { commandSocket, find, register, unregister } from '../registry.js'
 import { serveCommands } from '../socket/server.js'
 
-export interface HuntFlags extends Pick<HuntOptions, 'manifests' | 'serviceAccount' | 'faults' | 'ignore' | 'plan'> {
-  readonly workload?: string
-  readonly workloadCommand?: string
-  readonly budget?: number
-  readonly settle?: number
-  readonly recovery?: number
-  readonly timeout?: number
-  readonly out: string
-  readonly report?: string
-  readonly name?: string
-  readonly nodes: number
-  readonly runtime: RuntimePreference
-  readonly json?: boolean
-  readonly quiet?: boolean
-}
-
 const exitCodeByVerdict = { passed: exitCodes.ok, failed: exitCodes.violated, inconclusive: exitCodes.inconclusive }
 const barWidth = 20
 
 export async function runHunt(flags: HuntFlags, command: readonly string[]): Promise<number> {
-  const options = optionsOf(flags, command, await freeName(flags.name))
-  const { out, report = join(out, flags.plan ? 'replay.html' : 'report.html'), quiet, json = false } = flags
-  for (const folder of [out, dirname(report)])
+  const { out, report = join(out, flags.plan ? 'replay.html' : 'report.html'), junit, quiet, json = false } = flags
+  const resultFile = join(out, 'result.json')
+  const options = optionsOf(flags, command, await freeName(flags.name), resultFile)
+  for (const folder of [out, dirname(report), ...(junit ? [dirname(junit)] : [])])
     await writing(
       folder,
       mkdir(folder, { recursive: true }).then(() => access(folder, constants.W_OK)),
     )
   const stopped = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort(128 + os.signals[signal]))
-  let unpublish = async (): Promise<void> => {}
+  const published: (() => Promise<void>)[] = []
   const setup = async (cluster: Cluster): Promise<void> => {
-    unpublish = await publish(cluster, () => stopped.abort(exitCodes.inconclusive))
+    published.push(await publish(cluster, () => stopped.abort(exitCodes.inconclusive)))
   }
-  let result: HuntResult
+  // A replay must not overwrite the files of the hunt that it came from.
+  const onResult = async (result: HuntResult): Promise<void> => (flags.plan ? undefined : writeText(resultFile, JSON.stringify(result)))
+  let result: HuntResult | undefined
   try {
-    result = await hunt({ ...options, setup, signal: stopped.signal, ...(!quiet && { onProgress: showProgress }) })
+    result = await hunt({ ...options, setup, onResult, signal: stopped.signal, ...(!quiet && { onProgress: showProgress }) })
   } catch (error) {
-    if (stopped.signal.aborted) return stopped.signal.reason
-    throw error
+    if (!stopped.signal.aborted) throw error
+    result = Object(error).details?.result
   } finally {
     if (process.stderr.isTTY && !quiet) process.stderr.write('\r\x1b[2K')
-    await unpublish()
+    for (const unpublish of published) await unpublish()
   }
+  if (!result) return stopped.signal.reason
   print(result, json, textReport)
-  // A replay must not overwrite the plan files of the hunt that it came from.
+  await onResult(result)
   for (const [i, { plan }] of flags.plan ? [] : result.findings.entries()) {
     const file = join(out, `finding-${i + 1}.yaml`)
     await writeText(file, toYaml(plan))
     process.stderr.write(`Reproduce finding ${i + 1} with --plan ${file}\n`)
   }
   await writeText(report, htmlReport(result))
+  if (junit) await writeText(junit, junitReport(result))
   if (!quiet) process.stderr.write(`Report: ${report}\n`)
-  return exitCodeByVerdict[result.verdict]
-}
-
-function optionsOf(flags: HuntFlags, command: readonly string[], name: string): HuntOptions {
-  const { manifests, serviceAccount, faults, ignore, plan, nodes, runtime, workloadCommand } = flags
-  const { chart, values, set, namespace, deployment, inCluster, replicas, sample, explore, image, field, installTimeout } = flags as any
-  const more = {
-    chart,
-    values,
-    set,
-    namespace,
-    deployment,
-    inCluster,
-    replicas,
-    sample,
-    explore,
-    images: image,
-    fields: field,
-    installTimeoutMs: installTimeout,
-  }
-  const workload = workloadCommand ? { command: ['/bin/sh', '-c', workloadCommand] } : flags.workload
-  if (!workload && !sample) throw new CodedError('InvalidOption', 'Cannot start the hunt: --workload or --workload-command is required')
-  const times = { budgetMs: flags.budget, settleMs: flags.settle, recoveryMs: flags.recovery, timeoutMs: flags.timeout }
-  return {
-    ...more,
-    command: command.length > 0 ? command : undefined,
-    workload,
-    manifests,
-    serviceAccount,
-    faults,
-    ignore,
-    plan,
-    ...times,
-    cluster: { name, nodes, ...(runtime && { runtime }) },
-  } as HuntOptions
+  return stopped.signal.aborted ? stopped.signal.reason : exitCodeByVerdict[result.verdict]
 }
 
 async function freeName(name: string | undefined): Promise<string> {

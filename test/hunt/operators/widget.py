@@ -9,6 +9,7 @@ import time
 from datetime import datetime
 
 BUG = sys.argv[1] if len(sys.argv) > 1 else None
+LISTING = os.environ.get("LISTING", "cached")
 WIDGETS = "/apis/example.com/v1/namespaces/default/widgets"
 SECRETS = "/api/v1/namespaces/default/secrets"
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
@@ -71,8 +72,22 @@ def sync(name):
         call("DELETE", f"{CONFIG_MAPS}/{name}")
 
 
+def watch(query):
+    watches.request("GET", f"{WIDGETS}?watch=1&{query}", None, headers)
+    return map(json.loads, watches.getresponse())
+
+
+def stream_list():
+    events, items = watch("sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true"), []
+    for event in events:
+        if event["type"] == "BOOKMARK":
+            return {"items": items}, events
+        items.append(event["object"])
+    raise OSError("the watch ended early")
+
+
 def list_and_watch():
-    cached = call("GET", WIDGETS + "?resourceVersion=0")
+    cached, events = stream_list() if LISTING == "streamed" else (call("GET", WIDGETS + {"cached": "?resourceVersion=0", "consistent": ""}[LISTING]), None)
     names = {widget["metadata"]["name"] for widget in cached["items"]}
     orphans = {one["metadata"]["name"] for one in call("GET", CONFIG_MAPS + "?labelSelector=widget")["items"]} - names
     for name in orphans:
@@ -82,11 +97,11 @@ def list_and_watch():
             sync(name)
     for name in names:
         sync(name)
-    watches.request("GET", f"{WIDGETS}?watch=1&resourceVersion={cached['metadata']['resourceVersion']}", None, headers)
-    for event in map(json.loads, watches.getresponse()):
+    for event in events or watch(f"resourceVersion={cached['metadata']['resourceVersion']}"):
         if event["type"] == "ERROR":
             return
-        sync(event["object"]["metadata"]["name"])
+        if event["type"] != "BOOKMARK":
+            sync(event["object"]["metadata"]["name"])
 
 
 while True:

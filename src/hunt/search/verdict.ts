@@ -1,21 +1,25 @@
 /** Decides a hunt's verdict, and says what it rests on. */
-import { invariantsOf } from './run.js'
-import type { Testbed } from './testbed.js'
-import type { HuntResult, PointResult } from './types.js'
+import { invariantsOf } from '../run.js'
+import type { Testbed } from '../testbed.js'
+import type { HuntResult, PointResult } from '../types.js'
 
 /** A hunt passes only if every point did. `unchecked` describes what fails even without faults. */
 export function decide(
   points: readonly PointResult[],
   unchecked: readonly string[],
+  { isShardEmpty = false, isOutOfTime = true } = {},
 ): { readonly verdict: HuntResult['verdict']; readonly reasons: readonly string[] } {
   const some = (outcome: PointResult['outcome'], describe: (share: string) => string): string[] => {
     const count = points.filter((point) => point.outcome === outcome).length
     return count > 0 ? [describe(`${count} of ${points.length} points`)] : []
   }
   const reasons = [
-    ...(points.length === 0 ? ['None of the chosen faults applies to this operator.'] : []),
-    ...some('skipped', (share) => `The time budget ran out with ${share} untested.`),
-    ...some('not-reached', (share) => `The fault never acted at ${share}.`),
+    ...(points.length === 0 && !isShardEmpty ? ['None of the chosen faults applies to this operator.'] : []),
+    ...some(
+      'skipped',
+      (share) => `${isOutOfTime ? 'The time budget ran out' : 'The hunt stopped'} with ${share} untested. Continue with --resume.`,
+    ),
+    ...some('not-reached', (share) => `The fault never acted, or the run could not be made or checked, at ${share}.`),
     ...some('unconfirmed', (share) => `A failure was not confirmed at ${share}. If the operator only recovers slowly, raise --recovery.`),
     ...unchecked,
   ]
@@ -28,13 +32,14 @@ export function describeChecks({ settings, workload, cluster }: Testbed, kinds: 
   const when = 'steps' in workload ? 'before each change and at the end' : 'before and after the workload command'
   const changed = kinds.length > 0 ? ` (the workload changed ${kinds.join(', ')})` : ''
   const omitted = [
-    'anything outside the API',
+    settings.check ? 'what is outside the API and not printed by the check command' : 'anything outside the API',
+    ...(settings.allowDrift.length > 0 ? [`the allowed drift (${settings.allowDrift.join(', ')})`] : []),
     ...(cluster.runtime.name === 'sim' ? ['the programs in pods, which are simulated'] : []),
     ...(varying > 0 ? [`${varying} ${varying === 1 ? 'value that varies' : 'values that vary'} without faults`] : []),
     ...(settings.ignore.length > 0 ? [`what is ignored (${settings.ignore.join(', ')})`] : []),
   ]
   return [
-    `Checked: API objects against runs without faults, ${when}${changed}; ${invariantsOf(settings).length} invariants; crash loops.`,
+    `Checked: API objects${settings.check ? ' and the check command' : ''} against runs without faults, ${when}${changed}; ${invariantsOf(settings).length} invariants; crash loops.`,
     `Not checked: ${omitted.join('; ')}.`,
   ]
 }

@@ -1,0 +1,72 @@
+/** The kinds of fault, the order in which their points are tested, and the injector of a plan. */
+import type { Plan } from '../../chaos/plan/plan.js'
+import { byVariety } from '../../sim/directed/variety.js'
+import type { HuntFault, HuntPlan, Point } from '../types.js'
+import { apiError } from './api-error.js'
+import { chaosPlan } from './chaos-plan.js'
+import { drift } from './drift.js'
+import type { Candidate, Fault, Injector, Learned, RunControl } from './fault.js'
+import { laggingCache } from './lagging-cache.js'
+import { missedEvent } from './missed-event.js'
+import { staleView } from './stale-view.js'
+import { earlyChange, restart, unreadyPods } from './timing.js'
+import { writeFault } from './writes.js'
+
+export const faults: Readonly<Record<HuntFault, Fault<Point>>> = {
+  'crash-after': writeFault('crash-after'),
+  'crash-before': writeFault('crash-before'),
+  'lost-response': writeFault('lost-response'),
+  conflict: writeFault('conflict'),
+  'stale-view': staleView,
+  'missed-event': missedEvent,
+  'api-error': apiError,
+  'lagging-cache': laggingCache,
+  drift,
+  'early-change': earlyChange,
+  'unready-pods': unreadyPods,
+  restart,
+}
+
+export const pointsOf = (plan: HuntPlan): Point[] => [plan.point, ...(plan.morePoints ?? [])]
+
+/**
+ * The most varied come first, so that a short budget covers every fault and every kind of request. What the operator does at its start
+ * comes last, because that is mostly a framework's bookkeeping.
+ */
+export function candidatesOf(names: readonly HuntFault[], learned: Learned): Candidate[] {
+  const all = [...new Set(names)].flatMap((name) => faults[name].points(learned))
+  const kindOf = (point: Point): string => ('request' in point ? point.request : 'object' in point ? point.object : String(point.change))
+  const ordered = (some: readonly Candidate[]): Candidate[] =>
+    byVariety(some.map((one) => ({ one, pattern: one.point.fault, actor: '', kind: `${one.point.fault} ${kindOf(one.point)}` }))).map(
+      ({ one }) => one,
+    )
+  return [all.filter(({ point }) => point.change > 0), all.filter(({ point }) => point.change === 0)].flatMap(ordered)
+}
+
+export function createInjector(plan: HuntPlan | Plan, run: RunControl): Injector {
+  return 'point' in plan ? combine(pointsOf(plan).map((point) => faults[point.fault].inject(point, run))) : chaosPlan(plan, run)
+}
+
+function combine(injectors: readonly Injector[]): Required<Injector> {
+  const first = <T>(call: (injector: Injector) => T | undefined): T | undefined =>
+    injectors.reduce<T | undefined>((found, injector) => found ?? call(injector), undefined)
+  async function inTurn<T>(call: (injector: Injector) => Promise<T> | T): Promise<void> {
+    for (const injector of injectors) await call(injector)
+  }
+  return {
+    respond: (request) => first((one) => one.respond?.(request)),
+    rewrite: (request, raw) => first((one) => one.rewrite?.(request, raw)),
+    beforeWrite: (request) => inTurn((one) => one.beforeWrite?.(request)),
+    afterWrite: (request) => inTurn((one) => one.afterWrite?.(request)),
+    afterStart: () => void injectors.map((one) => one.afterStart?.()),
+    beforeChange: () => inTurn((one) => one.beforeChange?.()),
+    afterStep: () => void injectors.map((one) => one.afterStep?.()),
+    afterChange: () => inTurn((one) => one.afterChange?.()),
+    async atRest() {
+      for (const one of injectors) if (await one.atRest?.()) return true
+      return false
+    },
+    afterWorkload: () => inTurn((one) => one.afterWorkload?.()),
+    isActive: () => injectors.some((one) => one.isActive?.()),
+  }
+}

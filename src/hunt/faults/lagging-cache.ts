@@ -1,0 +1,79 @@
+/** The watch of one resource stalls just before a write, while the other watches run. Then it delivers everything in order. */
+import { isOfResource } from '../observer.js'
+import { eventsOf, type Recording, survivorsOf, type Write } from '../recording.js'
+import type { ClientRequest } from '../requests.js'
+import type { LagPoint } from '../types.js'
+import { type Candidate, type Fault, type Injector, isText, type Learned, type RunControl, untilStaleWorkIsDone } from './fault.js'
+import { beforeWriteAt, commonWrites, type Placed, placeFields } from './places.js'
+
+export const laggingCache: Fault<LagPoint> = { fields: { ...placeFields, resource: isText }, points, inject }
+
+/** One watch for each watched resource. */
+function watchesOf({ requests }: Recording): ClientRequest[] {
+  const watches = requests.map(({ request }) => request).filter(({ verb }) => verb === 'watch')
+  return [...new Map(watches.map((request) => [request.qualified, request])).values()]
+}
+
+/** A cache stalls at the first write of each kind to its own resource, or else at the first write of a change that affects it. */
+function points({ runs, note }: Learned): Candidate<LagPoint>[] {
+  const watches = watchesOf(runs[0])
+  if (watches.length === 0) note('No lagging-cache points: the operator opened no watch.')
+  const writes = commonWrites(runs)
+  return runs[0].changes.flatMap((_, i) => {
+    const inChange = writes.filter(({ place }) => place.change === i + 1)
+    const firsts = inChange.filter((one) => one === inChange.find(({ place }) => place.request === one.place.request))
+    const events = eventsOf(runs[0], i + 1)
+    const placesFor = (watch: ClientRequest): Placed<Write>[] => {
+      const own = firsts.filter(({ exchange }) => exchange.request.qualified === watch.qualified)
+      return own.length > 0 || !events.some((event) => isOfResource(watch, event)) ? own : firsts.slice(0, 1)
+    }
+    return watches.flatMap((watch) =>
+      placesFor(watch).map(
+        ({ place, text }): Candidate<LagPoint> => ({
+          description: `The cache of ${watch.qualified} lags from ${text}`,
+          point: { fault: 'lagging-cache', ...place, resource: watch.qualified },
+        }),
+      ),
+    )
+  })
+}
+
+function inject(point: LagPoint, run: RunControl): Injector {
+  async function lag(heal: () => Promise<void>): Promise<void> {
+    await untilStaleWorkIsDone(run, run.settleMs / 2)
+    await triggerOtherWatches(point, run)
+    await untilStaleWorkIsDone(run, run.settleMs)
+    // After a crash or a lost response, an operator cannot know what it created. It may then remove a duplicate later.
+    if (!run.hasSeveralFaults) checkDuplicates(point.change, run)
+    await heal()
+    run.acted(`The cache of ${point.resource} caught up`)
+  }
+  return beforeWriteAt(point, run, async () => {
+    const heal = await run.inject({ type: 'view-frozen' }, { verb: ['read'], resource: [point.resource] })
+    run.acted(`The watch of ${point.resource} stopped delivering events`)
+    run.hold(lag(heal))
+  })
+}
+
+/** A lagging cache does harm only if the operator reconciles again, which in a real cluster any event or resync causes. */
+async function triggerOtherWatches({ change, resource }: LagPoint, run: RunControl): Promise<void> {
+  const { observer, read } = run.testbed
+  const others = watchesOf(run).filter(({ qualified }) => qualified !== resource)
+  const names = run.changes[change - 1]?.names ?? []
+  const written = new Set(run.writes.map(({ event }) => event.key))
+  for (const event of survivorsOf(run.events)) {
+    const isInvolved = written.has(event.key) || names.includes(event.object.metadata.name)
+    if (isInvolved && read(event.object) && others.some((watch) => isOfResource(watch, event))) await observer.touchKey(event.key)
+  }
+}
+
+/** The operator may delete duplicates once it sees them, so the end state can be right. */
+function checkDuplicates(change: number, run: RunControl): void {
+  const created = ({ writes }: Recording): Write[] => writes.filter((write) => write.change === change && write.event.type === 'ADDED')
+  const count = (recording: Recording, kind: string): number =>
+    new Set(created(recording).flatMap(({ event }) => (event.object.kind === kind ? [event.key] : []))).size
+  for (const kind of new Set(created(run).map(({ event }) => event.object.kind))) {
+    const [actual, expected] = [count(run, kind), Math.max(...run.references.map((reference) => count(reference, kind)))]
+    if (actual > expected) run.fail('Duplicates', `The operator created ${actual} objects of kind ${kind} instead of ${expected}`)
+  }
+}

@@ -1,0 +1,74 @@
+/** Places in the operator's sequence of requests: which ones all fault-free runs reach, and when a run has reached one. */
+import type { Exchange, Recording, Write } from '../recording.js'
+import type { ClientRequest } from '../requests.js'
+import type { Place } from '../types.js'
+import { isAtLeast, isText, type Learned, type RunControl } from './fault.js'
+
+export const placeFields = {
+  change: isAtLeast(0),
+  request: isText,
+  object: (value: unknown = ''): boolean => isText(value),
+  occurrence: isAtLeast(1),
+}
+
+export function selects(place: Omit<Place, 'occurrence'>, { change, request }: Exchange): boolean {
+  return place.change === change && place.request === request.label && (place.object ?? request.object) === request.object
+}
+
+export interface Placed<E extends Exchange> {
+  readonly place: Place
+  /** From the first run. */
+  readonly exchange: E
+  /** Such as '"create secrets default/a" (change 1)'. */
+  readonly text: string
+}
+
+/** Leaves out what only some runs did. `object` is the name to show. */
+export function commonPlaces<E extends Exchange>(
+  runs: Learned['runs'],
+  listOf: (run: Recording) => readonly E[],
+  objectOf: (exchange: E) => string,
+): Placed<E>[] {
+  const lists = runs.map(listOf)
+  const names = lists.map((list) => new Set(list.map(({ request }) => request.object)))
+  const seen: E[] = []
+  return listOf(runs[0]).flatMap((exchange) => {
+    const { change, request } = exchange
+    const isStable = request.object && names.every((some) => some.has(request.object))
+    const selector = { change, request: request.label, ...(isStable ? { object: request.object } : {}) }
+    const countIn = (some: readonly E[]): number => some.filter((one) => selects(selector, one)).length
+    seen.push(exchange)
+    const occurrence = countIn(seen)
+    if (lists.some((list) => countIn(list) < occurrence)) return []
+    const object = objectOf(exchange)
+    const isAmbiguous = occurrence > 1 && (isStable || !object)
+    const when = `${change === 0 ? 'at start' : `change ${change}`}${isAmbiguous ? `, occurrence ${occurrence}` : ''}`
+    return [{ place: { ...selector, occurrence }, exchange, text: `"${`${request.label} ${object}`.trim()}" (${when})` }]
+  })
+}
+
+export const commonWrites = (runs: Learned['runs']): Placed<Write>[] =>
+  commonPlaces(
+    runs,
+    ({ writes }) => writes,
+    ({ object }) => object,
+  )
+
+/** Hooks that call `reached` once, before the write at this place is sent. */
+export function beforeWriteAt(
+  place: Place,
+  run: RunControl,
+  reached: (request: ClientRequest) => Promise<void>,
+): { beforeWrite(request: ClientRequest): Promise<void>; afterWrite(request: ClientRequest): Promise<void> } {
+  const inFlight = new Set<ClientRequest>()
+  let isReached = false
+  return {
+    async beforeWrite(request) {
+      if (isReached || !selects(place, { change: run.changes.length, request })) return
+      if (run.writes.filter((write) => selects(place, write)).length + inFlight.add(request).size < place.occurrence) return
+      isReached = true
+      await reached(request)
+    },
+    afterWrite: async (request) => void inFlight.delete(request),
+  }
+}

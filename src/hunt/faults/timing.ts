@@ -1,0 +1,94 @@
+/** Faults of timing alone: a restart at rest, a change that arrives while the operator is busy, and pods that are slow to start. */
+import { eventsOf, type Recording } from '../recording.js'
+import type { ChangePoint, EarlyPoint } from '../types.js'
+import { describeChange, type Fault, isAtLeast, type Learned, untilStaleWorkIsDone } from './fault.js'
+import { beforeWriteAt, commonWrites, placeFields } from './places.js'
+
+export const restart: Fault<ChangePoint> = {
+  fields: { change: isAtLeast(1) },
+  points: ({ runs: [run] }) =>
+    run.changes.map((_, i) => ({ description: `Restart after ${describeChange(run, i + 1)}`, point: { fault: 'restart', change: i + 1 } })),
+  inject(point, run) {
+    let isDone = false
+    return {
+      async atRest() {
+        if (isDone || run.changes.length !== point.change) return false
+        isDone = true
+        run.acted('Killed the operator while it was idle')
+        await run.testbed.operator.crash('killed while idle')
+        return true
+      },
+    }
+  },
+}
+
+/** The next change must concern only objects that this one leaves in place. Any other may depend on the operator's work. */
+function canHurryAfter(run: Recording, change: number): boolean {
+  const [names = [], next = []] = [run.changes[change - 1]?.names, run.changes[change]?.names]
+  const isDeleted = eventsOf(run, change).some(({ type, object }) => type === 'DELETED' && isChanged(object.metadata.name, object.kind))
+  function isChanged(name: string, kind: string): boolean {
+    return names.includes(name) && eventsOf(run, change).find(({ object }) => object.metadata.name === name)?.object.kind === kind
+  }
+  const written = new Set(run.writes.filter(({ event }) => event.type === 'ADDED').map(({ event }) => event.key))
+  const target = eventsOf(run, change + 1).find(({ object }) => next.includes(object.metadata.name))
+  return !isDeleted && target !== undefined && !written.has(target.key) && next.every((name) => names.includes(name))
+}
+
+function hasSteps({ testbed, note }: Learned, fault: string): boolean {
+  if ('command' in testbed.workload) note(`No ${fault} points: they need a workload of steps.`)
+  return 'steps' in testbed.workload
+}
+
+export const earlyChange: Fault<EarlyPoint> = {
+  fields: { ...placeFields, change: isAtLeast(1) },
+  points: (learned) =>
+    (hasSteps(learned, 'early-change') ? commonWrites(learned.runs) : [])
+      .filter(({ place }) => canHurryAfter(learned.runs[0], place.change))
+      .map(({ place, text }) => ({
+        description: `Change ${place.change + 1} arrives before ${text}`,
+        point: { fault: 'early-change', ...place },
+      })),
+  inject: (point, run) =>
+    beforeWriteAt(point, run, async ({ label }) => {
+      if (!('steps' in run.testbed.workload)) return
+      run.acted(`Held "${label}" until the next change was made`)
+      await run.hurry()
+    }),
+}
+
+/** The scheduler does not see new pods, so they stay pending on every runtime. */
+export const unreadyPods: Fault<ChangePoint> = {
+  fields: { change: isAtLeast(1) },
+  points(learned) {
+    const { runs } = learned
+    const addsPods = (change: number): boolean =>
+      runs.every((run) => eventsOf(run, change).some(({ type, object }) => type === 'ADDED' && object.kind === 'Pod'))
+    const changes = runs[0].changes.map((_, i) => i + 1).filter(addsPods)
+    return (changes.length > 0 && hasSteps(learned, 'unready-pods') ? changes : []).map((change) => ({
+      description: `Pods of ${describeChange(runs[0], change)} are pending${canHurryAfter(runs[0], change) ? ' until after the next change' : ' at first'}`,
+      point: { fault: 'unready-pods', change },
+    }))
+  },
+  inject({ change }, run) {
+    let heal: (() => Promise<void>) | undefined
+    async function keepPending(): Promise<void> {
+      await untilStaleWorkIsDone(run, run.settleMs)
+      if (run.references.every((reference) => canHurryAfter(reference, change))) {
+        await run.hurry()
+        await untilStaleWorkIsDone(run, run.settleMs)
+      }
+      await heal?.()
+      run.acted('Pods are scheduled again')
+    }
+    return {
+      async beforeChange() {
+        if (run.changes.length + 1 !== change || !('steps' in run.testbed.workload)) return
+        heal = await run.inject({ type: 'view-frozen' }, { actor: ['scheduler'], verb: ['watch'], resource: ['pods'] })
+        run.acted('New pods stay pending')
+      },
+      afterStep() {
+        if (heal && run.changes.length === change) run.hold(keepPending())
+      },
+    }
+  },
+}

@@ -1,0 +1,78 @@
+/** State outside the API: the `reset` command clears it, and the result of the `check` command is compared like an object. */
+import type { KubeObject } from '../api/meta/object.js'
+import { CodedError } from '../base/errors.js'
+import { formatDuration } from '../chaos/plan/duration.js'
+import type { Testbed } from './testbed.js'
+import type { Difference } from './types.js'
+
+const checkKind = 'Check'
+export const isOfCheck = ({ object }: Pick<Difference, 'object'>): boolean => object === `${checkKind} command`
+const linesMax = 1_000
+
+interface Outcome {
+  readonly ok: boolean
+  /** Such as 'exited with code 1'. */
+  readonly message: string
+  readonly lines: readonly string[]
+}
+
+async function runCommand(
+  { launcher, cluster, clock }: Testbed,
+  command: readonly string[],
+  limitMs: number,
+  signal: AbortSignal,
+): Promise<Outcome | undefined> {
+  const lines: string[] = []
+  const onOutput = (some: readonly string[]): void => void lines.push(...some.slice(0, linesMax + 1 - lines.length))
+  signal.throwIfAborted()
+  const child = launcher.startProcess(command, { env: { KUBECONFIG: cluster.kubeconfigPath }, onOutput })
+  let isLate = false
+  const timer = clock.after(limitMs, () => {
+    isLate = true
+    child.kill()
+  })
+  signal.addEventListener('abort', child.kill)
+  const exit = await child.exit
+  signal.removeEventListener('abort', child.kill)
+  timer.cancel()
+  signal.throwIfAborted()
+  return isLate ? undefined : { ...exit, lines }
+}
+
+const withOutput = (message: string, lines: readonly string[]): string => [message, ...lines.slice(-20)].join('\n  ')
+
+export async function resetOutsideState(testbed: Testbed, signal: AbortSignal): Promise<void> {
+  const { reset, resetTimeoutMs } = testbed.settings
+  if (!reset) return
+  const outcome = await runCommand(testbed, reset, resetTimeoutMs, signal)
+  if (!outcome) throw new Error(`The reset command did not finish within ${formatDuration(resetTimeoutMs)}`)
+  if (!outcome.ok) throw new Error(withOutput(`The reset command ${outcome.message}`, outcome.lines))
+}
+
+export interface OutsideState {
+  readonly object: KubeObject
+  /** Set if the command did not exit with 0. */
+  readonly problem: string | undefined
+}
+
+/** Throws 'CheckFailed' if the command gave no usable result. */
+export async function readOutsideState(testbed: Testbed, command: readonly string[], signal: AbortSignal): Promise<OutsideState> {
+  const { timeoutMs } = testbed.settings
+  const outcome = await runCommand(testbed, command, timeoutMs, signal)
+  if (!outcome) throw new CodedError('CheckFailed', `The check command did not finish within ${formatDuration(timeoutMs)} (--timeout)`)
+  const { ok, message, lines } = outcome
+  if (lines.length > linesMax) throw new CodedError('CheckFailed', `The check command printed more than ${linesMax} lines`)
+  const object = { apiVersion: 'hunt.troupe.dev/v1', kind: checkKind, metadata: { name: 'command' }, exit: message, ...parsed(lines) }
+  return { object, problem: ok ? undefined : withOutput(`The check command ${message}`, lines) }
+}
+
+/** The items themselves may be generated ids, so their number is compared too. */
+function parsed(lines: readonly string[]): { readonly count: number; readonly output: unknown } {
+  try {
+    const output: unknown = JSON.parse(lines.join('\n'))
+    if (typeof output === 'object' && output !== null) return { count: Object.keys(output).length, output }
+  } catch {
+    // It is plain text.
+  }
+  return { count: lines.length, output: lines.toSorted() }
+}

@@ -1,0 +1,49 @@
+/** A hunt's result as JUnit XML: a test case for the verdict, and one for each point. What is inconclusive is an error, not a failure. */
+import { escapeXml } from '../chaos/report/junit.js'
+import { findingLines, summary } from './report-text.js'
+import type { HuntResult, PointResult } from './types.js'
+
+interface TestCase {
+  readonly group: string
+  readonly name: string
+  readonly tag: 'failure' | 'error' | 'skipped' | undefined
+  readonly message: string
+  readonly lines: readonly string[]
+}
+
+const tags = {
+  passed: undefined,
+  failed: 'failure',
+  inconclusive: 'error',
+  unconfirmed: 'error',
+  'not-reached': 'error',
+  skipped: 'skipped',
+} as const
+
+function caseOf({ findings }: HuntResult, { fault, description, outcome, finding = 0, symptoms = [] }: PointResult): TestCase {
+  const found = findings[finding - 1]
+  const details = found ? { message: `Finding ${finding}`, lines: findingLines(found, finding - 1) } : { message: outcome, lines: symptoms }
+  return { group: fault, name: description, tag: tags[outcome], ...details }
+}
+
+export function junitReport(result: HuntResult): string {
+  const { verdict, points, checked, notes, durationMs } = result
+  const cases: TestCase[] = [
+    { group: 'hunt', name: 'verdict', tag: tags[verdict], message: summary(result), lines: notes },
+    ...points.map((point) => caseOf(result, point)),
+  ]
+  const count = (tag: TestCase['tag']): number => cases.filter((one) => one.tag === tag).length
+  const totals = `tests="${cases.length}" failures="${count('failure')}" errors="${count('error')}" time="${(durationMs / 1000).toFixed(3)}"`
+  const elements = cases.map(({ group, name, tag, message, lines }) => {
+    const problem = tag ? `<${tag} message="${escapeXml(message)}">${escapeXml(lines.join('\n'))}</${tag}>` : ''
+    return `    <testcase classname="${escapeXml(group)}" name="${escapeXml(name)}">${problem}</testcase>`
+  })
+  return `<?xml version="1.0" encoding="UTF-8"?>
+<testsuites ${totals}>
+  <testsuite name="troupe hunt" ${totals} skipped="${count('skipped')}">
+${elements.join('\n')}
+    <system-out>${escapeXml([...checked, ...notes].join('\n'))}</system-out>
+  </testsuite>
+</testsuites>
+`
+}

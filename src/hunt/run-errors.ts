@@ -1,0 +1,30 @@
+/** The errors that end a hunt because the operator or the workload does not work even without faults. */
+import { CodedError } from '../base/errors.js'
+import type { Testbed } from './testbed.js'
+
+/** With a fault, these errors are symptoms. Without one, they end the hunt. */
+export const symptomCodes = ['WorkloadFailed', 'OperatorFailed', 'NotSettled', 'PlanFailed']
+
+/** An operator that retries a forbidden list never settles, and the permission is then the cause to report. */
+export function referenceRunError(testbed: Testbed, code: string, message: string): CodedError {
+  const { forbidden, hasWatched } = testbed.operator
+  if (code !== 'NotSettled' || forbidden.size === 0 || hasWatched) return operatorError(testbed, code, message)
+  return operatorError(
+    testbed,
+    'NoWrites',
+    'The operator did not start watching, and some of its requests are forbidden. Check its permissions.',
+  )
+}
+
+/** Adds the evidence that usually explains the problem. */
+export function operatorError({ operator: { output, forbidden }, observer, settings }: Testbed, code: string, message: string): CodedError {
+  const lines = [
+    message,
+    ...(settings.jobs > 1 && code === 'OperatorFailed'
+      ? ['Several jobs run at once. If the operator listens on a fixed port, turn that off or put {job} in the port.']
+      : []),
+    ...(forbidden.size > 0 ? [`Forbidden requests: ${[...forbidden].join(', ')}`] : []),
+    ...(output.length > 0 ? ["The operator's last output:", ...output.slice(-20).map((line) => `  ${line}`)] : []),
+  ]
+  return new CodedError(code, observer.secrets.mask(lines.join('\n')))
+}

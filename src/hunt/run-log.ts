@@ -1,0 +1,101 @@
+/** Records one run: the operator's requests, the workload's changes and the timeline. It derives the states to compare from them. */
+import type { KubeObject } from '../api/meta/object.js'
+import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
+import type { Injector } from './faults/fault.js'
+import type { StoredEvent } from './observer.js'
+import type { State } from './oracle.js'
+import { type Change, type Exchange, effectOf, type Recording, statusOf, type Write } from './recording.js'
+import { type ClientRequest, objectId, stableId } from './requests.js'
+import type { Testbed } from './testbed.js'
+import type { TimelineEntry } from './types.js'
+
+export type Send = (raw: ApiRequest) => AsyncIterable<ApiFrame>
+
+const timelineEntriesMax = 2_000
+const requestsMax = 5_000
+
+export class RunLog implements Recording {
+  readonly requests: Exchange[] = []
+  readonly writes: Write[] = []
+  readonly changes: Change[] = []
+  readonly timeline: TimelineEntry[] = []
+  events: readonly StoredEvent[] = []
+  /** The number of store events before the first fault acted; undefined if none has. */
+  faultOffset: number | undefined
+  began = 0
+  readonly #testbed: Testbed
+  readonly #signal: AbortSignal
+  readonly #excused = new Set<string | undefined>()
+
+  constructor(testbed: Testbed, signal: AbortSignal) {
+    this.#testbed = testbed
+    this.#signal = signal
+  }
+
+  begin(): void {
+    const { observer, clock } = this.#testbed
+    observer.clear()
+    this.events = observer.events
+    this.began = clock.monotonic()
+  }
+
+  record(source: TimelineEntry['source'], message: string): void {
+    if (this.#signal.aborted || (source === 'operator' && this.timeline.length >= timelineEntriesMax)) return
+    this.timeline.push({ atMs: Math.round(this.#testbed.clock.monotonic() - this.began), source, message })
+  }
+
+  excuse({ metadata }: KubeObject): void {
+    this.#excused.add(metadata.uid)
+  }
+
+  /** Passes a request through the injector's hooks. */
+  protected async *relay(injector: Injector, request: ClientRequest, raw: ApiRequest, send: Send): AsyncGenerator<ApiFrame> {
+    if (request.isIncidental) return yield* send(raw)
+    const exchange: Exchange = { change: this.changes.length, request }
+    if (this.requests.length < requestsMax) this.requests.push(exchange)
+    const refusal = injector.respond?.(request)
+    if (refusal) this.record('operator', `${request.label}${request.object && ` ${request.object}`}: ${statusOf(refusal)}`)
+    const frames =
+      refusal ?? (request.isWrite ? await this.#write(injector, exchange, () => send(raw)) : send(injector.rewrite?.(request, raw) ?? raw))
+    for await (const frame of frames) {
+      if ('head' in frame) exchange.status = frame.head.status
+      yield frame
+    }
+  }
+
+  async #write(injector: Injector, { change, request }: Exchange, send: () => AsyncIterable<ApiFrame>): Promise<ApiFrame[]> {
+    const { observer, read } = this.#testbed
+    await injector.beforeWrite?.(request)
+    const offset = this.events.length
+    const frames: ApiFrame[] = []
+    for await (const frame of send()) frames.push(frame)
+    await observer.catchUp()
+    this.#signal.throwIfAborted()
+    const [status, event] = [statusOf(frames), effectOf(request, frames, this.events.slice(offset))]
+    const object = event ? objectId(event.object.metadata) : request.object
+    if (event && read(event.object)) this.writes.push({ change, request, status, object: stableId(event.object), event })
+    if ((event && read(event.object)) || status >= 300) this.record('operator', `${request.label}${object && ` ${object}`}: ${status}`)
+    await injector.afterWrite?.(request)
+    return frames
+  }
+
+  state(): State {
+    const { events } = this
+    const late = new Set(
+      events.slice(this.faultOffset ?? events.length).flatMap(({ type, object }) => (type === 'ADDED' ? object.metadata.uid : [])),
+    )
+    const deleted = events.flatMap(({ type, object }) => (type === 'DELETED' && !late.has(object.metadata.uid) ? [object] : []))
+    const objects = this.#testbed.observer.objects()
+    if (this.#excused.size > 0) return { objects, deleted: this.#withoutExcused(deleted) }
+    const updates = this.writes.flatMap(({ event: { type, previous, object } }) =>
+      type === 'MODIFIED' && previous ? [{ before: previous, after: object }] : [],
+    )
+    return { objects, deleted, updates }
+  }
+
+  /** An owner is deleted before its dependents, so one pass finds them all. */
+  #withoutExcused(deleted: readonly KubeObject[]): KubeObject[] {
+    for (const object of deleted) if (object.metadata.ownerReferences?.some(({ uid }) => this.#excused.has(uid))) this.excuse(object)
+    return deleted.filter(({ kind, metadata }) => kind !== 'Pod' && !this.#excused.has(metadata.uid))
+  }
+}

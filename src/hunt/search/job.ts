@@ -1,0 +1,59 @@
+/** One cluster of a hunt. Each learns its own baseline, because clusters differ in their certificates and addresses. */
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { Explorer } from '../explore/explorer.js'
+import type { Sample } from '../explore/sample.js'
+import { candidatesOf } from '../faults/catalog.js'
+import type { Testbed } from '../testbed.js'
+import { Baseline } from './baseline.js'
+import { type AnyPlan, isExplorePlan } from './plans.js'
+import { planOfAll, randomPlans } from './random.js'
+import { type TestContext, type Tested, Tester } from './tester.js'
+
+export const referenceRuns = 3
+/** With these, a run says nothing about the operator. */
+const obstacles = ['ResetFailed', 'CheckFailed', 'DeadlineExceeded']
+
+export class Job {
+  readonly baseline: Baseline
+  readonly #sample: Sample | undefined
+  #explorer: Explorer | undefined
+
+  constructor(testbed: Testbed, sample: Sample | undefined) {
+    this.baseline = new Baseline(testbed)
+    this.#sample = sample
+  }
+
+  get #explore(): Explorer {
+    if (!this.#sample) throw new CodedError('InvalidOption', 'Cannot start the hunt: a plan from --explore needs the same --sample')
+    this.#explorer ??= new Explorer(this.baseline.testbed, this.#sample, this.baseline.settleMs)
+    return this.#explorer
+  }
+
+  /** Explored changes and faults take turns, so that a short budget covers both. */
+  async plans(note: (text: string) => void): Promise<AnyPlan[]> {
+    const { testbed, references, oracle } = this.baseline
+    const { faults, random, seed, explore } = testbed.settings
+    const [first, ...others] = references
+    const candidates = first ? candidatesOf(faults, { testbed, runs: [first, ...others], varying: oracle.varying, note }) : []
+    const withFaults = random ? randomPlans(candidates, random, seed) : candidates.map((one) => planOfAll([one]))
+    if (random) note(`${withFaults.length} random runs from ${candidates.length} points, with seed ${seed}.`)
+    const { plans = [], notes = [] } = explore ? await this.#explore.plans() : {}
+    for (const text of notes) note(text)
+    const explored = plans.map((plan): AnyPlan => ({ kind: 'HuntPlan', ...plan }))
+    return Array.from({ length: Math.max(explored.length, withFaults.length) }, (_, i) => [explored[i] ?? [], withFaults[i] ?? []]).flat(2)
+  }
+
+  /** An obstacle costs only this point. */
+  async test(plan: AnyPlan, context: TestContext): Promise<Tested> {
+    const { secrets } = this.baseline.testbed.observer
+    try {
+      const tested = await (isExplorePlan(plan) ? this.#explore.test(plan.point) : new Tester(this.baseline, plan, context).test())
+      return { ...tested, ...(tested.evidence && { evidence: secrets.maskEvidence(tested.evidence) }) }
+    } catch (error) {
+      if (!isObstacle(error)) throw error
+      return { outcome: 'not-reached', symptoms: [secrets.mask(messageOf(error))] }
+    }
+  }
+}
+
+export const isObstacle = (error: unknown): boolean => obstacles.includes(codeOf(error) ?? '')

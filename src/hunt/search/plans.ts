@@ -1,0 +1,92 @@
+/** Plans as data: their ids, the workload that they run, and reading them from a file. */
+import { CodedError } from '../../base/errors.js'
+import { createRandom } from '../../base/random.js'
+import { parsePlan } from '../../chaos/plan/parse-plan.js'
+import type { Plan } from '../../chaos/plan/plan.js'
+import { inPlanFile } from '../../chaos/plan/plan-reader.js'
+import { type ExplorePoint, explorePointProblem } from '../explore/explorer.js'
+import { faults } from '../faults/catalog.js'
+import { isAtLeast } from '../faults/fault.js'
+import { isRecord } from '../options.js'
+import type { Files } from '../ports.js'
+import { type HuntPlan, huntFaults, type PointResult } from '../types.js'
+import type { Step, Workload } from '../workload.js'
+
+export interface ExplorePlan {
+  readonly kind: 'HuntPlan'
+  readonly description: string
+  readonly point: ExplorePoint
+}
+
+export type FaultPlan = HuntPlan | Plan
+export type AnyPlan = FaultPlan | ExplorePlan
+export type Title = Required<Pick<PointResult, 'id' | 'fault' | 'description'>>
+
+export const isExplorePlan = (plan: AnyPlan): plan is ExplorePlan => 'point' in plan && plan.point.fault === 'explore'
+
+/** Twelve hexadecimal digits that depend only on the value. */
+export const digestOf = (value: unknown): string =>
+  [...createRandom(JSON.stringify(value)).bytes(6)].map((byte) => byte.toString(16).padStart(2, '0')).join('')
+
+export function titleOf(plan: AnyPlan): Title {
+  if (!('point' in plan)) return { id: digestOf(plan), fault: 'plan', description: `Chaos plan "${plan.name}"` }
+  const more = isExplorePlan(plan) ? [] : (plan.morePoints ?? [])
+  return { id: digestOf([plan.point, ...more]), fault: more.length > 0 ? 'random' : plan.point.fault, description: plan.description }
+}
+
+/** By id and not by position, because each machine derives the points itself and the lists can differ slightly. */
+export function isInShard(plan: AnyPlan, shard: string): boolean {
+  const [index = 1, count = 1] = shard.split('/').map(Number)
+  return Number.parseInt(titleOf(plan).id, 16) % count === index - 1
+}
+
+/** A change that is left out stays as an empty step, so that the others keep their numbers. */
+export function withoutChanges(workload: Workload, omitted: readonly number[]): Workload {
+  if (omitted.length === 0) return workload
+  const count = 'steps' in workload ? workload.steps.filter(({ names }) => names).length : 0
+  if (!('steps' in workload) || omitted.some((change) => change > count))
+    throw new CodedError('InvalidPlan', `Cannot read the plan: omitChanges does not fit the workload, which has ${count} change steps`)
+  let change = 0
+  const steps = workload.steps.flatMap((step): Step[] => {
+    if (step.names) change++
+    if (!omitted.includes(change)) return [step]
+    return step.names ? [{ description: 'left out', names: [], run: async () => {} }] : []
+  })
+  return { steps }
+}
+
+/** Reads a finding's plan or a chaos plan. Throws 'InvalidPlan' or 'FileUnusable'. */
+export async function readPlan(given: string | object, files: Files): Promise<AnyPlan> {
+  if (typeof given !== 'string') return planOf(given)
+  const document = await files.readDocument(given)
+  return inPlanFile(given, () => planOf(document))
+}
+
+function planOf(document: unknown): AnyPlan {
+  if (!isRecord(document) || document['kind'] !== 'HuntPlan') return parsePlan(document)
+  const problem = planProblem(document)
+  if (problem) throw new CodedError('InvalidPlan', `Cannot read the plan: ${problem}`)
+  return { ...document, description: String(document['description'] ?? 'Replay') } as HuntPlan | ExplorePlan
+}
+
+function planProblem({ kind: _, description: __, point, ...rest }: Record<string, unknown>): string | undefined {
+  const isExplore = isRecord(point) && point['fault'] === 'explore'
+  const { morePoints = [], omitChanges = [], ...others } = rest
+  const [unknown] = Object.keys(isExplore ? rest : others)
+  if (unknown !== undefined) return `unknown field "${unknown}"`
+  if (isExplore) return explorePointProblem(point)
+  if (!Array.isArray(omitChanges) || !omitChanges.every(isAtLeast(1))) return 'omitChanges must be a list of change numbers'
+  if (!Array.isArray(morePoints) || morePoints.length > 100) return 'morePoints must be a list of at most 100 points'
+  return [point, ...morePoints].map((one, i) => pointProblem(one, i === 0 ? 'point' : `morePoints[${i - 1}]`)).find(Boolean)
+}
+
+function pointProblem(point: unknown, path: string): string | undefined {
+  if (!isRecord(point)) return `${path} must be an object`
+  const fault = huntFaults.find((name) => name === point['fault'])
+  if (!fault) return `${path}.fault is missing or invalid`
+  const { fields } = faults[fault]
+  const wrong = Object.keys(fields).find((name) => !fields[name]?.(point[name], point))
+  if (wrong) return `${path}.${wrong} is missing or invalid`
+  const extra = Object.keys(point).find((name) => name !== 'fault' && !Object.hasOwn(fields, name))
+  return extra === undefined ? undefined : `${path}.${extra} is not a field of ${fault}`
+}

@@ -1,0 +1,44 @@
+/** Reads the result of an earlier hunt, and checks that it is of the same operator, workload and checks. */
+import { CodedError } from '../../base/errors.js'
+import { isRecord, type Settings } from '../options.js'
+import type { HuntResult } from '../types.js'
+import { digestOf } from './plans.js'
+
+/** The options that change only how long a hunt takes, or how it reports. */
+const free: readonly (keyof Settings)[] = [
+  ...(['budgetMs', 'settleMs', 'recoveryMs', 'timeoutMs', 'resetTimeoutMs', 'installTimeoutMs'] as const),
+  ...(['jobs', 'shrink', 'resume', 'signal', 'setup', 'onProgress', 'onResult'] as const),
+]
+
+/** `inputs` is the content of the files that the options name. The operator's program is not part of it. */
+export function fingerprintOf(settings: Settings, inputs: unknown): string {
+  const { name: _, startTimeoutMs: __, ...cluster } = settings.cluster ?? {}
+  const options = Object.entries({ ...settings, cluster }).filter(([name]) => !free.some((one) => one === name))
+  return digestOf([options.sort(([a], [b]) => a.localeCompare(b, 'en')), inputs])
+}
+
+export async function readEarlier(
+  given: string | HuntResult,
+  fingerprint: string,
+  readJson: (path: string) => Promise<unknown>,
+): Promise<HuntResult> {
+  const earlier = typeof given === 'string' ? await readJson(given) : given
+  const refusal = (problem: string): CodedError =>
+    new CodedError('InvalidOption', `Cannot resume ${typeof given === 'string' ? `"${given}"` : 'the hunt'}: ${problem}`)
+  if (!isResult(earlier)) throw refusal('it is not the result of a hunt')
+  if (earlier.fingerprint !== fingerprint)
+    throw refusal('that hunt had another command, workload or options. Only time limits and jobs may differ.')
+  return earlier
+}
+
+function isResult(value: unknown): value is HuntResult {
+  const { points, findings } = isRecord(value) ? value : ({} as Record<string, unknown>)
+  const hasLists = (finding: Record<string, unknown>): boolean =>
+    ['differences', 'failures', 'timeline', 'output'].every((name) => Array.isArray(finding[name])) && isRecord(finding['plan'])
+  return (
+    Array.isArray(points) &&
+    Array.isArray(findings) &&
+    points.every((point) => isRecord(point) && typeof point['id'] === 'string' && typeof point['outcome'] === 'string') &&
+    findings.every((finding) => isRecord(finding) && hasLists(finding))
+  )
+}

@@ -1,0 +1,114 @@
+/** Tests one plan against a baseline, and confirms what fails. */
+import { orderKey } from '../fields.js'
+import { Run } from '../run.js'
+import type { Evidence, PointKind, PointResult } from '../types.js'
+import type { Baseline } from './baseline.js'
+import { type FaultPlan, titleOf } from './plans.js'
+
+const confirmationFactor = 3
+const attemptsMax = 3
+const orderRounds = 5
+
+export interface Tested {
+  readonly outcome: Exclude<PointResult['outcome'], 'skipped'>
+  readonly symptoms?: readonly string[]
+  /** Absent in a failure whose symptoms are those of a known finding. */
+  readonly evidence?: Evidence
+  readonly notes?: readonly string[]
+}
+
+export interface TestContext {
+  /** The faults that have had a point. Shared by all jobs. */
+  readonly begun: Set<PointKind>
+  isKnown(symptoms: readonly string[]): boolean
+  onConfirming(): void
+}
+
+/** A run with the plan's faults. `factor` multiplies the recovery time. */
+export function attempt(baseline: Baseline, plan: FaultPlan, { factor = 1, watchMs = 0, isPatient = false } = {}): Promise<Run> {
+  const { testbed, references, oracle, settleMs } = baseline
+  const stepMs = Math.max(...references.map(({ longestStepMs }) => longestStepMs))
+  const { recoveryMs } = testbed.settings
+  const dueMs = settleMs + (isPatient ? recoveryMs : 0)
+  const test = { plan, oracle, references, recoveryMs: factor * recoveryMs, stepMs, watchMs, dueMs }
+  return new Run(testbed, { settleMs, test }).execute()
+}
+
+export class Tester {
+  readonly #baseline: Baseline
+  readonly #plan: FaultPlan
+  readonly #context: TestContext
+  readonly #watchMs: number
+
+  constructor(baseline: Baseline, plan: FaultPlan, context: TestContext) {
+    const { fault } = titleOf(plan)
+    this.#baseline = baseline
+    this.#plan = plan
+    this.#context = context
+    // Slow crash loops and late damage seldom depend on the point, so only the first point of each fault waits for them.
+    this.#watchMs = context.begun.has(fault) ? 0 : baseline.testbed.settings.recoveryMs
+    context.begun.add(fault)
+  }
+
+  /** Tries again if the fault did not act, or if the run stopped early at a difference that turned out to be harmless. */
+  async test(): Promise<Tested> {
+    let tested: Tested = { outcome: 'not-reached' }
+    for (let round = 0; round < attemptsMax; round++) {
+      const first = await this.#attempt(1, round > 0)
+      const symptoms = this.#baseline.symptoms(first)
+      if (!this.#hasActed(first)) {
+        if (tested.outcome === 'not-reached' && symptoms.length > 0) tested = { outcome: 'not-reached', symptoms }
+        if (symptoms.length > 0) await this.#baseline.learnAgain(first.compared)
+        continue
+      }
+      if (symptoms.length === 0) return { outcome: 'passed' }
+      if (this.#context.isKnown(symptoms) && !first.doubt) return { outcome: 'failed', symptoms }
+      const confirmed = await this.#confirm(first)
+      if (confirmed) return confirmed
+      tested = { outcome: 'unconfirmed', symptoms }
+    }
+    return tested
+  }
+
+  /** Undefined if the symptoms are explained, but the point still has to be run to its end. */
+  async #confirm(first: Run): Promise<Tested | undefined> {
+    const baseline = this.#baseline
+    this.#context.onConfirming()
+    const second = await this.#attempt(confirmationFactor, true)
+    // A run with a fault takes longer. An equally long run without one rules out what time alone changes, such as a pod's readiness.
+    const hasControl = await baseline.control(second.compared ?? first.compared)
+    if (hasControl) await this.#learnOrders(first, second)
+    const [symptoms, repeated] = [baseline.symptoms(first), baseline.symptoms(second)]
+    if (symptoms.length === 0) return first.isComplete && repeated.length === 0 ? { outcome: 'passed' } : undefined
+    const doubt = first.doubt ?? second.doubt
+    if (doubt || !hasControl || !this.#hasActed(second) || !repeated.some((symptom) => symptoms.includes(symptom)))
+      return { outcome: 'unconfirmed', symptoms, notes: doubt ? [doubt] : [] }
+    return { outcome: 'failed', symptoms, evidence: baseline.evidence(second) }
+  }
+
+  /**
+   * The order of a Go map is random, but so biased that a few runs often agree. So an order is a symptom only if the fault changes it in
+   * several more runs, while it stays the same in as many runs without faults.
+   */
+  async #learnOrders(first: Run, second: Run): Promise<void> {
+    const baseline = this.#baseline
+    const isOrder = (symptom: string): boolean => symptom.endsWith(orderKey)
+    // Any other symptom that both runs share is a finding already.
+    if (baseline.symptoms(first).some((symptom) => !isOrder(symptom) && baseline.symptoms(second).includes(symptom))) return
+    const suspects = (): string[] => baseline.symptoms(first).filter(isOrder)
+    for (let round = 0; round < orderRounds && suspects().length > 0; round++) {
+      const again = baseline.symptoms(round === 0 ? second : await this.#attempt(1, true))
+      baseline.addVarying(suspects().filter((order) => !again.includes(order)))
+      if (round > 0 && suspects().length > 0) await baseline.learnAgain()
+    }
+  }
+
+  /** A chaos plan counts as having acted only at its end, which a failed run may not reach. */
+  #hasActed(run: Run): boolean {
+    return run.faultOffset !== undefined || (!('point' in this.#plan) && this.#baseline.failures(run).length > 0)
+  }
+
+  #attempt(factor: number, isPatient: boolean): Promise<Run> {
+    return attempt(this.#baseline, this.#plan, { factor, isPatient, watchMs: this.#watchMs })
+  }
+}

@@ -1,0 +1,63 @@
+/** One planted bug for each fault and oracle that the Widget operators do not need. app-correct.test.ts hunts the fixed version. */
+import t from 'tap'
+import { htmlReport, hunt, junitReport, textReport } from '../../src/entry/hunt.js'
+import { app, base, createApp, huntUntilFinding, needsPython, python, repaint, workload } from './fixtures.js'
+
+t.setTimeout(1_200_000)
+const [plain, withPod] = [createApp(), createApp({ replicas: 1 })]
+const planOf = (point) => ({ kind: 'HuntPlan', point })
+
+for (const [bug, fault, steps, report] of [
+  ['cached-count', 'lagging-cache', [withPod], /The cache of pods lags.*Duplicates: .* objects of kind Pod instead of 1/s],
+  ['logged-error', 'api-error', [plain], /Error \d+ on "update widgets.example.com\/status.*- status.phase: "Ready"/s],
+  ['final-429', 'api-error', [plain], /Finding 1: Error 429 on/],
+  ['error-as-absent', 'api-error', [plain], /Error \d+ on "get secrets.*Secret default\/demo has a generated value that was replaced/s],
+  ['ignored-deletion', 'drift', [plain], /Finding 1: Delete \w+ default\/demo.* is missing.*--allow-drift/s],
+  ['late-generation', 'early-change', [plain, repaint], /Change 2 arrives before.*- data.color: "blue"\s+\+ data.color: "red"/s],
+  ['skip-in-rollout', 'unready-pods', [withPod, { wait: 'widget/demo', for: 'Ready' }, repaint], /pending until.*\+ data.color: "red"/s],
+  ['split-password', 'crash-after', [plain], /copy of a generated value.*data.url \(a copy of Secret default\/demo: data.password\)/s],
+])
+  t.test(`${fault} finds the ${bug} bug`, { ...needsPython }, async (t) => {
+    t.match(textReport(await huntUntilFinding({ command: app(bug), workload: steps, faults: [fault] })), report)
+  })
+
+t.test('an edit that is not repaired is found, unless it is allowed', { ...needsPython }, async (t) => {
+  const options = { ...base, command: app('create-only'), workload: [plain], faults: ['drift'], allowDrift: ['Secret', 'Service'] }
+  const result = await hunt(options)
+  t.match(textReport(result), /Edit data.color of ConfigMap.*\+ data.color: "red-edited".*Service matches no drift.*1 finding in 2 points/s)
+  const allowed = await hunt({ ...options, allowDrift: ['Secret/de*', 'ConfigMap:data'] })
+  t.same(
+    [allowed.verdict, allowed.points.map(({ description }) => description)],
+    ['passed', ['Delete ConfigMap default/demo (after change 1)']],
+  )
+})
+
+t.test('a restart that generates a new password is found, and no report shows a password', { ...needsPython }, async (t) => {
+  const result = await hunt({ ...base, command: app('new-password'), workload: [plain], faults: ['restart'] })
+  t.match(textReport(result), /Secret default\/demo has a generated value that was replaced\s+- data.password: "<secret>"/)
+  t.ok(result.findings[0].output.includes('the new password is <secret>'))
+  t.match(textReport(result), 'db://app:<secret>@demo')
+  const { fingerprint: _, ...json } = result
+  for (const report of [JSON.stringify(json), htmlReport(result), junitReport(result)]) t.notMatch(report, /[0-9a-f]{16}|\w{22}==/)
+})
+
+t.test('a cloud resource that is created twice is found', { ...needsPython }, async (t) => {
+  const cloud = t.testdir()
+  const options = { ...base, env: { CLOUD: cloud }, workload: [plain], reset: ['sh', '-c', 'rm -f "$0"/*', cloud] }
+  const plan = planOf({ fault: 'crash-before', change: 1, request: 'update widgets.example.com/status', occurrence: 1 })
+  const listed = await hunt({ ...options, command: app('double-bucket'), plan, check: ['ls', cloud] })
+  t.match(textReport(listed), /Check command differs.*- count: 1\s+\+ count: 2/s)
+  const check = ['sh', '-c', 'test "$(ls "$0" | wc -l)" = 1', cloud]
+  const asserted = await hunt({ ...options, command: app('double-bucket'), plan, check })
+  t.match(textReport(asserted), '+ exit: "exited with code 1"')
+  await t.rejects(hunt({ ...options, command: app(), plan, check: ['no-such-check'] }), { code: 'CheckFailed', message: /ENOENT/ })
+})
+
+for (const listing of ['consistent', 'streamed'])
+  t.test(`a stale view reaches a client whose list is ${listing}`, { ...needsPython }, async (t) => {
+    const options = { ...base, env: { LISTING: listing }, workload }
+    const found = await huntUntilFinding({ ...options, command: [...python, 'trusted-cache'], faults: ['stale-view'] })
+    t.match(textReport(found), /ConfigMap default\/demo was deleted and created again.*standby replica/s)
+    const fixed = await hunt({ ...options, command: python, plan: found.findings[0].plan })
+    t.equal(fixed.verdict, 'passed', textReport(fixed))
+  })
