@@ -70,7 +70,6 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: [...apiClient, 'pki', 'images', 'http', 'kubelet-api'],
     parts: {
       endpoints: ['proxy/endpoints'],
-      dial: ['network/drivers/dial', 'network/drivers/client'],
       simulated: ['kubelet/simulated', 'runtime/simulated', 'network/forwarder'],
       launchers: ['runtime/drivers/keep-server', 'runtime/drivers/*/launch', 'runtime/drivers/oci/probe'],
       'host-setup': [
@@ -106,7 +105,6 @@ export const layers: Readonly<Record<string, Layer>> = {
         'addons:definitions',
         'federation:hub',
         'node:launchers',
-        'node:dial',
         'etcd:client',
         'http:listener',
         'http:websocket',
