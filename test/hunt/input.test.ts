@@ -1,5 +1,5 @@
 import t from 'tap'
-import { htmlReport, hunt } from '../../src/entry/hunt.js'
+import { htmlReport, hunt, junitReport } from '../../src/entry/hunt.js'
 import { base } from './fixtures.js'
 
 const planOf = (point) => ({ plan: { kind: 'HuntPlan', point } })
@@ -17,10 +17,27 @@ for (const [options, code, message] of [
   [{ workload: [{ delete: 'pod/a', timeout: 'soon' }] }, 'InvalidWorkload', /timeout must be/],
   [planOf({ fault: 'conflict', change: 1 }), 'InvalidPlan', /point.request is missing/],
   [planOf({ fault: 'stale-view', change: 1, resources: 'all', through: 2 }), 'InvalidPlan', /through is not a field/],
+  [
+    planOf({ fault: 'api-error', change: 1, request: 'get pods', occurrence: 1, code: 404 }),
+    'InvalidPlan',
+    /point.code is missing or invalid/,
+  ],
+  [{ plan: { kind: 'HuntPlan', point: { fault: 'restart', change: 1 }, morePoints: [{}] } }, 'InvalidPlan', /morePoints\[0\].fault/],
+  [{ ...planOf({ fault: 'restart', change: 1 }), random: 5 }, 'InvalidOption', /plan and random cannot/],
+  [{ workload: undefined }, 'InvalidOption', /workload or sample is required/],
+  [{ shard: '3/2' }, 'InvalidOption', /shard must be I\/N/],
+  [{ jobs: 17 }, 'InvalidOption', /jobs must be/],
+  [{ jobs: 2, reset: ['true'] }, 'InvalidOption', /must contain {job}/],
+  [{ seed: 3 }, 'InvalidOption', /seed needs random/],
+  [{ fields: ['spec.a'] }, 'InvalidOption', /fields needs explore/],
+  [{ allowDrift: ['secret'] }, 'InvalidOption', /Kind\/NAME/],
+  [{ allowDrift: ['Secret'], faults: ['restart'] }, 'InvalidOption', /needs the drift fault/],
+  [{ resume: 'absent.json' }, 'FileUnusable', /absent.json/],
+  [{ resume: { points: [null] } }, 'InvalidOption', /not the result of a hunt/],
 ])
   await t.rejects(hunt({ ...base, command: ['true'], ...options }), { code, message }, String(message))
 
-t.test("the HTML report escapes the operator's text", async (t) => {
+t.test("the HTML and JUnit reports escape the operator's text", async (t) => {
   const x = '<script>'
   const differences = [{ object: x, type: 'changed', fields: [{ path: x, expected: x, actual: x }] }]
   const timeline = [{ atMs: 0, source: 'fault', message: x }]
@@ -29,4 +46,8 @@ t.test("the HTML report escapes the operator's text", async (t) => {
   const html = htmlReport({ verdict: 'failed', command: [x], findings, points, varying: [x], notes: [x], durationMs: 1 })
   t.notMatch(html, x)
   t.match(html, '&lt;script&gt;')
+  const failed = { ...points[0], outcome: 'failed', finding: 1 }
+  const xml = junitReport({ verdict: 'failed', findings, points: [...points, failed], checked: [x], notes: [x], durationMs: 1 })
+  t.notMatch(xml, x)
+  t.match(xml, 'tests="3" failures="2" errors="1"')
 })

@@ -105,3 +105,20 @@ t.match(
   [{ type: 'changed' }],
   'an object that only some runs have at one stage is still compared at the others',
 )
+
+t.test('generated values', async (t) => {
+  const password = (i) => `password-${i}`
+  const copy = (i) => thing({ url: `db://${password(i)}@host`, beat: i })
+  const objects = (i, j = i) => [secret({ password: btoa(password(i)) }), copy(j)]
+  const beat = (i) => ({ before: copy(i), after: thing({ ...copy(i).status, beat: -1 }) })
+  const state = (objects, updates) => ({ objects, deleted: [], updates })
+  const oracle = new Oracle(
+    [0, 1, 2].map((i) => [state(objects(i), [beat(i)])]),
+    createFieldReader([]),
+  )
+  const types = (...parts) => oracle.compare(0, state(...parts)).map(({ type, object }) => `${type} ${object}`)
+  t.same(types(objects(7), [beat(7), beat(7)]), [], 'a value that changes without faults may change more often')
+  t.same(types(objects(7), [{ before: objects(6)[0], after: objects(7)[0] }]), ['regenerated Secret a'])
+  t.same(types(objects(7, 8), []), ['inconsistent Thing a'])
+  t.same(types(objects(7, 8), undefined), [], 'after drift, they are excused')
+})
