@@ -39,6 +39,11 @@ export class RunLog implements Recording {
     this.began = clock.monotonic()
   }
 
+  /** The observer goes on to see the next reset. */
+  end(): void {
+    this.events = [...this.events]
+  }
+
   record(source: TimelineEntry['source'], message: string): void {
     if (this.#signal.aborted || (source === 'operator' && this.timeline.length >= timelineEntriesMax)) return
     this.timeline.push({ atMs: Math.round(this.#testbed.clock.monotonic() - this.began), source, message })

@@ -131,6 +131,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
       await operator.stop()
       await Promise.all(this.#tracked)
     }
+    this.end()
     this.output = operator.output
     this.#checkInvariants(initial)
     for (const id of this.#faults) await cluster.chaos.heal(id)
