@@ -1,7 +1,7 @@
 /** Lists the changes to a sample that are worth testing, the most promising first. */
 import { basicContext } from './contexts.js'
 import type { Edit } from './edits.js'
-import { ancestorsOf, childrenOf, type Field, isCount, isNamed, isPause, isReference, isScalar } from './field.js'
+import { ancestorsOf, childrenOf, type Field, isCount, isEmbedded, isNamed, isPause, isReference, isScalar } from './field.js'
 import { badValue, isImage, shapeValues } from './shapes.js'
 import { edgeValues, usualValues } from './values.js'
 
@@ -41,7 +41,7 @@ function changesOfField(field: Field): Change[] {
   const isSet = field.value !== undefined
   // An operator's own fields are near the sample's, and embedded pod templates go deep.
   const distance = ancestorsOf(field).filter(({ value, path }) => value === undefined && path.length > 1).length
-  const base = (isSet ? 0 : 1) + 2 * distance + field.path.length / 100
+  const base = (isSet ? 0 : isEmbedded(field) ? 3 : 1) + 2 * distance + field.path.length / 100
   const usual = usualValues(field)
   const isChoice = Boolean(field.schema.enum) || field.schema.type === 'boolean'
   const further = isChoice ? usual.slice(1, enumValuesMax) : []
@@ -61,6 +61,7 @@ export function safeEdits(fields: readonly Field[], canPull: boolean): Edit[] {
   const rankOf = (field: Field): number | undefined => {
     const isSet = field.value !== undefined
     if (isFixed(field) || basicContext(field).some(({ path }) => path.length > 1)) return undefined
+    if (isNamed(field, /^(min|max)/)) return undefined
     if (isCount(field)) return isSet ? 0 : 2
     if (isImage(field)) return isSet && canPull ? 1 : undefined
     if (isPause(field) || isReference(field) || isNamed(field, /\b(name|version|storage|size|id|mode|type)$/)) return undefined

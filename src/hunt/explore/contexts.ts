@@ -20,7 +20,7 @@ function neighbours(field: Field): Field[] {
 function isSwitchOf(field: Field, other: Field): boolean {
   const words = wordsOf(other.name)
   const topic = words.replace(switchWords, '').trim()
-  if (other.schema.type !== 'boolean') return false
+  if (other.schema.type !== 'boolean' || other.name === field.name || isPause(other)) return false
   if (topic === '') return true
   return [field, ...ancestorsOf(field)].some(({ name }) => ` ${wordsOf(name)} `.includes(` ${topic} `))
 }

@@ -79,8 +79,12 @@ export const isCount = (field: Field): boolean =>
   field.schema.type === 'integer' &&
   isNamed(field, /\b(replicas?|instances|members|nodes|workers|shards)( count)?$|^(cluster )?size$|^count$/)
 
+/** It is inside a pod's or Service's spec, which most operators pass on as a whole. */
+export const isEmbedded = (field: Field): boolean =>
+  ancestorsOf(field).some(({ schema: { properties = {} } }) => 'hostPID' in properties || 'sessionAffinityConfig' in properties)
+
 /** It stops the operator's work. */
-export const isPause = (field: Field): boolean => isNamed(field, /\b(paused?|suspend(ed)?|unmanaged|dry run|management state)\b/)
+export const isPause = (field: Field): boolean => isNamed(field, /\b(paused?|suspend(ed)?|unmanaged|dry run|management state|managed by)\b/)
 
 /** It names another object, which a generated value cannot make exist. */
 export function isReference(field: Field): boolean {

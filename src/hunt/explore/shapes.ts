@@ -59,12 +59,14 @@ const itemShapes: readonly Shape[] = [
 
 /** Entries to add to an object, or whole items of a list. Undefined if the field has no known shape. */
 export function shapeValues(field: Field): readonly object[] | undefined {
-  const { type = 'object', properties } = field.schema
+  const { type = 'object', properties, additionalProperties } = field.schema
+  const isMap = isRecord(additionalProperties)
   if (type !== 'object') return undefined
   const isItem = typeof field.path.at(-1) === 'number'
-  if (!isItem && !properties && isNamed(field, /^(requests|limits)$/)) return amounts(field)
+  if (!isItem && !properties && isNamed(field, isMap ? /^(requests|limits|resources)$/ : /^(requests|limits)$/)) return amounts(field)
   if (!isItem && !properties && !field.value && isNamed(field, /\bresources$/)) return two((_, n) => ({ requests: { cpu: `${n}5m` } }))
-  const fits = ({ name, has }: Shape): boolean => isNamed(field, name) && (!properties || (has !== undefined && has in properties))
+  const fits = ({ name, has }: Shape): boolean =>
+    isNamed(field, name) && (properties ? has !== undefined && has in properties : !(isMap && has))
   return (isItem ? itemShapes : objectShapes).find(fits)?.values
 }
 
@@ -90,11 +92,14 @@ function scaled(amount: unknown, factor: number): unknown {
 
 const stringShapes: readonly (readonly [RegExp, readonly string[]])[] = [
   [/\bpull policy$/, ['Always', 'IfNotPresent']],
-  [/\bservice type$|^service\/type$/, ['NodePort', 'ClusterIP']],
+  [/\bservice[ /]type$/, ['NodePort', 'ClusterIP']],
   [/\bdns policy$/, ['Default', 'ClusterFirst']],
   [/\btraffic policy$/, ['Local', 'Cluster']],
   [/\bmanagement policy$/, ['Parallel', 'OrderedReady']],
   [/\baccess modes?$/, ['ReadWriteOnce', 'ReadWriteMany']],
+  [/\bvolume mode$/, ['Filesystem', 'Block']],
+  [/\bsession affinity$/, ['ClientIP', 'None']],
+  [/\brestart policy$/, ['OnFailure', 'Always']],
   [/\bprotocol$/, ['TCP', 'UDP']],
   [/\bpriority class( name)?$/, ['system-cluster-critical', 'system-node-critical']],
   [/\bscheduler name$/, ['default-scheduler', 'explored']],
@@ -107,7 +112,7 @@ const stringShapes: readonly (readonly [RegExp, readonly string[]])[] = [
   [/\b(timeout|interval|period|duration|ttl|delay|retention|before|after)$/, ['90m', '3h']],
   [/\btime ?zone$/, ['Europe/Paris', 'Asia/Tokyo']],
   [/\b(url|uri|endpoint)s?$/, two((word) => `https://${word}.invalid`)],
-  [/\b(host|hostname|domain|dns name|fqdn)s?$/, two((word) => `${word}.invalid`)],
+  [/\b(host|hostname|domain|dns name|domain name|fqdn)s?$/, two((word) => `${word}.invalid`)],
   [/\b(cidr|range|subnet)s?$/, ['192.0.2.0/25', '192.0.2.128/25']],
   [/\bip( address)?(s|es)?$/, two((_, n) => `192.0.2.${n}`)],
   [/\b(path|dir|directory)s?$/, two((word) => `/explored/${word}`)],
@@ -134,6 +139,7 @@ export function badValue(field: Field): unknown {
   if (schema.type !== 'object') return undefined
   if (isNamed(field, /\bnode selector$/) && !schema.properties) return { [key]: 'no-such-node' }
   const hasRequests = 'requests' in (schema.properties ?? (isRecord(value) ? value : { requests: true }))
-  if (isNamed(field, /\bresources$/) && hasRequests && !isVolume(field)) return { requests: { cpu: '9000' }, limits: { cpu: '9000' } }
+  if (isNamed(field, /\bresources$/) && !isRecord(schema.additionalProperties) && hasRequests && !isVolume(field))
+    return { requests: { cpu: '9000' }, limits: { cpu: '9000' } }
   return undefined
 }

@@ -76,10 +76,17 @@ function isInRange(field: Field, n: number | undefined): boolean {
   return (exclusiveMinimum ? n > minimum : n >= minimum) && (exclusiveMaximum ? n < maximum : n <= maximum)
 }
 
+/** Where a small number would be invalid, or would end the pods. */
+const usualNumbers: readonly (readonly [RegExp, number])[] = [
+  [/\bnode port$/, 30_080],
+  [/\bport$/, 18_080],
+  [/\b(deadline|ttl)\b/, 3_600],
+]
+
 function numbers(field: Field): number[] {
   const { minimum, maximum, multipleOf: step = 1, type } = field.schema
   const given = effectiveValue(field)
-  const usual = isNamed(field, /\bnode port$/) ? 30_080 : isNamed(field, /\bport$/) ? 18_080 : Math.max(minimum ?? 1, 1)
+  const usual = Math.min(Math.max(minimum ?? 1, usualNumbers.find(([name]) => isNamed(field, name))?.[1] ?? 1), maximum ?? Infinity)
   const start = typeof given === 'number' ? given : Math.ceil(usual / step) * step
   const middle = type === 'number' && minimum !== undefined && maximum !== undefined ? [(minimum + maximum) / 2] : []
   // A far value comes second, for an operator that rounds or has a threshold.
@@ -88,9 +95,11 @@ function numbers(field: Field): number[] {
 }
 
 function strings(field: Field): string[] {
-  const { pattern, format = '', minLength = 0, maxLength = Infinity, example: documented } = field.schema
+  const { pattern, minLength = 0, maxLength = Infinity, example: documented } = field.schema
   const given = effectiveValue(field)
   const current = typeof given === 'string' ? given : ''
+  const isBase64 = isNamed(field.parent, /^data$/) && /^([\w+/]{4})+([\w+/]{2}==|[\w+/]{3}=)?$/.test(current)
+  const format = field.schema.format ?? (isBase64 ? 'byte' : '')
   const known = [...(byFormat[format] ?? []), ...shapeStrings(field, `${wordsOf(field.parent?.name ?? '')}/${wordsOf(field.name)}`)]
   const madeUp = ['one', 'two'].map((word) => `${current.slice(0, 30) || 'explored'}-${word}`.padEnd(Math.min(Number(minLength), 256), 'x'))
   const meaningful = [
@@ -103,7 +112,7 @@ function strings(field: Field): string[] {
   const fits = (text: string): boolean =>
     text.length >= minLength && text.length <= maxLength && (!pattern || matchesPattern(pattern, text))
   return (
-    [meaningful, madeUp, fallback, ['a', 'b']]
+    [meaningful, madeUp, ['one', 'two'], fallback, ['a', 'b']]
       .map((texts) => texts.filter((text) => text !== current && fits(text)))
       .find((texts) => texts.length > 0) ?? []
   )
@@ -142,7 +151,7 @@ function newItems(first: Field): unknown[] {
   if (first.schema.type === 'array' || !childrenOf(first).length) return usualValues(first)
   const scalars = childrenOf(first).filter(isScalar)
   const keys = first.parent?.schema['x-kubernetes-list-map-keys'] ?? []
-  const identifying = scalars.filter((child) => keys.includes(child.name) || isNamed(child, /^(name|key|id|value)$|\b(port|path)$/))
+  const identifying = scalars.filter((child) => keys.includes(child.name) || isNamed(child, /^(key|id|value)$|\b(name|port|path)$/))
   const isUsed = (child: Field): boolean => child.value !== undefined || child.isRequired || isNamed(child, /^(name|key|value)$/)
   const varied = identifying.some(isUsed) ? identifying.filter(isUsed) : scalars.slice(0, 2)
   // The first values may be those of the list's other items.
