@@ -34,7 +34,7 @@ export class Baseline {
       const trial = await runTrial(testbed, subject, settleMs, [
         { description: `apply ${subject.ref}`, object: subject.object, patienceMs },
       ])
-      const problem = trial.rejection ?? trial.run.failures[0]?.message
+      const problem = trial.rejection ?? trial.error
       if (trial.snapshots.length === 0) throw operatorError(testbed, 'WorkloadFailed', `The unchanged sample does not work: ${problem}`)
       trials.push(trial)
     }

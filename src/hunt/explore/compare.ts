@@ -25,6 +25,12 @@ const immutable: Readonly<Record<string, RegExp>> = {
 const isNote = (path: string): boolean => /(^|\.)metadata\.(annotations|labels)\./.test(path)
 const isTime = ({ expected, actual }: FieldDifference): boolean => (expected ?? actual) === '"<time>"'
 
+export function symptomsOf(differences: readonly Difference[]): string[] {
+  return differences.flatMap(({ object, type, fields }) =>
+    type === 'changed' ? fields.map(({ path }) => `${object}: ${path}`) : `${object}: ${type}`,
+  )
+}
+
 function withFields(differences: readonly Difference[], keep: (field: FieldDifference, of: Difference) => boolean): Difference[] {
   return differences
     .map((one) => (one.type === 'changed' ? { ...one, fields: one.fields.filter((field) => keep(field, one)) } : one))
@@ -51,26 +57,19 @@ export class Comparer {
 
   /** What `after` shows of the edit, beyond the spec itself and records of it. `isSameRun`: random values are then comparable too. */
   effects(before: readonly Snapshot[], after: Snapshot, edit: Edit, isSameRun = false): Difference[] {
-    const name = String(edit.path.findLast((key) => typeof key === 'string'))
-    const copies = leaves(edit.value)
-    const differences = withFields(this.#differences(before, after, isSameRun ? [] : this.#varying), (field, of) => {
-      const { path, actual = '', expected } = field
-      const isOwn = this.#isOwn(of)
-      if (isTime(field) || path.endsWith(orderKey) || /observedGeneration$/.test(path)) return false
-      if (!isNote(path) && !isOwn)
-        return !(workloadKinds.includes(kindOf(of)) && path.startsWith('status.')) && !(kindOf(of) === 'Pod' && path.startsWith('status.'))
-      if (isOwn && !isNote(path) && !path.startsWith('status.')) return path.startsWith('metadata.')
-      const isRecordOfSpec =
-        /hash|checksum|digest|revision|generation|last-?applied/i.test(path) ||
-        /^"[0-9a-f]{8,}"$/.test(actual) ||
-        `${actual}${expected}`.includes(`\\"${name}\\"`)
-      const isEcho =
-        isOwn && path.startsWith('status.') && !path.includes('.conditions.') && (copies.includes(actual) || path.split('.').includes(name))
-      return !isRecordOfSpec && !isEcho
-    })
+    const differences = withFields(
+      this.#differences(before.map(withoutManagedPods), withoutManagedPods(after), isSameRun ? [] : this.#varying),
+      (field, of) => isEffect(field, kindOf(of), this.#isOwn(of), edit),
+    )
     const sizes = new Set(before.map(secretSizes))
     const isResized = sizes.size === 1 && !sizes.has(secretSizes(after))
-    return isResized ? [...differences, { object: 'Secret *', type: 'changed', fields: [] }] : differences
+    return isResized ? [...differences, { object: 'Secret *', type: 'changed', fields: [{ path: 'data' }] }] : differences
+  }
+
+  /** The counters and markers that any change moves: they are not back where they were after it is undone. As 'OBJECT: path'. */
+  records(before: Snapshot, undone: Snapshot): Set<string> {
+    const isRecord = ({ path }: FieldDifference): boolean => path.startsWith('status.') || isNote(path)
+    return new Set(symptomsOf(withFields(this.#differences([before], undone, []), isRecord)))
   }
 
   /** How `reached` differs from a creation with the same spec. `origin` is a creation with the spec that it had before. */
@@ -78,20 +77,9 @@ export class Comparer {
     const bySpec = new Set(
       (origin ? this.#differences(created, origin) : []).flatMap(({ object, fields }) => fields.map(({ path }) => `${object}: ${path}`)),
     )
-    const all = withFields(this.#differences(created.map(withoutFinishedJobs), withoutFinishedJobs(reached)), (field, of) => {
-      const { path, expected, actual = '' } = field
-      const kind = kindOf(of)
-      if (isTime(field) || path.endsWith(orderKey) || immutable[kind]?.test(path)) return false
-      if (kind === 'Pod' && path.startsWith('status.')) return path === 'status.conditions.Ready'
-      const isStatus = path.startsWith('status.')
-      if (this.#isOwn(of) && !isStatus && !isNote(path)) return false
-      if (isStatus && path.includes('.conditions.') && !(expected && actual)) return actual === '"True"' && isRefusal(path)
-      // Counters, histories and restart markers record the path on purpose. They are the same after any creation.
-      const isRecordOfPath =
-        (isStatus || /(^|\.)metadata\.annotations\./.test(path) || /generation|revision/i.test(path)) &&
-        !bySpec.has(`${of.object}: ${path}`)
-      return !isRecordOfPath || (isStatus && /\.conditions\.|\.(phase|state|ready\w*|observedGeneration)$/.test(path))
-    }).filter((one) => kindOf(one) !== 'PersistentVolumeClaim' || one.type === 'missing')
+    const all = withFields(this.#differences(created.map(withoutFinishedJobs), withoutFinishedJobs(reached)), (field, of) =>
+      isTrace(field, kindOf(of), this.#isOwn(of), bySpec.has(`${of.object}: ${field.path}`)),
+    ).filter((one) => kindOf(one) !== 'PersistentVolumeClaim' || one.type === 'missing')
     // Pods only repeat what is wrong with their workload.
     return all.some((one) => workloadKinds.includes(kindOf(one))) ? all.filter((one) => kindOf(one) !== 'Pod') : all
   }
@@ -119,6 +107,44 @@ export class Comparer {
     const runs = snapshots.flatMap(({ objects }) => [[stateOf(objects)], [stateOf(objects.map(renamed))]])
     return new Oracle(runs, this.#read, varying)
   }
+}
+
+/** `isOwn`: the field is in the sample's own object. */
+function isEffect(field: FieldDifference, kind: string, isOwn: boolean, edit: Edit): boolean {
+  const { path, actual = '', expected = '' } = field
+  const isStatus = path.startsWith('status.')
+  if (isTime(field) || path.endsWith(orderKey) || path.endsWith('.observedGeneration')) return false
+  if (!isOwn && !isNote(path)) return !(isStatus && [...workloadKinds, 'Pod'].includes(kind))
+  if (isOwn && !isStatus && !path.startsWith('metadata.')) return false
+  const name = String(edit.path.findLast((key) => typeof key === 'string'))
+  const isCopy = leaves(edit.value).some((text) => actual === text || actual === `"${text}"`)
+  if (isCopy && !isStatus) return true
+  const isHash = /hash|checksum|digest|revision|generation|last-?applied/i.test(path) || /^"[0-9a-f]{8,}"$/.test(actual)
+  const isSpecAsJson = `${actual}${expected}`.includes(`\\"${name}\\"`)
+  const isEcho = isOwn && isStatus && !path.includes('.conditions.') && (isCopy || path.split('.').includes(name))
+  return !isHash && !isSpecAsJson && !isEcho
+}
+
+/** `dependsOnSpec`: the field differs between creations of the two versions. */
+function isTrace(field: FieldDifference, kind: string, isOwn: boolean, dependsOnSpec: boolean): boolean {
+  const { path, expected, actual } = field
+  if (isTime(field) || path.endsWith(orderKey) || immutable[kind]?.test(path)) return false
+  if (!path.startsWith('status.')) {
+    if (isOwn && !isNote(path)) return false
+    // Restart markers and revision counters record the path on purpose.
+    return dependsOnSpec || !/(^|\.)metadata\.annotations\.|generation|revision/i.test(path)
+  }
+  if (kind === 'Pod') return path === 'status.conditions.Ready'
+  // A condition can appear when it is first needed, and then stay.
+  if (path.includes('.conditions.')) return Boolean(expected && actual) || (actual === '"True"' && isRefusal(path))
+  return dependsOnSpec || /\.(phase|state|ready\w*|observedGeneration)$/.test(path)
+}
+
+/** They only repeat their workload's template. */
+function withoutManagedPods(snapshot: Snapshot): Snapshot {
+  const isManaged = ({ kind, metadata }: KubeObject): boolean =>
+    kind === 'Pod' && workloadKinds.includes(metadata.ownerReferences?.[0]?.kind ?? '')
+  return { ...snapshot, objects: snapshot.objects.filter((one) => !isManaged(one)) }
 }
 
 /** Nodes and volumes follow from the pods and claims. */

@@ -14,6 +14,9 @@ const valueLengthMax = 80
 
 export const dotted = (path: Path): string => path.join('.')
 
+/** Whether one edit is to the other's field, or to a part of it. */
+export const overlap = (a: Edit, b: Edit): boolean => a.path.slice(0, b.path.length).every((key, i) => key === b.path[i])
+
 export function valueAt(root: unknown, path: Path): unknown {
   return path.reduce<unknown>(
     (value, key) => (typeof value === 'object' && value !== null && Object.hasOwn(value, key) ? Reflect.get(value, key) : undefined),

@@ -1,11 +1,14 @@
 /** --explore: tests changes to a sample that are generated from its CRD's schema. See docs/guides/hunt-explore.md. */
 import type { Testbed } from '../testbed.js'
 import { Baseline } from './baseline.js'
-import { Experiment, type ExploreOutcome } from './experiment.js'
-import { type ExplorePlans, planPoints } from './plans.js'
+import { checkEffect } from './effect.js'
+import { Experiment } from './experiment.js'
+import { type ExploreOutcome, notReached } from './outcome.js'
+import { type ExplorePlans, isIgnored, planPoints } from './plans.js'
 import type { ExplorePoint } from './point.js'
 import type { Sample } from './sample.js'
 import { findSubject, type Subject } from './subject.js'
+import { checkUpdates } from './updates.js'
 
 export { type ExplorePoint, explorePointProblem } from './point.js'
 
@@ -31,7 +34,9 @@ export class Explorer {
   async test(point: ExplorePoint): Promise<ExploreOutcome> {
     const subject = await this.#findSubject()
     this.#baseline ??= await Baseline.learn(this.#testbed, subject, this.#settleMs)
-    return new Experiment(this.#testbed, subject, this.#baseline, this.#settleMs, point).run()
+    const experiment = new Experiment({ testbed: this.#testbed, subject, baseline: this.#baseline, settleMs: this.#settleMs }, point)
+    const result = await decide(experiment)
+    return { ...result, notes: [...(result.notes ?? []), ...experiment.notes] }
   }
 
   async #findSubject(): Promise<Subject> {
@@ -40,4 +45,26 @@ export class Explorer {
     this.#subject ??= await findSubject(this.#sample.objects, cluster)
     return this.#subject
   }
+}
+
+async function decide(experiment: Experiment): Promise<ExploreOutcome> {
+  const { bench, field, name } = experiment
+  if (isIgnored(bench.subject, field, bench.testbed.settings.ignore)) return notReached(name, 'it is ignored')
+  const first = await experiment.round()
+  const outcome = await checkUpdates(experiment, first)
+  if (outcome) return outcome
+  const { forward, backward, at } = experiment.rounds.at(-1) ?? first
+  const [stopped] = [forward, backward].flatMap((trial) => trial?.error ?? [])
+  if (stopped) return notReached(name, stopped)
+  if (!at.a || !bench.baseline.isWorking(at.a)) {
+    // The operator may only have been slower than with the unchanged sample.
+    const { a } = (await experiment.round(['a'])).at
+    if (!a || !bench.baseline.isWorking(a))
+      return notReached(name, 'the fields around it do not work with generated values; set them in the sample')
+    return (await checkUpdates(experiment, experiment.rounds.at(-1) ?? first)) ?? checkEffect(experiment)
+  }
+  if (experiment.point.otherValues && at.b && !bench.baseline.isWorking(at.b))
+    experiment.notes.add(`The generated value of ${name} does not work, so only the recovery from it was checked.`)
+  if (!at.ab && !at.b) experiment.notes.add(`A change of ${name} was rejected: ${forward.rejection?.slice(0, 200)}`)
+  return checkEffect(experiment)
 }

@@ -7,7 +7,7 @@ import type { Cluster } from '../../cluster/types.js'
 import type { Files } from '../ports.js'
 import type { Step, Workload } from '../workload.js'
 import { fieldsOf, safeEdits } from './changes.js'
-import { describeEdit, dotted, type Edit, edited, mergePatchOf } from './edits.js'
+import { describeEdit, type Edit, edited, mergePatchOf, overlap } from './edits.js'
 import { findSubject, type Subject } from './subject.js'
 
 export interface Sample {
@@ -71,11 +71,9 @@ export async function sampleWorkload({ objects }: Sample, cluster: Cluster): Pro
 /** Valid together, and each to another field. */
 export async function safeChanges({ object, root, admit }: Subject, cluster: Cluster): Promise<Edit[]> {
   const chosen: Edit[] = []
-  const overlaps = (a: Edit, b: Edit): boolean => `${dotted(a.path)}.`.startsWith(`${dotted(b.path)}.`)
   for (const edit of safeEdits(fieldsOf(root), cluster.runtime.name === 'sim').slice(0, dryRunsMax)) {
     if (chosen.length === changesMax) break
-    if (!chosen.some((one) => overlaps(one, edit) || overlaps(edit, one)) && (await admit(edited(object, [...chosen, edit]))))
-      chosen.push(edit)
+    if (!chosen.some((one) => overlap(one, edit)) && (await admit(edited(object, [...chosen, edit])))) chosen.push(edit)
   }
   return chosen.length > 0 ? chosen : [{ path: ['metadata', 'labels', 'example.com/explored'], value: 'one' }]
 }

@@ -36,6 +36,10 @@ export interface Trial {
   /** Pods were still starting or stopping when a snapshot was taken. */
   readonly isUnfinished: boolean
   readonly hasForcedRollback: boolean
+  /** Why the run ended early. */
+  readonly error: string | undefined
+  /** It ended early, and the operator had waited for a CPU for longer than it ran. */
+  readonly isStarved: boolean
 }
 
 const pollMs = 50
@@ -50,6 +54,7 @@ export async function runTrial(testbed: Testbed, subject: Subject, settleMs: num
     rejection: undefined as string | undefined,
     isUnfinished: false,
     hasForcedRollback: false,
+    isStarved: false,
   }
   async function step({ object, patienceMs = 0 }: Version, previous: Unstructured | undefined, options: NamespaceOptions): Promise<void> {
     if (result.rejection !== undefined) return
@@ -64,7 +69,10 @@ export async function runTrial(testbed: Testbed, subject: Subject, settleMs: num
       result.rejection = messageOf(error)
       return
     }
-    const outcome = await settle(testbed, settleMs + patienceMs, run.signal)
+    const outcome = await settle(testbed, settleMs + patienceMs, run.signal).catch((error: unknown) => {
+      result.isStarved = codeOf(error) === 'NotSettled' && testbed.operator.isStarved()
+      throw error
+    })
     result.isUnfinished ||= outcome.isUnfinished
     result.hasForcedRollback ||= outcome.hasForcedRollback
     const hasInvalidWrite = run.timeline.slice(offset).some(({ source, message }) => source === 'operator' && /: (400|422)$/.test(message))
@@ -79,7 +87,9 @@ export async function runTrial(testbed: Testbed, subject: Subject, settleMs: num
   )
   const run: Run = new Run({ ...testbed, workload: { steps } }, { settleMs: runSettleMs, isTolerant: true })
   await run.execute()
-  return { ...result, run, snapshots }
+  const isCutShort = snapshots.length < versions.length && result.rejection === undefined
+  const error = isCutShort ? (run.failures[0]?.message ?? 'the run ended early') : undefined
+  return { ...result, run, snapshots, error }
 }
 
 /** Waits for the operator and for pods, in turns. */

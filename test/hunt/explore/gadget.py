@@ -1,4 +1,4 @@
-"""Runs a Gadget's application. The arguments plant bugs; see planted.test.ts."""
+"""Runs a Gadget's application. The arguments plant bugs; see ../explore-planted.test.ts."""
 import base64
 import hashlib
 import http.client
@@ -52,7 +52,7 @@ def sync_config(gadget, name, spec):
     if spec["mode"] == "cluster":
         data["quorum"] = str(spec.get("quorum", 2))
     replicas = spec.get("replicas", 1)
-    data["share"] = str(100 // (replicas if "zero-crash" in BUGS else max(replicas, 1)))
+    data["share"] = str(100 // (replicas if "zero-crash" in BUGS and "image" not in spec else max(replicas, 1)))
     labels = spec.get("labels", {})
     if old and "sticky-labels" in BUGS:
         labels = {**old["metadata"].get("labels", {}), **labels}
@@ -89,7 +89,8 @@ def sync_pods(gadget, name, spec):
     if current and "waits-for-ready" in BUGS and not is_ready(current):
         return False
     pod = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [{"name": "app", "image": spec["image"]}]}}
-    return is_ready(put(STATEFUL_SETS, gadget, {"spec": {"replicas": spec.get("replicas", 1), "selector": {"matchLabels": {"app": name}}, "template": pod}}))
+    replicas = (spec.get("replicas") or 1) if "zero-as-unset" in BUGS else spec.get("replicas", 1)
+    return is_ready(put(STATEFUL_SETS, gadget, {"spec": {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": pod}}))
 
 
 def reconcile(gadget):

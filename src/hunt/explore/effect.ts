@@ -1,0 +1,111 @@
+/** Checks that a field has an effect. It is reported only if no value has one, in any context, at any time in the object's life. */
+import type { Unstructured } from '../../cluster/handle/kinds.js'
+import { whyUnobservable } from './changes.js'
+import { symptomsOf } from './compare.js'
+import { widerContexts } from './contexts.js'
+import { describeEdit, type Edit, edited, overlap } from './edits.js'
+import type { Experiment, Round } from './experiment.js'
+import { effectiveValue, isCount, isNamed } from './field.js'
+import { type ExploreOutcome, failed, fieldProblem, notReached } from './outcome.js'
+import { safeChanges } from './sample.js'
+import type { Snapshot } from './trial.js'
+
+const passed: ExploreOutcome = { outcome: 'passed' }
+
+export async function checkEffect(experiment: Experiment): Promise<ExploreOutcome> {
+  const { point, field, name, bench } = experiment
+  if (!point.otherValues) return checkZero(experiment)
+  if (experiment.rounds.some((round) => showsEffect(experiment, round))) return passed
+  if (!bench.baseline.makesObjects) return notReached('the effect of some fields', 'the operator creates no objects')
+  const edits = [point.value, ...point.otherValues].map((value) => ({ path: point.path, value }))
+  if (edits.length > 1 && (await actsOnUpdate(experiment, [], edits.slice(1)))) return passed
+  for (const wanted of widerContexts(field)) {
+    const context = await validPart(experiment, wanted)
+    if (context.length > 0 && (await actsOnUpdate(experiment, context, edits.slice(0, 2)))) return passed
+  }
+  if (await actsDuringLife(experiment, edits.slice(0, 2))) return passed
+  const reason = whyUnobservable(field)
+  if (reason) return notReached(`the effect of ${name}`, reason)
+  const last = await experiment.round(['ab'])
+  if (showsEffect(experiment, last)) return passed
+  if (!last.at.b) return notReached(`the effect of ${name}`, 'a run did not finish')
+  const message = `No value of ${name} changed any object. If that is intended, add --ignore ${bench.subject.object.kind}:${name}`
+  return failed(fieldProblem(name, { check: 'NoEffect', message }, last.forward))
+}
+
+function showsEffect(experiment: Experiment, { at: { a, ab, b }, backward }: Round): boolean {
+  // Whatever rejects a value has read it.
+  if (!b && backward?.rejection !== undefined) return true
+  if (a && ab && differs(experiment, [a], ab, experiment.point, true)) return true
+  return b !== undefined && differs(experiment, experiment.created('a'), b, experiment.point, false)
+}
+
+/** A refusal is an effect too. */
+function differs(
+  { bench: { baseline }, rounds }: Experiment,
+  before: readonly Snapshot[],
+  after: Snapshot,
+  edit: Edit,
+  isSameRun: boolean,
+): boolean {
+  if (before.every((one) => baseline.refusal(after, one) || (after.hasInvalidWrite && !one.hasInvalidWrite))) return true
+  const { a, aba } = rounds[0]?.at ?? {}
+  const records = isSameRun && a && aba ? baseline.comparer.records(a, aba) : undefined
+  return symptomsOf(baseline.comparer.effects(before, after, edit, isSameRun)).some((symptom) => !records?.has(symptom))
+}
+
+/** Creates A in the context, and makes each edit in turn. */
+async function actsOnUpdate(experiment: Experiment, context: readonly Edit[], edits: readonly Edit[]): Promise<boolean> {
+  const object = edited(experiment.a, context)
+  const updates = edits.map((edit) => ({ description: describeEdit(edit), object: edited(object, [edit]) }))
+  const [first, ...later] = (await experiment.trial([{ description: 'create', object }, ...updates])).snapshots
+  return edits.some((edit, i) => first && later[i] && differs(experiment, [first], later[i], edit, true))
+}
+
+/** Some fields act only at creation, when another field changes, or when the object is deleted. */
+async function actsDuringLife(experiment: Experiment, edits: readonly Edit[]): Promise<boolean> {
+  const { subject, testbed } = experiment.bench
+  const others = (await safeChanges(subject, testbed.cluster)).filter((edit) => !overlap(edit, experiment.point))
+  async function life(object: Unstructured): Promise<readonly Snapshot[]> {
+    const changes = [edited(object, others), object].map((one) => ({ description: 'change other fields', object: one }))
+    return (await experiment.trial([{ description: 'create', object }, ...changes, { description: 'delete' }])).snapshots
+  }
+  const usual = await life(experiment.a)
+  for (const edit of edits) {
+    const snapshots = await life(edited(experiment.a, [edit]))
+    const peers = (i: number): Snapshot[] => (i === 0 ? experiment.created('a') : [])
+    if (snapshots.some((snapshot, i) => usual[i] && differs(experiment, [usual[i], ...peers(i)], snapshot, edit, false))) return true
+  }
+  return false
+}
+
+/** The edits that the API server accepts together. */
+async function validPart({ bench, b }: Experiment, edits: readonly Edit[]): Promise<Edit[]> {
+  const valid: Edit[] = []
+  for (const edit of edits) if (await bench.subject.admit(edited(b, [...valid, edit]))) valid.push(edit)
+  return valid
+}
+
+/** Go's zero values make it easy to take 0 for "not set". That is a bug where the schema expressly allows 0 pods. */
+async function checkZero(experiment: Experiment): Promise<ExploreOutcome> {
+  const { point, field, name, bench } = experiment
+  const { minimum, description = '' } = field.schema
+  if (
+    point.value !== 0 ||
+    minimum !== 0 ||
+    !isCount(field) ||
+    isNamed(field, /^(min|max)/) ||
+    /\b(0|zero)\b.*\b(default|auto)/i.test(description)
+  )
+    return passed
+  const scales = ({ objects }: Snapshot): unknown[] =>
+    (objects as Unstructured[]).filter(({ kind }) => kind === 'Deployment' || kind === 'StatefulSet').map(({ spec }) => spec.replicas)
+  function isIgnored({ at: { a, b } }: Round): boolean {
+    if (!a || !b || bench.baseline.refusal(b, a)) return false
+    return scales(a).includes(effectiveValue(field)) && scales(b).length >= scales(a).length && !scales(b).includes(0)
+  }
+  if (!experiment.rounds.every(isIgnored)) return passed
+  const last = await experiment.round(['b'])
+  const message = `The schema allows 0 for ${name}, but with it no Deployment or StatefulSet has 0 replicas`
+  return isIgnored(last) ? failed(fieldProblem(name, { check: 'ZeroIgnored', message }, last.backward ?? last.forward)) : passed
+}

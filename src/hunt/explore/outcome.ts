@@ -1,0 +1,34 @@
+/** The result of one point. */
+import type { Difference, Failure, Finding } from '../types.js'
+import type { Trial } from './trial.js'
+
+export interface ExploreOutcome {
+  readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'not-reached'
+  readonly symptoms?: string[]
+  readonly evidence?: Pick<Finding, 'differences' | 'failures' | 'timeline' | 'output'>
+  readonly notes?: string[]
+}
+
+export interface Problem {
+  readonly failure: Failure
+  readonly differences: readonly Difference[]
+  readonly symptoms: string[]
+  readonly trial: Trial
+}
+
+/** A problem that belongs to a field instead of an object. */
+export function fieldProblem(name: string, failure: Failure, trial: Trial): Problem {
+  return { failure, differences: [], symptoms: [`${name}: ${failure.check}`], trial }
+}
+
+/** For a problem that has repeated. A time limit that was reached may still explain it. */
+export function failed({ failure, differences, symptoms, trial }: Problem): ExploreOutcome {
+  const { timeline, output } = trial.run
+  if (trial.isUnfinished || trial.isStarved) return { outcome: 'unconfirmed', symptoms }
+  return { outcome: 'failed', symptoms, evidence: { differences, failures: [failure], timeline, output } }
+}
+
+export const notReached = (what: string, reason: string): ExploreOutcome => ({
+  outcome: 'not-reached',
+  notes: [`Could not check ${what}: ${reason}.`],
+})

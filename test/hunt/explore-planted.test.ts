@@ -1,0 +1,91 @@
+/** Each check of --explore finds its planted bug, and passes the same point of the correct operator. */
+import { join } from 'node:path'
+import t from 'tap'
+import { readManifests } from '../../src/cluster/handle/drivers/manifests.js'
+import { openTestbed } from '../../src/hunt/drivers/testbed.js'
+import { Explorer } from '../../src/hunt/explore/explorer.js'
+import { readSample } from '../../src/hunt/explore/sample.js'
+import { resolveSettings } from '../../src/hunt/options.js'
+import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { interpreter, needsPython, operators } from './fixtures.js'
+
+t.setTimeout(1_200_000)
+const dir = join(operators, '../explore')
+const gadget = (spec) => ({ apiVersion: 'example.com/v1', kind: 'Gadget', metadata: { name: 'demo' }, spec })
+const samples = { plain: gadget({ greeting: 'hello' }), pods: gadget({ image: 'app:1.0', replicas: 1 }) }
+const rollback = 'Set spec.image to "registry.invalid/troupe-missing-image", then roll back'
+
+const planted = [
+  { bug: 'ignored-field', point: 'Set spec.greeting to "hello-one"', check: 'NoEffect', symptom: 'spec.greeting: NoEffect' },
+  { bug: 'zero-crash', point: 'Set spec.replicas to 0', check: 'OperatorFailed', symptom: 'spec.replicas: OperatorFailed' },
+  { bug: 'create-only', point: 'Set spec.logLevel to "debug"', check: 'UpdateDiffers', symptom: 'ConfigMap default/demo: data.logLevel' },
+  {
+    bug: 'sticky-labels',
+    point: 'Set spec.labels to {"example.com/explored":"one"}',
+    check: 'NotReverted',
+    symptom: 'ConfigMap default/demo: metadata.labels.example.com/explored',
+  },
+  { bug: 'leftover', point: 'Set spec.metrics.enabled to true', check: 'NotReverted', symptom: 'Service default/demo: extra' },
+  { bug: 'zero-as-unset', sample: 'pods', point: 'Set spec.replicas to 0', check: 'ZeroIgnored', symptom: 'spec.replicas: ZeroIgnored' },
+  {
+    bug: 'waits-for-ready',
+    sample: 'pods',
+    point: rollback,
+    check: 'NotRecovered',
+    symptom: 'StatefulSet default/demo: spec.template.spec.containers.0.image',
+  },
+]
+
+/** Returns a function that tests the point with a description. Points go through JSON, as in a plan file. */
+async function start(t, bugs) {
+  const command = [interpreter, '-S', join(dir, 'gadget.py'), ...bugs]
+  const settings = resolveSettings({ command, sample: samples.plain, manifests: join(dir, 'crd.yaml'), settleMs: 160, recoveryMs: 150 })
+  const testbed = await openTestbed(settings, createSystemClock())
+  t.teardown(() => testbed.cluster.stop())
+  const [explorers, planned] = [{}, {}]
+  for (const [name, object] of Object.entries(samples))
+    explorers[name] = new Explorer(testbed, await readSample(object, { readManifests }), settings.settleMs)
+  return async (description, sample = 'plain') => {
+    planned[sample] ??= await explorers[sample].plans()
+    const { plans } = planned[sample]
+    return explorers[sample].test(JSON.parse(JSON.stringify(plans.find((plan) => plan.description === description).point)))
+  }
+}
+
+t.test('planted bugs', { ...needsPython }, async (t) => {
+  const test = await start(
+    t,
+    planted.map(({ bug }) => bug),
+  )
+  for (const { bug, sample, point, check, symptom } of planted) {
+    const { outcome, evidence, symptoms, notes } = await test(point, sample)
+    t.same([outcome, evidence?.failures.map((one) => one.check), symptoms?.includes(symptom)], ['failed', [check], true], bug, {
+      symptoms,
+      notes,
+    })
+  }
+})
+
+t.test('the correct operator', { ...needsPython }, async (t) => {
+  const test = await start(t, [])
+  const cases = [
+    ...planted.map(({ bug, point, sample }) => ({ title: `without ${bug}`, point, sample })),
+    { title: "a value that is the operator's default", point: 'Set spec.logLevel to "info"' },
+    { title: 'a field that needs its switch', point: 'Set spec.metrics.port to 18081 (with spec.metrics.enabled: true)' },
+    { title: 'a field that acts in one mode only', point: 'Set spec.quorum to 2' },
+    { title: 'a field that acts on deletion only', point: 'Set spec.keepBackup to true' },
+    { title: 'a random password', point: 'Set spec.passwordLength to 9' },
+    { title: 'a claim that is kept', point: 'Set spec.cache to true' },
+    {
+      title: 'a change that the operator refuses',
+      point: 'Set spec.zone to "aa-A"',
+      note: /refused a change of spec.zone.*cannot be changed/,
+    },
+  ]
+  for (const { title, point, sample, note } of cases) {
+    const { outcome, symptoms, notes } = await test(point, sample)
+    t.equal(outcome, 'passed', title, { symptoms, notes })
+    if (note) t.match(notes.join('\n'), note)
+    if (point === rollback) t.match(notes.join('\n'), /blocked a StatefulSet's rollback/)
+  }
+})
