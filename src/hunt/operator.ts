@@ -151,8 +151,11 @@ export class Operator {
     return this.#senders.get(request)
   }
 
-  watches(): string[] {
-    return this.replicas.flatMap(({ open }) => [...open].filter(({ verb }) => verb === 'watch').map(({ label }) => label))
+  /** The open watches of one replica, or of all. */
+  watches(replica?: Replica): string[] {
+    return (replica ? [replica] : this.replicas).flatMap(({ open }) =>
+      [...open].filter(({ verb }) => verb === 'watch').map(({ label }) => label),
+    )
   }
 
   /** It counts as starting until it has opened these watches, or has opened none of them for a long time. */
@@ -164,7 +167,7 @@ export class Operator {
   isStarting(): boolean {
     if (!this.isConnected || !this.#isServing()) return true
     const silentMs = this.#system.context.clock.monotonic() - this.#awaitedSince
-    const isElecting = this.locks.wereUsed && this.replicas.every(({ index }) => this.locks.heldBy(index).length === 0)
+    const isElecting = this.locks.hasHadLeader && this.replicas.every(({ index }) => this.locks.heldBy(index).length === 0)
     return (this.#awaited.size > 0 || isElecting) && silentMs < Math.max(rewatchMsMin, this.#settings.recoveryMs)
   }
 

@@ -19,8 +19,8 @@ function recordOf(lock: KubeObject): { readonly holderIdentity?: string; readonl
 }
 
 export class Locks {
-  /** Whether any replica has held a lock in any run. */
-  wereUsed = false
+  #hasHadLeader = false
+  #wereShared = false
   readonly #held = new Map<string, { readonly replica: number; readonly lock: KubeObject }>()
   readonly #cluster: Cluster
   readonly #observer: Observer
@@ -28,6 +28,11 @@ export class Locks {
   constructor(cluster: Cluster, observer: Observer) {
     this.#cluster = cluster
     this.#observer = observer
+  }
+
+  /** Whether the replicas have elected a leader in some run, and have never held different locks at once. */
+  get hasHadLeader(): boolean {
+    return this.#hasHadLeader && !this.#wereShared
   }
 
   /** Undefined unless one replica holds all locks. Replicas that each hold some share the work, and have no leader. */
@@ -53,7 +58,8 @@ export class Locks {
     if (!event || !isLeaderLock(event.object)) return
     if (!recordOf(event.object).holderIdentity) return void this.#held.delete(event.key)
     this.#held.set(event.key, { replica, lock: event.object })
-    this.wereUsed = true
+    this.#hasHadLeader = true
+    this.#wereShared ||= this.leader() === undefined
   }
 
   /** A lock that another replica has created meanwhile has another uid, and stays. */
