@@ -46,8 +46,6 @@ const webhookAttemptsMax = 5
 export class Operator {
   /** The last lines of this run. */
   output: string[] = []
-  /** By label, the reads that may return an old state. */
-  readonly cachedReads = new Map<string, ClientRequest>()
   hasWatched = false
   /** Requests that RBAC refused. */
   readonly forbidden = new Set<string>()
@@ -255,7 +253,6 @@ export class Operator {
     // A replica that joins as a standby need not open any watch.
     if (!replica.isConnected && !this.leader()) this.awaitWatches(this.startupWatches ?? [])
     replica.isConnected = true
-    if (request.allowsStale) this.cachedReads.set(request.label, request)
     this.hasWatched ||= request.verb === 'watch'
     if (request.isWrite) this.#lastWriter = replica
     if (request.isWrite && !this.#leaders.has(process)) this.standbyWrites.add(request.label)

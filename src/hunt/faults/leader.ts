@@ -4,8 +4,12 @@ import { formatDuration } from '../../chaos/plan/duration.js'
 import type { Replica } from '../operator.js'
 import type { RunningProcess } from '../ports.js'
 import { untilIdle } from '../testbed.js'
-import type { LeaderPoint } from '../types.js'
 import { describeChange, type Fault, type Injector, isAtLeast, type RunControl } from './fault.js'
+
+export interface LeaderPoint {
+  readonly fault: 'hand-over' | 'deposed-leader'
+  readonly change: number
+}
 
 export const handOver = leaderFault('hand-over', 'Hand-over to a standby', injectHandOver)
 export const deposedLeader = leaderFault('deposed-leader', 'Deposed leader', injectDeposition)
@@ -14,6 +18,7 @@ function leaderFault(
   fault: LeaderPoint['fault'],
   title: string,
   inject: (change: number, run: RunControl) => Injector,
+  // @ts-expect-error until Point includes LeaderPoint
 ): Fault<LeaderPoint> {
   return {
     fields: { change: isAtLeast(1) },

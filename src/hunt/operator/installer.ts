@@ -196,7 +196,7 @@ export class Installer {
         lines.push(`Container "${name}" of ${nameOf(pod)} ${exitCode === undefined ? 'is not ready' : `exited with code ${exitCode}`}`)
         lines.push(...(log.match(/.+/g) ?? []).map((line) => `  ${line}`))
       }
-    return lines
+    return lines.map((line) => observer.secrets.mask(line))
   }
 
   #pods(): Unstructured[] {
@@ -209,6 +209,6 @@ export class Installer {
   }
 
   #report(description: string): void {
-    this.#parts.settings.onProgress?.({ phase: 'learning', done: 0, of: 1, findings: 0, description })
+    this.#parts.settings.onProgress?.({ phase: 'installing', done: 0, of: 1, findings: 0, description })
   }
 }
