@@ -16,6 +16,8 @@ export const huntFaults = [
   'early-change',
   'unready-pods',
   'restart',
+  'hand-over',
+  'deposed-leader',
 ] as const
 export type HuntFault = (typeof huntFaults)[number]
 export const errorCodes = [500, 503, 429] as const
@@ -171,7 +173,7 @@ export interface DriftPoint {
 }
 
 export interface ChangePoint {
-  readonly fault: 'restart' | 'unready-pods'
+  readonly fault: 'restart' | 'unready-pods' | 'hand-over' | 'deposed-leader'
   readonly change: number
 }
 
@@ -193,7 +195,7 @@ export interface Difference {
   readonly fields: readonly { readonly path: string; readonly expected?: string; readonly actual?: string }[]
 }
 
-/** A violated invariant, or 'WorkloadFailed', 'OperatorFailed', 'NotSettled', 'PlanFailed', 'Duplicates', or a check of `explore`. */
+/** A violated invariant, or 'WorkloadFailed', 'OperatorFailed', 'NotSettled', 'PlanFailed', or the check of a fault or of `explore`, such as 'Duplicates'. */
 export interface Failure {
   readonly check: string
   readonly message: string

@@ -22,20 +22,22 @@ async function watch(query) {
   }
 }
 
-await cluster.apply(configMap('a', 'old'))
-const revision = Number((await cluster.client.get('configmap/a')).metadata.resourceVersion)
-await cluster.apply(configMap('a', 'new'))
-const { id } = await cluster.chaos.inject({ type: 'view-frozen', revision, requests: { verb: ['watch'], resource: ['configmaps'] } })
-const streaming = 'resourceVersion=0&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true'
-const [streamed, plain, consistent] = [
-  await watch(streaming),
-  await watch('resourceVersion=0&fieldSelector=metadata.name%3Da'),
-  await watch(''),
-]
-t.same(await streamed(2), ['ADDED old', 'BOOKMARK k8s.io/initial-events-end'])
-t.same(await plain(1), ['ADDED old'])
-await cluster.chaos.heal(id)
-t.equal((await streamed(3))[2], 'MODIFIED new')
-t.same(await plain(2), ['ADDED old', 'MODIFIED new'])
-t.same(await consistent(1), ['ADDED new'], 'a consistent watch never shows the old state')
-stop.abort()
+t.test('initial events', async (t) => {
+  await cluster.apply(configMap('a', 'old'))
+  const revision = Number((await cluster.client.get('configmap/a')).metadata.resourceVersion)
+  await cluster.apply(configMap('a', 'new'))
+  const { id } = await cluster.chaos.inject({ type: 'view-frozen', revision, requests: { verb: ['watch'], resource: ['configmaps'] } })
+  const streaming = 'resourceVersion=0&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true'
+  const [streamed, plain, consistent] = [
+    await watch(streaming),
+    await watch('resourceVersion=0&fieldSelector=metadata.name%3Da'),
+    await watch(''),
+  ]
+  t.same(await streamed(2), ['ADDED old', 'BOOKMARK k8s.io/initial-events-end'])
+  t.same(await plain(1), ['ADDED old'])
+  await cluster.chaos.heal(id)
+  t.equal((await streamed(3))[2], 'MODIFIED new')
+  t.same(await plain(2), ['ADDED old', 'MODIFIED new'])
+  t.same(await consistent(1), ['ADDED new'], 'a consistent watch never shows the old state')
+  stop.abort()
+})

@@ -49,7 +49,11 @@ t.test('an interrupted hunt writes its reports and resumes', { ...needsPython },
   t.match(await troupe(args('--resume', '--ignore', 'Secret'), env), { code: 2, stderr: /another command, workload or options/ })
   const resumed = await troupe(args('--resume'), env)
   t.same([resumed.code, outcomes(saved()), saved().findings.length], [6, ['failed', 'passed', 'passed'], 1])
-  t.same(resumed.stderr.match(/^testing .*?:/gm), ['testing 1/2, 1 found:', 'testing 2/2, 1 found:'], 'the failed point is not tested again')
+  t.same(
+    resumed.stderr.match(/^testing .*?:/gm),
+    ['testing 1/2, 1 found:', 'testing 2/2, 1 found:'],
+    'the failed point is not tested again',
+  )
 })
 
 t.test('shards test each point once', { ...needsPython }, async (t) => {

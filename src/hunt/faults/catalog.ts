@@ -7,6 +7,7 @@ import { chaosPlan } from './chaos-plan.js'
 import { drift } from './drift.js'
 import type { Candidate, Fault, Injector, Learned, RunControl } from './fault.js'
 import { laggingCache } from './lagging-cache.js'
+import { deposedLeader, handOver } from './leader.js'
 import { missedEvent } from './missed-event.js'
 import { staleView } from './stale-view.js'
 import { earlyChange, restart, unreadyPods } from './timing.js'
@@ -25,6 +26,8 @@ export const faults: Readonly<Record<HuntFault, Fault<Point>>> = {
   'early-change': earlyChange,
   'unready-pods': unreadyPods,
   restart,
+  'hand-over': handOver,
+  'deposed-leader': deposedLeader,
 }
 
 export const pointsOf = (plan: HuntPlan): Point[] => [plan.point, ...(plan.morePoints ?? [])]

@@ -4,22 +4,17 @@ import { formatDuration } from '../../chaos/plan/duration.js'
 import type { Replica } from '../operator.js'
 import type { RunningProcess } from '../ports.js'
 import { untilIdle } from '../testbed.js'
+import type { ChangePoint } from '../types.js'
 import { describeChange, type Fault, type Injector, isAtLeast, type RunControl } from './fault.js'
-
-export interface LeaderPoint {
-  readonly fault: 'hand-over' | 'deposed-leader'
-  readonly change: number
-}
 
 export const handOver = leaderFault('hand-over', 'Hand-over to a standby', injectHandOver)
 export const deposedLeader = leaderFault('deposed-leader', 'Deposed leader', injectDeposition)
 
 function leaderFault(
-  fault: LeaderPoint['fault'],
+  fault: ChangePoint['fault'],
   title: string,
   inject: (change: number, run: RunControl) => Injector,
-  // @ts-expect-error until Point includes LeaderPoint
-): Fault<LeaderPoint> {
+): Fault<ChangePoint> {
   return {
     fields: { change: isAtLeast(1) },
     points({ runs: [run], testbed: { operator }, note }) {
