@@ -150,11 +150,12 @@ if (identity !== 'root')
 
 if (identity === 'root')
   t.test("the pids limit covers all of a pod's containers", async (t) => {
-    const sandbox = await pod({ pidsLimit: 60 })
-    const spawn = 'for i in $(seq 35); do sleep 999 & done; echo started'
+    // One container fits and two do not. The rest is for runc, which has about 10 threads for each container and more during a start.
+    const sandbox = await pod({ pidsLimit: 190 })
+    const spawn = 'for i in $(seq 100); do sleep 999 & done; echo started'
     await logged(await start(`${spawn}; wait`, { sandbox }), 'started')
     t.match(await output(spawn, { sandbox }), /can't fork/)
-    t.equal(await output(spawn, { sandbox: await pod({ pidsLimit: 60 }) }), 'started')
+    t.equal(await output(spawn, { sandbox: await pod({ pidsLimit: 190 }) }), 'started')
     await runtime.removeSandbox(sandbox)
   })
 
