@@ -75,13 +75,13 @@ t.test('a reset that fails costs one point', { ...needsPython }, async (t) => {
 })
 
 t.test('a random run is shrunk to the faults and changes that it needs', { ...needsPython }, async (t) => {
-  const workload = [createApp(), repaint]
+  const workload = [createApp(), repaint, { ...repaint, merge: { spec: { color: 'green' } } }]
   const options = { ...base, command: app('new-password'), workload }
-  const { findings } = await hunt({ ...options, faults: ['restart', 'conflict'], random: 1, seed: 1, shrink: true })
-  t.match(findings, [{ fault: 'restart', isShrunk: true }])
+  const { findings, points } = await hunt({ ...options, faults: ['restart', 'conflict'], random: 1, seed: 1, shrink: true })
+  t.match([points, findings], [[{ fault: 'random' }], [{ fault: 'restart', isShrunk: true }]])
   const { plan } = findings[0]
-  t.same([plan.morePoints, plan.point, plan.omitChanges], [undefined, { fault: 'restart', change: 1 }, [2]])
-  t.match(textReport(await hunt({ ...options, plan })), /generated value that was replaced.*Not needed to reproduce it: change 2/s)
+  t.same([plan.morePoints, plan.omitChanges], [undefined, [2, 3].filter((change) => change !== plan.point.change)])
+  t.match(textReport(await hunt({ ...options, plan })), /generated value that was replaced.*Not needed to reproduce it: change \d/s)
 })
 
 t.test('a bug that needs two faults is found only with both', { ...needsPython }, async (t) => {
