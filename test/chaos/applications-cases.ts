@@ -16,25 +16,29 @@ async function run(plan) {
   return JSON.parse((await sh('troupe chaos run plan.json --json || true')).stdout)
 }
 
+/** A pause of the machine rightly makes a run inconclusive. No other result is retried. */
+const unlessStalled = (work) =>
+  work().catch((error) =>
+    /^Verdict +inconclusive\n.*(too slow|overloaded)/m.test(error.message) ? unlessStalled(work) : Promise.reject(error),
+  )
+
 test('etcd passes', async (t) => {
-  const { stdout } = await sh(block('Example: etcd passes', 'sh'))
-  t.comment(stdout)
+  const { stdout } = await unlessStalled(() => sh(block('Example: etcd passes', 'sh')))
   t.match(stdout, /^Verdict +passed\nClients +registers: passed \(register, \d\d+ ok/m)
   t.match(stdout, /^History +histories\/registers.jsonl: .*\nVerdict +passed$/m)
 })
 
 test('Redis loses acknowledged writes', async (t) => {
   const { stdout } = await sh(block('Example: Redis loses writes', 'sh'), 6)
-  t.comment(stdout)
   t.match(stdout, /client "numbers": not linearizable: the read in line \d+ lacks \d+ of \d+ acknowledged adds/)
   t.match(readFileSync(join(dir, 'redis.html'), 'utf8'), /<svg[^>]*Operations that cannot be ordered.*acknowledged, but missing/s)
 })
 
 test('a probe sees the faults of the pod that it connects from', async (t) => {
   const service = 'etcd/etcd'
-  const during = { phases: 'during', every: '1s', timeout: '1s', tolerance: 1 }
+  const during = { phases: 'during', every: '500ms', timeout: '1s' }
   const { events, verdict } = await run({
-    duration: '5s',
+    duration: '5m',
     steps: [{ fault: { type: 'pod-partition', selector: { pods: { redis: ['client'] } }, direction: 'both' } }],
     probes: [
       { name: 'healed', timeout: '30s', check: { type: 'http', service, path: '/version', from: 'redis/client' } },
@@ -43,15 +47,14 @@ test('a probe sees the faults of the pod that it connects from', async (t) => {
         timeout: '30s',
         check: { type: 'exec', pod: { namespace: 'redis', labels: { app: 'redis' } }, command: ['redis-cli', 'ping'] },
       },
-      { name: 'pod', ...during, check: { type: 'tcp', service, from: 'redis/client' } },
+      { name: 'pod', ...during, abort: true, check: { type: 'tcp', service, from: 'redis/client' } },
       { name: 'node', ...during, timeout: '30s', check: { type: 'tcp', service, port: 2379 } },
     ],
   })
   const checks = (name) => events.filter(({ probe }) => probe === name)
-  t.not(verdict.outcome, 'aborted')
+  t.match(verdict, { outcome: 'failed', reasons: [/^probe "pod" failed: no response/] })
   t.match(checks('healed').at(-1), { phase: 'after', ok: true })
   t.match(checks('exec').at(-1), { phase: 'after', ok: true, output: 'PONG' })
-  t.ok(checks('pod').some(({ ok }) => !ok))
   t.ok(checks('node').length > 0 && checks('node').every(({ ok }) => ok))
 })
 
@@ -82,6 +85,5 @@ test('a client that hangs in its pod is killed', async (t) => {
 
 test('a random plan on oci has network faults', async (t) => {
   const { steps } = JSON.parse((await sh(block('Random plans', 'sh').split('\n')[0])).stdout)
-  t.comment(JSON.stringify(steps))
   t.ok(steps.some(({ fault }) => ['pod-partition', 'pod-traffic'].includes(fault.type)))
 })

@@ -181,6 +181,8 @@ t.test("the reports show the operations, and a client's text stays text", async 
     '  lines 1-2  process <b> [2J: write "<script>"',
     '✗ lines 3-4  process <b> [2J: read → "old" (expected "<script>")',
   ])
+  const stale = await check('register', [...[1, 2, 3, 4, 5, 6, 7, 8].flatMap((value) => op('write', value)), ...op('read', 1)])
+  t.match(anomalyLines(stale.anomaly)[0], /lines 1-2 .*write 1/)
   const html = reportHistoryHtml('h', result)
   t.match(html, /<rect class="acknowledged".*<rect class="down"/s)
   t.notMatch(html, /<script>|<b>|<i>/)

@@ -66,7 +66,9 @@ export function explain(all: readonly ClientOperation[], { model }: Translation,
   }
   const culprit = first && original(first.operation)
   const summary = `no order explains ${culprit ? `${textOf(culprit)} in line ${culprit.return}` : 'the history'}; ${clipped(found.state)}`
-  return anomalyOf(summary, [...(lastWrite ? [lastWrite] : []), ...prefix.slice(-contextShown)], problems)
+  // The write that a stale read saw.
+  const source = prefix.findLast(({ input }) => input.value !== null && input.value === culprit?.output)
+  return anomalyOf(summary, [...[source, lastWrite].flatMap((write) => write ?? []), ...prefix.slice(-contextShown)], problems)
 }
 
 /** Names the elements of a set that a read has lost, invented or repeated. The search would find these too, but cannot count them. */
