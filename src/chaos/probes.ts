@@ -149,5 +149,3 @@ async function checkObject({ transport }: FaultTarget, check: Check & { type: 'o
   }
   return undefined
 }
-
-export { userAgent }
