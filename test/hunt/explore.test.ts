@@ -92,6 +92,12 @@ t.test('fields that may rightly show no effect', async (t) => {
   )
 })
 
+t.test('a filter may match nothing, but a node selector reaches the pods', async (t) => {
+  const root = rootOf({ avoidNamespaces: { type: 'array', items: string }, nodeSelector: { type: 'object' }, includeLogs: boolean })
+  const excused = fieldsOf(root).filter(whyUnobservable)
+  t.same(new Set(excused.map(({ name }) => name)), new Set(['avoidNamespaces']))
+})
+
 t.test('a huge schema is bounded', async (t) => {
   const nested = (depth) => (depth === 0 ? integer : object(Object.fromEntries([...'abcdefgh'].map((key) => [key, nested(depth - 1)]))))
   const root = rootOf({ size: integer, template: nested(5) }, { size: 1 })

@@ -1,6 +1,6 @@
 /** What the operator does with the unchanged sample, and the checks that compare a trial with that. */
 import type { KubeObject } from '../../api/meta/object.js'
-import { operatorError } from '../run.js'
+import { operatorError } from '../run-errors.js'
 import type { Testbed } from '../testbed.js'
 import type { Failure } from '../types.js'
 import { Comparer } from './compare.js'

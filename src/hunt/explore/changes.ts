@@ -105,6 +105,9 @@ export function whyUnobservable(field: Field): string | undefined {
     return 'its description says that it may be unused'
   if (isNamed(field, /\b(resync|requeue|reconcil\w+|refresh|poll\w*|renew\w*|retry|retries|backoff|ttl|sync)\b/))
     return "it may only set the operator's own timers"
+  const isFilter = /\b(selectors?|match\w*|avoid|exclude[ds]?|include[ds]?|ignored?|filters?|namespaces)\b/
+  if (type !== 'boolean' && [field, ...ancestorsOf(field)].some((one) => isNamed(one, isFilter) && !isNamed(one, /\bnode selector$/)))
+    return 'it selects objects, and a generated value matches none'
   if (type === 'string' && !choices && field.value === undefined && isNamed(field, /\b(mode|type|policy|strategy|format|provider|kind)$/))
     return 'its schema does not list its values'
   return undefined

@@ -18,7 +18,7 @@ export interface Round {
   readonly at: Readonly<Record<Stage, Snapshot | undefined>>
 }
 
-export interface Bench {
+interface Bench {
   readonly testbed: Testbed
   readonly subject: Subject
   readonly baseline: Baseline

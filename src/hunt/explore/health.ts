@@ -12,7 +12,7 @@ const negation = /\b(no|without|0) (errors?|failures?|failed)\b/
 /** Errors that any operator meets and retries. */
 const transient = /has been modified|already exists/
 
-export const isSubject = (subject: Unstructured, { kind, metadata }: Pick<KubeObject, 'kind' | 'metadata'>): boolean =>
+const isSubject = (subject: Unstructured, { kind, metadata }: Pick<KubeObject, 'kind' | 'metadata'>): boolean =>
   kind === subject.kind && metadata.name === subject.metadata.name
 
 export const isRefusal = (text: string): boolean => refusalWords.test(wordsOf(text).replace(negation, '')) && !transient.test(text)
