@@ -53,8 +53,6 @@ export interface RunOptions {
   }
 }
 
-export { operatorError } from './run-errors.js'
-
 const exitsMax = 5
 const overloadAdvice = 'The machine was overloaded, so a time limit may be the cause. Raise --timeout, or use a quieter machine.'
 

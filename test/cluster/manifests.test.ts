@@ -5,7 +5,7 @@ import { readTextFile } from '../../src/client/drivers/user-file.js'
 import { readConfigFile } from '../../src/cluster/config/config-file.js'
 import { readManifests } from '../../src/cluster/handle/drivers/manifests.js'
 import { readDocument } from '../../src/hunt/drivers/files.js'
-import { readPlan } from '../../src/hunt/points.js'
+import { readPlan } from '../../src/hunt/search/plans.js'
 import { noKubectl } from '../support/kubectl.js'
 
 const configMap = (name: string, data = '{}') => `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}}\ndata: ${data}\n`
