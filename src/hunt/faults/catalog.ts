@@ -40,9 +40,14 @@ export function candidatesOf(names: readonly HuntFault[], learned: Learned): Can
   const all = [...new Set(names)].flatMap((name) => faults[name].points(learned))
   const kindOf = (point: Point): string => ('request' in point ? point.request : 'object' in point ? point.object : String(point.change))
   const ordered = (some: readonly Candidate[]): Candidate[] =>
-    byVariety(some.map((one) => ({ one, pattern: one.point.fault, actor: '', kind: `${one.point.fault} ${kindOf(one.point)}` }))).map(
-      ({ one }) => one,
-    )
+    byVariety(
+      some.map((one) => ({
+        one,
+        pattern: one.point.fault,
+        actor: String(one.point.change),
+        kind: `${one.point.fault} ${kindOf(one.point)}`,
+      })),
+    ).map(({ one }) => one)
   return [all.filter(({ point }) => point.change > 0), all.filter(({ point }) => point.change === 0)].flatMap(ordered)
 }
 
