@@ -1,6 +1,6 @@
 /** Another client deletes or edits an object that the operator created and owns. The operator must put it back. */
 import type { KubeObject } from '../../api/meta/object.js'
-import { messageOf } from '../../base/errors.js'
+import { CodedError, messageOf } from '../../base/errors.js'
 import { describeObject } from '../../chaos/invariants/cluster-state.js'
 import { matchesGlob } from '../../kernel/faults.js'
 import { type Recording, survivorsOf } from '../recording.js'
@@ -87,7 +87,8 @@ function inject({ change, object: id, field }: DriftPoint, run: RunControl): Inj
       try {
         await (patch ? client.patch(object, patch, options) : client.delete(object, { ...options, propagationPolicy: 'Background' }))
       } catch (error) {
-        if (![400, 403, 422].includes(Number(Object(error).details?.code))) throw error
+        if (![400, 403, 422].includes(Number(Object(error).details?.code)))
+          throw new CodedError('InjectionFailed', `Cannot change ${describeObject(object)}: ${messageOf(error)}`)
         run.acted(`The API server prevents this drift: ${messageOf(error)}`)
       }
       return true

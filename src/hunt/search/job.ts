@@ -11,7 +11,7 @@ import { type TestContext, type Tested, Tester } from './tester.js'
 
 export const referenceRuns = 3
 /** With these, a run says nothing about the operator. */
-const obstacles = ['ResetFailed', 'CheckFailed', 'DeadlineExceeded']
+const obstacles = ['ResetFailed', 'CheckFailed', 'InjectionFailed', 'DeadlineExceeded']
 
 export class Job {
   readonly baseline: Baseline

@@ -40,6 +40,9 @@ export function describeChecks({ settings, workload, cluster }: Testbed, kinds: 
   ]
   return [
     `Checked: API objects${settings.check ? ' and the check command' : ''} against runs without faults, ${when}${changed}; ${invariantsOf(settings).length} invariants; crash loops.`,
+    ...(settings.explore
+      ? ['Checked at explore points, in API objects only: the change has an effect, can be undone and causes no crash.']
+      : []),
     `Not checked: ${omitted.join('; ')}.`,
   ]
 }
