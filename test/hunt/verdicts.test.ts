@@ -54,6 +54,10 @@ test('an order that is random is no finding', 'random-order', (t, report, { verd
   t.same([verdict, varying], ['passed', ['PodTemplate default/mirror: template.spec.containers.0.env.<order>']], report),
 )
 
+test('a random choice among pods is no finding', 'random-pod', (t, report, { verdict, varying }) =>
+  t.same([verdict, varying], ['passed', ['Pod default/*: metadata.labels.index']], report),
+)
+
 test('every kind of workload passes when it is right', 'workloads', (t, report) =>
   t.match(report, /changed ConfigMap, CronJob, DaemonSet, Deployment, Job, Pod, ReplicaSet, StatefulSet\).*\npassed/s),
 )

@@ -69,10 +69,10 @@ export class Baseline {
     }
   }
 
-  /** Makes sure that a reference has stayed at this stage for as long. False if that run failed. */
+  /** Adds a reference. It stays at this stage for as long, unless an earlier one has. False if it failed. */
   async control(moment: Moment | undefined): Promise<boolean> {
-    if (moment && moment.afterMs <= (this.#lingeredMs.get(moment.stage) ?? 0)) return true
-    // With some slack, the next finding of this stage seldom needs another.
+    if (moment && moment.afterMs <= (this.#lingeredMs.get(moment.stage) ?? 0)) return this.learnAgain()
+    // With some slack, the next finding of this stage seldom needs a long run.
     const longer = moment && { ...moment, afterMs: 1.1 * moment.afterMs }
     const hasPassed = await this.learnAgain(longer)
     if (hasPassed && longer) this.#lingeredMs.set(longer.stage, longer.afterMs)

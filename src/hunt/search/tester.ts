@@ -7,7 +7,9 @@ import { type FaultPlan, titleOf } from './plans.js'
 
 const confirmationFactor = 3
 const attemptsMax = 3
-const orderRounds = 5
+const randomRounds = 5
+
+const mayBeRandom = (symptom: string): boolean => symptom.endsWith(orderKey) || /^Pod \S*\*: (metadata|spec)\./.test(symptom)
 
 export interface Tested {
   readonly outcome: Exclude<PointResult['outcome'], 'skipped'>
@@ -77,7 +79,7 @@ export class Tester {
     const second = await this.#attempt(confirmationFactor, true)
     // A run with a fault takes longer. An equally long run without one rules out what time alone changes, such as a pod's readiness.
     const hasControl = await baseline.control(second.compared ?? first.compared)
-    if (hasControl) await this.#learnOrders(first, second)
+    if (hasControl) await this.#learnRandomValues(first, second)
     const [symptoms, repeated] = [baseline.symptoms(first), baseline.symptoms(second)]
     if (symptoms.length === 0) return first.isComplete && repeated.length === 0 ? { outcome: 'passed' } : undefined
     const doubt = first.doubt ?? second.doubt
@@ -87,18 +89,17 @@ export class Tester {
   }
 
   /**
-   * The order of a Go map is random, but so biased that a few runs often agree. So an order is a symptom only if the fault changes it in
-   * several more runs, while it stays the same in as many runs without faults.
+   * A few runs often agree on the order of a Go map, or on which of several pods is deleted. So such a value is a symptom only if the
+   * fault changes it in several more runs, while it stays the same in as many runs without faults.
    */
-  async #learnOrders(first: Run, second: Run): Promise<void> {
+  async #learnRandomValues(first: Run, second: Run): Promise<void> {
     const baseline = this.#baseline
-    const isOrder = (symptom: string): boolean => symptom.endsWith(orderKey)
     // Any other symptom that both runs share is a finding already.
-    if (baseline.symptoms(first).some((symptom) => !isOrder(symptom) && baseline.symptoms(second).includes(symptom))) return
-    const suspects = (): string[] => baseline.symptoms(first).filter(isOrder)
-    for (let round = 0; round < orderRounds && suspects().length > 0; round++) {
+    if (baseline.symptoms(first).some((symptom) => !mayBeRandom(symptom) && baseline.symptoms(second).includes(symptom))) return
+    const suspects = (): string[] => baseline.symptoms(first).filter(mayBeRandom)
+    for (let round = 0; round < randomRounds && suspects().length > 0; round++) {
       const again = baseline.symptoms(round === 0 ? second : await this.#attempt(1, true))
-      baseline.addVarying(suspects().filter((order) => !again.includes(order)))
+      baseline.addVarying(suspects().filter((symptom) => !again.includes(symptom)))
       if (round > 0 && suspects().length > 0) await baseline.learnAgain()
     }
   }

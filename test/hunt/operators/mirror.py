@@ -72,6 +72,9 @@ def reconcile(is_restarted):
         time.sleep(2.5 if is_restarted else 600)
     if BEHAVIOUR.endswith("workloads"):
         create_workloads(is_restarted)
+    if BEHAVIOUR == "random-pod":
+        metadata = {"generateName": "mirror-", "labels": {"index": "1" if is_restarted and count("restarts") <= 2 else "0"}}
+        send("POST", "/api/v1/namespaces/default/pods", {**template("mirror", "A"), "metadata": metadata}).read()
     if BEHAVIOUR.endswith("order"):
         is_swapped = is_restarted and (BEHAVIOUR == "wrong-order" or count("restarts") <= 2)
         create("/api/v1/namespaces/default/podtemplates", "mirror", template=template("mirror", "BA" if is_swapped else "AB"))
