@@ -27,6 +27,7 @@ t.test('an option that would have no effect is refused by name', async (t) => {
     [{ chart: 'c', serviceAccount: 'a' }, /serviceAccount applies only/],
     [{ chart: 'c', inCluster: true }, /inCluster applies only/],
     [{ chart: 'c', cluster: { runtime: 'process' } }, /sim or oci/],
+    [{ chart: 'c', cluster: { nodes: 0 } }, /needs nodes/],
     [{ deployment: 'a/b', manifests: [] }, /deployment needs/],
   ])
     t.throws(() => checkOperatorOptions(settingsOf(options)), { code: 'InvalidOption', message })

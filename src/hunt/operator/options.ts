@@ -28,6 +28,7 @@ export function checkOperatorOptions(settings: Settings): void {
   }
   refuse(['command'], 'cannot be used with a chart or a deployment')
   refuse(['serviceAccount', 'inCluster'], 'applies only to a command. An operator in pods has the service account of its Deployment')
+  if (cluster?.nodes === 0 || cluster?.skipNodes) throw invalidOption('an operator in pods needs nodes of at least 1, and no skipNodes')
   if (chart === '') throw invalidOption('chart must not be empty')
   if (chart === undefined && !isGiven(manifests)) throw invalidOption('deployment needs the chart or manifests that contain it')
   if (!['sim', 'oci'].includes(String(cluster?.runtime ?? 'sim')))
