@@ -60,7 +60,7 @@ async function untilTakenOver(run: RunControl, old: RunningProcess, watches: rea
 }
 
 function injectHandOver(change: number, run: RunControl): Injector {
-  const { operator, settings } = run.testbed
+  const { operator } = run.testbed
   return {
     async beforeChange() {
       const old = operator.leader()
@@ -70,7 +70,8 @@ function injectHandOver(change: number, run: RunControl): Injector {
       operator.kill(old)
       const takenOver = untilTakenOver(run, process, watches)
       old.downUntil = takenOver.catch(() => {})
-      if (await takenOver) await untilIdle(run.testbed, () => settings.settleMs, run.signal)
+      // The change follows at once, so it normally comes while no replica leads.
+      run.hold(takenOver)
     },
   }
 }
