@@ -7,6 +7,7 @@ import { formatDuration } from '../chaos/plan/duration.js'
 import type { Checkpoint } from '../cluster/handle/types.js'
 import type { Started } from '../cluster/lifecycle.js'
 import type { Cluster } from '../cluster/types.js'
+import { hasPodInTransit } from './explore/pods.js'
 import type { FieldReader } from './fields.js'
 import type { Observer } from './observer.js'
 import type { Operator } from './operator.js'
@@ -58,6 +59,14 @@ export async function untilIdle(testbed: Testbed, neededMs: () => number, signal
     if (clock.monotonic() - began > settings.timeoutMs + 2 * idleMs) throw notSettled(testbed, began)
   }
   return longestMs
+}
+
+/** False if the workload does not ask for this wait, no pod was starting or stopping, or some still are at the deadline. */
+export async function untilPodsRest({ workload, observer, read, clock }: Testbed, deadline: number, signal: AbortSignal): Promise<boolean> {
+  const isMoving = (): boolean => hasPodInTransit(observer.objects().filter((object) => object.kind === 'Event' || read(object)))
+  if (!('steps' in workload && workload.waitsForPods && isMoving())) return false
+  while (isMoving() && clock.monotonic() < deadline) await sleep(clock, 5 * tickMs, signal)
+  return !isMoving()
 }
 
 /** A thread that is starting or waiting for a CPU delays this. */

@@ -18,7 +18,8 @@ export interface Step {
   run(cluster: Cluster, options: NamespaceOptions): Promise<unknown>
 }
 
-export type Workload = { readonly steps: readonly Step[] } | { readonly command: readonly string[] }
+/** With `waitsForPods`, a state is checked only when no pod is starting or stopping. */
+export type Workload = { readonly steps: readonly Step[]; readonly waitsForPods?: boolean } | { readonly command: readonly string[] }
 
 const forms = ['apply', 'delete', 'merge,patch', 'for,wait', 'equals,field,wait']
 const stepsMax = 1_000

@@ -65,6 +65,7 @@ export async function sampleWorkload({ objects }: Sample, cluster: Cluster): Pro
   }
   return {
     steps: [create, ...changes, { description: `delete ${ref}`, names, run: (one, options) => one.delete(object, options) }, { ...create }],
+    waitsForPods: true,
   }
 }
 

@@ -52,7 +52,7 @@ export function withoutChanges(workload: Workload, omitted: readonly number[]): 
     if (!omitted.includes(change)) return [step]
     return step.names ? [{ description: 'left out', names: [], run: async () => {} }] : []
   })
-  return { steps }
+  return { ...workload, steps }
 }
 
 /** Reads a finding's plan or a chaos plan. Throws 'InvalidPlan' or 'FileUnusable'. */

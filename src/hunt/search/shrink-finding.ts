@@ -60,7 +60,9 @@ async function learnWithout(baseline: Baseline, omitted: readonly number[]): Pro
   const workload = withoutChanges(testbed.workload, omitted)
   const timeoutMs = Math.min(testbed.settings.timeoutMs, 3 * longestMs + testbed.settings.recoveryMs + 2_000)
   const hasty =
-    'steps' in workload ? { steps: workload.steps.map((step) => ({ ...step, options: { ...step.options, timeoutMs } })) } : workload
+    'steps' in workload
+      ? { ...workload, steps: workload.steps.map((step) => ({ ...step, options: { ...step.options, timeoutMs } })) }
+      : workload
   const shorter = new Baseline({ ...testbed, workload: hasty }, baseline)
   try {
     await shorter.learn()
