@@ -12,7 +12,7 @@ const small = { ...base, command: python, workload: [{ apply: widget }], faults:
 const outcomes = ({ points }) => points.map(({ outcome }) => outcome)
 
 t.test('an interrupted hunt writes its reports and resumes', { ...needsPython }, async (t) => {
-  const dir = t.testdir({ 'steps.json': JSON.stringify([{ apply: widget }]) })
+  const dir = t.testdir({ 'steps.json': JSON.stringify([{ apply: widget }]), home: { 'hunt.json': 'takes the default name' } })
   const file = (name) => join(dir, name)
   const saved = () => existsSync(file('result.json')) && JSON.parse(readFileSync(file('result.json'), 'utf8'))
   // The reset command blocks once a point has failed, so the hunt cannot end before the signal.
@@ -40,7 +40,8 @@ t.test('an interrupted hunt writes its reports and resumes', { ...needsPython },
   t.teardown(() => running.child.kill('SIGKILL'))
   await until('a finding is saved', () => saved()?.findings?.length > 0, 300_000)
   running.child.kill('SIGINT')
-  const { code, stdout } = await running.exited
+  const { code, stdout, stderr } = await running.exited
+  t.match(stderr, /Cannot use the name "hunt".*The hunt goes on/)
   t.same([code, outcomes(JSON.parse(stdout))], [130, ['failed', 'skipped', 'skipped']])
   t.match(readFileSync(file('report.html'), 'utf8'), 'The hunt stopped with 2 of 3 points untested')
   t.match(readFileSync(file('junit.xml'), 'utf8'), /tests="4" failures="2" errors="0".*skipped="2".*ConfigMap default\/demo is missing/s)

@@ -4,7 +4,7 @@ import { access, constants, mkdir } from 'node:fs/promises'
 import { constants as os } from 'node:os'
 import { dirname, join } from 'node:path'
 import { toYaml } from '../../api/codec/yaml-text.js'
-import { CodedError, messageOf } from '../../base/errors.js'
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { type HuntProgress, type HuntResult, htmlReport, hunt, junitReport, textReport } from '../../entry/hunt.js'
 import type { Cluster } from '../../index.js'
 import { writeText } from '../../trace/drivers/save.js'
@@ -31,7 +31,7 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort(128 + os.signals[signal]))
   const published: (() => Promise<void>)[] = []
   const setup = async (cluster: Cluster): Promise<void> => {
-    published.push(await publish(cluster, () => stopped.abort(exitCodes.inconclusive)))
+    published.push(await publish(cluster, flags.name !== undefined, () => stopped.abort(exitCodes.inconclusive)))
   }
   // A replay must not overwrite the files of the hunt that it came from.
   const onResult = async (result: HuntResult): Promise<void> => (flags.plan ? undefined : writeText(resultFile, JSON.stringify(result)))
@@ -72,11 +72,18 @@ async function writing(path: string, work: Promise<void>): Promise<void> {
 }
 
 /** Lets other commands find the cluster. Returns a function that undoes it. */
-async function publish(cluster: Cluster, down: () => void): Promise<() => Promise<void>> {
+async function publish(cluster: Cluster, isNameGiven: boolean, down: () => void): Promise<() => Promise<void>> {
   const { name, server, kubeconfigPath: kubeconfig, dataDir, runtime } = cluster
   const [socket, startedAt] = [await commandSocket(name), Date.now()]
   const commands = await serveCommands(socket, cluster, startedAt, down)
-  await register({ name, pid: process.pid, server, socket, kubeconfig, dataDir, runtime, ephemeral: true, startedAt })
+  await register({ name, pid: process.pid, server, socket, kubeconfig, dataDir, runtime, ephemeral: true, startedAt }).catch(
+    async (error: unknown) => {
+      await commands.close()
+      // Hunts that start together, such as shards, all find the default name free.
+      if (isNameGiven || codeOf(error) !== 'InvalidOption') throw error
+      process.stderr.write(`${messageOf(error)}. The hunt goes on, but ps, kill and trace cannot reach it.\n`)
+    },
+  )
   return async () => {
     await unregister(name)
     await commands.close()

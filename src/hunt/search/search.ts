@@ -6,7 +6,7 @@ import { isObstacle, type Job, referenceRuns } from './job.js'
 import { Ledger } from './ledger.js'
 import { type AnyPlan, isExplorePlan, isInShard, titleOf } from './plans.js'
 import { shrinkFinding } from './shrink-finding.js'
-import { decide, describeChecks } from './verdict.js'
+import { decide, describeChecks, timerAdvice } from './verdict.js'
 
 export interface SearchOptions {
   readonly settings: Settings
@@ -86,6 +86,7 @@ export class Search {
         ...testbed.operator.notes,
         ...notes,
         ...crashes.map(({ actor, message }) => `The cluster's own actor "${actor}" crashed during the hunt: ${message}`),
+        ...timerAdvice(findings, settings),
         ...reasons,
       ],
       fingerprint,

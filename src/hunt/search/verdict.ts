@@ -1,7 +1,9 @@
 /** Decides a hunt's verdict, and says what it rests on. */
+import { formatDuration } from '../../chaos/plan/duration.js'
+import type { Settings } from '../options.js'
 import { invariantsOf } from '../run.js'
 import type { Testbed } from '../testbed.js'
-import type { HuntResult, PointResult } from '../types.js'
+import type { Finding, HuntResult, PointResult } from '../types.js'
 
 /** A hunt passes only if every point did. `unchecked` describes what fails even without faults. */
 export function decide(
@@ -25,6 +27,14 @@ export function decide(
   ]
   if (points.some(({ outcome }) => outcome === 'failed')) return { verdict: 'failed', reasons }
   return { verdict: reasons.length > 0 ? 'inconclusive' : 'passed', reasons }
+}
+
+/** A state that is only late looks like a bug. */
+export function timerAdvice(findings: readonly Finding[], { recoveryMs }: Settings): string[] {
+  const mayHeal = findings.some(({ differences }) => differences.some(({ type }) => ['missing', 'extra', 'changed'].includes(type)))
+  return mayHeal
+    ? [`If the operator retries or repairs on a timer that is longer than ${formatDuration(recoveryMs)}, raise --recovery above it.`]
+    : []
 }
 
 /** `kinds` are those of the objects that the workload changed. */
