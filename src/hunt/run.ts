@@ -234,7 +234,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     const { cluster, clock, settings, operator } = this.testbed
     const { test, settleMs } = this.#options
     const began = clock.monotonic()
-    const options = { ...step.options, timeoutMs: step.options?.timeoutMs ?? settings.timeoutMs }
+    const options = { ...step.options, timeoutMs: step.options?.timeoutMs ?? settings.timeoutMs + (test?.recoveryMs ?? 0) }
     const over = new AbortController()
     const signal = AbortSignal.any([stopped, over.signal])
     if (test && 'point' in test.plan)

@@ -56,7 +56,8 @@ export async function untilIdle(testbed: Testbed, neededMs: () => number, signal
       if (idleMs >= goalMs) return longestMs
       continue
     }
-    if (clock.monotonic() - began > settings.timeoutMs + 2 * idleMs) throw notSettled(testbed, began)
+    // A repair on a timer may come after a pause that is longer than the timeout.
+    if (clock.monotonic() - began > settings.timeoutMs + 2 * Math.max(idleMs, longestMs)) throw notSettled(testbed, began)
   }
   return longestMs
 }
