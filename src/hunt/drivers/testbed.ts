@@ -48,7 +48,7 @@ export async function openTestbed(settings: Settings, clock: Clock): Promise<Omi
     assert(system !== undefined, 'the cluster has started')
     const base = { settings, cluster, system, clock, launcher }
     const installed = await (port === undefined ? installCommand(base) : installPods(base, port))
-    return { ...base, ...installed, checkpoint: await cluster.checkpoint({ timeoutMs: settings.resetTimeoutMs }) }
+    return { ...base, ...installed, checkpoint: await cluster.checkpoint({ timeoutMs: system.startTimeoutMs }) }
   } catch (error) {
     await cluster.stop()
     throw signal?.aborted ? new CodedError('Aborted', 'The hunt was aborted', { cause: signal.reason }) : error

@@ -40,8 +40,8 @@ export class Explorer {
   }
 
   async #findSubject(): Promise<Subject> {
-    const { cluster, checkpoint } = this.#testbed
-    if (!this.#subject) await cluster.reset(checkpoint)
+    const { cluster, checkpoint, settings } = this.#testbed
+    if (!this.#subject) await cluster.reset(checkpoint, { timeoutMs: settings.resetTimeoutMs })
     this.#subject ??= await findSubject(this.#sample.objects, cluster)
     return this.#subject
   }
