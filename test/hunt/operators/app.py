@@ -20,6 +20,8 @@ cluster = config["clusters"][0]["cluster"]
 tls = ssl.create_default_context(cadata=base64.b64decode(cluster["certificate-authority-data"]).decode())
 headers = {"Authorization": "Bearer " + config["users"][0]["user"]["token"], "Content-Type": "application/json"}
 caches, work, passwords, local = {}, queue.Queue(), {}, threading.local()
+# Only cached-count sets it. That bug is to take any update for the expected pod, and then to count the pods in the cache.
+expecting_pod = threading.Event()
 
 
 class ApiError(OSError):
@@ -62,6 +64,8 @@ def inform(path):
                 item = event["object"]
                 others = {name: one for name, one in caches[path].items() if name != item["metadata"]["name"]}
                 caches[path] = others if event["type"] == "DELETED" else {**others, item["metadata"]["name"]: item}
+                if path == PODS or (path != WIDGETS and event["type"] == "MODIFIED"):
+                    expecting_pod.clear()
                 if not (BUG == "ignored-deletion" and event["type"] == "DELETED"):
                     enqueue(item)
         except (OSError, http.client.HTTPException):
@@ -116,18 +120,16 @@ def list_pods(widget):
 def ensure_pods(widget, pods):
     spec = {"containers": [{"name": "main", "image": "nginx"}], "terminationGracePeriodSeconds": 0}
     for _ in range(widget["spec"].get("replicas", 0) - len(pods)):
+        if BUG == "cached-count":
+            expecting_pod.set()
         call("POST", PODS, {"metadata": owned(widget, generateName=widget["metadata"]["name"] + "-"), "spec": spec})
-        # In a run without faults, this gives the cache time to catch up.
-        deadline = time.monotonic() + (0.1 if BUG == "cached-count" else 0)
-        while time.monotonic() < deadline and not caches[PODS]:
-            time.sleep(0.002)
     for pod in pods[widget["spec"].get("replicas", 0):]:
         call("DELETE", f"{PODS}/{pod['metadata']['name']}")
 
 
 def reconcile(name):
     widget = call("GET", f"{WIDGETS}/{name}")
-    if not widget:
+    if not widget or expecting_pod.is_set():
         return
     status, generation = widget.get("status", {}), widget["metadata"]["generation"]
     pods = list_pods(widget) if "replicas" in widget["spec"] else []
@@ -140,7 +142,8 @@ def reconcile(name):
         open(os.path.join(CLOUD, os.urandom(8).hex() if BUG == "double-bucket" else widget["metadata"]["uid"]), "w").close()
     if BUG == "late-generation":
         widget = call("GET", f"{WIDGETS}/{name}")
-    wanted = {"observedGeneration": widget["metadata"]["generation"], "phase": "Ready"}
+    phase = "Rolling" if BUG == "skip-in-rollout" and (is_rolling or not pods) else "Ready"
+    wanted = {"observedGeneration": widget["metadata"]["generation"], "phase": phase}
     if status != wanted:
         try:
             call("PUT", f"{WIDGETS}/{name}/status", {**widget, "status": wanted})
