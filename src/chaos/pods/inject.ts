@@ -39,7 +39,7 @@ export async function applyToTargets(
       return typeof value === 'function' ? (await value()) !== 'no-effect' : value
     } catch (error) {
       if (codeOf(error) !== 'InjectionFailed') throw error
-      throw new CodedError('InjectionFailed', `${messageOf(error)} (${fault.type} in ${actions[i]?.[0]})`)
+      throw new CodedError('InjectionFailed', `${fault.type} was not always in force in ${actions[i]?.[0]}: ${messageOf(error)}`)
     }
   }
   const undo = async (): Promise<number> => {
