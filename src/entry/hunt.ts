@@ -59,7 +59,7 @@ export async function hunt(options: HuntOptions): Promise<HuntResult> {
   let search: Search | undefined
   try {
     const jobs: [Job, ...Job[]] = [await openJob(settingsOfJob(settings, 1), inputs, clock, opened)]
-    for (let job = 2; job <= settings.jobs; job++) jobs.push(await openJob(settingsOfJob(settings, job), inputs, clock, opened))
+    for (let job = 2; job <= (settings.jobs ?? 1); job++) jobs.push(await openJob(settingsOfJob(settings, job), inputs, clock, opened))
     search = new Search(jobs, { settings, clock, began, fingerprint, only: inputs.only, earlier })
     return await search.run()
   } catch (error) {

@@ -24,7 +24,6 @@ const defaults = {
   allowDrift: [],
   seed: 1,
   shrink: true,
-  jobs: 1,
   settleMs: 500,
   recoveryMs: 5_000,
   timeoutMs: 60_000,
@@ -112,7 +111,7 @@ export function resolveSettings(options: HuntOptions): Settings {
   return settings
 }
 
-function combinationProblem(given: HuntOptions, { jobs, faults, check, reset }: Settings): string | undefined {
+function combinationProblem(given: HuntOptions, { jobs = 1, faults, check, reset }: Settings): string | undefined {
   const has = (name: keyof HuntOptions): boolean => given[name] !== undefined && given[name] !== false
   const excluded = (['faults', 'allowDrift', 'random', 'explore', 'fields', 'shard', 'resume'] as const).find(has)
   if (has('plan') && (excluded || jobs > 1)) return `plan and ${excluded ?? 'jobs'} cannot be used together`
@@ -131,8 +130,9 @@ function combinationProblem(given: HuntOptions, { jobs, faults, check, reset }: 
   return undefined
 }
 
-/** The settings of one of the `jobs` clusters, numbered from 1. */
+/** The settings of one of the `jobs` clusters, numbered from 1. Without that option, `{job}` is ordinary text. */
 export function settingsOfJob(settings: Settings, job: number): Settings {
+  if (settings.jobs === undefined) return settings
   const numbered = (words: readonly string[]): string[] => words.map((word) => word.replaceAll('{job}', String(job)))
   const { command, check, reset, cluster } = settings
   return {

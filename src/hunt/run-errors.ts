@@ -20,7 +20,7 @@ export function referenceRunError(testbed: Testbed, code: string, message: strin
 export function operatorError({ operator: { output, forbidden }, observer, settings }: Testbed, code: string, message: string): CodedError {
   const lines = [
     message,
-    ...(settings.jobs > 1 && code === 'OperatorFailed'
+    ...((settings.jobs ?? 1) > 1 && code === 'OperatorFailed'
       ? ['Several jobs run at once. If the operator listens on a fixed port, turn that off or put {job} in the port.']
       : []),
     ...(forbidden.size > 0 ? [`Forbidden requests: ${[...forbidden].join(', ')}`] : []),

@@ -56,7 +56,8 @@ export class CommandHost implements OperatorHost {
     const { settings, launcher } = this.#parts
     const path = this.#gateways[replica]?.kubeconfigPath ?? ''
     const { prefix = [], env = {} } = this.#wrappers[replica] ?? {}
-    const words = settings.command.map((word) => word.replaceAll('{replica}', String(replica + 1)).replaceAll('{kubeconfig}', () => path))
+    const number = settings.replicas === undefined ? '{replica}' : String(replica + 1)
+    const words = settings.command.map((word) => word.replaceAll('{replica}', number).replaceAll('{kubeconfig}', () => path))
     return launcher.startProcess([...prefix, ...words], { env: { ...settings.env, ...env, KUBECONFIG: path }, onOutput })
   }
 
