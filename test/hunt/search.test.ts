@@ -14,9 +14,9 @@ const outcomes = ({ points }) => points.map(({ outcome }) => outcome)
 t.test('an interrupted hunt writes its reports and resumes', { ...needsPython }, async (t) => {
   const dir = t.testdir({ 'steps.json': JSON.stringify([{ apply: widget }]), home: { 'hunt.json': 'takes the default name' } })
   const file = (name) => join(dir, name)
-  const saved = () => existsSync(file('result.json')) && JSON.parse(readFileSync(file('result.json'), 'utf8'))
+  const saved = () => existsSync(file('hunt-result.json')) && JSON.parse(readFileSync(file('hunt-result.json'), 'utf8'))
   // The reset command blocks once a point has failed, so the hunt cannot end before the signal.
-  const reset = `while grep -qs '"outcome":"failed"' ${file('result.json')} && ! test -e ${file('junit.xml')}; do sleep 0.1; done`
+  const reset = `while grep -qs '"outcome":"failed"' ${file('hunt-result.json')} && ! test -e ${file('junit.xml')}; do sleep 0.1; done`
   const args = (...flags) => [
     ...['hunt', '--manifests', base.manifests, '--workload', file('steps.json'), '--faults', 'crash-after', '--reset', reset],
     ...[

@@ -20,7 +20,7 @@ const barWidth = 20
 
 export async function runHunt(flags: HuntFlags, command: readonly string[]): Promise<number> {
   const { out, report = join(out, flags.plan ? 'replay.html' : 'report.html'), junit, quiet, json = false } = flags
-  const resultFile = join(out, 'result.json')
+  const resultFile = join(out, 'hunt-result.json')
   const options = optionsOf(flags, command, await freeName(flags.name), resultFile)
   for (const folder of [out, dirname(report), ...(junit ? [dirname(junit)] : [])])
     await writing(
