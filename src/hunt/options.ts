@@ -97,17 +97,17 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
   onResult: callback,
 })
 
-const invalid = (problem: string): CodedError => new CodedError('InvalidOption', `Cannot start the hunt: ${problem}`)
+export const invalidOption = (problem: string): CodedError => new CodedError('InvalidOption', `Cannot start the hunt: ${problem}`)
 const errorFor = (problem: Problem): CodedError =>
-  invalid(problem.type === 'unknown-field' ? `unknown option "${problem.name}"` : `${formatPath(problem.path)} ${problem.message}`)
+  invalidOption(problem.type === 'unknown-field' ? `unknown option "${problem.name}"` : `${formatPath(problem.path)} ${problem.message}`)
 
 export function resolveSettings(options: HuntOptions): Settings {
   const given = Object.fromEntries(Object.entries({ ...options }).filter(([, value]) => value !== undefined))
   parse(schema, given, errorFor)
   const settings: Settings = { ...defaults, ...given }
   const problem = combinationProblem(options, settings)
-  if (problem) throw invalid(problem)
-  if (process.platform === 'win32') throw invalid('it needs process groups, which Windows lacks; use WSL')
+  if (problem) throw invalidOption(problem)
+  if (process.platform === 'win32') throw invalidOption('it needs process groups, which Windows lacks; use WSL')
   return settings
 }
 
@@ -124,6 +124,7 @@ function combinationProblem(given: HuntOptions, { jobs = 1, faults, check, reset
   ] as const
   const [option, needed] = needs.find(([one, other]) => has(one) && !has(other)) ?? []
   if (option) return `${option} needs ${needed}`
+  if (has('installTimeoutMs') && !has('chart') && !has('deployment')) return 'installTimeoutMs needs a chart or a deployment'
   if (has('allowDrift') && !faults.includes('drift')) return 'allowDrift needs the drift fault'
   if (jobs > 1 && [check, reset].some((command) => command?.every((word) => !word.includes('{job}'))))
     return "with several jobs, check and reset must contain {job}, so that one job does not see or clear another's state"

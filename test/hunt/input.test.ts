@@ -28,6 +28,7 @@ for (const [options, code, message] of [
   [{ shard: '3/2' }, 'InvalidOption', /shard must be I\/N/],
   [{ jobs: 17 }, 'InvalidOption', /jobs must be/],
   [{ jobs: 2, reset: ['true'] }, 'InvalidOption', /must contain {job}/],
+  [{ installTimeoutMs: 5 }, 'InvalidOption', /installTimeoutMs needs a chart/],
   [{ seed: 3 }, 'InvalidOption', /seed needs random/],
   [{ fields: ['spec.a'] }, 'InvalidOption', /fields needs explore/],
   [{ allowDrift: ['secret'] }, 'InvalidOption', /Kind\/NAME/],

@@ -1,8 +1,5 @@
 /** Checks the options that say how the operator runs. */
-import { CodedError } from '../../base/errors.js'
-import type { Settings } from '../options.js'
-
-export const invalidOption = (problem: string): CodedError => new CodedError('InvalidOption', `Cannot start the hunt: ${problem}`)
+import { invalidOption, type Settings } from '../options.js'
 
 export const runsInPods = ({ chart, deployment }: Settings): boolean => chart !== undefined || deployment !== undefined
 

@@ -2,8 +2,8 @@
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { Settings } from '../options.js'
+import { invalidOption } from '../options.js'
 import { objectId } from '../requests.js'
-import { invalidOption } from './options.js'
 import { operatorContainer, operatorNode, podSpecOf } from './pod-template.js'
 
 export interface Release {

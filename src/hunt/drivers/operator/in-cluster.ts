@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { messageOf } from '../../../base/errors.js'
 import type { Wrapper } from '../../operator/command-host.js'
-import { invalidOption } from '../../operator/options.js'
+import { invalidOption } from '../../options.js'
 import type { Gateway } from '../../ports.js'
 
 /** A folder replaces /var/run. The original is mounted inside it, and links lead to its entries, such as the resolver's files. */
