@@ -4,7 +4,7 @@
  */
 import type { Envelope } from '../kernel/envelope.js'
 
-export const traceKinds = ['sent', 'received', 'started', 'ready', 'crashed', 'stopped', 'note', 'violation', 'fault'] as const
+export const traceKinds = ['sent', 'received', 'started', 'ready', 'crashed', 'stopped', 'note', 'violation', 'fault', 'state'] as const
 
 /**
  * - crashed: the incarnation ended without being asked to stop.
@@ -12,6 +12,7 @@ export const traceKinds = ['sent', 'received', 'started', 'ready', 'crashed', 's
  * - note: information about the recording itself.
  * - violation: a checker or the scenario found a violation.
  * - fault: a fault was injected into the actor.
+ * - state: the actor's previous record changed its exposed state to `value`.
  */
 export type TraceKind = (typeof traceKinds)[number]
 
@@ -42,6 +43,8 @@ export interface TraceRecord {
   readonly objects?: readonly string[]
   /** A one-line summary. */
   readonly detail?: string
+  /** JSON text: the message's value, or for 'state' the actor's whole exposed state. */
+  readonly value?: string
 }
 
 /** How the viewer presents a trace. */
