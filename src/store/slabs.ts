@@ -19,6 +19,16 @@ const countedEvery = 4
 /** Above the 64 MiB of new buffers at which V8 starts an incremental collection, and below its threshold for a blocking one. */
 const pressureBytes = 96 * 1024 * 1024
 
+/** Whether text can be decoded from resizable and shared buffers. Browsers refuse both, and most pages have no SharedArrayBuffer. */
+const canMap = (() => {
+  try {
+    new TextDecoder().decode(new Uint8Array(new SharedArrayBuffer(1, { maxByteLength: 1 })))
+    return true
+  } catch {
+    return false
+  }
+})()
+
 export class Slabs {
   #slab: Uint8Array = new Uint8Array(0)
   #used = 0
@@ -54,6 +64,7 @@ export class Slabs {
    * memory because of fragmentation.
    */
   #map(bytes: number): ArrayBufferLike {
+    if (!canMap) return new ArrayBuffer(bytes)
     const Buffer = this.#made++ % countedEvery === 0 ? ArrayBuffer : SharedArrayBuffer
     return new Buffer(bytes, { maxByteLength: bytes })
   }
