@@ -4,6 +4,7 @@
  */
 
 import type { PodSecurityConfiguration } from '../api/pod-security/policy.js'
+import type { Versioned } from '../base/kubernetes-version.js'
 import type { NamedCertificate } from '../http/listener.js'
 import type { Protocol } from '../kernel/protocol.js'
 import type { ProxyClient } from './aggregation/extension-server.js'
@@ -61,7 +62,7 @@ export interface TolerationSeconds {
 }
 
 /** The settings that kube-apiserver's flags control (src/flags/), as plain data. Each has a default. */
-export interface ApiServerSettings {
+export interface ApiServerSettings extends Versioned {
   /** The raw flags by name, for /flagz. */
   readonly flags?: Readonly<Record<string, unknown>>
   readonly staticTokens?: readonly StaticToken[]

@@ -78,7 +78,7 @@ async function withArguments(settings: ClusterSettings, options: ClusterOptions)
   if (!saysComponents(options)) return settings
   const { componentSettings } = await import('./config/settings.js')
   const simulated = settings.runtime !== 'process' || settings.advertiseAddress !== undefined
-  const around = { read: readArgumentFile, simulated, controllers: controllerNames }
+  const around = { read: readArgumentFile, simulated, controllers: controllerNames, kubernetesVersion: settings.kubernetesVersion }
   return withComponents(settings, componentSettings(options, around))
 }
 

@@ -131,4 +131,6 @@ export const leaderElectionFlags = (lease: string) => ({
   ),
 })
 
+export const emulatedVersion = flag('text', '1.36', 'Alias of `--kubernetes-version`: sets the version of the whole cluster.')
+
 export const leaseLock = { 'leader-elect-resource-lock': { value: 'leases', because: 'as upstream, Leases are the only kind of lock' } }

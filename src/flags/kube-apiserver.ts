@@ -3,7 +3,7 @@
  * src/cluster/config/api-server-settings.ts applies them.
  */
 
-import { type ArgumentsOf, component, flag, processFlags, type SupportedFlag, type ValuesOf } from './flag.js'
+import { type ArgumentsOf, component, emulatedVersion, flag, processFlags, type SupportedFlag, type ValuesOf } from './flag.js'
 import { cipherNames, tls13Ciphers } from './tls-ciphers.js'
 
 /** The signing algorithms for ID tokens (RFC 7518). */
@@ -151,6 +151,7 @@ const serving = {
     '5m0s',
     'Interval between compactions. The store keeps one to two intervals of history; 0 disables compaction.',
   ),
+  'emulated-version': emulatedVersion,
   'event-ttl': flag('duration', '1h0m0s', 'How long to keep Events.'),
   'feature-gates': flag('map', '', 'See Feature gates below.'),
   'goaway-chance': flag('number', '0', 'Probability that an HTTP/2 request is followed by GOAWAY.', { max: 0.02 }),
@@ -234,8 +235,8 @@ export const kubeApiServer = component(
       'audit-log-batch-throttle-burst audit-log-batch-throttle-enable audit-log-batch-throttle-qps audit-webhook-batch-throttle-burst audit-webhook-batch-throttle-enable audit-webhook-batch-throttle-qps',
     ],
     [
-      'one version is served: 1.36',
-      'emulated-version emulation-forward-compatible runtime-config-emulation-forward-compatible min-compatibility-version',
+      'a cluster serves only the APIs of its own version',
+      'emulation-forward-compatible runtime-config-emulation-forward-compatible min-compatibility-version',
     ],
     ['HTTP/2 is always available', 'disable-http2-serving'],
     ['OpenTelemetry traces are not exported; use `troupe trace export`', 'tracing-config-file'],

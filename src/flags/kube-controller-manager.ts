@@ -3,6 +3,7 @@ import {
   type ArgumentsOf,
   clientFlags,
   component,
+  emulatedVersion,
   flag,
   leaderElectionFlags,
   leaseLock,
@@ -106,6 +107,7 @@ export const kubeControllerManager = component(
     'concurrent-validating-admission-policy-status-syncs': syncs('5', workersOf['concurrent-validating-admission-policy-status-syncs']),
     'mirroring-concurrent-service-endpoint-syncs': syncs('5', workersOf['mirroring-concurrent-service-endpoint-syncs']),
     controllers: flag('list', '*', "Controllers to run: '*' for the defaults, 'NAME' to enable one, '-NAME' to disable one."),
+    'emulated-version': emulatedVersion,
     'feature-gates': flag('map', '', 'See Feature gates below.'),
     'legacy-service-account-token-clean-up-period': flag(
       'duration',
@@ -151,7 +153,6 @@ export const kubeControllerManager = component(
       "Troupe's volume controllers have no such setting",
       'attach-detach-reconcile-sync-period disable-attach-detach-reconcile-sync enable-dynamic-provisioning enable-hostpath-provisioner flex-volume-plugin-dir pv-recycler-increment-timeout-nfs pv-recycler-minimum-timeout-hostpath pv-recycler-minimum-timeout-nfs pv-recycler-pod-template-filepath-hostpath pv-recycler-pod-template-filepath-nfs pv-recycler-timeout-increment-hostpath pvclaimbinder-sync-period volume-host-allow-local-loopback volume-host-cidr-denylist',
     ],
-    ['one version is served: 1.36', 'emulated-version'],
   ],
 )
 

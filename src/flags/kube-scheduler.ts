@@ -1,10 +1,21 @@
 /** kube-scheduler's flags (1.36). Most of its settings are in its configuration file. */
-import { type ArgumentsOf, clientFlags, component, flag, leaderElectionFlags, leaseLock, processFlags, serverFlags } from './flag.js'
+import {
+  type ArgumentsOf,
+  clientFlags,
+  component,
+  emulatedVersion,
+  flag,
+  leaderElectionFlags,
+  leaseLock,
+  processFlags,
+  serverFlags,
+} from './flag.js'
 
 export const kubeScheduler = component(
   'kube-scheduler',
   {
     config: flag('file', '', 'Path to a KubeSchedulerConfiguration (v1) with profiles, plugin arguments and extenders.'),
+    'emulated-version': emulatedVersion,
     'feature-gates': flag('map', '', 'Feature gates, as name=true|false pairs. See the list below.'),
     ...leaderElectionFlags('kube-scheduler'),
   },
@@ -15,7 +26,6 @@ export const kubeScheduler = component(
     ...serverFlags,
     ['unschedulable pods are always retried after 5 minutes', 'pod-max-in-unschedulable-pods-duration'],
     ['the scheduler does not write its configuration', 'write-config-to'],
-    ['only version 1.36 is supported', 'emulated-version'],
   ],
 )
 

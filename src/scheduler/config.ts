@@ -1,9 +1,10 @@
 /** The scheduler's configuration, from kube-scheduler's flags and KubeSchedulerConfiguration. */
+import type { Versioned } from '../base/kubernetes-version.js'
 import type { Election } from '../client/leadership.js'
 import type { ExtenderConfig } from './extenders/extender.js'
 import type { SchedulerProfile } from './profiles.js'
 
-export interface SchedulerConfig {
+export interface SchedulerConfig extends Versioned {
   /** Default: one, 'default-scheduler'. */
   readonly profiles?: readonly SchedulerProfile[]
   readonly extenders?: readonly ExtenderConfig[]

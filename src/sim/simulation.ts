@@ -30,6 +30,8 @@ export interface SimulateOptions {
   readonly turn: Turn
   /** Ends the run early, as a failure. */
   readonly signal?: AbortSignal | undefined
+  /** '1.34', '1.35' or '1.36' (the default). */
+  readonly kubernetesVersion?: string | undefined
   readonly nodes?: number
   readonly replicas?: number
   /** Default 1. */
@@ -188,11 +190,18 @@ async function start(
   options: SimulateOptions,
   scenario: (sim: ScenarioContext) => Promise<void>,
 ): Promise<void> {
-  const { seed, nodes = 3, replicas = 3, apiServers = 1, onLog } = options
+  const { seed, nodes = 3, replicas = 3, apiServers = 1, kubernetesVersion, onLog } = options
   const listeners = new Set<(event: SupervisionEvent) => void>()
   // A store-only run tests elections, and the fast profile produces more of them.
   const raftProfile = options.topology === 'store' ? 'fast' : 'default'
-  const plain = resolveOptions({ name: 'sim', nodes, replicas, runtime: 'sim', raftProfile })
+  const plain = resolveOptions({
+    name: 'sim',
+    nodes,
+    replicas,
+    runtime: 'sim',
+    raftProfile,
+    ...(kubernetesVersion ? { kubernetesVersion } : {}),
+  })
   const settings = options.components ? withComponents(plain, options.components) : plain
   const whole = topology(settings, { directory: '/sim', pki: noPki, port: 6443, morePorts: range(6444, apiServers - 1), runtimeSocket: '' })
   const configured = withSettings(whole, ({ role }) =>

@@ -163,6 +163,17 @@ export const clusterOptions = {
     help: 'Cluster name',
     isOneOff: true,
   }),
+  /**
+   * Kubernetes version: '1.34', '1.35' or '1.36'. Default: the version of the data directory, or '1.36' for a new one. A data directory
+   * can move to a newer version but not back. See docs/guides/kubernetes-versions.md.
+   */
+  kubernetesVersion: option(typed<string>({ inCall: either(string, number), inFile: either(string, number), format: 'text' }), {
+    flag: '--kubernetes-version <version>',
+    alias: '--emulated-version <version>',
+    help: "Kubernetes version: 1.34, 1.35 or 1.36 (default: the data directory's version, or 1.36)",
+    // The data directory itself records it, also for the library.
+    isOneOff: true,
+  }),
   /** Number of nodes, named node-1, node-2, ... Default 3; at most 250, or 2,000 with the 'sim' runtime. */
   nodes: option(count, { default: 3, flag: '--nodes <n>', help: 'Number of nodes' }),
   /** Names of nodes that `nodes` covers but that are not started, such as `['node-2']`. `troupe up` sets it for nodes that were removed. */

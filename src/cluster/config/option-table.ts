@@ -50,6 +50,8 @@ interface OptionDetails {
   readonly range?: Schema<unknown>
   /** The flag of `troupe up`, in commander's syntax. */
   readonly flag?: string
+  /** A second name of the flag, in the same syntax. */
+  readonly alias?: string
   /** The flag's line in `--help`. The default is appended. */
   readonly help?: string
   /** Overrides the format of the option's type. */

@@ -3,12 +3,14 @@
 import { isAddonEnabled } from '../../addons/framework/names.js'
 import type { ApiServerSettings } from '../../apiserver/protocol.js'
 import { CodedError } from '../../base/errors.js'
+import { defaultKubernetesVersion, type KubernetesVersion } from '../../base/kubernetes-version.js'
 import { limits } from '../../base/limits.js'
 import { integer, matches, type Schema } from '../../base/schema.js'
 import type { ElectionSettings } from '../../client/leadership.js'
 import type { ComponentArguments } from '../../flags/catalog.js'
 import { type ClusterOptions, clusterOptions, type ExternalEtcd } from './cluster-options.js'
 import type { KubeletSettings } from './kubelet-settings.js'
+import { requestedVersion } from './kubernetes-version.js'
 import { entriesOf, valueAt, withDefaults } from './option-table.js'
 import { parseRuntimes, type RuntimeName } from './runtime-preference.js'
 import type { SchedulerSettings } from './scheduler-configuration.js'
@@ -18,6 +20,7 @@ export type { ClusterOptions }
 /** The resolved options, as plain data. */
 export interface ClusterSettings {
   readonly name: string
+  readonly kubernetesVersion: KubernetesVersion
   readonly nodes: readonly NodeSettings[]
   readonly runtime: RuntimeName
   readonly replicas: number
@@ -191,6 +194,7 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
     refuse('skipNodes', skipNodes, `among the cluster's ${nodes} nodes`)
   return {
     name,
+    kubernetesVersion: requestedVersion(options) ?? defaultKubernetesVersion,
     nodes: allNodes.map((node) => (skipNodes.includes(node.name) ? { ...node, isSkipped: true } : node)),
     runtime,
     replicas: externalEtcd ? 1 : replicas,

@@ -3,6 +3,7 @@
  * which keeps the default start fast.
  */
 
+import type { Versioned } from '../../base/kubernetes-version.js'
 import { type ComponentArguments, flagCatalog } from '../../flags/catalog.js'
 import type { ReadFile } from '../../flags/document.js'
 import { type KubeControllerManagerValues, workersOf } from '../../flags/kube-controller-manager.js'
@@ -45,7 +46,7 @@ export const schedulerPlugins = [
 /** `simulated` means that addresses need not be on this machine's loopback network. Throws 'InvalidOption' or 'FileUnusable'. */
 export function componentSettings(
   given: ComponentArguments,
-  environment: { readonly read: ReadFile; readonly simulated: boolean; readonly controllers: readonly string[] },
+  environment: { readonly read: ReadFile; readonly simulated: boolean; readonly controllers: readonly string[] } & Versioned,
 ): ComponentSettings {
   const { kubeApiServer, kubeControllerManager, kubeScheduler, kubelet, kubeProxy } = flagCatalog
   const all = Object.values(flagCatalog)

@@ -17,10 +17,16 @@ export const controllerAccounts: readonly ControllerAccount[] = controllerCatalo
 
 /** Returns the enabled controllers. Those with triggers start on demand, and are followed by the activator that starts them. */
 export function controllerWorkers(settings: ClusterSettings, pki: ClusterPki, directory: string): WorkerSpec[] {
-  const { components } = settings
+  const { components, kubernetesVersion } = settings
   const apisOn = components?.apiServer.apisOn ?? []
   const manager = electionOf(settings, 'kube-controller-manager')
-  const shared = { ...manager, rootCa: pki.caCertificate, ...components?.controllerSettings, ...(apisOn.length > 0 ? { apisOn } : {}) }
+  const shared = {
+    ...manager,
+    kubernetesVersion,
+    rootCa: pki.caCertificate,
+    ...components?.controllerSettings,
+    ...(apisOn.length > 0 ? { apisOn } : {}),
+  }
   const available = privateSettingsOf(settings, pki, directory)
   const enabled = controllerCatalog.filter(
     ({ name, requiresApi, requiresSetting }) =>

@@ -123,13 +123,19 @@ export function urlsOf(host: string, ports: readonly number[]): string[] {
 }
 
 function controlPlane(settings: ClusterSettings, environment: ClusterEnvironment): ChildSpec[] {
-  const { components } = settings
+  const { components, kubernetesVersion } = settings
   const { nameServer } = environment
   return [
     // The scheduler's settings hold plugin names as plain strings, which the scheduler checks when it starts.
     ...(components?.hasScheduler === false
       ? []
-      : [worker('scheduler', 'scheduler', { ...(components?.scheduler as object), ...electionOf(settings, 'kube-scheduler') })]),
+      : [
+          worker('scheduler', 'scheduler', {
+            kubernetesVersion,
+            ...(components?.scheduler as object),
+            ...electionOf(settings, 'kube-scheduler'),
+          }),
+        ]),
     ...(settings.advertiseAddress ? [worker('routes', 'routes', { podSubnet: podRangesOf(settings).clusterCidr })] : []),
     ...(nameServer
       ? [
@@ -168,6 +174,7 @@ function apiServerConfig(
 ): Omit<ApiServerConfig, 'port'> {
   const { pki, frontProxy, nameServer } = environment
   return {
+    kubernetesVersion: settings.kubernetesVersion,
     host: settings.host,
     replicas,
     serviceCidr: settings.serviceCidr,
@@ -204,6 +211,7 @@ function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environme
       ? []
       : [
           worker('kubelet', `kubelet-${node.name}`, {
+            kubernetesVersion: settings.kubernetesVersion,
             node: node.name,
             nodeIp: node.ip,
             podCidr: node.podCidr,

@@ -1,6 +1,7 @@
 /** The configuration of the controllers. Most fields correspond to a kube-controller-manager flag and default to that flag's default. */
+import type { Versioned } from '../../base/kubernetes-version.js'
 
-export interface ControllerSettings {
+export interface ControllerSettings extends Versioned {
   /** The CIDR that node IPAM divides among nodes, and the ranges in it that must not be allocated. */
   readonly nodeIpam?: { readonly clusterCidr: string; readonly maskSize: number; readonly reserved: readonly string[] }
   /** The CA bundle (PEM) with which pods verify the API server. */

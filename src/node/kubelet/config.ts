@@ -1,7 +1,8 @@
 /** A kubelet's configuration: plain data, sent to its thread when it starts. */
 import type { Taint } from '../../api/types/core-v1.js'
+import type { Versioned } from '../../base/kubernetes-version.js'
 
-export interface KubeletConfig {
+export interface KubeletConfig extends Versioned {
   /** The node's name. */
   readonly node: string
   readonly runtime: 'cri' | 'oci' | 'process' | 'sim'

@@ -1,0 +1,21 @@
+/** The Kubernetes releases that a cluster can be. See docs/guides/kubernetes-versions.md. */
+
+/** Oldest first. */
+export const kubernetesVersions = ['1.34', '1.35', '1.36'] as const
+
+/** A Kubernetes release that Troupe serves, as major.minor. */
+export type KubernetesVersion = (typeof kubernetesVersions)[number]
+
+/** The newest release. The generated schemas describe it, and older releases are differences from it. */
+export const defaultKubernetesVersion: KubernetesVersion = '1.36'
+
+/** Part of the configuration of every component whose behaviour depends on the release. */
+export interface Versioned {
+  /** Default: the newest release. */
+  readonly kubernetesVersion?: KubernetesVersion | undefined
+}
+
+export const isKubernetesVersion = (value: unknown): value is KubernetesVersion => kubernetesVersions.some((one) => one === value)
+
+/** The 34 of '1.34'. Compare releases by this number. */
+export const minorOf = (version: string = defaultKubernetesVersion): number => Number(version.split('.')[1])
