@@ -1,4 +1,5 @@
 /** The API that a scenario uses: an administrator's client, fault injection, and waiting in virtual time. */
+import type { Explanation, WhyOptions } from '../api/causes/explanation.js'
 import { defined } from '../base/assert.js'
 import { sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
@@ -6,6 +7,7 @@ import type { FaultTarget } from '../chaos/fault-target.js'
 import { describeViolation, type Violation } from '../chaos/invariants/violation.js'
 import { type Client, createClient } from '../client/client.js'
 import { createActorTransport } from '../client/transport-actor.js'
+import { why } from '../client/why.js'
 import type { Behaviour } from '../kernel/behaviour.js'
 import type { Context } from '../kernel/context.js'
 import type { HostDiagnostics } from '../kernel/host-diagnostics.js'
@@ -51,6 +53,8 @@ export interface ScenarioContext {
   kill(name: string): void
   /** Waits for the store to have a leader and returns its name. */
   leader(): Promise<string>
+  /** Explains why an object such as 'pod/web-abc' exists, was deleted or has a field's value. */
+  why(object: string, options?: WhyOptions): Promise<Explanation>
   /** Polls until `check` returns true, retrying if it throws. After 120 virtual seconds it rejects, quoting `what`. */
   until(what: string, check: () => Promise<boolean>): Promise<void>
 }
@@ -107,12 +111,14 @@ export async function createScenarioContext(
   }
   const transport = createActorTransport(context)
   const faultTarget = createSimFaultTarget({ context, clock: context.clock, supervisor, faults: host, transport, onSupervision })
+  const client = createClient({ transport, clock: context.clock, userAgent: 'scenario' })
   return {
     context,
     replicas,
     faultTarget,
     stage: faultTarget,
-    client: createClient({ transport, clock: context.clock, userAgent: 'scenario' }),
+    client,
+    why: (object, options) => why(client, object, options),
     supervisor,
     until,
     insight: host,

@@ -1,0 +1,104 @@
+/** The result of `troupe why`: a chain of writes, each with the reason that its writer recorded. It is plain JSON. */
+
+/** The API server's path that serves explanations. */
+export const whyPath = '/debug/troupe/why'
+
+export interface ObjectName {
+  /** '' for the core group. */
+  readonly group: string
+  readonly kind: string
+  /** '' for a cluster-scoped object. */
+  readonly namespace: string
+  readonly name: string
+}
+
+export interface ObjectVersion extends ObjectName {
+  readonly resourceVersion: string
+}
+
+/** What made an actor work. */
+export interface Trigger {
+  /** `event`: a watch event. `list`: an informer's list, at start-up or after a broken watch. `retry`: an earlier attempt failed. */
+  readonly type: 'event' | 'list' | 'timer' | 'retry'
+  /** The watched change. For a timer or a retry, it is the change that led to the timer or to the first attempt. */
+  readonly source?: TriggerSource
+}
+
+export interface TriggerSource extends ObjectVersion {
+  readonly change: 'added' | 'modified' | 'deleted'
+  /** Set if a list revealed the change. The actor did not see the events before that list. */
+  readonly list?: 'start' | 'relist'
+}
+
+/** What one of Troupe's actors sends with a write. */
+export interface Cause {
+  readonly trigger?: Trigger | undefined
+  /** The version of the reconciled object that the actor read. */
+  readonly read?: ObjectVersion | undefined
+  /** The decision in a few words, such as '0 of 1 replicas existed'. It must not quote the contents of objects. */
+  readonly reason?: string | undefined
+}
+
+export interface FieldChange {
+  /** Such as `spec.containers[0].image`, `metadata.labels["app.kubernetes.io/name"]` or `status.conditions[Ready].status`. */
+  readonly path: string
+  /** The new value. It is kept only for a few fields that hold no secrets, such as replica counts and phases. */
+  readonly value?: string | number | boolean
+  readonly removed?: true
+}
+
+/** One write. */
+export interface CauseStep extends Cause {
+  /** The name of one of Troupe's actors, or the first word of an outside client's User-Agent, which the client chooses. */
+  readonly actor: string
+  /** The authenticated user. */
+  readonly user: string
+  /** Whether the writer is an outside client, which records no causes. */
+  readonly outside: boolean
+  /** `deleted` and `evicted` begin a deletion, and may complete it. `removed` completes a deletion that had begun. */
+  readonly verb: 'created' | 'updated' | 'patched' | 'bound' | 'deleted' | 'evicted' | 'removed'
+  /** The version that the write produced. */
+  readonly object: ObjectVersion
+  /** RFC 3339, by the API server's clock. */
+  readonly time: string
+  readonly changes: readonly FieldChange[]
+  /** Set if the write changed more fields than `changes` lists. */
+  readonly moreChanges?: true
+  /**
+   * How the step follows from the one before it. `recorded`: the writer named its cause. `inferred`: the writer is an outside client,
+   * and the link comes from an owner reference or from the object's spec. `later`: a later write to the object in question. Absent in the
+   * first step.
+   */
+  readonly link?: 'recorded' | 'inferred' | 'later'
+  /** Set if the writer had restarted and found its work in a list, so that the event which made the work necessary is unknown. */
+  readonly afterRestart?: true
+}
+
+/** Why a chain does not reach its first cause. */
+export interface ChainCut {
+  /**
+   * `dropped`: the history is full. `restarted`: the write is older than the API server's start. `unrecorded`: no reachable API server
+   * recorded the write, or its writer named no cause. `forbidden`: the user may not read the next object. `too-long`: a limit was reached.
+   */
+  readonly reason: 'dropped' | 'restarted' | 'unrecorded' | 'forbidden' | 'too-long'
+  readonly message: string
+}
+
+export interface Explanation {
+  readonly object: ObjectName
+  /** `deletion` if the object is gone or terminating and no field was named. */
+  readonly question: 'existence' | 'deletion' | 'field'
+  readonly field?: string
+  /** Oldest first. */
+  readonly steps: readonly CauseStep[]
+  /** Absent if the first step is the first cause. */
+  readonly cut?: ChainCut
+}
+
+export interface WhyOptions {
+  /** Default: 'default'. It is not used for a cluster-scoped object. */
+  readonly namespace?: string | undefined
+  /** Explains the last change of this field, such as 'spec.replicas'. */
+  readonly field?: string | undefined
+  readonly signal?: AbortSignal | undefined
+}

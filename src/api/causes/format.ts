@@ -1,0 +1,69 @@
+/** Formats an Explanation as text. */
+import type { CauseStep, Explanation, FieldChange, ObjectName } from './explanation.js'
+
+/** One line of an explanation. A line without `who` is a remark, such as where the chain is cut. */
+export interface ExplanationLine {
+  readonly who: string
+  readonly what: string
+  readonly step?: CauseStep
+}
+
+/** A longer chain is shown as its first and last steps. */
+const shown = { first: 4, last: 12 }
+const changesShown = 3
+/** These change with nearly every write, so they are listed only if nothing else changed. */
+const routine = /(Time|Times|[gG]eneration|\.message|\.reason)$|^metadata\.annotations/
+
+/** Two aligned columns: who wrote, and what and why. `all` shows every step of a long chain. */
+export function formatExplanation(explanation: Explanation, options: { readonly all?: boolean } = {}): string {
+  const lines = explanationLines(explanation, options)
+  const width = Math.max(0, ...lines.map(({ who }) => who.length))
+  return lines.map(({ who, what }) => (who ? `${who.padEnd(width)}  ${what}` : `(${what})`)).join('\n')
+}
+
+export function explanationLines({ steps, cut, field }: Explanation, { all = false }: { readonly all?: boolean } = {}): ExplanationLine[] {
+  const omitted = all ? 0 : steps.length - shown.first - shown.last
+  const lines: ExplanationLine[] = cut ? [{ who: '', what: `the chain is cut: ${cut.message}` }] : []
+  for (const [i, step] of steps.entries()) {
+    const isFolded = omitted > 1 && i >= shown.first && i < shown.first + omitted
+    if (isFolded && i === shown.first) lines.push({ who: '', what: `${omitted} more steps` })
+    if (isFolded) continue
+    if (step.afterRestart)
+      lines.push({ who: '', what: `${step.actor} restarted and found its work in a list: the events that it missed are not in this chain` })
+    const previous = lines.at(-1)?.step
+    const what = describe(step, previous && isSame(previous.object, step.object), i === steps.length - 1 ? field : undefined)
+    lines.push({ who: step.outside ? `${step.actor} (${step.user})` : step.actor, what, step })
+  }
+  return lines.map((line) => ({ ...line, who: printable(line.who), what: printable(line.what) }))
+}
+
+function describe(step: CauseStep, isRepeated: boolean | undefined, field: string | undefined): string {
+  const { verb, object, changes, reason } = step
+  const name = isRepeated ? 'it' : `${object.kind} ${object.name}`
+  const node = verb === 'bound' ? changes.find(({ path }) => path === 'spec.nodeName')?.value : undefined
+  const details = [verb === 'updated' || verb === 'patched' ? listChanges(step, field) : '', reason].filter(Boolean).join('; ')
+  const remarks = remarksOn(step).join(', ')
+  return `${verb} ${name}${node ? ` to ${node}` : ''}${details ? `: ${details}` : ''}${remarks ? ` [${remarks}]` : ''}`
+}
+
+function remarksOn({ link, trigger }: CauseStep): string[] {
+  if (link === 'inferred') return ['inferred']
+  if (trigger?.type === 'timer' || trigger?.type === 'retry') return [trigger.type]
+  const source = link === 'later' ? trigger?.source : undefined
+  return source ? [`after ${source.kind} ${source.name} was ${source.change}`] : []
+}
+
+/** Lists the field in question first, and then the changes that have a value. */
+function listChanges({ changes, moreChanges }: CauseStep, field: string | undefined): string {
+  const rank = ({ path, value }: FieldChange): number =>
+    field && path.startsWith(field) ? 0 : routine.test(path) ? 4 : path.includes('[Ready]') ? 1 : value === undefined ? 3 : 2
+  const notable = changes.filter((change) => rank(change) < 4)
+  const listed = [...(notable.length > 0 ? notable : changes)].sort((a, b) => rank(a) - rank(b)).slice(0, changesShown)
+  const text = listed.map(({ path, value, removed }) => (removed ? `${path} removed` : value === undefined ? path : `${path}=${value}`))
+  return `${text.join(', ')}${moreChanges || notable.length > changesShown ? ' and more' : ''}`
+}
+
+const isSame = (a: ObjectName, b: ObjectName): boolean => a.kind === b.kind && a.namespace === b.namespace && a.name === b.name
+
+/** Names, keys and user agents come from clients, and must not control the terminal or fake a line. */
+const printable = (text: string): string => text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '\ufffd')
