@@ -16,5 +16,7 @@ export interface SchedulerConfig extends Versioned {
   readonly podMaxBackoffSeconds?: number
   /** Feature gates that are on though they are off by default. */
   readonly gatesOn?: readonly string[]
+  /** Feature gates that were turned off. */
+  readonly gatesOff?: readonly string[]
   readonly election?: Election
 }

@@ -21,6 +21,7 @@ export interface KubeletSettings {
   readonly clusterDomain?: string
   readonly providerId?: string
   readonly gatesOn?: readonly string[]
+  readonly gatesOff?: readonly string[]
   readonly staticPodPath?: string
   readonly evictionHard?: Readonly<Record<string, string>>
   readonly allowedUnsafeSysctls?: readonly string[]

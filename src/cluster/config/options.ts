@@ -79,6 +79,7 @@ export interface ComponentSettings {
   readonly controllerSettings: {
     readonly rootCa?: string
     readonly gatesOn?: readonly string[]
+    readonly gatesOff?: readonly string[]
     readonly nodeGraceMs?: number
     readonly nodeStartupGraceMs?: number
     readonly nodeMonitorMs?: number

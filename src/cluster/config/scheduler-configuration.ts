@@ -11,6 +11,7 @@ import { pluginConfig } from './scheduler-plugin-args.js'
 /** Has the shape of SchedulerConfig in src/scheduler. */
 export interface SchedulerSettings {
   readonly gatesOn?: readonly string[]
+  readonly gatesOff?: readonly string[]
   readonly profiles?: readonly SchedulerProfileSettings[]
   readonly extenders?: readonly Fields[]
   readonly percentageOfNodesToScore?: number

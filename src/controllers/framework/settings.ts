@@ -10,6 +10,8 @@ export interface ControllerSettings extends Versioned {
   readonly apisOn?: readonly string[]
   /** Enabled feature gates that are disabled by default. */
   readonly gatesOn?: readonly string[]
+  /** Feature gates that were turned off. */
+  readonly gatesOff?: readonly string[]
   /** The number of concurrent reconciles (--concurrent-*-syncs). Defaults to the controller's own number. */
   readonly workers?: number
   /** How long a node may go without a heartbeat (--node-monitor-grace-period, --node-startup-grace-period). */

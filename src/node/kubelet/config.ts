@@ -47,6 +47,8 @@ export interface KubeletConfig extends Versioned {
   readonly retainsLogs?: boolean | undefined
   /** Feature gates to enable that are off by default. */
   readonly gatesOn?: readonly string[]
+  /** Feature gates that were turned off. */
+  readonly gatesOff?: readonly string[]
 }
 
 export interface KubeletServerConfig {
