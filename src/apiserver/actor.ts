@@ -165,7 +165,9 @@ function resourceSettings(
   address: { host: string; port: number },
 ): ResourceSettings {
   return {
-    ...(serviceCidr === undefined ? {} : { serviceCidrs: [serviceCidr] }),
+    ...(serviceCidr === undefined
+      ? {}
+      : { serviceCidrs: [serviceCidr, ...(config.secondaryServiceCidr ? [config.secondaryServiceCidr] : [])] }),
     ...(nodePorts ? { nodePorts } : {}),
     advertise: { ip: advertiseAddress ?? address.host, port: address.port },
     ...(proxyClient ? { proxyClient: { certificate: proxyClient.certificate, key: proxyClient.key } } : {}),
@@ -177,6 +179,7 @@ function resourceSettings(
     ...(config.gatesOn ? { gatesOn: config.gatesOn } : {}),
     ...(config.watchSecondsMin === undefined ? {} : { watchSecondsMin: config.watchSecondsMin }),
     ...(config.admissionPluginsOff ? { admissionPluginsOff: config.admissionPluginsOff } : {}),
+    ...(config.admissionPluginsOn ? { admissionPluginsOn: config.admissionPluginsOn } : {}),
     ...(config.podSecurity ? { podSecurity: config.podSecurity } : {}),
     ...(config.tolerationSeconds ? { tolerationSeconds: config.tolerationSeconds } : {}),
     bootstrapObjects: [

@@ -79,6 +79,7 @@ export function shownSettings(settings: ApiServerSettings): Readonly<Record<stri
     apisOff,
     gatesOn,
     admissionPluginsOff,
+    admissionPluginsOn: settings.admissionPluginsOn ?? [],
     flowControl,
     tokenIssuers: settings.jwtAuthenticators?.map(({ issuer }) => issuer.url) ?? [],
     encrypted:

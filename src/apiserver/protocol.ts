@@ -107,7 +107,13 @@ export interface ApiServerSettings extends Versioned {
   readonly apisOff?: readonly string[]
   /** Feature gates enabled beyond the defaults, such as 'DRAWorkloadResourceClaims'. */
   readonly gatesOn?: readonly string[]
+  /** Feature gates that were turned off. */
+  readonly gatesOff?: readonly string[]
   readonly admissionPluginsOff?: readonly string[]
+  /** Enabled admission plugins that are off by default. */
+  readonly admissionPluginsOn?: readonly string[]
+  /** The IPv6 range of dual-stack Services. */
+  readonly secondaryServiceCidr?: string
   /** PodSecurity's default levels and exemptions. Default: none. */
   readonly podSecurity?: PodSecurityConfiguration
   readonly tolerationSeconds?: TolerationSeconds

@@ -144,7 +144,11 @@ const serving = {
   'default-not-ready-toleration-seconds': flag('integer', '300', 'Default seconds for which pods tolerate a NotReady node.'),
   'default-unreachable-toleration-seconds': flag('integer', '300', 'Default seconds for which pods tolerate an unreachable node.'),
   'disable-admission-plugins': flag('list', '', 'Admission plugins to disable.'),
-  'enable-admission-plugins': flag('list', '', 'Admission plugins to enable. All supported plugins are on by default.'),
+  'enable-admission-plugins': flag(
+    'list',
+    '',
+    'Admission plugins to enable. Off by default: AlwaysAdmit, AlwaysPullImages, DenyServiceExternalIPs, ExtendedResourceToleration, LimitPodHardAntiAffinityTopology, NamespaceExists, OwnerReferencesPermissionEnforcement, PodNodeSelector. The other supported plugins are on.',
+  ),
   'encryption-provider-config': flag('file', '', 'The EncryptionConfiguration: what is encrypted in the store, and with which keys.'),
   'etcd-compaction-interval': flag(
     'duration',
@@ -177,7 +181,11 @@ const serving = {
     "API versions to enable or disable: 'resource.k8s.io/v1beta1=true', 'policy/v1=false', 'api/beta=true'.",
   ),
   'secure-port': flag('integer', 'any that is free', 'The port to listen on; the same as --port.', { max: 65_535 }),
-  'service-cluster-ip-range': flag('text', '10.96.0.0/16; 127.(n).0.0/16 on the process runtime', 'IPv4 range for Service cluster IPs.'),
+  'service-cluster-ip-range': flag(
+    'text',
+    '10.96.0.0/16; 127.(n).0.0/16 on the process runtime',
+    'IPv4 range for Service cluster IPs. On the sim runtime, a comma and an IPv6 range may follow.',
+  ),
   'service-node-port-range': flag('text', '30000-32767', 'The range of node ports.'),
   'shutdown-delay-duration': flag('duration', '0s', 'How long to keep serving during shutdown while /readyz reports failure.'),
   'strict-transport-security-directives': flag(
@@ -198,7 +206,8 @@ export const kubeApiServer = component(
   'kube-apiserver',
   { ...authentication, ...audit, ...requests, ...serving },
   {
-    'aggregator-reject-forwarding-redirects': { value: 'true', because: 'redirects from aggregated API servers are never forwarded' },
+    'aggregator-reject-forwarding-redirect': { value: 'true', because: 'redirects from aggregated API servers are never forwarded' },
+    'aggregator-reject-forwarding-redirects': { value: 'true', because: 'another spelling of the previous flag' },
     'allow-privileged': { value: 'true', because: 'pods may be privileged unless PodSecurity or a policy says otherwise' },
     'audit-log-format': { value: 'json', because: 'the legacy format is deprecated upstream' },
     'audit-log-version': { value: 'audit.k8s.io/v1', because: 'it is the only version' },

@@ -178,7 +178,7 @@ t.test('invalid flags are rejected with a helpful message', async (t) => {
       { kubeControllerManager: { 'cluster-signing-cert-file': 'ca.crt' } },
       /cluster-signing-cert-file and --cluster-signing-key-file must be given/,
     ],
-    [{ kubeApiServer: { 'enable-admission-plugins': 'AlwaysPullImages' } }, /names AlwaysPullImages, which is not supported/],
+    [{ kubeApiServer: { 'enable-admission-plugins': 'ImagePolicyWebhook' } }, /names ImagePolicyWebhook, which is not supported/],
     [{ kubeApiServer: { 'disable-admission-plugins': 'LimitRangr' } }, /not an admission plugin; did you mean LimitRanger\?/],
     [{ kubeApiServer: { 'oidc-issuer-url': 'https://x' } }, /must be given together/],
     [{ kubeApiServer: { 'oidc-groups-claim': 'g' } }, /--oidc-groups-claim needs --oidc-issuer-url/],

@@ -14,6 +14,16 @@ import { limitRanger } from './limit-ranger.js'
 import type { TimePlugins } from './metrics.js'
 import { namespaceLifecycle } from './namespace-lifecycle.js'
 import { nodeRestriction } from './node-restriction.js'
+import {
+  alwaysAdmit,
+  alwaysPullImages,
+  denyServiceExternalIps,
+  extendedResourceToleration,
+  limitAntiAffinityTopology,
+  namespaceExists,
+  podNodeSelector,
+} from './opt-in.js'
+import { ownerReferencesPermission } from './owner-references.js'
 import type { AdmissionContext, AdmissionPlugin, Round } from './plugin.js'
 import { podCertificateSigner } from './pod-certificates.js'
 import { podGroupProtection, podGroupWorkloadExists } from './pod-groups.js'
@@ -42,23 +52,32 @@ export interface AdmissionChain {
 export interface AdmissionOptions {
   /** The names of disabled plugins. */
   readonly off?: readonly string[] | undefined
+  /** The names of enabled plugins that are off by default. */
+  readonly on?: readonly string[] | undefined
   readonly podSecurity?: PodSecurityConfiguration | undefined
   readonly tolerationSeconds?: TolerationSeconds | undefined
 }
 
 /** The plugins that run before policies and webhooks. */
 const early = ({ podSecurity, tolerationSeconds }: AdmissionOptions): readonly AdmissionPlugin[] => [
+  alwaysAdmit,
   namespaceLifecycle,
+  namespaceExists,
+  limitAntiAffinityTopology,
   limitRanger,
   serviceAccount,
   nodeRestriction,
   taintNodesByCondition,
+  alwaysPullImages,
   createPodSecurity(podSecurity),
+  podNodeSelector,
   priority,
   createDefaultTolerationSeconds(tolerationSeconds),
+  extendedResourceToleration,
   defaultStorageClass,
   storageObjectInUseProtection,
   podGroupProtection,
+  ownerReferencesPermission,
   persistentVolumeClaimResize,
   runtimeClass,
   certificateRequester,
@@ -68,6 +87,7 @@ const early = ({ podSecurity, tolerationSeconds }: AdmissionOptions): readonly A
   clusterTrustBundleAttest,
   certificateSubjectRestriction,
   defaultIngressClass,
+  denyServiceExternalIps,
   podTopologyLabels,
   podGroupWorkloadExists,
   podResize,
@@ -75,8 +95,19 @@ const early = ({ podSecurity, tolerationSeconds }: AdmissionOptions): readonly A
 /** Quota runs after the webhooks, so that it charges for their mutations. */
 const late: readonly AdmissionPlugin[] = [resourceQuota]
 
-/** The names of the built-in plugins, in order. */
-export const pluginNames: readonly string[] = [...early({}), ...late].map(({ name }) => name)
+const offByDefault: ReadonlySet<AdmissionPlugin> = new Set([
+  alwaysAdmit,
+  alwaysPullImages,
+  denyServiceExternalIps,
+  extendedResourceToleration,
+  limitAntiAffinityTopology,
+  namespaceExists,
+  ownerReferencesPermission,
+  podNodeSelector,
+])
+
+/** The names of the built-in plugins that run by default, in order. */
+export const pluginNames: readonly string[] = [...early({}), ...late].filter((one) => !offByDefault.has(one)).map(({ name }) => name)
 
 /** `dynamic` holds the admission policy and webhook plugins, in order. */
 export function createAdmissionChain(
@@ -85,7 +116,9 @@ export function createAdmissionChain(
   dynamic: readonly AdmissionPlugin[] = [],
   options: AdmissionOptions = {},
 ): AdmissionChain {
-  const plugins = [...early(options), ...dynamic, ...late].filter(({ name }) => !options.off?.includes(name))
+  const plugins = [...early(options), ...dynamic, ...late].filter((one) =>
+    offByDefault.has(one) ? options.on?.includes(one.name) : !options.off?.includes(one.name),
+  )
   const mutating = timePlugins(
     'admit',
     plugins.filter(({ admit }) => admit),

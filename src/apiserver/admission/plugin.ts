@@ -1,7 +1,7 @@
 /** The admission plugin interface, and the dependencies that plugins receive. */
 
 import type { Kind } from '../../api/kind.js'
-import type { KubeObject } from '../../api/meta/object.js'
+import type { GroupVersionKind, KubeObject } from '../../api/meta/object.js'
 import type { GroupResource } from '../../api/meta/status.js'
 import type { Ids } from '../../base/ids.js'
 import type { AccessCheck } from '../resource/options.js'
@@ -14,6 +14,7 @@ export interface AdmissionContext {
   /** Milliseconds since the epoch. */
   readonly now: () => number
   readonly authorize: (check: AccessCheck) => boolean
+  readonly findKind: (kind: GroupVersionKind) => Kind | undefined
   /** Feature gates enabled beyond the defaults. */
   readonly gatesOn: readonly string[]
   /**

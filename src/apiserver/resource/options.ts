@@ -53,6 +53,8 @@ export interface ResourceSettings {
   readonly gatesOn?: readonly string[]
   /** Disabled admission plugins. */
   readonly admissionPluginsOff?: readonly string[]
+  /** Enabled admission plugins that are off by default. */
+  readonly admissionPluginsOn?: readonly string[]
   /** PodSecurity's default levels and exemptions. Default: none. */
   readonly podSecurity?: PodSecurityConfiguration
   readonly tolerationSeconds?: TolerationSeconds

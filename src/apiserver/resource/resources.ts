@@ -215,6 +215,7 @@ function createAdmission(
       ids: context.ids,
       now: () => context.clock.now(),
       authorize,
+      findKind: (kind) => registry.findKind(kind),
       gatesOn: settings.gatesOn ?? [],
       rewrite: (resource, object) => rewritten(registry, resource, object),
     },
@@ -226,7 +227,12 @@ function createAdmission(
       validatingPolicies(expressions),
       validatingWebhooks(webhooks),
     ],
-    { off: settings.admissionPluginsOff, podSecurity: settings.podSecurity, tolerationSeconds: settings.tolerationSeconds },
+    {
+      on: settings.admissionPluginsOn,
+      off: settings.admissionPluginsOff,
+      podSecurity: settings.podSecurity,
+      tolerationSeconds: settings.tolerationSeconds,
+    },
   )
 }
 

@@ -2,7 +2,7 @@
 import { type PodSecurityConfiguration, policyOfLabels } from '../../api/pod-security/policy.js'
 import { anything, convert, list, object, type Schema, string, unsetBy } from '../../base/schema.js'
 import { fileError, nullable, parseValue, readConfiguration, readDocument } from '../../flags/document.js'
-import { pluginsHere } from './admission-plugins.js'
+import { optInPlugins, pluginsHere } from './admission-plugins.js'
 
 const header = { apiVersions: ['apiserver.config.k8s.io/v1'], kind: 'AdmissionConfiguration' }
 const schema = object({ plugins: list(object({ name: anything, path: unsetBy([null, false, 0], string), configuration: anything })) })
@@ -38,7 +38,7 @@ export function readAdmissionConfiguration(
 ): { readonly podSecurity?: PodSecurityConfiguration } {
   const { plugins = [] } = readConfiguration(file, text, header, schema)
   for (const [i, { name }] of plugins.entries()) {
-    const reason = pluginsHere.includes(String(name)) ? 'is not configurable in Troupe' : 'is not supported'
+    const reason = [...pluginsHere, ...optInPlugins].includes(String(name)) ? 'is not configurable in Troupe' : 'is not supported'
     if (name !== 'PodSecurity') throw fileError(file, `${JSON.stringify(name)} ${reason}`, 'plugins', i, 'name')
     if (i > 0) throw fileError(file, 'PodSecurity is listed twice', 'plugins', i, 'name')
   }

@@ -1,12 +1,13 @@
 /** Converts kube-apiserver's flags to the API server's settings, and to the addresses and keys that the rest of the cluster also uses. */
 
 import { regexOf } from '../../api/regex.js'
+import { parseCidr } from '../../api/validation/ip.js'
 import type { ApiServerSettings } from '../../apiserver/protocol.js'
 import type { ReadFile } from '../../flags/document.js'
 import type { KubeApiServerValues } from '../../flags/kube-apiserver.js'
 import { refuse } from '../../flags/parse.js'
 import { readAdmissionConfiguration } from './admission-configuration.js'
-import { admissionPluginsOff } from './admission-plugins.js'
+import { admissionPlugins } from './admission-plugins.js'
 import { auditSettings } from './audit-settings.js'
 import { authenticationSettings } from './authentication-settings.js'
 import { authorizationSettings } from './authorization-settings.js'
@@ -30,7 +31,7 @@ export function apiServerSettings(values: KubeApiServerValues, read: ReadFile, s
   const audit = auditSettings(values, read)
   const authorizers = authorizationSettings(values, read)
   const encryption = values['encryption-provider-config']
-  const range = values['service-cluster-ip-range']
+  const [range, ...moreRanges] = values['service-cluster-ip-range']?.split(',') ?? []
   const address = values['bind-address']
   if (address !== undefined && !isAddress(address))
     refuse('bind-address', `${flagOf('bind-address')} is "${address}", it must be an IP address`)
@@ -48,6 +49,7 @@ export function apiServerSettings(values: KubeApiServerValues, read: ReadFile, s
       ...tlsSettings(values, read),
       ...pluginSettings(values, read),
       ...kubeletClientSettings(values, read),
+      ...(moreRanges.length > 0 ? { secondaryServiceCidr: checkSecondaryRange(moreRanges.join(',')) } : {}),
     },
     ...(address === undefined ? {} : { host: address }),
     ...(values['secure-port'] === undefined ? {} : { port: values['secure-port'] }),
@@ -85,13 +87,14 @@ function requestSettings(values: KubeApiServerValues): ApiServerSettings {
 }
 
 function pluginSettings(values: KubeApiServerValues, read: ReadFile): ApiServerSettings {
-  const off = admissionPluginsOff(values['enable-admission-plugins'] ?? [], values['disable-admission-plugins'] ?? [])
+  const { on, off } = admissionPlugins(values['enable-admission-plugins'] ?? [], values['disable-admission-plugins'] ?? [])
   const notReady = values['default-not-ready-toleration-seconds']
   const unreachable = values['default-unreachable-toleration-seconds']
   const seconds = { ...(notReady === undefined ? {} : { notReady }), ...(unreachable === undefined ? {} : { unreachable }) }
   const file = values['admission-control-config-file']
   const flag = flagOf('admission-control-config-file')
   return {
+    ...(on.length > 0 ? { admissionPluginsOn: on } : {}),
     ...(off.length > 0 ? { admissionPluginsOff: off } : {}),
     ...(Object.keys(seconds).length > 0 ? { tolerationSeconds: seconds } : {}),
     ...(file === undefined ? {} : readAdmissionConfiguration(file, read(flag, file), (path) => read(flag, path))),
@@ -157,6 +160,14 @@ function checkRange(range: string, simulated: boolean): string {
     refuse(flag, `${flag} is "${range}", it must begin at the first address of the range, which ends in .0`)
   if (!simulated && !address.startsWith('127.'))
     refuse(flag, `${flag} is "${range}": the process runtime needs a Service range within the loopback network, 127.0.0.0/8`)
+  return range
+}
+
+function checkSecondaryRange(range: string): string {
+  const flag = flagOf('service-cluster-ip-range')
+  const cidr = parseCidr(range)
+  if (cidr?.base.family !== 6 || cidr.prefixBits > 124)
+    refuse(flag, `${flag} ends in "${range}": it must be an IPv4 range, optionally followed by one IPv6 range of at least 16 addresses`)
   return range
 }
 

@@ -242,6 +242,8 @@ export function saysComponents(options: ComponentArguments): boolean {
 
 /** Adds the component settings, including their overrides of the addresses. */
 export function withComponents(settings: ClusterSettings, components: ComponentSettings): ClusterSettings {
+  if (components.apiServer.secondaryServiceCidr && settings.runtime !== 'sim')
+    refuse('runtime', settings.runtime, "sim when kube-apiserver's --service-cluster-ip-range has an IPv6 range")
   const { host = settings.host, port = settings.port, serviceCidr = settings.serviceCidr } = components
   return { ...settings, host, port, serviceCidr, components }
 }
