@@ -28,9 +28,12 @@ const { build, transform } = await import('esbuild')
 const forPackage = has('--package') || has('--prepare')
 const filesIn = (dir) => (existsSync(dir) ? readdirSync(dir, { recursive: true }).map((file) => join(dir, file.replaceAll('\\', '/'))) : [])
 const dashboardUi = 'src/dashboard/ui'
+/** Code that only runs in a browser is bundled, and not compiled file by file. */
+const browserFolders = [dashboardUi, ...['ui', 'worker', 'cluster'].map((name) => `src/study-site/${name}`)]
+const studySiteAssets = 'dist/src/study-site/assets'
 const sources = ['src', 'actors', ...(forPackage ? [] : ['test'])]
   .flatMap(filesIn)
-  .filter((file) => /(?<!\.d)\.ts$/.test(file) && !file.startsWith(dashboardUi))
+  .filter((file) => /(?<!\.d)\.ts$/.test(file) && !browserFolders.some((folder) => file.startsWith(`${folder}/`)))
 const outputOf = (source, extension = '.js') => join('dist', source.replace(/\.ts$/, extension))
 const modifiedAt = (file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0
 const scriptModifiedAt = modifiedAt('build.mjs')
@@ -201,28 +204,18 @@ async function bundleGrpc() {
   write(grpcBundle, outputFiles[0].text.replaceAll('new Date()', 'new Date(__realTime.now())'))
 }
 
-/** The dashboard's page, with the licence of every package in it. */
-async function bundleDashboard() {
-  const outdir = 'dist/src/dashboard/assets'
+const forBrowsers = { target: ['chrome120', 'firefox121', 'safari17'], bundle: true, minify: true, metafile: true, logLevel: 'error' }
+
+/** A hash in a chunk's name would depend on the location of node_modules. */
+const asPage = { ...forBrowsers, format: 'esm', splitting: true, chunkNames: '[name]', loader: { '.html': 'copy', '.svg': 'copy' } }
+
+/** Runs `bundle` if the sources changed, and adds the licence of every package in its results. */
+async function bundleAssets(outdir, folders, bundle) {
   const licenses = join(outdir, 'licenses.txt')
-  if (modifiedAt(licenses) >= Math.max(newest, ...['package-lock.json', ...filesIn(dashboardUi)].map(modifiedAt))) return
+  if (modifiedAt(licenses) >= Math.max(newest, ...['package-lock.json', ...folders.flatMap(filesIn)].map(modifiedAt))) return
   rmSync(outdir, { recursive: true, force: true })
-  const { metafile } = await build({
-    entryPoints: ['main.tsx', 'page.html', 'icon.svg'].map((file) => join(dashboardUi, file)),
-    loader: { '.html': 'copy', '.svg': 'copy' },
-    outdir,
-    outExtension: { '.js': '.mjs' },
-    // A hash would depend on the location of node_modules. The assets are never cached.
-    chunkNames: '[name]',
-    target: ['chrome120', 'firefox121', 'safari17'],
-    format: 'esm',
-    bundle: true,
-    splitting: true,
-    minify: true,
-    metafile: true,
-    logLevel: 'error',
-  })
-  const packages = new Set(Object.keys(metafile.inputs).flatMap((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []))
+  const inputs = (await Promise.all(bundle(outdir))).flatMap(({ metafile }) => Object.keys(metafile.inputs))
+  const packages = new Set(inputs.flatMap((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []))
   const licenseOf = (dir) =>
     join(
       dir,
@@ -233,6 +226,40 @@ async function bundleDashboard() {
     [...packages].map((dir) => `${dir.split('node_modules/').at(-1)}\n\n${readFileSync(licenseOf(dir), 'utf8')}`).join('\n\n'),
   )
 }
+
+const bundleDashboard = () =>
+  bundleAssets('dist/src/dashboard/assets', [dashboardUi], (outdir) => [
+    build({
+      ...asPage,
+      entryPoints: ['main.tsx', 'page.html', 'icon.svg'].map((file) => join(dashboardUi, file)),
+      outdir,
+      outExtension: { '.js': '.mjs' },
+    }),
+  ])
+
+/** Each is one classic script. The planted bugs are left out of the cluster. */
+const studySiteWorkers = {
+  'lesson-worker.js': { entryPoints: ['src/study-site/worker/main.ts'], inject: ['src/study-site/worker/process.ts'] },
+  'cluster-worker.js': { entryPoints: ['src/study-site/cluster/worker.ts'], external: ['./patched.mjs'] },
+}
+
+/** Its scripts end in .js, because some file servers send the wrong type for .mjs. */
+const bundleStudySite = () =>
+  bundleAssets(studySiteAssets, browserFolders, (outdir) => [
+    build({
+      ...asPage,
+      entryPoints: [
+        ...['main.tsx', 'index.html', 'sandbox.html'].map((file) => `src/study-site/ui/${file}`).filter(existsSync),
+        join(dashboardUi, 'icon.svg'),
+      ],
+      entryNames: '[name]',
+      external: existsSync('src/study-site/cluster/page.tsx') ? [] : ['../cluster/page.js'],
+      outdir,
+    }),
+    ...Object.entries(studySiteWorkers)
+      .filter(([, { entryPoints }]) => existsSync(entryPoints[0]))
+      .map(([name, options]) => build({ ...forBrowsers, ...options, outfile: join(outdir, name), keepNames: true })),
+  ])
 
 const commonJsDir = 'dist/src/commonjs'
 
@@ -327,7 +354,7 @@ function copyContainerfile() {
 function removeOrphans() {
   const kept = new Set(sources.map((source) => outputOf(source)))
   for (const file of ['dist/src', 'dist/actors', 'dist/test'].flatMap(filesIn))
-    if (/\.js(\.map)?$/.test(file) && !kept.has(file.replace(/\.map$/, ''))) rmSync(file)
+    if (/\.js(\.map)?$/.test(file) && !kept.has(file.replace(/\.map$/, '')) && !file.startsWith(studySiteAssets)) rmSync(file)
 }
 
 /** Reports every failed step before it exits. */
@@ -355,6 +382,7 @@ await finish([
   ...programs.map(bundleProgram),
   bundleCommonJs(),
   bundleDashboard(),
+  bundleStudySite(),
   writeDescriptions(),
   ...(forPackage ? [writeDeclarations()] : []),
 ])
