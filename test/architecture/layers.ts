@@ -91,7 +91,10 @@ export const layers: Readonly<Record<string, Layer>> = {
 
   // Tracing and fault injection.
   trace: { may: ['base', 'kernel'] },
-  chaos: { may: [...apiClient, 'apiserver:protocol', 'store:protocol'] },
+  chaos: {
+    may: [...apiClient, 'apiserver:protocol', 'store:protocol'],
+    parts: { linearizability: ['history', 'invariants/linearizable', 'invariants/model'] },
+  },
 
   // The two ways to run the components: on threads, and in the simulator.
   cluster: {
@@ -154,8 +157,9 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
 
   // Tools built on those.
-  study: { may: [...apiClient, 'raft', 'chaos', 'trace', 'sim', 'store:protocol'] },
-  'user-actors': { may: ['base', 'kernel', 'trace', 'sim'], parts: { scenarios: ['definition', 'simulation'] } },
+  'user-actors': { may: ['base', 'kernel', 'chaos:linearizability', 'trace', 'sim'], parts: { scenarios: ['definition', 'simulation'] } },
+  study: { may: [...apiClient, 'raft', 'chaos', 'trace', 'sim', 'user-actors', 'store:protocol'] },
+  playground: { may: [...apiClient, 'trace', 'sim'] },
   jobs: {
     may: ['base', 'api', 'kernel:threads', 'sim:runs', 'sim:scenarios', 'user-actors:scenarios'],
     parts: { scenarios: ['scenario-file'] },
@@ -176,7 +180,9 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   dashboard: {
     may: [...apiClient, 'chaos', 'cluster', 'trace', 'store:protocol', 'scheduler:protocol', 'addons:protocol', 'study:protocol'],
+    parts: { ui: ['ui/'] },
   },
+  'study-site': { may: [...apiClient, 'trace', 'sim', 'user-actors', 'study', 'playground', 'dashboard:ui'] },
   join: { may: [...apiClient, 'pki', 'cluster', 'node:host-setup'] },
 
   // What users load. Each file of entry/ is a subpath of the package, and index.ts is its root.
@@ -202,7 +208,22 @@ export const layers: Readonly<Record<string, Layer>> = {
   runners: { may: ['base', 'api', 'index.ts'] },
   cli: {
     may: [
-      ...['base', 'api', 'flags', 'client', 'images', 'chaos', 'trace', 'study', 'hunt', 'dashboard', 'join', 'index.ts'],
+      ...[
+        'base',
+        'api',
+        'flags',
+        'client',
+        'images',
+        'chaos',
+        'trace',
+        'study',
+        'playground',
+        'study-site',
+        'hunt',
+        'dashboard',
+        'join',
+        'index.ts',
+      ],
       ...['entry/hunt.ts', 'entry/dashboard.ts', 'entry/join.ts'],
       ...[
         'cluster:settings',
@@ -227,6 +248,9 @@ export const pure = ['base', 'pki(?!/drivers/)', 'raft', 'api', 'flags', 'chaos'
 
 /** Where Node may be used: the real implementations of ports, the threads themselves, and programs that run on the caller's thread. */
 export const outside = '(/drivers/|^src/(kernel/thread|jobs|join|entry|cli)/)'
+
+/** Code for browsers. The package has it only as bundles, so its libraries are development dependencies. */
+export const browserOnly = '^src/(dashboard/ui|study-site/(ui|worker|cluster))/'
 
 /** Every dependency, and the modules that may import it. A new dependency starts here. */
 export const packages: Readonly<Record<string, string>> = {
@@ -253,9 +277,15 @@ export const packages: Readonly<Record<string, string>> = {
   'https-proxy-agent': '^src/images/drivers/connections[.]ts$',
   vitest: '^src/runners/vitest[.]ts$',
   'jest-environment-node': '^src/runners/jest-environment[.]ts$',
-  preact: '^src/dashboard/ui/',
+  preact: '^src/(dashboard/ui|study-site/(ui|cluster))/',
   uplot: '^src/dashboard/ui/',
-  diff: '^src/dashboard/ui/',
+  diff: '^src/(dashboard/ui|study-site/(ui|cluster))/',
+  '@codemirror': '^src/study-site/ui/',
+  '@lezer/highlight': '^src/study-site/ui/',
+  marked: '^src/study-site/ui/',
+  acorn: '^src/study-site/worker/',
+  'acorn-walk': '^src/study-site/worker/',
+  assert: '^src/study-site/worker/',
   '@xterm/xterm': '^src/dashboard/ui/',
   '@xterm/addon-fit': '^src/dashboard/ui/',
   picocolors: '^src/cli/',

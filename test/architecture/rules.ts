@@ -2,7 +2,7 @@
  * Turns the policy of layers.ts into dependency-cruiser rules for imports, and lists the modules that must not be loaded together at run
  * time.
  */
-import { islands, layers, outside, packages, pure, standardParts } from './layers.js'
+import { browserOnly, islands, layers, outside, packages, pure, standardParts } from './layers.js'
 
 interface Restriction {
   readonly [key: string]: unknown
@@ -107,8 +107,20 @@ const hygiene = [
   rule(
     'no-dev-dependency',
     'shipped code needs shipped packages',
-    { path: '^(src|actors)/' },
+    { path: '^(src|actors)/', pathNot: browserOnly },
     { dependencyTypes: ['npm-dev', 'npm-no-pkg', 'npm-unknown'], dependencyTypesNot: ['npm-peer'] },
+  ),
+  rule(
+    'browser-packages-are-declared',
+    'a bundle needs declared packages',
+    { path: browserOnly },
+    { dependencyTypes: ['npm-no-pkg', 'npm-unknown'] },
+  ),
+  rule(
+    'browser-code-stays-in-bundles',
+    'only browser code imports browser code',
+    { path: '^(src|actors)/', pathNot: browserOnly },
+    { path: browserOnly },
   ),
   rule(
     'peers-only-in-runners',
