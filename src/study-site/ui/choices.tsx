@@ -1,0 +1,132 @@
+/** What can happen next: the messages in flight, timers and faults. When the run is over, its verdict. */
+import { type ChoiceView, faultKinds, type MessageView, type ModelRun } from '../../user-actors/model/protocol.js'
+import { outcomes } from './outcomes.js'
+import type { Session } from './session.js'
+import { formatJson } from './values.js'
+
+interface Props {
+  run: ModelRun
+  session: Session
+}
+
+const labels: Readonly<Record<ChoiceView['type'], string>> = {
+  deliver: 'Deliver',
+  drop: 'Drop',
+  duplicate: 'Duplicate',
+  timer: 'Fire',
+  crash: 'Crash',
+  restart: 'Restart',
+  partition: 'Cut',
+  heal: 'Heal',
+}
+const faults: readonly string[] = ['drop', 'duplicate', 'crash', 'partition']
+
+export function ChoiceButton({ choice, session, interrupts = false }: { choice: ChoiceView; session: Session; interrupts?: boolean }) {
+  const { type, text, cost } = choice
+  const label = interrupts ? 'Crash' : labels[type]
+  return (
+    <button
+      type="button"
+      class={interrupts || faults.includes(type) ? 'fault bad' : 'event accent'}
+      title={cost ? `${text} (uses one of the ${cost})` : text}
+      aria-description={text}
+      data-choice={choice.id}
+      onClick={() => (interrupts ? session.interrupt(choice) : session.choose(choice))}
+    >
+      {label}
+    </button>
+  )
+}
+
+export function Choices({ run, session }: Props) {
+  const { verdict, choices, interruptions } = run
+  const others = choices.filter(({ message, type }) => message === undefined && type !== 'crash' && type !== 'restart')
+  const sections = [
+    { title: 'Timers', rows: others.filter(({ type }) => type === 'timer') },
+    { title: 'During the last step', rows: interruptions },
+    { title: 'Network', rows: others.filter(({ type }) => type !== 'timer') },
+  ]
+  return (
+    <div class="choices">
+      {verdict ? <Verdict verdict={verdict} /> : <Messages run={run} session={session} />}
+      {sections.map(
+        ({ title, rows }) =>
+          rows.length > 0 && (
+            <section key={title} aria-label={title}>
+              <h3>{title}</h3>
+              <ul>
+                {rows.map((choice) => (
+                  <li key={choice.id}>
+                    <span class="what">{choice.text}</span>
+                    <ChoiceButton choice={choice} session={session} interrupts={rows === interruptions} />
+                  </li>
+                ))}
+              </ul>
+            </section>
+          ),
+      )}
+    </div>
+  )
+}
+
+function Verdict({ verdict: { outcome, property, message } }: { verdict: NonNullable<ModelRun['verdict']> }) {
+  return (
+    <output class={`verdict ${outcomes[outcome].tone}`} aria-label="Verdict" tabIndex={-1}>
+      <strong>
+        {outcomes[outcome].runTitle}
+        {property && `: ${property}`}
+      </strong>
+      <span>{outcome === 'passed' ? message || 'Go back and try another order of events, or a fault.' : message}</span>
+    </output>
+  )
+}
+
+function Messages({ run: { inFlight, choices, budget }, session }: Props) {
+  const left = faultKinds
+    .filter((kind) => budget[kind] > 0)
+    .map((kind) => `${budget[kind]} ${budget[kind] === 1 ? kind.replace(/(?<=sh)es$|s$/, '') : kind}`)
+  return (
+    <section aria-label="Messages in flight">
+      <h3>
+        Messages in flight <span class="end">{left.length > 0 ? `Faults left: ${left.join(', ')}` : 'No faults left'}</span>
+      </h3>
+      {inFlight.length === 0 && <p class="muted">None.</p>}
+      <ul>
+        {inFlight.map((message, index) => (
+          <Message key={index} message={message} choices={choices.filter((choice) => choice.message === index)} session={session} />
+        ))}
+      </ul>
+    </section>
+  )
+}
+
+const prefixes: Readonly<Record<MessageView['type'], string>> = {
+  cast: '',
+  call: '',
+  result: 'reply to ',
+  failure: 'error from ',
+  monitor: '',
+}
+
+function Message({ message, choices, session }: { message: MessageView; choices: readonly ChoiceView[]; session: Session }) {
+  const { from, to, type, method, value } = message
+  return (
+    <li>
+      <span class="what">
+        <span class="route">
+          {from} → {to}
+        </span>{' '}
+        <span class="muted">{prefixes[type]}</span>
+        <strong>{method}</strong> <span class="mono">{formatJson(value)}</span>
+      </span>
+      {choices.map((choice) => (
+        <ChoiceButton key={choice.type} choice={choice} session={session} />
+      ))}
+      {!choices.some((choice) => choice.type === 'deliver') && (
+        <span class="muted waits" title="It is behind an earlier message, or its receiver is down or cut off">
+          waits
+        </span>
+      )}
+    </li>
+  )
+}

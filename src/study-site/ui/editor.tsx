@@ -1,0 +1,87 @@
+/** A CodeMirror editor in the site's colours. */
+import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands'
+import { javascript } from '@codemirror/lang-javascript'
+import { bracketMatching, HighlightStyle, indentOnInput, syntaxHighlighting } from '@codemirror/language'
+import { Compartment, EditorState } from '@codemirror/state'
+import { EditorView, highlightActiveLineGutter, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view'
+import { tags } from '@lezer/highlight'
+import { useLayoutEffect, useRef } from 'preact/hooks'
+
+interface Props {
+  value: string
+  label: string
+  language: 'javascript' | 'text'
+  readOnly?: boolean
+  onChange(value: string): void
+  /** Ctrl+Enter, or Cmd+Enter. */
+  onSubmit?(): void
+}
+
+const colours = HighlightStyle.define([
+  { tag: tags.keyword, color: 'var(--accent)' },
+  { tag: [tags.string, tags.regexp], color: 'var(--ok)' },
+  { tag: [tags.number, tags.bool, tags.null], color: 'var(--warn)' },
+  { tag: [tags.function(tags.variableName), tags.function(tags.propertyName), tags.definition(tags.propertyName)], color: 'var(--info)' },
+  { tag: tags.comment, color: 'var(--muted)', fontStyle: 'italic' },
+])
+
+const appearance = EditorView.theme({
+  '&': { height: '100%' },
+  '&.cm-focused': { outline: '2px solid var(--accent)', outlineOffset: '-2px' },
+  '.cm-scroller': { font: '13px/1.55 var(--mono)', fontVariantLigatures: 'none' },
+  '.cm-content': { caretColor: 'var(--text)', padding: '8px 0' },
+  '.cm-content:focus-visible': { outline: 'none' },
+  '.cm-gutters': { border: 'none', background: 'var(--surface)', color: 'var(--muted)', fontSize: '11px', lineHeight: '20px' },
+  '.cm-activeLineGutter': { background: 'none', color: 'var(--text)' },
+})
+
+const common = [
+  lineNumbers(),
+  highlightActiveLineGutter(),
+  highlightSpecialChars(),
+  history(),
+  indentOnInput(),
+  bracketMatching(),
+  syntaxHighlighting(colours),
+  appearance,
+  keymap.of([...defaultKeymap, ...historyKeymap, indentWithTab]),
+]
+
+const access = new Compartment()
+
+/** Tab indents. Esc and then Tab leaves the editor. */
+export function Editor(props: Props) {
+  const { value, label, language, readOnly = false } = props
+  const host = useRef<HTMLDivElement>(null)
+  const view = useRef<EditorView | undefined>(undefined)
+  const latest = useRef(props)
+  latest.current = props
+  const submit = (): boolean => {
+    latest.current.onSubmit?.()
+    return true
+  }
+  const stateOf = (doc: string) =>
+    EditorState.create({
+      doc,
+      extensions: [
+        keymap.of([{ key: 'Mod-Enter', run: submit }]),
+        common,
+        language === 'javascript' ? javascript() : [],
+        access.of(EditorState.readOnly.of(readOnly)),
+        EditorView.contentAttributes.of({ 'aria-label': label }),
+        EditorView.updateListener.of(({ docChanged, state }) => docChanged && latest.current.onChange(state.doc.toString())),
+      ],
+    })
+  useLayoutEffect(() => {
+    if (!view.current) view.current = new EditorView({ parent: host.current as HTMLElement, state: stateOf(value) })
+    // Another text gets its own undo history.
+    else if (view.current.state.doc.toString() !== value) view.current.setState(stateOf(value))
+  }, [value])
+  useLayoutEffect(() => view.current?.dispatch({ effects: access.reconfigure(EditorState.readOnly.of(readOnly)) }), [readOnly])
+  useLayoutEffect(() => {
+    // Typing must not trigger the page's single-key shortcuts.
+    host.current?.addEventListener('keydown', (event) => event.stopPropagation())
+    return () => view.current?.destroy()
+  }, [])
+  return <div ref={host} class="code-editor fill" />
+}

@@ -1,0 +1,69 @@
+/** What has happened: a sequence diagram, or the list of steps. */
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { TraceViewer } from '../../trace/viewer/viewer.js'
+import type { ModelRun } from '../../user-actors/model/protocol.js'
+import type { Session } from './session.js'
+
+interface Props {
+  run: ModelRun
+  session: Session
+}
+
+export function History({ run, session, isStale }: Props & { isStale: boolean }) {
+  const [tab, setTab] = useState('Diagram')
+  const changeSeed = (event: SubmitEvent): void => {
+    event.preventDefault()
+    void session.restart(String(new FormData(event.target as HTMLFormElement).get('seed')).trim() || '1')
+  }
+  return (
+    <section class="card history" aria-label="History" inert={isStale}>
+      <header>
+        <fieldset class="segments" aria-label="View">
+          {['Diagram', 'Steps'].map((name) => (
+            <button key={name} type="button" aria-pressed={name === tab} onClick={() => setTab(name)}>
+              {name}
+            </button>
+          ))}
+        </fieldset>
+        <form class="row end small muted" onSubmit={changeSeed}>
+          <label title="Seeds the actors' random numbers. Enter starts a new run.">
+            Seed <input key={run.seed} name="seed" size={3} maxLength={64} defaultValue={run.seed} autocomplete="off" />
+          </label>
+          <output class="mono" aria-label="Hash" title="A hash of the run. It is the same on Node.">
+            {run.hash}
+          </output>
+        </form>
+      </header>
+      {tab === 'Diagram' ? <Diagram run={run} /> : <Steps run={run} session={session} />}
+    </section>
+  )
+}
+
+function Diagram({ run: { trace } }: { run: ModelRun }) {
+  const host = useRef<HTMLDivElement>(null)
+  const viewer = useRef<TraceViewer | undefined>(undefined)
+  useLayoutEffect(() => {
+    viewer.current ??= new TraceViewer(host.current as HTMLElement, trace, { compact: true, showsState: false })
+    viewer.current.update(trace)
+  }, [trace])
+  useLayoutEffect(() => () => viewer.current?.close(), [])
+  return <div ref={host} class="fill" />
+}
+
+function Steps({ run, session }: Props) {
+  const list = useRef<HTMLOListElement>(null)
+  const count = run.steps.length
+  useLayoutEffect(() => void list.current?.children[count]?.scrollIntoView({ block: 'nearest' }), [run])
+  return (
+    <ol ref={list} class="steps scroll" aria-label="Steps">
+      {[{ text: 'Start', cost: undefined }, ...session.state.value.path].map(({ text, cost }, index) => (
+        <li key={index}>
+          <button type="button" class={index > count ? 'undone' : ''} aria-current={index === count} onClick={() => session.jump(index)}>
+            <span class="muted number">{index}</span>
+            <span class={cost ? 'bad toned' : ''}>{text}</span>
+          </button>
+        </li>
+      ))}
+    </ol>
+  )
+}

@@ -1,0 +1,49 @@
+/** The first page. */
+import { Badge } from '../../dashboard/ui/components/basics.js'
+import { href } from '../../dashboard/ui/lib/router.js'
+import type { Lesson, Site } from '../protocol.js'
+import { readDraft } from './drafts.js'
+
+export function LessonList({ site: { own, lessons } }: { site: Site }) {
+  return (
+    <div class="home">
+      <header>
+        <h2>Cause the bug. Then fix it.</h2>
+        <p>
+          Each lesson is a small distributed program with one mistake. You play the network: deliver messages in any order, drop them and
+          crash actors until something breaks. Then edit the code, and let the model checker try to break it again.
+        </p>
+      </header>
+      {own.length > 0 && <Lessons title="Course lessons" lessons={own} />}
+      <Lessons title={own.length > 0 ? 'More lessons' : 'Lessons'} lessons={lessons} />
+      <a class="card tile wide" href={href('cluster')}>
+        <strong>A whole Kubernetes cluster</strong>
+        <span>Apply YAML and watch the controllers react. Kill one, ask why a pod exists, and rewind.</span>
+      </a>
+      <footer class="muted small">
+        Everything runs in this browser. <a href="licenses.txt">Licences</a>
+      </footer>
+    </div>
+  )
+}
+
+function Lessons({ title, lessons }: { title: string; lessons: readonly Lesson[] }) {
+  return (
+    <section aria-label={title}>
+      <h3>{title}</h3>
+      <div class="tiles">
+        {lessons.map(({ name, title, question }) => {
+          const isEdited = readDraft(name) !== undefined
+          return (
+            <a key={name} class="card tile" href={href('lesson', { name, use: isEdited ? 'edited' : undefined })}>
+              <strong>
+                {title} {isEdited && <Badge tone="accent">Edited</Badge>}
+              </strong>
+              <span>{question}</span>
+            </a>
+          )
+        })}
+      </div>
+    </section>
+  )
+}

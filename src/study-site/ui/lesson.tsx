@@ -1,0 +1,101 @@
+/** A lesson: its story and code on the left, and the run on the right. */
+import './lesson.css'
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
+import { Card, Dialog } from '../../dashboard/ui/components/basics.js'
+import { Diff } from '../../dashboard/ui/components/diff.js'
+import type { Params } from '../../dashboard/ui/lib/router.js'
+import { useStore } from '../../dashboard/ui/lib/store.js'
+import type { Lesson } from '../protocol.js'
+import { CodeCard } from './code-card.js'
+import { Markdown } from './markdown.js'
+import { Player } from './player.js'
+import { Session } from './session.js'
+
+const layouts = { both: 'Both', code: 'Code', run: 'Run' }
+
+export function LessonPage({ lesson, params }: { lesson: Lesson; params: Params }) {
+  const session = useMemo(() => new Session(lesson, params), [lesson, params])
+  const { busy } = useStore(session.state)
+  const [layout, setLayout] = useState('both')
+  useLayoutEffect(() => {
+    void session.open()
+    return () => session.stop()
+  }, [session])
+  return (
+    <>
+      <div class="lesson-head">
+        <div>
+          <h2>{lesson.title}</h2>
+          <p>{lesson.question}</p>
+        </div>
+        <fieldset class="segments" aria-label="Layout">
+          {Object.entries(layouts).map(([name, label]) => (
+            <button key={name} type="button" aria-pressed={name === layout} onClick={() => setLayout(name)}>
+              {label}
+            </button>
+          ))}
+        </fieldset>
+      </div>
+      <div class="lesson fill" data-layout={layout} aria-busy={busy !== undefined}>
+        <div class="lesson-text">
+          <Story session={session} />
+          <CodeCard session={session} />
+        </div>
+        <Player session={session} />
+      </div>
+    </>
+  )
+}
+
+function Story({ session }: { session: Session }) {
+  const { story, answer, fixedCode, schedule } = session.lesson
+  const { showsAnswer } = session.state.value
+  const hasAnswer = Boolean(answer || fixedCode || schedule)
+  if (!story && !hasAnswer) return null
+  const toggle = hasAnswer && (
+    <button type="button" onClick={() => session.showAnswer(!showsAnswer)}>
+      {showsAnswer ? 'Hide the answer' : 'Show the answer'}
+    </button>
+  )
+  return (
+    <Card title={showsAnswer ? 'Answer' : 'Story'} class="story" tools={toggle}>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
+      <div key={showsAnswer} class="scroll pad" tabIndex={0}>
+        <Markdown text={(showsAnswer ? answer : story) ?? ''} />
+      </div>
+      {showsAnswer && <AnswerButtons session={session} />}
+    </Card>
+  )
+}
+
+function AnswerButtons({ session }: { session: Session }) {
+  const { code, fixedCode, schedule } = session.lesson
+  const [showsFix, setShowsFix] = useState(false)
+  const runFix = (): void => {
+    setShowsFix(false)
+    void session.show('fix')
+  }
+  if (!schedule && !fixedCode) return null
+  return (
+    <footer class="row">
+      {schedule && (
+        <button type="button" onClick={() => session.showBug()}>
+          Replay the bug
+        </button>
+      )}
+      {fixedCode && (
+        <button type="button" onClick={() => setShowsFix(true)}>
+          Show the fix
+        </button>
+      )}
+      {showsFix && (
+        <Dialog title="The fix" onClose={() => setShowsFix(false)}>
+          <Diff before={code} after={fixedCode ?? ''} />
+          <button type="button" class="primary end" onClick={runFix}>
+            Run the fixed code
+          </button>
+        </Dialog>
+      )}
+    </footer>
+  )
+}

@@ -1,0 +1,90 @@
+/** Markdown as Preact elements. No HTML is ever parsed: tags show as text, images as their description, and only web links are links. */
+import { lexer, type MarkedToken, type Token, type Tokens } from 'marked'
+import type { ComponentChildren } from 'preact'
+import { useMemo } from 'preact/hooks'
+
+export function Markdown({ text }: { text: string }) {
+  return useMemo(() => <div class="prose">{elements(lexer(text))}</div>, [text])
+}
+
+const elements = (tokens: readonly Token[]): ComponentChildren => tokens.map((token) => element(token as MarkedToken))
+
+const withEntities = (text: string): string =>
+  text.replace(/&#?\w+;/g, (entity) => new DOMParser().parseFromString(`<pre>${entity}`, 'text/html').body.textContent ?? entity)
+
+const wrappers = {
+  paragraph: 'p',
+  heading: 'h3',
+  blockquote: 'blockquote',
+  strong: 'strong',
+  em: 'em',
+  del: 'del',
+  list_item: 'li',
+} as const
+
+function element(token: MarkedToken): ComponentChildren {
+  switch (token.type) {
+    case 'space':
+    case 'def':
+      return null
+    case 'text':
+      return token.tokens ? elements(token.tokens) : withEntities(token.text)
+    case 'escape':
+    case 'image':
+      return token.text
+    case 'codespan':
+      return <code>{token.text}</code>
+    case 'code':
+      return <pre>{token.text}</pre>
+    case 'br':
+      return <br />
+    case 'hr':
+      return <hr />
+    case 'list':
+      return token.ordered ? <ol start={Number(token.start)}>{elements(token.items)}</ol> : <ul>{elements(token.items)}</ul>
+    case 'table':
+      return table(token)
+    case 'link':
+      return link(token)
+    case 'html':
+    case 'checkbox':
+      return token.raw
+    default: {
+      const Wrapper = wrappers[token.type]
+      return <Wrapper>{elements(token.tokens)}</Wrapper>
+    }
+  }
+}
+
+function link({ href, tokens }: Tokens.Link): ComponentChildren {
+  if (href.startsWith('#/')) return <a href={href}>{elements(tokens)}</a>
+  if (!/^https?:\/\//i.test(href)) return elements(tokens)
+  return (
+    <a href={href} target="_blank" rel="noreferrer">
+      {elements(tokens)}
+    </a>
+  )
+}
+
+function table({ header, rows }: Tokens.Table): ComponentChildren {
+  return (
+    <table class="table">
+      <thead>
+        <tr>
+          {header.map(({ tokens }) => (
+            <th>{elements(tokens)}</th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {rows.map((cells) => (
+          <tr>
+            {cells.map(({ tokens }) => (
+              <td>{elements(tokens)}</td>
+            ))}
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
+}

@@ -1,0 +1,236 @@
+/** The state of one open lesson: which code is shown, the run so far, and the last check. */
+import { codeOf, messageOf } from '../../base/errors.js'
+import { href, type Params } from '../../dashboard/ui/lib/router.js'
+import { Store } from '../../dashboard/ui/lib/store.js'
+import type { CheckResult, ChoiceView, ModelRun } from '../../user-actors/model/protocol.js'
+import type { Lesson } from '../protocol.js'
+import type { Position, Request, Results } from '../worker/protocol.js'
+import { readDraft, saveDraft } from './drafts.js'
+import { packCode, unpackCode } from './link-code.js'
+import { Sandbox } from './sandbox.js'
+
+export type Version = 'lesson' | 'edited' | 'fix' | 'link'
+
+export interface State {
+  readonly version: Version
+  readonly draft?: string | undefined
+  readonly linkCode?: string
+  /** The code of the link has not been allowed to run. */
+  readonly needsConsent?: boolean
+  readonly showsAnswer?: boolean
+  readonly run?: ModelRun | undefined
+  /** The code that made `run`. */
+  readonly runCode?: string
+  /** The steps of the run, followed by those that were undone. */
+  readonly path: readonly ChoiceView[]
+  readonly busy?: Request['type'] | undefined
+  readonly checkedRuns?: number
+  readonly check?: { readonly code: string; readonly result: CheckResult } | undefined
+  readonly error?: string | undefined
+  readonly warning?: string | undefined
+}
+
+const scheduleOf = (steps: readonly ChoiceView[]): string => steps.map(({ id }) => id).join(',')
+
+export class Session {
+  readonly state: Store<State>
+  readonly lesson: Lesson
+  readonly #params: Params
+  readonly #sandbox = new Sandbox()
+
+  constructor(lesson: Lesson, params: Params) {
+    this.lesson = lesson
+    this.#params = params
+    const draft = readDraft(lesson.name)
+    const { use, code } = params
+    const chosen = use === 'edited' && draft !== undefined ? 'edited' : use === 'fix' && lesson.fixedCode ? 'fix' : 'lesson'
+    this.state = new Store<State>({ version: code ? 'link' : chosen, draft, needsConsent: Boolean(code), path: [] })
+    if (use && !code && use !== chosen) this.#set({ warning: `This address names code that is not here. The lesson's code is shown.` })
+  }
+
+  get code(): string {
+    const { version, draft, linkCode } = this.state.value
+    return { lesson: this.lesson.code, edited: draft, fix: this.lesson.fixedCode, link: linkCode }[version] ?? ''
+  }
+
+  get awaitsConsent(): boolean {
+    return this.state.value.version === 'link' && this.state.value.needsConsent === true
+  }
+
+  /** Typing in another version would replace the draft. */
+  get isReadOnly(): boolean {
+    const { version, draft } = this.state.value
+    return this.awaitsConsent || (draft !== undefined && version !== 'edited')
+  }
+
+  /** The run shown was made by the code shown, and nothing is under way. */
+  get canMove(): boolean {
+    const { run, runCode, busy } = this.state.value
+    return run !== undefined && runCode === this.code && !busy
+  }
+
+  async open(): Promise<void> {
+    const { code } = this.#params
+    if (!code) return this.#playAddress()
+    await unpackCode(code).then(
+      (linkCode) => this.#set({ linkCode }),
+      (error) => this.#set({ error: messageOf(error) }),
+    )
+  }
+
+  async allowLinkCode(): Promise<void> {
+    this.#set({ needsConsent: false })
+    await this.#playAddress()
+  }
+
+  edit(draft: string): void {
+    const isSaved = saveDraft(this.lesson.name, draft)
+    const wasEdited = this.state.value.version === 'edited'
+    this.#set({ draft, version: 'edited', warning: isSaved ? undefined : "The browser's storage is full. Download your edit to keep it." })
+    if (!wasEdited) this.#writeAddress()
+  }
+
+  discardDraft(): Promise<void> {
+    saveDraft(this.lesson.name, undefined)
+    this.#set({ draft: undefined })
+    return this.show('lesson')
+  }
+
+  show(version: Version): Promise<void> {
+    this.stop()
+    this.#set({ version })
+    return this.replay()
+  }
+
+  showAnswer(showsAnswer: boolean): void {
+    this.#set({ showsAnswer })
+  }
+
+  showBug(): Promise<void> {
+    this.#set({ version: 'lesson', warning: undefined })
+    return this.#play({ seed: '1', schedule: this.lesson.schedule ?? '', complete: true })
+  }
+
+  /** Takes the same steps with the code that is shown now, as far as it offers them. */
+  replay(): Promise<void> {
+    const { run } = this.state.value
+    const { seed = '1', schedule = '' } = run ?? this.#params
+    return this.#play({ seed, schedule, lenient: true, complete: run?.verdict !== undefined })
+  }
+
+  restart(seed = this.state.value.run?.seed ?? '1'): Promise<void> {
+    return this.#play({ seed, schedule: '' })
+  }
+
+  choose({ id }: ChoiceView): void {
+    this.#move((steps) => [scheduleOf(steps), id].filter(Boolean).join(','))
+  }
+
+  /** Replaces the last step with one that a crash cuts short. */
+  interrupt(choice: ChoiceView): void {
+    this.#move((steps) => scheduleOf([...steps.slice(0, -1), choice]))
+  }
+
+  /** Goes to the position after `count` steps of the path. */
+  jump(count: number): void {
+    if (count >= 0) this.#move(() => scheduleOf(this.state.value.path.slice(0, count)))
+  }
+
+  /** Redoes a step that was undone, or else takes the default one. */
+  step(): void {
+    const { run, path } = this.state.value
+    const next = run && (path[run.steps.length] ?? run.choices[0])
+    if (next) this.choose(next)
+  }
+
+  finish(): void {
+    this.#move(() => scheduleOf(this.state.value.path), true)
+  }
+
+  async check(): Promise<void> {
+    const { code } = this
+    const { run } = this.state.value
+    const schedules = [this.lesson.schedule, run?.verdict?.outcome === 'failed' && run.schedule].filter((one) => typeof one === 'string')
+    this.#set({ check: undefined, checkedRuns: 0 })
+    const result = await this.#request({ type: 'check', code, schedules: schedules.filter(Boolean) })
+    if (!result) return
+    this.#set({ check: { code, result } })
+    if (result.counterexample) this.#showRun(result.counterexample, code)
+    else if (code === this.code && !this.canMove) await this.replay()
+  }
+
+  stop(): void {
+    const { busy } = this.state.value
+    this.#sandbox.stop()
+    if (busy)
+      this.#set({ busy: undefined, warning: busy === 'check' ? 'The check was stopped, so it has no result.' : 'The code was stopped.' })
+  }
+
+  /** An address that replays the run in any browser. */
+  async link(): Promise<string> {
+    const { version, run } = this.state.value
+    const source = version === 'lesson' ? {} : version === 'fix' ? { use: version } : { code: await packCode(this.code) }
+    const params = { name: this.lesson.name, seed: run?.seed, schedule: run?.schedule, hash: run?.hash, ...source }
+    return new URL(href('lesson', params), location.href).href
+  }
+
+  #set(changes: Partial<State>): void {
+    this.state.set({ ...this.state.value, ...changes })
+  }
+
+  #move(schedule: (steps: readonly ChoiceView[]) => string, complete = false): void {
+    const { run } = this.state.value
+    if (run && this.canMove) void this.#play({ seed: run.seed, schedule: schedule(run.steps), complete })
+  }
+
+  async #playAddress(): Promise<void> {
+    const { seed = '1', schedule = '', hash } = this.#params
+    const { warning, version } = this.state.value
+    // The draft may have changed since the address was written.
+    await this.#play({ seed, schedule, lenient: version === 'edited' })
+    const { run } = this.state.value
+    if (hash && run && run.hash !== hash)
+      this.#set({
+        warning: `This run differs from the linked one (hash ${hash}). The lesson or Troupe has changed since the link was made.`,
+      })
+    else if (warning) this.#set({ warning })
+  }
+
+  async #play(position: Position): Promise<void> {
+    const { code } = this
+    const run = await this.#request({ type: 'play', code, position })
+    if (run) this.#showRun(run, code)
+  }
+
+  /** All code runs through here. Resolves with undefined if the request failed or was stopped. */
+  async #request<R extends Request>(request: R): Promise<Results[R['type']] | undefined> {
+    if (this.awaitsConsent) return undefined
+    this.#set({ busy: request.type, error: undefined, warning: undefined })
+    try {
+      const result = await this.#sandbox.request(request, (checkedRuns) => this.#set({ checkedRuns }))
+      this.#set({ busy: undefined })
+      return result
+    } catch (error) {
+      if (codeOf(error) !== 'Aborted') this.#set({ busy: undefined, error: messageOf(error) })
+      return undefined
+    }
+  }
+
+  #showRun(run: ModelRun, code: string): void {
+    const { path, run: before, runCode } = this.state.value
+    const isOnPath = runCode === code && before?.seed === run.seed && run.steps.every(({ id }, i) => id === path[i]?.id)
+    this.#set({ run, runCode: code, path: isOnPath ? path : run.steps })
+    this.#writeAddress()
+  }
+
+  /** Keeps the address such that a reload comes back here. The router does not see this change. */
+  #writeAddress(): void {
+    const { version, run } = this.state.value
+    const source = version === 'link' ? { code: this.#params['code'] } : { use: version === 'lesson' ? undefined : version }
+    try {
+      history.replaceState(null, '', href('lesson', { name: this.lesson.name, seed: run?.seed, schedule: run?.schedule, ...source }))
+    } catch {
+      // Safari limits the rate of these calls. The next step writes the address again.
+    }
+  }
+}

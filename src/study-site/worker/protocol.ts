@@ -1,0 +1,26 @@
+/** What the page and the lesson worker send each other. The page sends one request at a time. */
+import type { CheckResult, ModelRun } from '../../user-actors/model/protocol.js'
+
+export interface Position {
+  readonly seed: string
+  readonly schedule: string
+  /** Runs on to the verdict. */
+  readonly complete?: boolean
+  /** Skips steps that the code does not offer. */
+  readonly lenient?: boolean
+}
+
+export type Request = { readonly code: string } & (
+  | { readonly type: 'play'; readonly position: Position }
+  | { readonly type: 'check'; readonly schedules: readonly string[] }
+)
+
+export interface Results {
+  readonly play: ModelRun
+  readonly check: CheckResult
+}
+
+export type Response =
+  | { readonly type: 'result'; readonly result: Results[keyof Results] }
+  | { readonly type: 'progress'; readonly runs: number }
+  | { readonly type: 'error'; readonly message: string }
