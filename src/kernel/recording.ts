@@ -15,6 +15,8 @@ export interface Description {
   readonly objects?: readonly string[]
   /** One line. */
   readonly detail?: string
+  /** The content, as JSON text. */
+  readonly value?: string
 }
 
 /** The call or stream that a response, item, cancel, credit, end or close belongs to. */
@@ -25,7 +27,8 @@ export interface RecordedRequest extends Description {
   readonly params: unknown
 }
 
-export type Describe = (envelope: Envelope, origin: RecordedRequest | undefined) => Description
+/** `role` is that of the recorded actor. */
+export type Describe = (envelope: Envelope, origin: RecordedRequest | undefined, role: string) => Description
 
 export interface RecordedEvent extends TraceEvent, Description {
   /** The actor's vector clock after the event. */
@@ -53,8 +56,8 @@ export interface HostObserver {
   stage(event: HostTraceEvent): void
 }
 
-/** Creates a tracer observer for one recording of the actor named `self`. */
-export function createRecording(self: string, describe: Describe, emit: (event: RecordedEvent) => void): TraceObserver {
+/** Creates a tracer observer for one recording of an actor. */
+export function createRecording({ name: self, role }: Address, describe: Describe, emit: (event: RecordedEvent) => void): TraceObserver {
   // Open requests by session, then by key. Even keys are this actor's requests, and odd keys are the peer's.
   const sessions = new WeakMap<object, Map<number, RecordedRequest>>()
   return (event, envelope, clock, session) => {
@@ -63,7 +66,7 @@ export function createRecording(self: string, describe: Describe, emit: (event: 
     if (!requests) sessions.set(session, (requests = new Map()))
     const key = keyOf(event.direction, envelope)
     let origin = key === undefined ? undefined : requests.get(key)
-    const description = describe(envelope, origin)
+    const description = describe(envelope, origin, role)
     if (key !== undefined && (envelope.type === 'call' || envelope.type === 'open')) {
       const request = event.direction === 'sent' ? `${self}:${event.count}` : `${event.peer}:${sent ?? 0}`
       origin = { ...description, request, method: envelope.method, params: envelope.params }

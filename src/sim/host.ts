@@ -248,9 +248,7 @@ class SimActor implements Incarnation {
     const { address } = this
     const slot = this.#slot
     this.#emit({ type: 'started', ...this.#self() })
-    actor.observe(
-      createRecording(address.name, trace.describe, (event) => trace.stage({ type: 'messages', address, slot, events: [event] })),
-    )
+    actor.observe(createRecording(address, trace.describe, (event) => trace.stage({ type: 'messages', address, slot, events: [event] })))
   }
 
   hold(link: Link): void {

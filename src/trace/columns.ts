@@ -1,6 +1,7 @@
 /** Formats a run as text with one column per actor, like the dslogs tool of MIT 6.5840. Each line is one event, coloured by topic. */
-import { isMessage, type TraceRecord, titleOf } from './event.js'
+import { isMessage, summaryOf, type TraceRecord, titleOf } from './event.js'
 import type { Run } from './run.js'
+import { changesAfter, formatStateChange } from './states.js'
 import { topicOf } from './topic.js'
 
 export interface ColumnsOptions {
@@ -31,7 +32,12 @@ const colours: Readonly<Record<string, string>> = {
 /** Formats a run. Text that does not fit its column overflows to the right. */
 export function formatColumns(run: Run, options: ColumnsOptions = {}): string {
   const names = run.actors.map(({ name }) => name)
-  const rows = run.records.map((record, i) => ({ at: record.at, column: run.actorOf[i] ?? 0, text: wordsOf(record), code: codeOf(record) }))
+  for (const name of run.states.byActor.keys()) if (!names.includes(name)) names.push(name)
+  const changes = changesAfter(run.states)
+  const rows = run.records.flatMap((record, i) => [
+    { at: record.at, column: run.actorOf[i] ?? 0, text: wordsOf(record), code: codeOf(record) },
+    ...changes(i).map((one) => ({ at: one.at, column: names.indexOf(one.actor), text: `= ${formatStateChange(one)}`, code: undefined })),
+  ])
   return layColumns(names, rows, options)
 }
 
@@ -65,8 +71,8 @@ function codeOf(record: TraceRecord): string | undefined {
 
 function wordsOf(record: TraceRecord): string {
   if (!isMessage(record)) return `* ${titleOf(record)}`
-  const { kind, peer, type, method, detail } = record
-  const words = [kind === 'sent' ? `>${peer}` : `<${peer}`, type, method, detail].filter((word) => word !== undefined)
+  const { kind, peer, type, method } = record
+  const words = [kind === 'sent' ? `>${peer}` : `<${peer}`, type, method, summaryOf(record)].filter(Boolean)
   return words.join(' ')
 }
 

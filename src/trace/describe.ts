@@ -1,21 +1,25 @@
 /**
  * Summarizes a message for a trace: the objects that it refers to, and one line of detail. It recognizes the API server's and the store's
- * protocols by their fields. For any other message it lists the scalar fields.
+ * protocols by their fields. For any other message of a cluster it lists the scalar fields, and never bodies or nested values, which may
+ * be secret. A message of a user's system is recorded with its value.
  */
 import { isRecord } from '../base/records.js'
 import type { Envelope } from '../kernel/envelope.js'
 import type { Description, RecordedRequest } from '../kernel/recording.js'
+import { detailCharsMax, userRole } from './event.js'
 import { objectOfKey, objectOfPath, resourceOfPath } from './object-key.js'
+import { encodeValue, formatValue, parseValue, shorten } from './value.js'
 
 type Fields = Readonly<Record<string, unknown>>
 
-const detailCharsMax = 200
 const objectsMax = 16
 /** A larger body is not parsed. */
 const bodyBytesMax = 512 * 1024
 
-/** Describes a message. For a response or a stream item, the second argument is its request. */
-export function describe(envelope: Envelope, origin: RecordedRequest | undefined): Description {
+/** Describes a message. For a response or a stream item, the second argument is its request. `role` is the recorded actor's. */
+export function describe(envelope: Envelope, origin: RecordedRequest | undefined, role?: string): Description {
+  if (role === userRole && 'params' in envelope) return describeValue(envelope.params)
+  if (role === userRole && 'result' in envelope) return describeValue(envelope.result)
   switch (envelope.type) {
     case 'call':
     case 'open':
@@ -37,9 +41,18 @@ export function describe(envelope: Envelope, origin: RecordedRequest | undefined
   }
 }
 
+function describeValue(content: unknown): Description {
+  if (content === undefined) return {}
+  const value = encodeValue(content)
+  const parsed = parseValue(value)
+  const text = (one: unknown) => plain(one) || formatValue(one)
+  const fields = isRecord(parsed) ? Object.entries(parsed).map(([name, one]) => `${plain(name)} ${text(one)}`) : [text(parsed)]
+  return { ...finish({ detail: fields.join(' ') }), value }
+}
+
 function finish({ objects = [], detail = '' }: Description): Description {
   const distinct = [...new Set(objects)].slice(0, objectsMax)
-  const line = detail.length > detailCharsMax ? `${detail.slice(0, detailCharsMax - 1)}…` : detail
+  const line = shorten(detail, detailCharsMax)
   return { ...(distinct.length > 0 ? { objects: distinct } : {}), ...(line === '' ? {} : { detail: line }) }
 }
 
@@ -64,7 +77,7 @@ function listOf(value: unknown): readonly Fields[] {
 function request(method: string, params: Fields): Description {
   const { path, key, messages } = params
   if (typeof path === 'string' && typeof params['method'] === 'string')
-    return { objects: objectOfPath(path) ?? objectsInBody(params['body'], path), detail: `${params['method']} ${path}` }
+    return { objects: objectOfPath(path) ?? objectsInBody(params['body'], path), detail: `${params['method']} ${redactQuery(path)}` }
   if (Array.isArray(params['success'])) return transaction(params)
   if (typeof key === 'string') {
     const object = params['end'] === undefined ? objectOfKey(key) : undefined
@@ -165,17 +178,25 @@ function plain(value: unknown): string | undefined {
     case 'string': {
       // Escape control characters, such as the '\0' that ends an unbounded store range.
       const shown = value.replaceAll(/\p{Cc}/gu, '\\0')
-      return shown.length > 80 ? `${shown.slice(0, 79)}…` : shown
+      return shorten(shown, 80)
     }
     default:
       return undefined
   }
 }
 
+/** The names of fields and query parameters whose text stays out of a trace. A store's `key` is an object's name. */
+const secretName = /token|secret|passw|credential|authorization|.key$|^command$/i
+
+function redactQuery(path: string): string {
+  return path.replace(/([?&])([^=&?]*)=[^&]*/g, (whole, mark, name) => (secretName.test(name) ? `${mark}${name}=…` : whole))
+}
+
 /** Formats the scalar fields as `name value`, and lists by their length. */
 function plainFields(fields: Fields): string {
   return Object.entries(fields)
     .flatMap(([name, value]) => {
+      if (typeof value === 'string' && secretName.test(name)) return []
       const shown = Array.isArray(value) ? `[${value.length}]` : plain(value)
       return shown === undefined || shown === '' ? [] : [`${name} ${shown}`]
     })

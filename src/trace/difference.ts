@@ -2,7 +2,7 @@
  * Finds the first record in which two runs differ. Runs of the same seed and program never differ. After a code change, the first
  * difference shows the change's earliest effect.
  */
-import { type TraceRecord, titleOf } from './event.js'
+import { lineOf, type TraceRecord } from './event.js'
 
 export interface Divergence {
   /** The index of the first records that differ. */
@@ -15,15 +15,15 @@ export interface Divergence {
 }
 
 /** The fields to compare, most informative first. */
-const compared = ['actor', 'incarnation', 'kind', 'peer', 'type', 'method', 'id', 'objects', 'detail', 'at', 'clock'] as const
+const compared = ['actor', 'incarnation', 'kind', 'peer', 'type', 'method', 'id', 'objects', 'detail', 'value', 'at', 'clock'] as const
 
-/** Returns the first difference, or undefined if the runs are equal. `ignore` lists fields to skip, such as 'at'. */
+/** Returns the first difference, or undefined if the runs are equal. `ignore` lists fields to skip, such as 'at'; 'detail' covers values too. */
 export function firstDivergence(
   a: readonly TraceRecord[],
   b: readonly TraceRecord[],
   ignore: readonly (typeof compared)[number][] = [],
 ): Divergence | undefined {
-  const fields = compared.filter((field) => !ignore.includes(field))
+  const fields = compared.filter((field) => !ignore.includes(field === 'value' ? 'detail' : field))
   for (let at = 0; at < Math.max(a.length, b.length); at++) {
     const [one, other] = [a[at], b[at]]
     if (!one || !other) return { at, a: one, b: other, fields: [] }
@@ -40,11 +40,7 @@ function same(a: unknown, b: unknown): boolean {
 
 export function formatDivergence({ at, a, b, fields }: Divergence): string {
   const line = (record: TraceRecord | undefined) =>
-    record ? `${record.at.toFixed(3)} ms ${record.actor}#${record.incarnation} ${titleOf(record)}${detailOf(record)}` : 'end of the run'
+    record ? `${record.at.toFixed(3)} ms ${record.actor}#${record.incarnation} ${lineOf(record)}` : 'end of the run'
   const what = fields.length > 0 ? ` in ${fields.join(', ')}` : ''
   return [`The runs first differ at record ${at + 1}${what}:`, `  a: ${line(a)}`, `  b: ${line(b)}`].join('\n')
-}
-
-function detailOf({ kind, detail }: TraceRecord): string {
-  return detail && (kind === 'sent' || kind === 'received') ? ` (${detail})` : ''
 }

@@ -3,6 +3,11 @@
  * reads and writes them.
  */
 import type { Envelope } from '../kernel/envelope.js'
+import { inlineValue, shorten } from './value.js'
+
+/** The role of the actors of a user's system. Only their messages are recorded with values. */
+export const userRole = 'user actor'
+export const detailCharsMax = 200
 
 export const traceKinds = ['sent', 'received', 'started', 'ready', 'crashed', 'stopped', 'note', 'violation', 'fault', 'state'] as const
 
@@ -85,8 +90,20 @@ export function isMessage({ kind }: TraceRecord): boolean {
   return kind === 'sent' || kind === 'received'
 }
 
+/** A record's content on one line. */
+export function summaryOf({ detail, value }: TraceRecord): string {
+  return detail ?? (value ? shorten(inlineValue(value), detailCharsMax) : '')
+}
+
+/** The title, with a message's content in parentheses. */
+export function lineOf(record: TraceRecord): string {
+  const summary = isMessage(record) ? summaryOf(record) : ''
+  return `${titleOf(record)}${summary && ` (${summary})`}`
+}
+
 /** Returns a short title, such as `sent result request to kubelet-node-1`. */
-export function titleOf({ kind, type, method, peer, detail }: TraceRecord): string {
-  if (kind !== 'sent' && kind !== 'received') return detail ? `${kind}: ${detail}` : kind
+export function titleOf(record: TraceRecord): string {
+  const { kind, type, method, peer } = record
+  if (!isMessage(record)) return [kind, summaryOf(record)].filter(Boolean).join(': ')
   return `${kind} ${type ?? ''}${method ? ` ${method}` : ''} ${kind === 'sent' ? 'to' : 'from'} ${peer ?? ''}`
 }

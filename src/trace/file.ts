@@ -14,8 +14,8 @@ export function formatHeader(header: TraceHeader): string {
 
 /** Formats a record's line, without the newline. The field order is fixed, so equal records give equal lines. */
 export function formatRecord(record: TraceRecord): string {
-  const { at, actor, incarnation, slot, kind, peer, type, method, id, sent, request, span, objects, detail, clock } = record
-  return JSON.stringify({ at, actor, incarnation, slot, kind, peer, type, method, id, sent, request, span, objects, detail, clock })
+  const { at, actor, incarnation, slot, kind, peer, type, method, id, sent, request, span, objects, detail, value, clock } = record
+  return JSON.stringify({ at, actor, incarnation, slot, kind, peer, type, method, id, sent, request, span, objects, detail, value, clock })
 }
 
 export function formatTrace({ header, records }: TraceFile): string {
@@ -54,6 +54,7 @@ function parseRecord(line: string, number: number): TraceRecord {
     if (!is(record[name])) throw damaged(number, `"${name}" is ${record[name] === undefined ? 'missing' : JSON.stringify(record[name])}`)
   for (const [name, is] of Object.entries(optional))
     if (record[name] !== undefined && !is(record[name])) throw damaged(number, `"${name}" is ${JSON.stringify(record[name])}`)
+  if (record['kind'] === 'state' && record['value'] === undefined) throw damaged(number, '"value" is missing')
   return record as unknown as TraceRecord
 }
 
@@ -100,4 +101,5 @@ const optional: Readonly<Record<string, Check>> = {
   span: isText,
   objects: listOf(isText),
   detail: isText,
+  value: isText,
 }

@@ -1,14 +1,29 @@
-/** Chooses what a reader sees first: the first fault or violation, and the actors involved in it. */
-import { isMessage, type TraceFile, type TraceRecord } from './event.js'
+/** Chooses what a reader sees first: the first violation or fault, and the actors involved in it. */
+import { isMessage, type TraceFile, type TraceRecord, userRole } from './event.js'
 import { raftMessages } from './raft-roles.js'
 import { topicOf } from './topic.js'
 
 const lanesMax = 6
+/** A user's system of up to this many actors is shown whole. */
+const systemLanesMax = 16
 /** How many messages on each side of an incident decide which actors are involved. */
 const nearbyMessages = 60
 
 export function isIncident({ kind }: TraceRecord): boolean {
   return kind === 'fault' || kind === 'crashed' || kind === 'violation'
+}
+
+/** The index of the first violation, or else of the first fault or crash. -1 if there is none. */
+export function firstIncident(records: readonly TraceRecord[]): number {
+  const violation = records.findIndex(({ kind }) => kind === 'violation')
+  return violation >= 0 ? violation : records.findIndex(isIncident)
+}
+
+const isOfUserActor = ({ kind, detail, value }: TraceRecord): boolean => value !== undefined || (kind === 'started' && detail === userRole)
+
+/** Whether the trace is of a user's own actors, and not of a cluster. */
+export function isUserSystem(records: readonly TraceRecord[]): boolean {
+  return records.some(isOfUserActor)
 }
 
 /** Raft heartbeats, messages named `heartbeat`, and Lease traffic other than the writes that may change a lock's holder. */
@@ -30,7 +45,7 @@ export interface Visibility {
 }
 
 export function isVisible(record: TraceRecord, { actors, hiddenTypes, foldsHeartbeats }: Visibility): boolean {
-  if (hiddenTypes?.includes(topicOf(record)) || (foldsHeartbeats && isHeartbeat(record))) return false
+  if (record.kind === 'state' || hiddenTypes?.includes(topicOf(record)) || (foldsHeartbeats && isHeartbeat(record))) return false
   return !actors || isIncident(record) || (actors.includes(record.actor) && actors.includes(record.peer ?? record.actor))
 }
 
@@ -52,6 +67,17 @@ export function involvedActors({ header, records }: TraceFile, index: number): r
   if (header.actors) return header.actors
   const all = busiestFirst(records.filter(isMessage))
   const incident = records[index]
+  if (isUserSystem(records)) {
+    const everyone = new Set([...records.filter(isOfUserActor).map(({ actor }) => actor), ...all])
+    if (everyone.size <= systemLanesMax) return [...everyone]
+    const words = new Set(incident?.detail?.match(/[\w-]+/g))
+    const recent = records
+      .slice(0, incident ? index + 1 : undefined)
+      .filter(isMessage)
+      .reverse()
+    const named = [...everyone].filter((name) => name === incident?.actor || words.has(name))
+    return [...new Set([...named, ...recent.flatMap(({ actor, peer = actor }) => [actor, peer]), ...everyone])].slice(0, systemLanesMax)
+  }
   if (!incident) return all.slice(0, lanesMax)
   const victim = incident.kind === 'violation' ? [] : [incident.actor]
   if (all.length <= lanesMax) return [...new Set([...victim, ...all])]

@@ -4,7 +4,7 @@
  */
 import { type TraceFile, type TraceHeader, type TraceRecord, traceKinds } from './event.js'
 
-const textFields = ['actor', 'peer', 'type', 'method', 'request', 'span', 'detail'] as const
+const textFields = ['actor', 'peer', 'type', 'method', 'request', 'span', 'detail', 'value'] as const
 
 /** Each column has one element per record. A string is an index into `texts`, or -1 if it is absent. */
 export interface PackedTrace {
@@ -52,6 +52,7 @@ export function packTrace({ header, records }: TraceFile): PackedTrace {
       request: column('request'),
       span: column('span'),
       detail: column('detail'),
+      value: column('value'),
     },
     objects: records.map(({ objects = [] }) => objects.map(indexOf)),
     clock: records.map(({ actor, clock }) => {
@@ -80,7 +81,7 @@ export function unpackTrace(packed: PackedTrace): TraceFile {
     const actor = text('actor') ?? ''
     const clock = changed(previous.get(actor) ?? [], packed.clock[i] ?? [])
     previous.set(actor, clock)
-    const [peer, type, method, request, span, detail] = textFields.slice(1).map(text)
+    const [peer, type, method, request, span, detail, value] = textFields.slice(1).map(text)
     const [id = -1, sent = -1] = [packed.id[i], packed.sent[i]]
     const objects = (packed.objects[i] ?? []).map((index) => texts[index] ?? '')
     return {
@@ -99,6 +100,7 @@ export function unpackTrace(packed: PackedTrace): TraceFile {
       ...(span === undefined ? {} : { span }),
       ...(objects.length === 0 ? {} : { objects }),
       ...(detail === undefined ? {} : { detail }),
+      ...(value === undefined ? {} : { value }),
     }
   })
   return { header, records }

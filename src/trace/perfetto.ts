@@ -11,6 +11,7 @@
 import { type TraceRecord, titleOf } from './event.js'
 import { clockOf, type Run } from './run.js'
 import { type Span, spansOf } from './spans.js'
+import { formatStateChange } from './states.js'
 
 interface ChromeEvent {
   readonly ph: 'M' | 'X' | 's' | 'f' | 'b' | 'e' | 'C' | 'i'
@@ -44,11 +45,18 @@ export function formatPerfetto(run: Run): string {
     counters.see(run, i, tid)
     if (record.kind === 'violation' || record.kind === 'fault') events.push({ ph: 'i', name: titleOf(record), s: 'g', pid, tid, ts })
   }
+  for (const [actor, changes] of run.states.byActor) {
+    const tid = run.actors.findIndex(({ name }) => name === actor) + 1
+    for (const change of changes) {
+      const args = { changed: formatStateChange(change), state: change.value }
+      events.push({ ph: 'i', name: 'state', s: 't', pid, tid, ts: micros(change), args })
+    }
+  }
   spans.close(run.records.at(-1))
   return `{"displayTimeUnit":"ms","traceEvents":[\n${events.map((event) => JSON.stringify(event)).join(',\n')}\n]}\n`
 }
 
-function micros({ at }: TraceRecord): number {
+function micros({ at }: { readonly at: number }): number {
   return Math.round(at * 1000)
 }
 
@@ -57,8 +65,8 @@ function nameOf(record: TraceRecord): string {
 }
 
 function argsOf(run: Run, i: number): Record<string, unknown> {
-  const { kind, peer, id, request, objects, detail, incarnation } = run.records[i] as TraceRecord
-  return { kind, incarnation, peer, id, request, objects: objects?.join(' '), detail, clock: clockOf(run, i) }
+  const { kind, peer, id, request, objects, detail, value, incarnation } = run.records[i] as TraceRecord
+  return { kind, incarnation, peer, id, request, objects: objects?.join(' '), detail, value, clock: clockOf(run, i) }
 }
 
 /** Adds one end of a message's flow arrow. Only delivered messages have one. */

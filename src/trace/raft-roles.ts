@@ -12,8 +12,8 @@ export interface RoleChange {
 type RaftState = Omit<RoleChange, 'record'>
 
 /** Parses the summary that describe.ts writes for a batch of Raft messages. A term that was cut off is NaN. */
-export function raftMessages({ method, type, detail = '' }: TraceRecord): { readonly type: string; readonly term: number }[] {
-  if (method !== 'raft' || (type !== 'cast' && type !== 'call')) return []
+export function raftMessages({ method, type, detail = '', value }: TraceRecord): { readonly type: string; readonly term: number }[] {
+  if (method !== 'raft' || value !== undefined || (type !== 'cast' && type !== 'call')) return []
   return detail.split('; ').map((text) => ({
     type: /^(?:type )?(\w*)/.exec(text)?.[1] ?? '',
     term: Number(/ term (\d+)(?: |$)/.exec(text)?.[1]),
@@ -36,7 +36,10 @@ function afterRecord(state: RaftState, record: TraceRecord): RaftState {
   const { kind, type, detail = '' } = record
   if (kind === 'crashed' || kind === 'stopped' || (kind === 'fault' && detail === 'power failure'))
     return { role: 'unknown', term: state.term }
-  const status = kind === 'sent' && type === 'result' ? /\brole (leader|candidate|pre-candidate|follower) term (\d+) /.exec(detail) : null
+  const status =
+    kind === 'sent' && type === 'result' && record.value === undefined
+      ? /\brole (leader|candidate|pre-candidate|follower) term (\d+) /.exec(detail)
+      : null
   if (status) return { role: status[1] as RaftState['role'], term: Number(status[2]) }
   return raftMessages(record).reduce((before, message) => afterMessage(before, kind === 'sent', message.type, message.term), state)
 }

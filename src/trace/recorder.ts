@@ -6,16 +6,19 @@ import { CodedError } from '../base/errors.js'
 import type { Address } from '../kernel/address.js'
 import type { HostTraceEvent, RecordedEvent } from '../kernel/recording.js'
 import type { TraceKind, TraceRecord } from './event.js'
+import { encodeValue, parseValue, stateCharsMax } from './value.js'
 
 export interface TraceRecorder {
   /** Records an event from the host. */
   stage(event: HostTraceEvent): void
   /** Records a note, a violation or a fault. If `actor` is not a known actor, the record gets its own column. */
   mark(kind: 'note' | 'violation' | 'fault', at: number, actor: string, detail: string): void
+  /** Records an actor's whole exposed state, as JSON text. Call it after the event that changed the state, with that event's time. */
+  state?(at: number, actor: string, json: string): void
 }
 
 /** Calls `emit` with each record, in order. */
-export function createTraceRecorder(emit: (record: TraceRecord) => void): TraceRecorder {
+export function createTraceRecorder(emit: (record: TraceRecord) => void): Required<TraceRecorder> {
   const actors = new Map<string, { readonly address: Address; readonly slot: number; readonly clock: readonly number[] }>()
   const lifecycle = (kind: TraceKind, at: number, address: Address, slot: number, detail?: string): void => {
     const clock = actors.get(address.name)?.clock ?? []
@@ -50,6 +53,11 @@ export function createTraceRecorder(emit: (record: TraceRecord) => void): TraceR
       if (known) return lifecycle(kind, at, known.address, known.slot, detail)
       emit({ at: micros(at), actor, incarnation: 0, slot: -1, kind, clock: [], detail })
     },
+    state(at, actor, json) {
+      const { address, slot = -1, clock = [] } = actors.get(actor) ?? {}
+      const value = json.length > stateCharsMax ? encodeValue(parseValue(json), stateCharsMax) : json
+      emit({ at: micros(at), actor, incarnation: address?.incarnation ?? 0, slot, kind: 'state', clock, value })
+    },
   }
 }
 
@@ -67,7 +75,7 @@ function micros(at: number): number {
  * Returns a recorder that keeps all records in memory. After `recordsMax` it throws 'TraceTooLong', because a trace with gaps would
  * mislead.
  */
-export function keepTrace(recordsMax = 2_000_000): TraceRecorder & { readonly records: readonly TraceRecord[] } {
+export function keepTrace(recordsMax = 2_000_000): Required<TraceRecorder> & { readonly records: readonly TraceRecord[] } {
   const records: TraceRecord[] = []
   const recorder = createTraceRecorder((record) => {
     if (records.length >= recordsMax) throw new CodedError('TraceTooLong', `Cannot record the run: it has more than ${recordsMax} events`)

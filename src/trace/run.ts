@@ -7,6 +7,7 @@
  * x's index (Mattern 1988, theorem 2).
  */
 import type { TraceHeader, TraceRecord } from './event.js'
+import { type States, splitStates } from './states.js'
 
 interface RunActor {
   readonly name: string
@@ -17,14 +18,16 @@ interface RunActor {
 
 export interface Run {
   readonly header: TraceHeader
+  /** The events: all records but those of kind 'state'. */
   readonly records: readonly TraceRecord[]
+  readonly states: States
   /** Sorted by slot. Columns that are not actors come last. */
   readonly actors: readonly RunActor[]
   /** For each record, the index of its actor in `actors`. */
   readonly actorOf: Int32Array
   /** For each record, its position among its actor's records, from 1. */
   readonly indexOf: Int32Array
-  /** For a send, the index of its receive, and vice versa. -1 if the run has none. */
+  /** For a send, the index of its first receive. For a receive, that of its send. -1 if the run has none. */
   readonly partner: Int32Array
   /** The renumbered clocks. Entry `a` for record `i` is at [i * actors.length + a]. */
   readonly known: Int32Array
@@ -32,9 +35,10 @@ export interface Run {
 
 /** Builds a Run. The actors' batches of records may be interleaved in any order. */
 export function readRun(header: TraceHeader, recorded: readonly TraceRecord[]): Run {
-  const records = inCausalOrder(recorded)
+  const { events: records, states } = splitStates(inCausalOrder(recorded))
   const { actors, actorOf, indexOf } = indexActors(records)
-  return { header, records, actors, actorOf, indexOf, partner: partnersOf(records), known: clocksOf(records, actors, actorOf, indexOf) }
+  const known = clocksOf(records, actors, actorOf, indexOf)
+  return { header, records, states, actors, actorOf, indexOf, partner: partnersOf(records), known }
 }
 
 /** Identifies a send within a run. */
@@ -143,7 +147,7 @@ function partnersOf(records: readonly TraceRecord[]): Int32Array {
     const from = kind === 'received' && sent !== undefined ? sends.get(sendKey(peer, sent)) : undefined
     if (from === undefined) continue
     partner[i] = from
-    partner[from] = i
+    if (partner[from] === -1) partner[from] = i
   }
   return partner
 }

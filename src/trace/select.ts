@@ -30,7 +30,7 @@ function isSelected(record: TraceRecord, { actors, types, methods, without, from
   if (at < (fromMs ?? 0) || at > (toMs ?? Number.POSITIVE_INFINITY)) return false
   if (!isMessage(record)) {
     if (kind === 'violation' || kind === 'fault') return slot < 0 || actors.includes(actor)
-    return lives && actors.includes(actor)
+    return (lives || kind === 'state') && actors.includes(actor)
   }
   return (
     actors.includes(actor) &&

@@ -91,7 +91,7 @@ t.test('sends and receives on threads are matched and ordered across a crash', a
 
 t.test('without a reader, a thread buffers a bounded number of events and counts the dropped ones', async (t) => {
   const batches: TraceBatch[] = []
-  const stream = createTraceStream('a', (batch) => batches.push(batch))
+  const stream = createTraceStream({ role: 'test', name: 'a', incarnation: 1 }, (batch) => batches.push(batch))
   let observer: TraceObserver | undefined
   stream.attach({ observe: (given: TraceObserver | undefined) => (observer = given) } as unknown as RunningActor)
   await stream.begin({ number: 1, describer: describer.href, epochMs: 0 })

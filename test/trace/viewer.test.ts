@@ -12,6 +12,7 @@ import { formatTrace } from '../../src/trace/file.js'
 import { formatHtml } from '../../src/trace/html.js'
 import { packTrace, unpackTrace } from '../../src/trace/pack.js'
 import { noChromium, openPage, type Page } from './chromium.js'
+import { recordPaxos } from './paxos-run.js'
 import { recordRun } from './recorded-run.js'
 
 const dir = mkdtempSync(join(tmpdir(), 'troupe-viewer-'))
@@ -124,6 +125,40 @@ t.test('seed 7 opens on its first fault, with a header that has only the require
   t.match(await text(page, 'details'), 'scheduler, incarnation 1', 'search reaches hidden actors')
   await press(page, 'a')
   t.match(await text(page, 'status'), / (\d\d) of \1 actors/)
+  t.same(page.complaints, [])
+})
+
+t.test("a user's system shows all actors, values and states, also when it is embedded", { skip: noChromium() }, async (t) => {
+  const paxos = await recordPaxos()
+  const path = join(dir, 'paxos.html')
+  const exposing = script.replace('const viewer = new', 'Object.assign(window, { TraceViewer, first }); $&')
+  writeFileSync(path, formatHtml(paxos, { script: exposing }))
+  const page = await openPage(pathToFileURL(path).href, { width: 1024, height: 768 })
+  t.teardown(() => page.close())
+  await drawn(page)
+  const cells = (of: string, selector: string) =>
+    page.evaluate(`[...${of}.querySelectorAll('#states ${selector}')].map((one) => one.textContent)`)
+  t.match(await text(page, 'details'), /^violationtwo values were chosen/)
+  t.match(await text(page, 'status'), ' 7 of 8 actors')
+  t.match(await text(page, 'states'), 'a11{n: 1, value: "APPLE"}a22{n: 2, value: "<b>PEAR</b>"}')
+  await type(page, 'search', 'promised: 1 → 2', 'input')
+  t.match(await text(page, 'details'), 'received call prepare from p2{n: 2}Changed in a2promised: 1 → 2')
+  t.same(await cells(root, '.changed'), ['1 → 2'])
+  t.notMatch(await text(page, 'states'), 'PEAR', 'the states are those at the selected event')
+
+  await page.evaluate(`{
+    const host = Object.assign(document.createElement('div'), { id: 'part', style: 'width: 500px; height: 400px' })
+    document.body.prepend(host, document.createElement('textarea'))
+    const part = new TraceViewer(host, { ...first, records: [] }, { compact: true })
+    part.update(first)
+    part.update({ ...first, records: first.records.slice(0, first.records.findIndex(({ value }) => value === '{"ballot":2}') + 2) })
+    document.querySelector('textarea').focus()
+  }`)
+  const part = "document.getElementById('part').shadowRoot"
+  await press(page, 'v')
+  t.equal(await page.evaluate("document.querySelector('textarea').value"), 'v', "the page's editor keeps its keys")
+  t.same(await cells(part, 'tbody th'), ['p1', 'p2', 'a1', 'a2', 'a3', 'learner'], 'actors that start later are added')
+  t.same(await cells(part, '.changed'), ['0 → 2'], 'the last step is selected')
   t.same(page.complaints, [])
 })
 

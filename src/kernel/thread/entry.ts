@@ -64,7 +64,7 @@ class WorkerActor {
     this.#start = start
     this.#workerSlot = workerSlot
     this.#clockOffset = start.clockOffset
-    this.#traces = createTraceStream(start.address.name, (batch) => this.#post({ type: 'trace', batch }))
+    this.#traces = createTraceStream(start.address, (batch) => this.#post({ type: 'trace', batch }))
   }
 
   /** Resolves when the behaviour's init has finished or failed. */

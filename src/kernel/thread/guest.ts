@@ -47,7 +47,7 @@ export async function joinAsGuest<P extends Protocol>(
   const connecting = new Map<number, { resolve: (link: Link) => void; reject: (error: unknown) => void }>()
   let requests = 0
   let actor: RunningActor | undefined
-  const traces = createTraceStream(address.name, (batch) => directory.trace(guest, batch))
+  const traces = createTraceStream(address, (batch) => directory.trace(guest, batch))
   const guest: Guest = {
     address,
     isReady: true,

@@ -3,6 +3,7 @@
  * and buffered events are both bounded. Events beyond the bounds are dropped, and the next batch reports their number.
  */
 import type { RunningActor } from '../actor.js'
+import type { Address } from '../address.js'
 import { createRecording, type Describe, type RecordedEvent } from '../recording.js'
 
 /** The parameters of a recording, as sent to each thread. */
@@ -39,7 +40,7 @@ const bufferedMax = 16_384
 const batchEvents = 512
 const flushMs = 20
 
-export function createTraceStream(name: string, post: (batch: TraceBatch) => void): TraceStream {
+export function createTraceStream(address: Address, post: (batch: TraceBatch) => void): TraceStream {
   let actor: RunningActor | undefined
   let current: { readonly order: RecordingSpec; readonly describe: Describe } | undefined
   let buffered: RecordedEvent[] = []
@@ -73,7 +74,7 @@ export function createTraceStream(name: string, post: (batch: TraceBatch) => voi
       if (buffered.length >= batchEvents) sendWithinBounds()
       else timer ??= setTimeout(sendWithinBounds, flushMs).unref()
     }
-    actor.observe(createRecording(name, describe, keep))
+    actor.observe(createRecording(address, describe, keep))
   }
   return {
     async begin(order) {

@@ -1,6 +1,7 @@
 /** Draws the visible rows of the diagram and the arrows that touch them. When zoomed far out, it draws an even sample of the arrows. */
 import type { TraceRecord } from '../event.js'
 import { topicOf } from '../topic.js'
+import { drawArrowLabel, isPeerLeft } from './arrow-label.js'
 import { drawHead, drawLifeline, drawRoleBars, drawRoleChanges, type Sight } from './lanes.js'
 import { gutter } from './layout.js'
 import { coneOf } from './model.js'
@@ -93,8 +94,8 @@ function drawArrows(
   const step = Math.max(1, Math.ceil(arrows.length / arrowsMax))
   let drawn = 0
   for (let n = 0; n < arrows.length; n += step) {
-    const from = arrows[n] as number
-    const to = run.partner[from] as number
+    const to = arrows[n] as number
+    const from = run.partner[to] as number
     const [x1, x2] = [laneX.get(run.actorOf[from] as number), laneX.get(run.actorOf[to] as number)]
     if (x1 === undefined || x2 === undefined) continue
     drawn++
@@ -145,6 +146,7 @@ function drawEvents(pen: CanvasRenderingContext2D, scene: Scene, { firstRow, las
   const small = (lastRow - firstRow) * 4 > height
   let labelled = Number.NEGATIVE_INFINITY
   let lastDot = ''
+  const drawLabel = model.hasValues ? drawArrowLabel : label
   for (let row = firstRow; row <= lastRow; row++) {
     const i = model.rows[row] as number
     const x = laneX.get(run.actorOf[i] as number)
@@ -164,7 +166,7 @@ function drawEvents(pen: CanvasRenderingContext2D, scene: Scene, { firstRow, las
     pen.font = font(11)
     pen.fillStyle = palette.of('soft')
     pen.fillText(timeText(record.at), 8, y)
-    label(pen, scene, record, { i, x: x ?? gutter, y, width })
+    drawLabel(pen, scene, record, { i, x: x ?? gutter, y, width })
   }
   pen.globalAlpha = 1
 }
@@ -219,10 +221,7 @@ function mark(
     pen.beginPath()
     pen.arc(x, y, kind === 'sent' ? 2.6 : 3.4, 0, 2 * Math.PI)
     pen.fill()
-    if (kind === 'sent' && (model.run.partner[i] as number) < 0) {
-      const isLeftward = model.run.actors.findIndex(({ name }) => name === record.peer) < (model.run.actorOf[i] as number)
-      unfinishedArrow(pen, x, y, isLeftward ? -36 : 36)
-    }
+    if (kind === 'sent' && (model.run.partner[i] as number) < 0) unfinishedArrow(pen, x, y, isPeerLeft(model.run, i) ? -36 : 36)
     return
   }
   const colour = colourOfLife(palette, kind)

@@ -26,8 +26,8 @@ export interface Commands {
 
 const lineHeight = 18
 
-/** Returns a function that stops listening to the page's keys. */
-export function listen(commands: Commands): () => void {
+/** Listens to the keys pressed within `scope`. Returns a function that stops that. */
+export function listen(commands: Commands, scope: GlobalEventHandlers): () => void {
   listenToPointer(commands)
   listenToControls(commands)
   const onKey = (event: KeyboardEvent): void => {
@@ -39,8 +39,8 @@ export function listen(commands: Commands): () => void {
     event.preventDefault()
     run()
   }
-  document.addEventListener('keydown', onKey)
-  return () => document.removeEventListener('keydown', onKey)
+  scope.addEventListener('keydown', onKey)
+  return () => scope.removeEventListener('keydown', onKey)
 }
 
 /** Reports whether the focused control handles this key. Escape removes the focus from a field. */
@@ -48,6 +48,7 @@ function isTyping(event: KeyboardEvent): boolean {
   const { key } = event
   const [target] = event.composedPath()
   if (!(target instanceof HTMLElement)) return false
+  if (target.tagName === 'TEXTAREA' || target.isContentEditable) return true
   const field = target.tagName === 'SELECT' || (target instanceof HTMLInputElement && target.type !== 'checkbox')
   const pressing = (target.tagName === 'BUTTON' || target.tagName === 'SUMMARY') && (key === 'Enter' || key === ' ')
   if (field && key === 'Escape') target.blur()

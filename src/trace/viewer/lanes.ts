@@ -53,7 +53,7 @@ function drawRoleBadge(pen: CanvasRenderingContext2D, { palette, layout }: Scene
 /** The band of actor names, with each Raft member's role at the top edge of the view. */
 export function drawHead(pen: CanvasRenderingContext2D, scene: Scene, laneX: ReadonlyMap<number, number>, width: number): void {
   const { model, palette } = scene
-  const { headHeight, laneWidth, descriptionX } = scene.layout
+  const { headHeight, laneWidth, descriptionX, isSlanted } = scene.layout
   pen.fillStyle = palette.of('panel')
   pen.fillRect(0, 0, width, headHeight)
   pen.strokeStyle = palette.of('faint')
@@ -64,15 +64,15 @@ export function drawHead(pen: CanvasRenderingContext2D, scene: Scene, laneX: Rea
     const name = model.run.actors[a]?.name ?? ''
     const role = roleAt(model, a, model.rows[model.rowAt(model.top)] ?? 0)
     pen.save()
-    pen.font = font(12, descriptionX === undefined ? 400 : 600)
+    pen.font = font(12, isSlanted ? 400 : 600)
     pen.fillStyle = palette.of(a === model.run.actorOf[model.selected] ? 'accent' : 'ink')
-    if (descriptionX === undefined) {
+    if (isSlanted) {
       pen.translate(x, headHeight - (role ? 28 : 10))
       pen.rotate(-0.66)
-      pen.fillText(ellipsize(pen, name, 170), 0, 0)
+      pen.fillText(ellipsize(pen, name, headHeight * 1.4), 0, 0)
     } else {
       pen.textAlign = 'center'
-      const lines = !role && pen.measureText(name).width > laneWidth - 6 ? name.replace('-', '-\n').split('\n') : [name]
+      const lines = !role && pen.measureText(name).width > laneWidth - 6 ? name.replace(/-| /, '$&\n').split('\n') : [name]
       for (const [n, text] of lines.entries()) pen.fillText(ellipsize(pen, text, laneWidth - 6), x, 17 + 16 * n)
     }
     pen.restore()

@@ -9,8 +9,17 @@ const laneWidthMin = 72
 export interface Layout {
   readonly laneWidth: number
   readonly headHeight: number
-  /** Where the description column starts. Without one, lane names are slanted and each label is beside its event. */
+  /** Where the description column starts. Without one, each label is beside its event. */
   readonly descriptionX: number | undefined
+  /** Whether the lanes are so narrow that their names are slanted. */
+  readonly isSlanted: boolean
+}
+
+/** The lanes fill the width and the labels are on the arrows, as in a sequence diagram. */
+export function sequenceLayoutOf(laneCount: number, width: number): Layout {
+  const laneWidth = Math.max(34, Math.min(240, (width - gutter) / Math.max(1, laneCount)))
+  const isSlanted = laneWidth < 56
+  return { laneWidth, headHeight: isSlanted ? 76 : laneWidth < 90 ? 44 : 32, descriptionX: undefined, isSlanted }
 }
 
 export function layoutOf(laneCount: number, width: number): Layout {
@@ -18,6 +27,7 @@ export function layoutOf(laneCount: number, width: number): Layout {
   const room = width - gutter
   const fitting = Math.min(160, Math.max(104, (room * 0.46) / lanes), (room - descriptionWidth.preferred) / lanes)
   const laneWidth = Math.max(laneWidthMin, fitting)
-  if (room - lanes * laneWidth >= descriptionWidth.min) return { laneWidth, headHeight: 48, descriptionX: gutter + lanes * laneWidth + 12 }
-  return { laneWidth: Math.max(34, Math.min(170, (room - 40) / lanes)), headHeight: 122, descriptionX: undefined }
+  if (room - lanes * laneWidth >= descriptionWidth.min)
+    return { laneWidth, headHeight: 48, descriptionX: gutter + lanes * laneWidth + 12, isSlanted: false }
+  return { laneWidth: Math.max(34, Math.min(170, (room - 40) / lanes)), headHeight: 122, descriptionX: undefined, isSlanted: true }
 }

@@ -89,12 +89,13 @@ export function viewerMarkup(pageShortcuts: readonly Shortcut[]): HTMLElement[] 
     make('canvas', { id: 'map', 'aria-hidden': 'true' }),
     make('div', { id: 'tip', hidden: '' }),
   )
+  const states = make('section', { id: 'states', tabindex: '0', 'aria-label': 'State of the actors', hidden: '' })
   return [
     make('div', { id: 'heading' }, make('h1', { id: 'title' }), make('span', { id: 'origin' }), make('p', { id: 'question' })),
     make('slot', { name: 'controls' }),
     toolbar(),
     make('div', { id: 'banner', role: 'status', hidden: '' }),
-    make('div', { id: 'body' }, stage, panel()),
+    make('div', { id: 'body' }, make('div', { id: 'main' }, stage, states), panel()),
     make('div', { id: 'status' }),
     make('span', { id: 'swatch', hidden: '' }),
     make(

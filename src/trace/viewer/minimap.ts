@@ -10,6 +10,7 @@ import { colourOfLife, type Palette, preparePen, type Scene } from './scene.js'
 /** The whole run in one strip: how much happens where, faults, matches, and what is in sight. */
 export function drawMap(canvas: HTMLCanvasElement, scene: Scene): void {
   const { pen, width, height } = preparePen(canvas)
+  if (width === 0) return
   const { model, palette, matches } = scene
   const { run } = model
   pen.fillStyle = palette.of('panel')

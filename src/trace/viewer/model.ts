@@ -3,11 +3,13 @@
  * range of rows. It uses plain arrays and no DOM, so that it scales to 50,000 events.
  */
 import { isMessage, type TraceRecord, titleOf } from '../event.js'
-import { isHeartbeat, isIncident } from '../focus.js'
+import { isHeartbeat, isIncident, isUserSystem } from '../focus.js'
 import { type RoleChange, raftRoles } from '../raft-roles.js'
 import type { Run } from '../run.js'
 import { type Span, spansOf } from '../spans.js'
+import { formatStateChange } from '../states.js'
 import { topicOf } from '../topic.js'
+import { inlineValue } from '../value.js'
 import { rowHeight } from './layout.js'
 
 export interface Filter {
@@ -106,6 +108,8 @@ export class Model {
   /** One record of each call, by request id. */
   readonly calls: ReadonlyMap<string | undefined, TraceRecord>
   readonly filter: Filter
+  /** Whether the messages have values, which are then drawn on the arrows. */
+  readonly hasValues: boolean
   /** Raft role changes, by position in Run.actors. */
   readonly roles: readonly (readonly RoleChange[] | undefined)[]
   /** The records whose row stands for a run of heartbeat events, with its length. */
@@ -122,7 +126,7 @@ export class Model {
   rowOf: Int32Array = new Int32Array(0)
   /** The visible actors, as indexes into Run.actors. */
   columns: readonly number[] = []
-  /** For each block of rows, the sends above it whose receive is in or below it. */
+  /** For each block of rows, the receives below it whose send is in or above it. */
   #crossing: number[][] = []
   readonly #texts: (string | undefined)[] = []
 
@@ -130,6 +134,7 @@ export class Model {
     const roles = raftRoles(run.records)
     this.run = run
     this.filter = filter
+    this.hasValues = run.states.byActor.size > 0 || isUserSystem(run.records)
     this.spans = spansOf(run)
     this.calls = new Map(run.records.filter(({ type }) => type === 'call').map((record) => [record.request, record]))
     this.roles = run.actors.map(({ name }) => roles.get(name))
@@ -145,8 +150,9 @@ export class Model {
     for (const [row, i] of shown.entries()) this.rowOf[i] = row
     this.#crossing = []
     for (const [row, i] of shown.entries()) {
-      const to = this.#receivingRow(row)
-      for (let block = Math.floor(row / rowsPerBlock) + 1; block * rowsPerBlock <= to; block++) (this.#crossing[block] ??= []).push(i)
+      const from = this.#sendingRow(row)
+      if (from < 0) continue
+      for (let block = Math.floor(from / rowsPerBlock); (block + 1) * rowsPerBlock <= row; block++) (this.#crossing[block] ??= []).push(i)
     }
   }
 
@@ -174,28 +180,34 @@ export class Model {
     return partitionPoint(this.rows.length, (row) => this.yOf(this.rows[row] as number) < y)
   }
 
-  /** Returns the sends whose arrows touch these rows and have both ends visible. */
+  /** Returns the receives whose arrows touch these rows and have both ends visible. A duplicated message has an arrow for each. */
   arrows(firstRow: number, lastRow: number): number[] {
-    const block = Math.floor(firstRow / rowsPerBlock)
-    const found = (this.#crossing[block] ?? []).filter((i) => this.#receivingRow(this.rowOf[i] as number) >= firstRow)
-    for (let row = block * rowsPerBlock; row <= lastRow && row < this.rows.length; row++)
-      if (this.#receivingRow(row) >= firstRow) found.push(this.rows[row] as number)
+    const block = Math.floor(lastRow / rowsPerBlock)
+    const touches = (row: number) => this.#sendingRow(row) >= 0 && this.#sendingRow(row) <= lastRow
+    const found = (this.#crossing[block] ?? []).filter((i) => touches(this.rowOf[i] as number))
+    for (let row = firstRow; row < (block + 1) * rowsPerBlock && row < this.rows.length; row++)
+      if (touches(row)) found.push(this.rows[row] as number)
     return found
   }
 
   /** Returns a record's searchable text, in lower case. */
   textOf(record: number): string {
     const one = this.run.records[record] as TraceRecord
-    this.#texts[record] ??=
-      `${one.actor}#${one.incarnation} ${titleOf(one)} ${one.detail ?? ''} ${one.request ?? ''} ${one.objects?.join(' ') ?? ''}`.toLowerCase()
+    this.#texts[record] ??= [
+      `${one.actor}#${one.incarnation} ${titleOf(one)} ${one.detail ?? ''} ${one.request ?? ''} ${one.objects?.join(' ') ?? ''}`,
+      inlineValue(one.value ?? '{}'),
+      formatStateChange(this.run.states.byEvent.get(record)),
+    ]
+      .join(' ')
+      .toLowerCase()
     return this.#texts[record]
   }
 
-  /** Returns the row in which this row's message is received, or -1 if there is no such visible row. */
-  #receivingRow(row: number): number {
+  /** Returns the row in which this row's message was sent, or -1 if there is no such visible row. */
+  #sendingRow(row: number): number {
     const i = this.rows[row] as number
-    const to = this.run.records[i]?.kind === 'sent' && !this.folds.has(i) ? (this.run.partner[i] as number) : -1
-    return to < 0 ? -1 : (this.rowOf[to] as number)
+    const from = this.run.records[i]?.kind === 'received' ? (this.run.partner[i] as number) : -1
+    return from < 0 || this.folds.has(from) ? -1 : (this.rowOf[from] as number)
   }
 }
 

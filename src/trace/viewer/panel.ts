@@ -1,10 +1,13 @@
 /** The side panel: the selected event's details, and the filters. */
 import { isMessage, type TraceRecord, titleOf } from '../event.js'
 import { clockOf } from '../run.js'
+import { changesIn } from '../states.js'
 import { topicOf } from '../topic.js'
+import { formatChange, indentValue, parseValue } from '../value.js'
 import { button, element, make } from './dom.js'
 import type { Drawn } from './draw.js'
 import { type Model, roleAt } from './model.js'
+import { showStates } from './state-table.js'
 
 /** The viewer's operations that the panel calls. */
 export interface PanelActions {
@@ -15,11 +18,13 @@ export interface PanelActions {
   filtered(): void
 }
 
-/** Shows the selected event, or an overview if none is selected. */
+/** Shows the selected event and the actors' states at it, or an overview if none is selected. */
 export function showDetails(model: Model, actions: PanelActions): void {
   const details = element(actions.root, 'details')
   const i = model.selected
   const record = model.run.records[i]
+  showStates(model, element(actions.root, 'states'))
+  details.classList.toggle('has-value', record?.value !== undefined || record?.kind === 'violation')
   if (!record) return details.replaceChildren(...overview(model))
   const partner = model.run.partner[i] ?? -1
   const buttons: HTMLElement[] = []
@@ -38,7 +43,8 @@ export function showDetails(model: Model, actions: PanelActions): void {
     record.kind === 'sent' && partner < 0 ? 'Not handled: it was lost or rejected, or is still in flight where the trace ends.' : ''
   details.replaceChildren(
     make('h2', { class: record.kind }, isMessage(record) ? titleOf(record) : record.kind),
-    make('p', { class: 'detail' }, record.detail ?? ''),
+    record.value ? valueBlock(record.value) : make('p', { class: 'detail' }, record.detail ?? ''),
+    ...stateChange(model, i),
     make('p', {}, fate),
     make('div', { class: 'actions' }, ...buttons),
     make('dl', {}, ...facts(model, i, record, partner)),
@@ -46,6 +52,18 @@ export function showDetails(model: Model, actions: PanelActions): void {
     clock(model, i, record),
     make('p', {}, 'Select an event to see what happened before it (blue), after it (orange) and concurrently (faded).'),
   )
+}
+
+const valueBlock = (json: string): HTMLElement => make('pre', { class: 'value' }, indentValue(parseValue(json), 36))
+
+function stateChange({ run }: Model, i: number): HTMLElement[] {
+  const change = run.states.byEvent.get(i)
+  if (!change) return []
+  return [
+    make('strong', {}, `Changed in ${change.actor}`),
+    make('pre', { class: 'changes' }, changesIn(change).map(formatChange).join('\n')),
+    make('details', {}, make('summary', {}, 'Whole state'), valueBlock(change.value)),
+  ]
 }
 
 function overview({ run, rows }: Model): HTMLElement[] {

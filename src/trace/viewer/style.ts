@@ -17,8 +17,8 @@ export const viewerStyle = `
   --trace-match: light-dark(#ffe58a, #453a12); --trace-mark: light-dark(#f2c200, #f2c200);
   --trace-fault-band: light-dark(#fef0d9, #3a2a14); --trace-leader: light-dark(#9fe0b4, #1f6b3d);
   --trace-candidate: light-dark(#fdd587, #7a5410); --trace-pre-candidate: light-dark(#fbe9c2, #4d3d1c);
-  --trace-follower: light-dark(#e1e7f3, #2a3345);
-  display: flex; flex-direction: column; min-height: 0; background: var(--trace-panel); color: var(--trace-ink);
+  --trace-follower: light-dark(#e1e7f3, #2a3345); --trace-change: light-dark(#fff0b3, #4a3f14);
+  container-type: inline-size; display: flex; flex-direction: column; min-height: 0; background: var(--trace-panel); color: var(--trace-ink);
   font: 13px/1.45 Inter, system-ui, -apple-system, "Segoe UI", "DejaVu Sans", sans-serif;
 }
 * { box-sizing: border-box; }
@@ -43,11 +43,25 @@ button[aria-pressed="true"] { background: var(--trace-accent); border-color: var
 #banner button { margin-left: 8px; }
 #banner pre { margin: 2px 0 0; font: 12px/1.5 ui-monospace, "DejaVu Sans Mono", monospace; white-space: pre-wrap; }
 #body { flex: 1; min-height: 0; display: flex; }
-#stage { flex: 1; min-width: 0; position: relative; }
+#main { flex: 1; min-width: 0; min-height: 0; display: flex; flex-direction: column; }
+#stage { flex: 1; min-height: 0; position: relative; overflow: hidden; }
+#states { flex: none; max-height: 42%; overflow: auto; padding: 6px 8px; border-top: 1px solid var(--trace-faint); display: flex; flex-wrap: wrap; gap: 4px 22px; align-items: start; }
+#states h2 { flex-basis: 100%; margin: 0 6px; font-size: 12px; font-weight: 400; color: var(--trace-soft); }
+#states table { border-collapse: collapse; }
+#states th, #states td { padding: 1px 6px; text-align: left; vertical-align: baseline; }
+#states th { white-space: nowrap; }
+#states thead th { font-size: 12px; font-weight: 400; color: var(--trace-soft); border-bottom: 1px solid var(--trace-faint); }
+#states td, #details pre { font: 12px/1.5 ui-monospace, "DejaVu Sans Mono", monospace; overflow-wrap: break-word; }
+#states td { max-width: 440px; }
+#states .selected th { color: var(--trace-accent); }
+#states .down, #states .before { color: var(--trace-soft); }
+#states .changed { background: var(--trace-change); }
+#details pre { margin: 4px 0 8px; padding: 5px 9px; max-height: 260px; overflow: auto; border-radius: 6px; white-space: pre-wrap; background: var(--trace-hover); }
+#details pre.changes { background: var(--trace-change); }
 #diagram { position: absolute; inset: 0 48px 0 0; width: calc(100% - 48px); height: 100%; outline-offset: -2px; cursor: default; }
 #map { position: absolute; inset: 0 0 0 auto; width: 48px; height: 100%; border-left: 1px solid var(--trace-faint); cursor: pointer; }
 #tip { position: absolute; pointer-events: none; max-width: 420px; padding: 5px 9px; background: var(--trace-panel); border: 1px solid var(--trace-faint); border-radius: 6px; box-shadow: 0 3px 12px #0003; font-size: 12px; overflow-wrap: anywhere; }
-aside { width: 310px; overflow: auto; border-left: 1px solid var(--trace-faint); background: var(--trace-panel); padding: 0 14px 14px; }
+aside { flex: none; width: clamp(250px, 24%, 310px); overflow: auto; border-left: 1px solid var(--trace-faint); background: var(--trace-panel); padding: 0 14px 14px; }
 aside > details { border-top: 1px solid var(--trace-faint); padding: 8px 0; }
 aside summary { cursor: pointer; font-weight: 600; }
 aside details > label { display: block; margin: 6px 0; }
@@ -81,5 +95,12 @@ dialog h2 { margin-top: 0; font-size: 15px; }
 dialog td { padding: 3px 12px 3px 0; }
 kbd { margin-right: 4px; border: 1px solid var(--trace-faint); border-bottom-width: 2px; border-radius: 4px; padding: 0 5px; font: 12px ui-monospace, "DejaVu Sans Mono", monospace; }
 [hidden] { display: none !important; }
-@media (max-width: 760px) { #body { flex-direction: column; } aside { width: auto; max-height: 35%; } }
+@container (max-width: 760px) { #body { flex-direction: column; } aside { width: auto; max-height: 35%; } }
+:host([data-compact]) :is(#heading, #toolbar, #status, #map, aside > details, #details > :not(h2, .value, .detail)) { display: none; }
+:host([data-compact]) aside:not(:has(.has-value)), :host([data-stateless]) #states { display: none; }
+:host([data-compact]) #diagram { width: 100%; }
+:host([data-compact]) #body { flex-direction: column; }
+:host([data-compact]) aside { width: auto; max-height: 20%; padding-bottom: 0; border-left: 0; border-top: 1px solid var(--trace-faint); }
+:host([data-compact]) #details { min-height: 0; padding: 4px 0 0; }
+:host([data-compact]) #details pre { white-space: normal; }
 `

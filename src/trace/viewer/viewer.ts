@@ -4,10 +4,11 @@
  */
 import { messageOf } from '../../base/errors.js'
 import { type Divergence, firstDivergence, formatDivergence } from '../difference.js'
-import { isMessage, originOf, type TraceFile, titleOf } from '../event.js'
+import { lineOf, originOf, type TraceFile } from '../event.js'
 import { parseTrace } from '../file.js'
-import { involvedActors, isHeartbeat, isIncident, type Visibility } from '../focus.js'
+import { firstIncident, involvedActors, isHeartbeat, isUserSystem, type Visibility } from '../focus.js'
 import { readRun } from '../run.js'
+import { triggerOf } from '../states.js'
 import { topicOf } from '../topic.js'
 import { attachRoot, button, element, make, observeAppearance } from './dom.js'
 import { drawDiagram } from './draw.js'
@@ -24,6 +25,10 @@ import { Viewport } from './viewport.js'
 export interface ViewerOptions {
   /** The viewer is part of a larger page: it offers no comparison. */
   readonly embedded?: boolean
+  /** For part of a page: only the diagram, the states and the selected value. It takes keys only while it has the focus. */
+  readonly compact?: boolean
+  /** Whether to show the table of the actors' states. Default: true. */
+  readonly showsState?: boolean
   /** The page's own keys, which the help lists first. */
   readonly shortcuts?: readonly Shortcut[]
 }
@@ -42,7 +47,13 @@ export class TraceViewer implements Commands, PanelActions {
   #isDrawPending = false
 
   /** `host` is an element of the page that has a height and no shadow root yet. */
-  constructor(host: HTMLElement, file: TraceFile, { embedded = false, shortcuts = [] }: ViewerOptions = {}) {
+  constructor(
+    host: HTMLElement,
+    file: TraceFile,
+    { embedded = false, compact = false, showsState = true, shortcuts = [] }: ViewerOptions = {},
+  ) {
+    host.toggleAttribute('data-compact', compact)
+    host.toggleAttribute('data-stateless', !showsState)
     this.root = attachRoot(host, viewerStyle, viewerMarkup(shortcuts))
     this.#model = new Model(readRun(file.header, file.records))
     this.#palette = readPalette(this.#element('swatch'))
@@ -52,17 +63,17 @@ export class TraceViewer implements Commands, PanelActions {
       () => this.#draw(),
     )
     this.#element('compare').hidden = embedded
-    const stopListening = listen(this)
+    const stopListening = listen(this, compact ? host : document)
     const stopObserving = observeAppearance(this.#element('stage'), () => {
       this.#palette = readPalette(this.#element('swatch'))
-      this.viewport.scrollBy(0)
+      this.viewport.resized()
     })
     this.close = () => {
       stopListening()
       stopObserving()
     }
     this.#showRun()
-    this.#focusOn(this.#model.run.records.findIndex(isIncident))
+    this.#focusOn(firstIncident(this.#model.run.records))
   }
 
   get visibility(): Visibility {
@@ -70,14 +81,22 @@ export class TraceViewer implements Commands, PanelActions {
     return { actors: actors && [...actors], hiddenTypes: [...hiddenTypes], foldsHeartbeats }
   }
 
-  /** Shows a longer or shorter trace of the same run, scrolled to its end. Filters and zoom are kept. */
-  update({ header, records }: TraceFile): void {
+  /** Shows a longer or shorter trace of the same system, scrolled to its end. Filters and zoom are kept. */
+  update(file: TraceFile): void {
     const { filter, axis, zoom, run } = this.#model
+    const next = readRun(file.header, file.records)
+    const { records } = next
+    if (isUserSystem(file.records)) {
+      const known = new Set(involvedActors(run, -1))
+      for (const name of involvedActors(next, -1)) if (!known.has(name)) filter.actors?.add(name)
+    }
     for (const { kind, actor } of records.slice(run.records.length)) if (kind === 'fault' || kind === 'crashed') filter.actors?.add(actor)
-    this.#model = Object.assign(new Model(readRun(header, records), filter), { axis, zoom })
+    this.#model = Object.assign(new Model(next, filter), { axis, zoom })
     const { rows, folds } = this.#model
     const violation = rows.findLast((i) => i >= run.records.length && records[i]?.kind === 'violation')
-    this.#model.selected = violation ?? rows.findLast((i) => !folds.has(i)) ?? -1
+    const last = rows.findLast((i) => !folds.has(i)) ?? -1
+    // A handler's change of state is shown at the event that ran it, not at the messages that it sent.
+    this.#model.selected = violation ?? (this.#model.hasValues && last >= 0 ? triggerOf(records, last) : last)
     this.#showsCausality = false
     this.#showRun()
     this.viewport.scrollToShare(1)
@@ -147,7 +166,7 @@ export class TraceViewer implements Commands, PanelActions {
     model.refilter()
     model.zoom = Math.max(model.zoom, this.viewport.fitZoom())
     this.viewport.scrollToRecord(anchor)
-    if (model.selected < 0) showDetails(model, this)
+    showDetails(model, this)
   }
 
   toggleActors(): void {
@@ -256,9 +275,9 @@ export class TraceViewer implements Commands, PanelActions {
     const tip = this.#element('tip')
     tip.hidden = !record
     if (record) {
-      const text = `${record.at.toFixed(3)} ms · ${record.actor} ${titleOf(record)} ${isMessage(record) ? (record.detail ?? '') : ''}`
+      const text = `${record.at.toFixed(3)} ms · ${record.actor} ${lineOf(record)}`
       tip.textContent = this.#model.folds.has(found) ? 'Click to unfold heartbeats' : text
-      tip.style.left = `${Math.min(x + 16, this.viewport.width - 300)}px`
+      tip.style.left = `${Math.max(0, Math.min(x + 16, this.viewport.width - 300))}px`
       tip.style.top = `${y + 16}px`
     }
     this.#element('diagram').style.cursor = record ? 'pointer' : 'default'

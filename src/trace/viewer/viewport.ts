@@ -1,5 +1,5 @@
 /** Scrolling, zooming and hit testing. */
-import { gutter, type Layout, layoutOf, rowHeight } from './layout.js'
+import { gutter, type Layout, layoutOf, rowHeight, sequenceLayoutOf } from './layout.js'
 import type { Model } from './model.js'
 
 const pixelsPerMsMax = 100_000
@@ -7,6 +7,8 @@ const pixelsPerMsMax = 100_000
 export class Viewport {
   /** Horizontal scroll offset in pixels. */
   left = 0
+  /** The height at the last scroll. */
+  #heightBefore = 0
   readonly #canvas: HTMLCanvasElement
   readonly #model: () => Model
   readonly #changed: () => void
@@ -27,13 +29,23 @@ export class Viewport {
   }
 
   get layout(): Layout {
-    return layoutOf(this.#model().columns.length, this.width)
+    const { columns, hasValues } = this.#model()
+    return (hasValues ? sequenceLayoutOf : layoutOf)(columns.length, this.width)
   }
 
   scrollTo(top: number): void {
     const model = this.#model()
     model.top = Math.max(0, Math.min(top, model.height() - this.height))
+    this.#heightBefore = this.height
     this.slideBy(0)
+  }
+
+  /** Call it when the canvas has changed its size. The selected event stays in view if it was. */
+  resized(): void {
+    const model = this.#model()
+    const y = model.selected < 0 ? -1 : model.yOf(model.selected) - model.top
+    const isCovered = y >= 0 && y <= this.#heightBefore && y > this.height - rowHeight
+    this.scrollBy(isCovered ? this.#heightBefore - this.height : 0)
   }
 
   scrollBy(pixels: number): void {
@@ -46,7 +58,7 @@ export class Viewport {
   }
 
   slideBy(pixels: number): void {
-    const whole = this.#model().columns.length * this.layout.laneWidth + gutter + 30
+    const whole = this.#model().columns.length * this.layout.laneWidth + gutter + (this.layout.isSlanted ? 30 : 0)
     this.left = Math.max(0, Math.min(this.left + pixels, whole - this.width))
     this.#changed()
   }

@@ -1,0 +1,93 @@
+/** The labels of a user's system: a message's value at each end of its arrow, and what an event changed in its actor's state. */
+import { isMessage, summaryOf, type TraceRecord, userRole } from '../event.js'
+import type { Run } from '../run.js'
+import { formatStateChange } from '../states.js'
+import { inlineValue } from '../value.js'
+import { gutter } from './layout.js'
+import { rowText } from './row-text.js'
+import { ellipsize, font, type Scene } from './scene.js'
+
+interface Part {
+  readonly text: string
+  readonly colour: string
+  readonly weight?: number | undefined
+  readonly background?: string
+}
+
+/** Whether the lane of a message's other end is left of the event's. */
+export function isPeerLeft({ actors, records, actorOf }: Run, i: number): boolean {
+  return actors.findIndex(({ name }) => name === records[i]?.peer) < (actorOf[i] as number)
+}
+
+function messageParts({ model, palette }: Scene, record: TraceRecord, i: number): Part[] {
+  const { kind, type = 'cast', method = type, peer, value } = record
+  const isSend = kind === 'sent'
+  const name = type === 'result' ? `${method} ↩` : type === 'failure' ? `${method} failed` : method
+  const content = value ? inlineValue(value) : summaryOf(record)
+  const isUndelivered = isSend && (model.run.partner[i] as number) < 0
+  return [
+    { text: name, colour: palette.of(isSend ? type : 'soft'), weight: isSend ? 600 : 400 },
+    { text: content, colour: palette.of(isSend ? 'ink' : 'soft') },
+    { text: isUndelivered ? `to ${peer}` : '', colour: palette.of('soft') },
+  ]
+}
+
+function partsOf(scene: Scene, record: TraceRecord, i: number): Part[] {
+  const { model, palette } = scene
+  const changed = formatStateChange(model.run.states.byEvent.get(i))
+  const isFirstStart = record.kind === 'started' && record.incarnation <= 1 && record.detail === userRole
+  const own =
+    isMessage(record) && !model.folds.has(i)
+      ? messageParts(scene, record, i)
+      : rowText(scene, record, i).map(([text, colour, weight]): Part => ({ text, colour, weight }))
+  const change = { text: isFirstStart ? '' : changed, colour: palette.of('ink'), background: palette.of('change') }
+  // A received value is also at the arrow's other end, so it makes room for the change.
+  return [...(changed && record.kind === 'received' ? own.slice(0, 1) : own), change].filter(({ text }) => text !== '')
+}
+
+const gap = 6
+
+/** Draws the label on the side of the event that its arrow leaves free, or on the side with more room if it does not fit there. */
+export function drawArrowLabel(
+  pen: CanvasRenderingContext2D,
+  scene: Scene,
+  record: TraceRecord,
+  { i, x, y, width }: { i: number; x: number; y: number; width: number },
+): void {
+  const { palette, matches, model } = scene
+  const parts = partsOf(scene, record, i)
+  const sizeOf = ({ text, weight }: Part): number => {
+    pen.font = font(12, weight)
+    return pen.measureText(text.slice(0, 300)).width + gap
+  }
+  const size = parts.reduce((sum, part) => sum + sizeOf(part), 0)
+  const [leftRoom, rightRoom] = [x - 10 - gutter, width - x - 12]
+  const isPreferredLeft = isMessage(record) && isPeerLeft(model.run, i) === (record.kind === 'sent')
+  // A violation's text is worth covering its mark for.
+  if (record.kind === 'violation' && size > Math.max(leftRoom, rightRoom)) x = gutter - 12
+  const isLeft = x > gutter && size <= (isPreferredLeft ? leftRoom : rightRoom) ? isPreferredLeft : leftRoom > rightRoom
+  let at = isLeft ? Math.max(gutter, x - 10 - size + gap) : x + 12
+  const end = isLeft ? x - 8 : width
+  // A send's label lies above its arrow.
+  const middle = record.kind === 'sent' ? y - 3 : y + 0.5
+  for (const { text, colour, weight, background } of parts) {
+    if (end - at < 14) break
+    pen.font = font(12, weight)
+    const fitted = ellipsize(pen, text, end - at)
+    const drawn = pen.measureText(fitted).width
+    pen.fillStyle = matches.has(i) ? palette.of('match') : (background ?? 'transparent')
+    pen.fillRect(at - 3, middle - 8, drawn + gap, 16)
+    if (isMessage(record) && !background && !matches.has(i)) outline(pen, fitted, at, middle, palette.of('bg'))
+    pen.fillStyle = colour
+    pen.fillText(fitted, at, middle)
+    at += drawn + gap
+  }
+}
+
+/** Keeps text legible where arrows cross it. */
+function outline(pen: CanvasRenderingContext2D, text: string, x: number, y: number, colour: string): void {
+  pen.strokeStyle = colour
+  pen.lineWidth = 5
+  pen.lineJoin = 'round'
+  pen.strokeText(text, x, y)
+}
