@@ -2,7 +2,9 @@
  * The registry of served kinds, indexed by kind, resource and group-version, in discovery order. Each API server owns one. Built-in kinds
  * combine the generated tables with the strategies in kinds/catalog.ts. Custom resources are added and removed at run time.
  */
+
 import { defined } from '../base/assert.js'
+import { defaultKubernetesVersion, type KubernetesVersion, type Versioned } from '../base/kubernetes-version.js'
 import type { CustomVersions } from './custom/versions.js'
 import { disabledResources, disabledTables, order } from './generated/disabled.js'
 import { groupVersions } from './generated/group-versions.js'
@@ -12,6 +14,8 @@ import type { Kind, Subresource } from './kind.js'
 import { builtInStrategy } from './kinds/catalog.js'
 import { deprecationOf } from './kinds/deprecations.js'
 import type { GroupVersionKind, GroupVersionResource } from './meta/object.js'
+import { withPrinterOf } from './printers/older-releases.js'
+import { olderRelease, withChanges } from './releases.js'
 import { SchemaTable } from './schema/table.js'
 import type { ObjectSchema } from './schema/types.js'
 
@@ -31,6 +35,7 @@ const keyOf = (group: string, version: string, name: string): string => `${group
 export class Registry {
   /** The schemas of all built-in types. Kinds added at run time are not included. */
   readonly schemas: SchemaTable
+  readonly kubernetesVersion: KubernetesVersion
   /** The versions of each custom resource, keyed by Kind.storage. Includes resources whose storage version is not served. */
   readonly customVersions = new Map<string, CustomVersions>()
   readonly #byKind = new Map<string, Kind>()
@@ -38,8 +43,9 @@ export class Registry {
   readonly #groups = new Map<string, { versions: string[] }>()
 
   /** Group-versions keep the order in which they first appear in `kinds`. */
-  constructor(schemas: SchemaTable, kinds: Iterable<Kind> = []) {
+  constructor(schemas: SchemaTable, kinds: Iterable<Kind> = [], kubernetesVersion = defaultKubernetesVersion) {
     this.schemas = schemas
+    this.kubernetesVersion = kubernetesVersion
     for (const kind of kinds) this.#put(kind, undefined)
   }
 
@@ -143,15 +149,18 @@ function rankOf(version: string): readonly number[] {
 }
 
 /** Group-versions to enable (such as 'resource.k8s.io/v1beta1') or disable (such as 'policy/v1') relative to the default. */
-export interface ServedApis {
+export interface ServedApis extends Versioned {
   readonly apisOn?: readonly string[] | undefined
   readonly apisOff?: readonly string[] | undefined
 }
 
-/** Creates a registry of the APIs that Kubernetes 1.36 serves by default, adjusted by `apisOn` and `apisOff`. */
-export function builtinRegistry({ apisOn = [], apisOff = [] }: ServedApis = {}): Registry {
-  const schemas = new SchemaTable([...tables, ...tablesFor(apisOn)], groupVersions)
-  const registry = new Registry(schemas, builtinKinds(schemas, apisOn.length === 0 ? resources : resourcesWith(apisOn)))
+/** Creates a registry of the APIs that the release serves by default, adjusted by `apisOn` and `apisOff`. */
+export function builtinRegistry({ apisOn = [], apisOff = [], kubernetesVersion = defaultKubernetesVersion }: ServedApis = {}): Registry {
+  const older = olderRelease(kubernetesVersion)
+  const types = [...tables, ...tablesFor(apisOn)].map((table) => withChanges(table, older?.types))
+  const schemas = new SchemaTable(types, older?.groupVersions ?? groupVersions)
+  const lines = withChanges(apisOn.length === 0 ? resources : resourcesWith(apisOn), older?.resources)
+  const registry = new Registry(schemas, builtinKinds(schemas, lines, kubernetesVersion), kubernetesVersion)
   for (const name of apisOff) {
     const [group = '', version = ''] = name.split('/')
     for (const kind of registry.kindsOf(group, version)) registry.remove(kind)
@@ -202,7 +211,7 @@ const storageVersions: Readonly<Record<string, string>> = {
 
 /**
  * Returns a kind's storage version. Both Event kinds are stored as core/v1, HorizontalPodAutoscaler as v2, and other kinds as v1 if that
- * exists.
+ * exists. An older release stores the same versions as the newest, so that its data needs no migration.
  */
 function storedAsOf({ group, version, kind }: GroupVersionKind, schemas: SchemaTable): GroupVersion {
   if (group === 'events.k8s.io') return { group: '', version: 'v1' }
@@ -213,7 +222,7 @@ function storedAsOf({ group, version, kind }: GroupVersionKind, schemas: SchemaT
 
 const listed = (text: string): readonly string[] => (text === '-' ? [] : text.split(','))
 
-function* builtinKinds(schemas: SchemaTable, lines: string): Iterable<Kind> {
+function* builtinKinds(schemas: SchemaTable, lines: string, release: KubernetesVersion): Iterable<Kind> {
   let gv: GroupVersion = { group: '', version: '' }
   let current: { kind: Kind; subresources: Subresource[] } | undefined
   for (const line of lines.split('\n')) {
@@ -232,7 +241,7 @@ function* builtinKinds(schemas: SchemaTable, lines: string): Iterable<Kind> {
     }
     if (current) yield current.kind
     const subresources: Subresource[] = []
-    current = { subresources, kind: kindOf({ ...gv, kind }, line, subresources, schemas) }
+    current = { subresources, kind: kindOf({ ...gv, kind }, line, subresources, schemas, release) }
   }
   if (current) yield current.kind
 }
@@ -243,10 +252,16 @@ function subresourceOf(name: string, line: string): Subresource {
   return { name, kind, verbs: listed(verbs), ...(gv === '-' ? {} : { group, version }) }
 }
 
-function kindOf(gvk: GroupVersionKind, line: string, subresources: readonly Subresource[], schemas: SchemaTable): Kind {
+function kindOf(
+  gvk: GroupVersionKind,
+  line: string,
+  subresources: readonly Subresource[],
+  schemas: SchemaTable,
+  release: KubernetesVersion,
+): Kind {
   const [plural = '', , scope, singular = '', shortNames = '-', categories = '-', verbs = '', hash = '-'] = line.split(' ')
   const schema = schemas.findKind(gvk)
-  const deprecation = deprecationOf(gvk)
+  const deprecation = deprecationOf(gvk, release)
   if (!schema) throw new Error(`Cannot register ${gvk.kind}: no table defines ${keyOf(gvk.group, gvk.version, gvk.kind)}`)
   return {
     ...gvk,
@@ -259,7 +274,7 @@ function kindOf(gvk: GroupVersionKind, line: string, subresources: readonly Subr
     verbs: listed(verbs),
     subresources,
     schema,
-    strategy: builtInStrategy(gvk),
+    strategy: withPrinterOf(release, gvk.kind, builtInStrategy(gvk)),
     storage: storages[`${gvk.group}/${plural}`] ?? plural,
     storedAs: storedAsOf(gvk, schemas),
     ...(hash === '-' ? {} : { storageVersionHash: hash }),

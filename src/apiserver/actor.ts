@@ -183,7 +183,7 @@ function resourceSettings(
     ...(config.podSecurity ? { podSecurity: config.podSecurity } : {}),
     ...(config.tolerationSeconds ? { tolerationSeconds: config.tolerationSeconds } : {}),
     bootstrapObjects: [
-      ...bootstrapPolicy([...(config.apisOn ?? []), ...(config.gatesOn ?? [])], config.controllers),
+      ...bootstrapPolicy([...(config.apisOn ?? []), ...(config.gatesOn ?? [])], config.controllers, config.kubernetesVersion),
       ...(config.nameServer ? [...dnsPolicy(), dnsConfigMap(config.clusterDomain)] : []),
       ...(config.podNetwork && 'socket' in config.podNetwork ? podNetworkPolicy() : []),
       ...flowControlObjects,

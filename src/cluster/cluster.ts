@@ -2,11 +2,14 @@
 
 import { onAbort } from '../base/abort.js'
 import { CodedError, messageOf } from '../base/errors.js'
+import type { KubernetesVersion } from '../base/kubernetes-version.js'
 import { controllerNames } from '../controllers/catalog.js'
 import { requireRealTimers } from '../kernel/thread/real-time.js'
 import { readArgumentFile } from './config/drivers/argument-files.js'
 import { checkOptions } from './config/drivers/check-options.js'
+import { requestedVersion } from './config/kubernetes-version.js'
 import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents } from './config/options.js'
+import { peekHasStore, peekState } from './drivers/data-dir.js'
 import { chooseRuntime, type RuntimeChoice, RuntimeStartError, type StartFailure } from './drivers/runtime.js'
 import { clusterFederation, withHubOptions } from './federation.js'
 import { describeActors, killActor } from './handle/actor-info.js'
@@ -16,6 +19,7 @@ import type { TestApi } from './handle/types.js'
 import { Lifecycle, type Started } from './lifecycle.js'
 import { statusOf } from './status/types.js'
 import { markStoreStarted } from './store/store-identity.js'
+import { chooseVersion, storedVersion } from './store/stored-version.js'
 import type { Cluster, Progress } from './types.js'
 
 /** A registered symbol also works through useCluster()'s proxy and from Jest's sandbox. */
@@ -49,7 +53,10 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
 }
 
 async function startCluster(options: ClusterOptions, runtime: RuntimeChoice, onProgress: (progress: Progress) => void): Promise<Cluster> {
-  const settings = await withArguments(resolveOptions({ ...options, runtime: runtime.name }), options)
+  const settings = await withArguments(
+    resolveOptions({ ...options, runtime: runtime.name, kubernetesVersion: versionOf(options) }),
+    options,
+  )
   const manifests = await readManifests(options.manifests ?? [])
   const lifecycle = new Lifecycle(settings, runtime, options, onProgress)
   const { signal } = options
@@ -71,6 +78,12 @@ async function startCluster(options: ClusterOptions, runtime: RuntimeChoice, onP
       ? error
       : new CodedError('StartFailed', `Cannot start the cluster: ${messageOf(error)}`, { cause: error })
   }
+}
+
+/** The components' flags depend on the version, so it is read before the data directory is locked. */
+function versionOf(options: ClusterOptions): KubernetesVersion {
+  const { dataDir = '' } = options
+  return chooseVersion(requestedVersion(options), dataDir ? storedVersion(peekState(dataDir), peekHasStore(dataDir)) : undefined, dataDir)
 }
 
 /** Applies upstream's component flags. The flag tables are loaded only when a flag is given. */

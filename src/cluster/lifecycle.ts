@@ -21,6 +21,7 @@ import { shutDownNodes } from './shutdown.js'
 import { watchForLoss } from './store/lost-store.js'
 import { withRestoredReplicas } from './store/restored.js'
 import { type ScheduledBackups, startBackups } from './store/scheduled-backups.js'
+import { chooseVersion, recordVersion, recordVersionInStore, storedVersion } from './store/stored-version.js'
 import { handOver } from './topology/leader-election.js'
 import { podNetworkConfig } from './topology/pod-network.js'
 import { replicaNames } from './topology/topology.js'
@@ -108,6 +109,9 @@ export class Lifecycle {
     }
     const dataDir = await openDataDir(options.dataDir)
     this.#dataDir = dataDir
+    const { kubernetesVersion } = this.#settings
+    // Another process may have moved the directory up before the lock was taken.
+    if (options.dataDir) chooseVersion(kubernetesVersion, storedVersion(await dataDir.readState(), await dataDir.hasStore()), dataDir.path)
     this.#progress({ step: 'directory', done: 1, of: 1 })
     const warn = (message: string): void => this.#warn(message)
     let settings = await withRestoredReplicas(this.#settings, options, dataDir)
@@ -120,6 +124,7 @@ export class Lifecycle {
     this.#isFounding = prepared.environment.store?.founding === true
     signal.throwIfAborted()
     this.#progress({ step: 'certificates', done: 1, of: 1 })
+    const isVersionRecorded = await recordVersion(dataDir, kubernetesVersion)
     const actors = await createActorSystem({
       ...prepared,
       settings,
@@ -130,6 +135,8 @@ export class Lifecycle {
     })
     this.#actors = actors
     await this.#startActors(actors, prepared)
+    if (isVersionRecorded && !settings.externalEtcd)
+      await recordVersionInStore(actors.context, replicaNames(settings.replicas), kubernetesVersion)
     const store = createClusterStore(() => actors.context, replicaNames(settings.replicas))
     if (options.addons || options.dataDir || options.store)
       await (await import('./topology/addons.js')).installAddons(actors, options, signal)

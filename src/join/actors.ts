@@ -1,5 +1,7 @@
 /** The supervision tree of a joined node: its kubelet, proxy and DNS, each in its own thread. */
+
 import { join } from 'node:path'
+import type { Versioned } from '../base/kubernetes-version.js'
 import { limits } from '../base/limits.js'
 import type { LogRecord } from '../base/log.js'
 import { createRandom } from '../base/random.js'
@@ -13,14 +15,14 @@ import { createThreadHost } from '../kernel/thread/host.js'
 import { createSystemClock, randomSeed } from '../kernel/thread/platform.js'
 import { type CredentialsOwner, kubeconfigIn, servingFileIn } from './credentials.js'
 
-export interface NodePlan extends CredentialsOwner {
+export interface NodePlan extends CredentialsOwner, Versioned {
   readonly kubelet: KubeletSettings
   readonly ca: string
   readonly podCidr: string
   readonly socket: string | undefined
 }
 
-function nodeTree({ settings, profile, kubelet, ca, nodeIp, podCidr, socket, dataDir }: NodePlan): SupervisorSpec {
+function nodeTree({ settings, profile, kubelet, ca, nodeIp, podCidr, socket, dataDir, kubernetesVersion }: NodePlan): SupervisorSpec {
   const { name, runtime } = settings
   const { podSubnet = '', serviceSubnet = '', nodeLocalDns, dns, retainsLogs } = profile
   const kubeconfig = kubeconfigIn(dataDir)
@@ -32,6 +34,7 @@ function nodeTree({ settings, profile, kubelet, ca, nodeIp, podCidr, socket, dat
       ...common,
       ...dns,
       ...kubelet,
+      kubernetesVersion,
       podCidr,
       ...(socket === undefined ? {} : { socket }),
       server,

@@ -1,5 +1,7 @@
 /** The part of a start that changes neither the host nor any Node: it checks the cluster and gets a client certificate. */
+
 import { CodedError, messageOf } from '../base/errors.js'
+import type { Versioned } from '../base/kubernetes-version.js'
 import { createHttpTransport } from '../client/drivers/http.js'
 import { type NodeConnection, readNodeKubeconfig } from '../client/drivers/node-kubeconfig.js'
 import type { ClusterProfile } from '../cluster/join-objects.js'
@@ -7,7 +9,7 @@ import { clientOf } from './api.js'
 import { expiryOf, requestCertificate } from './certificates.js'
 import { discover, fetchClusterInfo, pinnedCa } from './discovery.js'
 import { routeTo } from './host.js'
-import { readProfile } from './profile.js'
+import { readProfile, readVersion } from './profile.js'
 import { checkNetwork, checkProxyAccess, findOwnNode } from './registration.js'
 import type { NodeSettings } from './settings.js'
 import type { JoinOptions } from './types.js'
@@ -21,7 +23,7 @@ export interface BootstrapRequest extends Pick<JoinOptions, 'token' | 'caCertHas
   waitingFor(what: string): void
 }
 
-export interface Bootstrapped {
+export interface Bootstrapped extends Versioned {
   readonly connection: NodeConnection
   readonly profile: ClusterProfile
   /** The address from which this host reaches the server. */
@@ -64,6 +66,7 @@ export async function bootstrap(request: BootstrapRequest): Promise<Bootstrapped
   try {
     const client = clientOf(transport, signal)
     const profile = await readProfile(client)
+    const kubernetesVersion = await readVersion(client)
     const { source, isLocal } = await routeTo(transport.server())
     checkNetwork(settings, profile, isLocal)
     await findOwnNode(client, settings.name, request.id)
@@ -71,7 +74,7 @@ export async function bootstrap(request: BootstrapRequest): Promise<Bootstrapped
     const { cert, key } = stored ?? (await requestCertificate(client, settings.name, 'client', signal))
     transport.setCredentials({ cert, key })
     await checkProxyAccess(client, settings)
-    return { profile, source, connection: { server: [...new Set([transport.server(), ...server])], ca, cert, key } }
+    return { profile, kubernetesVersion, source, connection: { server: [...new Set([transport.server(), ...server])], ca, cert, key } }
   } finally {
     transport.close()
   }

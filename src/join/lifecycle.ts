@@ -126,14 +126,16 @@ export class NodeLifecycle {
     const settings = resolveSettings(this.#options, stored?.options)
     const { options, runtime } = settings
     const id = stored?.id ?? randomBytes(12).toString('hex')
-    const kubelet = withNodeLabels(await readKubeletFlags(options), settings, id)
+    // A mistake is reported before the cluster is contacted. The feature gates are read again for the cluster's version.
+    withNodeLabels(await readKubeletFlags(options), settings, id)
     const socket = runtime === 'cri' ? await checkCriHost(settings, dataDir) : undefined
 
     const waitingFor = (what: string) => this.#waitingFor(what)
     const connect = () => bootstrap({ ...this.#options, settings, id, kubeconfig: stored && kubeconfigIn(dataDir), signal, waitingFor })
     waitingFor(settings.servers.join(', '))
     // A node may boot before its control plane does. On a first join, an unreachable server is more likely a mistake.
-    const { connection, profile, source } = await (stored ? this.#until(connect) : connect())
+    const { connection, profile, kubernetesVersion, source } = await (stored ? this.#until(connect) : connect())
+    const kubelet = withNodeLabels(await readKubeletFlags(options, kubernetesVersion), settings, id)
 
     const share = runtime === 'process' ? await claimLoopback(stored?.loopback) : undefined
     this.#cleanups.push(() => share?.release())
@@ -142,6 +144,7 @@ export class NodeLifecycle {
     const plan = {
       settings,
       profile,
+      kubernetesVersion,
       kubelet,
       nodeIp,
       dataDir,

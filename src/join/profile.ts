@@ -1,4 +1,5 @@
 /** Reads what a node must know about the cluster: from troupe-config, or else from kubeadm's ConfigMaps. */
+import { type KubernetesVersion, kubernetesVersions, minorOf } from '../base/kubernetes-version.js'
 import type { Client } from '../client/client.js'
 import { configMaps } from '../client/resources.js'
 import { reasonOf } from '../client/status-error.js'
@@ -34,6 +35,17 @@ export async function readProfile(client: Client): Promise<ClusterProfile> {
     approvesServingCertificates: false,
     dns: { clusterDomain: kubelet?.clusterDomain ?? 'cluster.local', ...(clusterDns && { clusterDns }) },
   })
+}
+
+/** The newest served version that is not newer than the control plane, or else the oldest. Undefined if the server does not report one. */
+export async function readVersion(client: Client): Promise<KubernetesVersion | undefined> {
+  const info = await client.raw({ method: 'GET', path: '/version' }).catch((error) => {
+    if (reasonOf(error) !== 'NotFound' && reasonOf(error) !== 'Forbidden') throw error
+  })
+  // Distributions append a plus sign to the number.
+  const minor = Number.parseInt(Object(info).emulationMinor || Object(info).minor, 10)
+  if (Number.isNaN(minor)) return undefined
+  return kubernetesVersions.findLast((version) => minorOf(version) <= minor) ?? kubernetesVersions[0]
 }
 
 /** The addresses become arguments of ip and nft, and `dns` becomes part of the kubelet's configuration. */

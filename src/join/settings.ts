@@ -1,9 +1,11 @@
 /** Checks the options of a join, and fills in those that the data directory remembers and the defaults. */
+
 import { isIPv4 } from 'node:net'
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { isDns1123Subdomain, isLabelValue } from '../api/validation/names.js'
 import { CodedError } from '../base/errors.js'
+import type { KubernetesVersion } from '../base/kubernetes-version.js'
 import { anyArray, callback, custom, formatPath, integer, object, parse, type Schema, string, where } from '../base/schema.js'
 import type { KubeletSettings } from '../cluster/config/kubelet-settings.js'
 import type { JoinOptions, NodeOptions } from './types.js'
@@ -110,9 +112,9 @@ export function resolveSettings(given: JoinOptions, stored?: NodeOptions): NodeS
 }
 
 /** The flag tables are loaded only when a flag is given. */
-export async function readKubeletFlags({ kubelet }: NodeOptions): Promise<KubeletSettings> {
+export async function readKubeletFlags({ kubelet }: NodeOptions, kubernetesVersion?: KubernetesVersion): Promise<KubeletSettings> {
   if (!kubelet) return {}
   const { componentSettings } = await import('../cluster/config/settings.js')
   const { readArgumentFile } = await import('../cluster/config/drivers/argument-files.js')
-  return componentSettings({ kubelet }, { read: readArgumentFile, simulated: true, controllers: [] }).kubelet
+  return componentSettings({ kubelet }, { read: readArgumentFile, simulated: true, controllers: [], kubernetesVersion }).kubelet
 }

@@ -261,11 +261,11 @@ const resourceLines = (served) =>
   ])
 writeFileSync(
   join(out, 'resources.ts'),
-  `${header('What 1.36 serves by default: group-versions in the order of discovery, and their resources and subresources.')}export const resources = \`${resourceLines(versions.filter(([, version]) => isOn(version))).join('\n')}\`\n`,
+  `${header('What the newest release serves by default: group-versions in the order of discovery, and their resources and subresources.')}export const resources = \`${resourceLines(versions.filter(([, version]) => isOn(version))).join('\n')}\`\n`,
 )
 writeFileSync(
   join(out, 'disabled.ts'),
-  `${header('What 1.36 serves only when it is told to: types by group-version, resources, and where these versions stand among all.')}${[...disabled.values()].map((id) => `import { ${constant(id)} } from './${dashed(id)}.js'`).join('\n')}
+  `${header('What the newest release serves only when it is told to: types by group-version, resources, and where these versions stand among all.')}${[...disabled.values()].map((id) => `import { ${constant(id)} } from './${dashed(id)}.js'`).join('\n')}
 
 export const disabledTables: Readonly<Record<string, string>> = {
 ${[...disabled].map(([gv, id]) => `  '${gv}': ${constant(id)},`).join('\n')}
@@ -285,10 +285,9 @@ writeFileSync(
 const { columns, handlers } = readJson('table-columns.json')
 const columnLines = handlers
   .filter(([, print]) => !print.endsWith('List'))
-  .filter(([name]) => columns[name] ?? columns[name.replace('Definitioins', 'Definitions')])
   .map(
     ([name, print]) =>
-      `${print.slice('print'.length)}\t${(columns[name] ?? []).map((c) => [c.name, c.type, c.format, c.priority].join('|')).join('\t')}`,
+      `${print.slice('print'.length)}\t${columns[name].map((c) => [c.name, c.type, c.format, c.priority].join('|')).join('\t')}`,
   )
 writeFileSync(
   join(out, 'columns.ts'),

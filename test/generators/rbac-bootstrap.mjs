@@ -12,8 +12,14 @@ import { parse } from 'yaml'
 
 const directory = process.argv[2]
 const out = 'src/apiserver/authz'
+const addedByOpenShift = /openshift|service-ca-cert-publisher/
+/** The rules that OpenShift's fork adds to upstream's roles. */
+const isAddedRule = (role, { resources = [] }) =>
+  resources.includes('endpointslices/restricted') || (role.endsWith(':selinux-warning-controller') && resources.includes('configmaps'))
 const items = (file) =>
-  parse(readFileSync(join(directory, `${file}.yaml`), 'utf8')).items.filter((item) => !JSON.stringify(item).includes('openshift'))
+  parse(readFileSync(join(directory, `${file}.yaml`), 'utf8'))
+    .items.filter((item) => !addedByOpenShift.test(JSON.stringify(item)))
+    .map((item) => ({ ...item, rules: item.rules?.filter((one) => !isAddedRule(item.metadata.name, one)) }))
 
 const q = (text) => `'${text.replace(/[\\']/g, '\\$&')}'`
 const list = (values) => q((values ?? []).join(','))

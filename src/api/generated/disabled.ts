@@ -1,4 +1,4 @@
-/** What 1.36 serves only when it is told to: types by group-version, resources, and where these versions stand among all. Made by test/generators/api-tables.mjs; do not edit. Notation: src/api/schema/table.ts. */
+/** What the newest release serves only when it is told to: types by group-version, resources, and where these versions stand among all. Made by test/generators/api-tables.mjs; do not edit. Notation: src/api/schema/table.ts. */
 import { admissionregistrationV1alpha1 } from './admissionregistration-v1alpha1.js'
 import { admissionregistrationV1beta1 } from './admissionregistration-v1beta1.js'
 import { apiserverinternalV1alpha1 } from './apiserverinternal-v1alpha1.js'

@@ -1,4 +1,4 @@
-/** What 1.36 serves by default: group-versions in the order of discovery, and their resources and subresources. Made by test/generators/api-tables.mjs; do not edit. Notation: src/api/schema/table.ts. */
+/** What the newest release serves by default: group-versions in the order of discovery, and their resources and subresources. Made by test/generators/api-tables.mjs; do not edit. Notation: src/api/schema/table.ts. */
 export const resources = `# /v1
 bindings Binding n binding - - create - -
 componentstatuses ComponentStatus c componentstatus cs - get,list - -

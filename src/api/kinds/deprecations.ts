@@ -1,4 +1,5 @@
 /** Deprecation warnings for API versions (k8s.io/api/…/zz_generated.prerelease-lifecycle.go and apiserver/pkg/endpoints/deprecation). */
+import { type KubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
 import type { GroupVersionKind } from '../meta/object.js'
 
 /** The minor release in which each kind was deprecated. Alpha and beta versions are removed three releases later. */
@@ -36,10 +37,10 @@ export function removedIn(gvk: GroupVersionKind): string {
 }
 
 /** Returns the warning for responses about a deprecated kind. */
-export function deprecationOf(gvk: GroupVersionKind): string | undefined {
+export function deprecationOf(gvk: GroupVersionKind, release: KubernetesVersion): string | undefined {
   const name = nameOf(gvk)
   const minor = since[name]
-  if (minor === undefined) return undefined
+  if (minor === undefined || minor > minorOf(release)) return undefined
   const removal = removedIn(gvk)
   const end = removal === '' ? '' : `, unavailable in v${removal}+`
   const successor = successors[name]

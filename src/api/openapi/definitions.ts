@@ -1,17 +1,19 @@
 /** Converts ObjectSchemas to OpenAPI v2 or v3 definitions, with Kubernetes' extensions. */
+
 import { unreachable } from '../../base/assert.js'
+import type { KubernetesVersion, Versioned } from '../../base/kubernetes-version.js'
 import type { FieldSchema, ObjectSchema, OpaqueForm, TypeSchema } from '../schema/types.js'
 import { enumValuesOf } from './enumerations.js'
 
 export type Json = Readonly<Record<string, unknown>>
 
 /** The `info` of every document. The version is that of the Kubernetes API. */
-export const info = { title: 'Kubernetes', version: '1.36' } as const
+export const infoOf = (version: KubernetesVersion): Json => ({ title: 'Kubernetes', version })
 
 /** Descriptions by definition and field; the field '' is the definition itself. */
 export type Descriptions = ReadonlyMap<string, ReadonlyMap<string, string>>
 
-export interface Dialect {
+export interface Dialect extends Versioned {
   readonly version: 2 | 3
   readonly descriptions: Descriptions
 }
@@ -166,7 +168,7 @@ function typeDefinition(type: TypeSchema, context: DefinitionContext): Json {
     case 'string': {
       const name = formatNames[type.format ?? '']
       if (name) return reference(name, version)
-      const values = type.goName ? enumValuesOf(type.goName, context.of) : undefined
+      const values = type.goName ? enumValuesOf(type.goName, context.of, context.dialect.kubernetesVersion) : undefined
       return {
         type: 'string',
         ...(values ? { enum: values } : {}),

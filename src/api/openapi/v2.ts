@@ -1,14 +1,14 @@
 /** Builds the OpenAPI v2 (Swagger 2.0) document of a registry, which /openapi/v2 serves as JSON. gnostic.ts encodes it as protobuf. */
 import type { Registry } from '../registry.js'
 import { customDefinitions } from './custom.js'
-import { closure, type Dialect, info, type Json, objectDefinition, reference, scalarDefinition } from './definitions.js'
+import { closure, type Dialect, infoOf, type Json, objectDefinition, reference, scalarDefinition } from './definitions.js'
 import { groupOperation, type Operation, operationsOf, plainOperations } from './operations.js'
 import type { Parameter } from './parameters.js'
 import { byPath, namesIn, type OpenApiOptions, ownParameters, statusTexts } from './v3.js'
 
 /** GET /openapi/v2. Parameters are inlined, whereas upstream references a shared list. */
 export function openApiV2(registry: Registry, options: OpenApiOptions): Json {
-  const dialect: Dialect = { ...options, version: 2 }
+  const dialect: Dialect = { ...options, kubernetesVersion: registry.kubernetesVersion, version: 2 }
   const operations = [
     ...plainOperations,
     ...registry
@@ -26,7 +26,7 @@ export function openApiV2(registry: Registry, options: OpenApiOptions): Json {
   }
   return {
     swagger: '2.0',
-    info,
+    info: infoOf(registry.kubernetesVersion),
     paths: pathsOf(operations),
     definitions,
     securityDefinitions: {

@@ -4,7 +4,7 @@
  */
 import type { Registry } from '../registry.js'
 import { customDefinitions } from './custom.js'
-import { closure, type Dialect, info, type Json, objectDefinition, reference, scalarDefinition } from './definitions.js'
+import { closure, type Dialect, infoOf, type Json, objectDefinition, reference, scalarDefinition } from './definitions.js'
 import { documentName, groupOperation, type Operation, operationsOf, plainOperations } from './operations.js'
 import type { Parameter } from './parameters.js'
 
@@ -50,7 +50,7 @@ function document(
   options: OpenApiOptions,
   own?: { group: string; version: string },
 ): Json {
-  const dialect: Dialect = { ...options, version: 3 }
+  const dialect: Dialect = { ...options, kubernetesVersion: registry.kubernetesVersion, version: 3 }
   const custom = customDefinitions(registry.kinds(), dialect)
   const find = (name: string) => registry.schemas.find(name)
   const refersTo = (name: string) => custom.get(name)?.refersTo ?? []
@@ -71,7 +71,7 @@ function document(
   }
   return {
     openapi: '3.0.0',
-    info,
+    info: infoOf(registry.kubernetesVersion),
     paths: pathsOf(operations),
     components: {
       schemas,

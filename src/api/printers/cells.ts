@@ -1,5 +1,7 @@
 /** Helpers for Table printers: column definitions, and cells for ages, containers, selectors and truncated lists. */
+
 import { defined } from '../../base/assert.js'
+import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import type { Strategy, TableColumn } from '../kind.js'
 import { SelectorError } from '../meta/fields.js'
 import { formatLabelQuery, labelSelectorQuery } from '../meta/labels.js'
@@ -13,8 +15,8 @@ export type Row<T> = (object: T, now: number) => unknown[]
 export type Printer<T> = Required<Pick<Strategy<T>, 'columns' | 'row'>>
 
 /** Pairs a row function with the generated columns of the named upstream printer (see tableColumns()). */
-export function tablePrinter<T>(printer: string, row: Row<T>): Printer<T> {
-  return { columns: defined(tableColumns(printer), `there is a table of ${printer}`), row }
+export function tablePrinter<T>(printer: string, row: Row<T>, version?: KubernetesVersion): Printer<T> {
+  return { columns: defined(tableColumns(printer, version), `there is a table of ${printer}`), row }
 }
 
 /** Like tablePrinter(), with explicit [name, type] columns. The Name column is added in front. */

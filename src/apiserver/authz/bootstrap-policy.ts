@@ -2,6 +2,7 @@
  * Builds the default RBAC roles and bindings from bootstrap-cluster-roles.ts and its siblings. The server creates them and keeps them up to
  * date, as the annotation rbac.authorization.kubernetes.io/autoupdate permits.
  */
+import { defaultKubernetesVersion, type KubernetesVersion } from '../../base/kubernetes-version.js'
 import type { ControllerAccount } from '../protocol.js'
 import type { BootstrapObject } from '../resource/resources.js'
 import { clusterRoleBindings, roleBindings } from './bootstrap-bindings.js'
@@ -9,6 +10,7 @@ import { clusterRoles } from './bootstrap-cluster-roles.js'
 import { controllerRoles } from './bootstrap-controller-roles.js'
 import { namespaceRoles } from './bootstrap-namespace-roles.js'
 import type { BindingSpec, RoleSpec } from './bootstrap-notation.js'
+import { olderPolicies } from './bootstrap-releases.js'
 import {
   componentBindings,
   componentRoles,
@@ -27,7 +29,12 @@ const annotations = { 'rbac.authorization.kubernetes.io/autoupdate': 'true' }
 const bootstrapLabels = { 'kubernetes.io/bootstrapping': 'rbac-defaults' }
 
 /** Returns the roles before their bindings. `enabled` lists the group-versions and feature gates enabled beyond the defaults. */
-export function bootstrapPolicy(enabled: readonly string[] = [], controllers: readonly ControllerAccount[] = []): BootstrapObject[] {
+export function bootstrapPolicy(
+  enabled: readonly string[] = [],
+  controllers: readonly ControllerAccount[] = [],
+  version = defaultKubernetesVersion,
+): BootstrapObject[] {
+  const upstream = upstreamPolicy(version)
   const parts = [
     ...new Set(enabled.flatMap((name) => optionalPolicy[name] ?? [])),
     ...controllers.map((one) => controllerPolicy(one, enabled)),
@@ -38,11 +45,22 @@ export function bootstrapPolicy(enabled: readonly string[] = [], controllers: re
   }
   const [roles, bindings] = [parts.flatMap((part) => part.roles ?? []), parts.flatMap((part) => part.bindings ?? [])]
   return [
-    ...[...clusterRoles, ...controllerRoles, ...componentRoles, ...namespaceRoles, ...roles].map((role) =>
-      roleObject(withExtraRules(role)),
-    ),
-    ...[...clusterRoleBindings, ...componentBindings, ...roleBindings, ...bindings].map(bindingObject),
+    ...[...upstream.clusterRoles, ...componentRoles, ...upstream.roles, ...roles].map((role) => roleObject(withExtraRules(role))),
+    ...[...upstream.clusterRoleBindings, ...componentBindings, ...roleBindings, ...bindings].map(bindingObject),
   ]
+}
+
+/** A release's default policy. A role that the release lacks takes the binding of the same name with it. */
+function upstreamPolicy(version: KubernetesVersion) {
+  const { missing = [], roles: older = [] } = olderPolicies[version] ?? {}
+  const exists = ({ name }: { readonly name: string }): boolean => !missing.includes(name)
+  const asReleased = (role: RoleSpec): RoleSpec =>
+    older.find(({ name, namespace }) => name === role.name && namespace === role.namespace) ?? role
+  return {
+    clusterRoles: [...clusterRoles, ...controllerRoles].filter(exists).map(asReleased),
+    roles: namespaceRoles.filter(exists).map(asReleased),
+    clusterRoleBindings: clusterRoleBindings.filter(exists),
+  }
 }
 
 /** Returns the ClusterRole and binding of a controller that has its own rules. */

@@ -11,12 +11,17 @@ export function openApiFromPool({
   readonly jobs: URL
   readonly descriptions: URL
 }): (apis: ServedApis) => Promise<CompiledOpenApi> {
-  return async ({ apisOn, apisOff }) => {
+  return async ({ apisOn, apisOff, kubernetesVersion }) => {
     // Imported lazily, because most clusters never need it and it would slow down every start.
     const { createJobPool } = await import('../../kernel/thread/pool.js')
     const pool = createJobPool({ entry: jobs, threadsMax: 1 })
     try {
-      return await pool.run<CompiledOpenApi>('openApi', { descriptions: await readDescriptions(descriptions), apisOn, apisOff })
+      return await pool.run<CompiledOpenApi>('openApi', {
+        descriptions: await readDescriptions(descriptions),
+        apisOn,
+        apisOff,
+        kubernetesVersion,
+      })
     } finally {
       await pool.close()
     }

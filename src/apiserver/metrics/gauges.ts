@@ -1,5 +1,7 @@
 /** Gauges that are computed at scrape time: build info, object counts, storage size and process usage. */
+
 import type { APIService } from '../../api/types/apiregistration-v1.js'
+import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import type { Gauge, Metrics } from '../../base/metrics.js'
 import type { Context } from '../../kernel/context.js'
 import type { StoreProtocol } from '../../store/protocol.js'
@@ -28,6 +30,7 @@ export interface StoredKind {
 }
 
 export interface GaugeSources {
+  readonly kubernetesVersion: KubernetesVersion
   readonly metrics: Metrics
   readonly stored?: (() => Iterable<StoredKind>) | undefined
   /** Absent in the simulator. */
@@ -38,8 +41,8 @@ export interface GaugeSources {
 }
 
 /** Returns a function that refreshes the gauges. Call it before each scrape. */
-export function createGauges({ metrics, stored, usage, storedBytes, lookup }: GaugeSources): () => Promise<void> {
-  const { major, minor, gitVersion, gitCommit, gitTreeState, buildDate, goVersion, compiler, platform } = versionInfo
+export function createGauges({ kubernetesVersion, metrics, stored, usage, storedBytes, lookup }: GaugeSources): () => Promise<void> {
+  const { major, minor, gitVersion, gitCommit, gitTreeState, buildDate, goVersion, compiler, platform } = versionInfo(kubernetesVersion)
   metrics.gauge('kubernetes_build_info', 'Which build of Kubernetes this is; always 1.').set(1, {
     major,
     minor,

@@ -129,7 +129,8 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
     return kind?.deprecation === undefined ? undefined : removedIn(kind)
   })
   const { stored, storedBytes, usage } = options
-  const gauge = createGauges({ metrics: context.metrics, stored, storedBytes, usage, lookup })
+  const { kubernetesVersion } = registry
+  const gauge = createGauges({ kubernetesVersion, metrics: context.metrics, stored, storedBytes, usage, lookup })
   const protobuf = createProtobufEncoder(registry)
   const random = context.random.fork('forwarding')
   const admission = unstoredAdmission(options.admission)
@@ -138,6 +139,7 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
   const flow = createFlowControl({ context, settings: flowControl, lookup, crypto, requestTimeoutMs })
   const addons = new AddonApis(options)
   const paths = createPaths({
+    kubernetesVersion,
     configuration: options.configuration ?? {},
     flags: () => effectiveFlags(kubeApiServer, options.flags ?? {}),
     clock: context.clock,

@@ -1,5 +1,7 @@
 /** Serves the non-resource paths: the index, health, version, metrics, discovery, OpenAPI and the token issuer's keys. */
+
 import type { Clock } from '../../base/clock.js'
+import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import { metricsContentType } from '../../base/metrics.js'
 import type { ApiCall, Handler, HandlerResult } from '../pipeline/request.js'
 import { noSuchMethod } from '../pipeline/router.js'
@@ -12,6 +14,7 @@ import { versionInfo } from './version.js'
 import { flagz, statusz } from './zpages.js'
 
 export interface PathsOptions {
+  readonly kubernetesVersion: KubernetesVersion
   readonly discovery: Discovery
   readonly openApi: OpenApi
   readonly checks: readonly HealthCheck[]
@@ -34,7 +37,7 @@ const encoder = new TextEncoder()
 const dumpPrefix = '/debug/api_priority_and_fairness/'
 
 export function createPaths(options: PathsOptions): Handler {
-  const { discovery, openApi, checks, clock } = options
+  const { discovery, openApi, checks, clock, kubernetesVersion } = options
   const since = clock.now()
   const at = async (call: ApiCall): Promise<HandlerResult | undefined> => {
     if (isHealthPath(call.path)) return serveHealth(call.path, call.query, checks)
@@ -53,7 +56,7 @@ export function createPaths(options: PathsOptions): Handler {
       case '/flagz':
         return flagz(call.headers.accept, options.flags())
       case '/statusz':
-        return statusz(call.headers.accept, { since, now: clock.now(), paths: indexOf(discovery, checks) })
+        return statusz(call.headers.accept, { kubernetesVersion, since, now: clock.now(), paths: indexOf(discovery, checks) })
       case '/':
       case '/index.html':
         return json(200, { paths: indexOf(discovery, checks) })
@@ -61,7 +64,7 @@ export function createPaths(options: PathsOptions): Handler {
       case '/version/':
         return readOnly(call, () => {
           checkJsonAccepted(call.headers.accept)
-          return json(200, versionInfo)
+          return json(200, versionInfo(kubernetesVersion))
         })
       case '/metrics':
         return bytes(200, metricsContentType, await options.metrics())

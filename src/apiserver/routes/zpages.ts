@@ -2,13 +2,16 @@
  * Serves /flagz and /statusz (KEP-4828, KEP-4827) as text, or as a config.k8s.io object if the Accept header names its kind. Plain
  * application/json is not supported.
  */
+
 import { toYaml } from '../../api/codec/yaml-text.js'
 import { formatTime } from '../../api/meta/time.js'
+import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import type { HandlerResult } from '../pipeline/request.js'
 import { notAcceptable, parseAccept } from '../response/negotiation.js'
 import { versionInfo } from './version.js'
 
 export interface StatusFacts {
+  readonly kubernetesVersion: KubernetesVersion
   /** The server's start time and the current time, in milliseconds since the epoch. */
   readonly since: number
   readonly now: number
@@ -38,11 +41,11 @@ export function flagz(accept: string | undefined, flags: Readonly<Record<string,
 }
 
 /** Throws ApiError 406. */
-export function statusz(accept: string | undefined, { since, now, paths }: StatusFacts): HandlerResult {
+export function statusz(accept: string | undefined, { kubernetesVersion, since, now, paths }: StatusFacts): HandlerResult {
   const seconds = Math.max(0, Math.floor((now - since) / 1000))
   const folders = [...new Set(paths.map((path) => path.split('/')[1] ?? ''))].filter((one) => one !== '' && !apiPaths.has(one)).sort()
   const shown = folders.map((folder) => `/${folder}`)
-  const { major, minor, gitVersion, goVersion } = versionInfo
+  const { major, minor, gitVersion, goVersion } = versionInfo(kubernetesVersion)
   const binary = gitVersion.replace(/^v|[+].*$/g, '')
   return pageAs(accept, {
     kind: 'Statusz',

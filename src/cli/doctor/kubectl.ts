@@ -1,12 +1,12 @@
 /** Checks that kubectl is installed, and within the one minor version of the API server that upstream supports. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { info } from '../../api/openapi/definitions.js'
+import { defaultKubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
 import type { Check } from '../../cluster/drivers/runtime-checks.js'
 
 export async function checkKubectl(): Promise<Check> {
   const name = 'kubectl'
-  const fix = `Install kubectl ${info.version}: https://kubernetes.io/docs/tasks/tools/`
+  const fix = `Install kubectl ${defaultKubernetesVersion}: https://kubernetes.io/docs/tasks/tools/`
   const warning = (message: string): Check => ({ name, status: 'warning', message, fix })
   let output: string
   try {
@@ -18,6 +18,6 @@ export async function checkKubectl(): Promise<Check> {
   }
   const [, version, minor] = /"gitVersion":\s*"(v1\.(\d+)[^"]*)"/.exec(output) ?? []
   if (!version) return warning('its version is unknown')
-  if (Math.abs(Number(minor) - Number(info.version.split('.')[1])) <= 1) return { name, status: 'ok', message: version }
-  return warning(`${version} is more than one minor version from the cluster's ${info.version}, so some commands may fail`)
+  if (Math.abs(Number(minor) - minorOf(defaultKubernetesVersion)) <= 1) return { name, status: 'ok', message: version }
+  return warning(`${version} is more than one minor version from the cluster's ${defaultKubernetesVersion}, so some commands may fail`)
 }

@@ -3,6 +3,7 @@
 import { regexOf } from '../../api/regex.js'
 import { parseCidr } from '../../api/validation/ip.js'
 import type { ApiServerSettings } from '../../apiserver/protocol.js'
+import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import type { ReadFile } from '../../flags/document.js'
 import type { KubeApiServerValues } from '../../flags/kube-apiserver.js'
 import { refuse } from '../../flags/parse.js'
@@ -26,7 +27,12 @@ type ApiServerPart = Pick<
 const flagOf = (name: string) => `kube-apiserver's --${name}`
 
 /** Throws code 'InvalidOption' or 'FileUnusable'. */
-export function apiServerSettings(values: KubeApiServerValues, read: ReadFile, simulated: boolean): ApiServerPart {
+export function apiServerSettings(
+  values: KubeApiServerValues,
+  read: ReadFile,
+  simulated: boolean,
+  version?: KubernetesVersion,
+): ApiServerPart {
   const { settings, clientCa, serviceAccountKey } = authenticationSettings(values, read)
   const audit = auditSettings(values, read)
   const authorizers = authorizationSettings(values, read)
@@ -45,7 +51,7 @@ export function apiServerSettings(values: KubeApiServerValues, read: ReadFile, s
         ? {}
         : { encryption: readEncryptionConfiguration(encryption, read(flagOf('encryption-provider-config'), encryption)) }),
       ...requestSettings(values),
-      ...servingSettings(values),
+      ...servingSettings(values, version),
       ...tlsSettings(values, read),
       ...pluginSettings(values, read),
       ...kubeletClientSettings(values, read),
@@ -101,11 +107,11 @@ function pluginSettings(values: KubeApiServerValues, read: ReadFile): ApiServerS
   }
 }
 
-function servingSettings(values: KubeApiServerValues): ApiServerSettings {
+function servingSettings(values: KubeApiServerValues, version: KubernetesVersion | undefined): ApiServerSettings {
   const advertised = values['advertise-address']
   if (advertised !== undefined && !isAddress(advertised))
     refuse('advertise-address', `${flagOf('advertise-address')} is "${advertised}", it must be an IP address`)
-  const { apisOn, apisOff } = servedApis(values['runtime-config'] ?? {})
+  const { apisOn, apisOff } = servedApis(values['runtime-config'] ?? {}, version)
   const ports = values['service-node-port-range']
   return {
     ...(apisOn.length > 0 ? { apisOn } : {}),

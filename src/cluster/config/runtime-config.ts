@@ -2,7 +2,9 @@
  * Implements --runtime-config, which selects the served API versions. The defaults are upstream's, and versions that the cluster depends on
  * cannot be disabled. As in upstream's MergeAPIResourceConfigs, the api/* sets apply first, widest first, and then single versions.
  */
+import { olderRelease } from '../../api/releases.js'
 import type { ApiServerSettings } from '../../apiserver/protocol.js'
+import { defaultKubernetesVersion, type KubernetesVersion } from '../../base/kubernetes-version.js'
 import { refuse } from '../../flags/parse.js'
 
 /** Group versions that the API server, its authorizers or every client needs. */
@@ -60,7 +62,10 @@ const sets: Readonly<Record<string, RegExp>> = {
 const flag = "kube-apiserver's --runtime-config"
 
 /** Returns the group versions that differ from the default. Throws 'InvalidOption'. */
-export function servedApis(config: Readonly<Record<string, string>>): Required<Pick<ApiServerSettings, 'apisOn' | 'apisOff'>> {
+export function servedApis(
+  config: Readonly<Record<string, string>>,
+  version = defaultKubernetesVersion,
+): Required<Pick<ApiServerSettings, 'apisOn' | 'apisOff'>> {
   const served = new Set(optional)
   const turn = (name: string, on: boolean): void => void (on ? served.add(name) : served.delete(name))
   // As upstream, an empty value means true.
@@ -72,16 +77,23 @@ export function servedApis(config: Readonly<Record<string, string>>): Required<P
   }
   for (const [name, text] of Object.entries(config)) {
     if (sets[name]) continue
-    checkOne(name, text !== 'false')
+    checkOne(name, text !== 'false', version)
     turn(name, text !== 'false')
   }
   return {
-    apisOn: disabled.filter((name) => served.has(name)),
+    apisOn: disabled.filter((name) => served.has(name) && !olderRelease(version)?.missingApis.includes(name)),
     apisOff: optional.filter((name) => !served.has(name)),
   }
 }
 
-function checkOne(name: string, on: boolean): void {
+function checkOne(name: string, on: boolean, version: KubernetesVersion): void {
+  const older = olderRelease(version)
+  if (older?.missingApis.includes(name)) refuse(flag, `${flag} names ${name}, which Kubernetes ${version} does not have`)
+  if (older?.unimplementedApis.includes(name)) {
+    if (on)
+      refuse(flag, `${flag} turns ${name} on, which Troupe does not implement because Kubernetes ${defaultKubernetesVersion} removed it`)
+    return
+  }
   if (optional.includes(name) || disabled.includes(name)) return
   if (needed.includes(name)) {
     if (!on) refuse(flag, `${flag} turns ${name} off, which the cluster requires`)

@@ -11,7 +11,7 @@
  *   version         the format version: 1. It is renamed to version.deleting while the directory is deleted
  */
 
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
@@ -45,6 +45,17 @@ const laterEntry = /^(volumes|instances\.json(\.\d+\.new)?|chaos-healed|merged-k
 
 /** Whether Troupe writes an entry of this name in a data directory. The lock and the version do not count. */
 export const isOwnEntry = (name: string): boolean => startEntry.test(name) || laterEntry.test(name) || isTemporaryFile(name)
+
+const isReplica = (name: string): boolean => /^store-\d+$/.test(name)
+
+/** Like DataDir.hasStore(), without the lock. False if the directory cannot be read. */
+export function peekHasStore(dir: string): boolean {
+  try {
+    return readdirSync(dir).some(isReplica)
+  } catch {
+    return false
+  }
+}
 
 /** Reads state.json without the lock. A missing or unreadable file counts as empty, so a cluster starts without values such as its last port. */
 export function peekState(dir: string): Record<string, unknown> {
@@ -85,7 +96,7 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
   return {
     path: dir,
     ephemeral,
-    hasStore: async () => (await readdir(dir)).some((name) => /^store-\d+$/.test(name)),
+    hasStore: async () => (await readdir(dir)).some(isReplica),
     readState: async () => peekState(dir),
     writeState: (state) => writePrivateFile(statePath, `${JSON.stringify(state)}\n`, { flush: !ephemeral }),
     async discardIfNew() {

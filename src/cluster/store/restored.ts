@@ -1,7 +1,9 @@
 /** What a start needs to know about a store that was restored from a snapshot. A restore records it in the data directory's state. */
+
 import { CodedError } from '../../base/errors.js'
 import type { ClusterOptions, ClusterSettings } from '../config/options.js'
 import type { DataDir } from '../drivers/data-dir.js'
+import { versionKey } from './stored-version.js'
 
 /** The value of the first key with this prefix. */
 type Lookup = (prefix: string) => Uint8Array | undefined
@@ -10,8 +12,11 @@ export function stateOfSnapshot(first: Lookup, replicas: number): Record<string,
   const service = new TextDecoder().decode(first('/registry/services/specs/default/kubernetes'))
   const [, range] = /"clusterIP":"127\.(\d+)\.0\.1"/.exec(service) ?? []
   const hasHubApi = first('/registry/apiextensions.k8s.io/customresourcedefinitions/clusters.cluster.karmada.io') !== undefined
+  const version = first(versionKey)
   return {
     replicas,
+    // Undefined removes what an earlier attempt recorded.
+    kubernetesVersion: version && new TextDecoder().decode(version),
     ...(range !== undefined && { restoredLoopback: Number(range) + 127 }),
     ...(hasHubApi && first('/registry/minions/') === undefined && { federation: true }),
   }

@@ -1,5 +1,7 @@
 /** Builds the child specs of a cluster's controllers, and of their activator, from src/controllers/catalog.ts. See docs/internals/supervision.md. */
+import type { Gates } from '../../api/gates/history.js'
 import type { ControllerAccount } from '../../apiserver/protocol.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import { controllerCatalog } from '../../controllers/catalog.js'
 import type { ControllerDefinition, PrivateSettings } from '../../controllers/framework/definition.js'
 import type { WorkerSpec } from '../../kernel/supervision/child-spec.js'
@@ -29,7 +31,8 @@ export function controllerWorkers(settings: ClusterSettings, pki: ClusterPki, di
   }
   const available = privateSettingsOf(settings, pki, directory)
   const enabled = controllerCatalog.filter(
-    ({ name, requiresApi, requiresSetting }) =>
+    ({ name, requiresApi, requiresSetting, ...rest }) =>
+      isInRelease(rest, shared) &&
       !components?.controllersOff.includes(name) &&
       (!requiresApi || requiresApi.some((api) => apisOn.includes(api))) &&
       (!requiresSetting || available[requiresSetting] !== undefined),
@@ -46,6 +49,13 @@ export function controllerWorkers(settings: ClusterSettings, pki: ClusterPki, di
   if (names.length === 0) return specs
   const { election } = manager
   return [...specs, worker('activator', 'activator', { triggers, ...(election ? { elected: { election, names } } : {}) })]
+}
+
+/** It does not read the table of gates, which the main thread would have to load at every start. */
+function isInRelease({ since, requiresGate }: Pick<ControllerDefinition, 'since' | 'requiresGate'>, gates: Gates): boolean {
+  if (requiresGate && gates.gatesOff?.includes(requiresGate)) return false
+  if (requiresGate && gates.gatesOn?.includes(requiresGate)) return true
+  return !since || minorOf(since) <= minorOf(gates.kubernetesVersion)
 }
 
 function isAlwaysActive({ alwaysActiveWithGroup: group }: ControllerDefinition, apisOn: readonly string[]): boolean {

@@ -1,4 +1,7 @@
 /** What the cluster knows of a controller. A definition is data that the main thread loads, so it must not import the controller's code. */
+
+import type { GateName } from '../../api/gates/history.js'
+import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import type { Trigger } from './activation/trigger.js'
 import type { ControllerSettings } from './settings.js'
 
@@ -23,6 +26,10 @@ export interface ControllerDefinition<Name extends string = string> {
   readonly rules?: readonly Rule[]
   /** Optional group-versions. The controller runs, and its role is created, only if one of them is enabled. */
   readonly requiresApi?: readonly string[]
+  /** The first release in which it runs by default, unless it runs in all. */
+  readonly since?: KubernetesVersion
+  /** A feature gate of kube-controller-manager that is on by default from `since` on. The controller runs only while it is on. */
+  readonly requiresGate?: GateName
   /**
    * The objects that give the controller work. It must have nothing to do in any state that they do not cover, so they include what it
    * cleans up after its main object is gone. Without triggers the controller is always active.

@@ -4,6 +4,7 @@ import type { ControllerDefinition } from '../framework/definition.js'
 export const podCertificateCleanerDefinition = {
   name: 'podcertificaterequest-cleaner-controller',
   serviceAccount: 'podcertificaterequestcleaner',
+  since: '1.35',
   requiresApi: ['certificates.k8s.io/v1beta1'],
   rules: [{ apiGroups: ['certificates.k8s.io'], resources: ['podcertificaterequests'], verbs: ['delete', 'get', 'list', 'watch'] }],
   triggers: [{ resource: podCertificateRequests }],

@@ -4,12 +4,11 @@ import { transportAnnotation } from '../../api/meta/joined-nodes.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { Node, NodeCondition, NodeStatus } from '../../api/types/core-v1.js'
+import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
 import { getOwn } from '../../base/records.js'
 import type { RuntimeInfo } from '../runtime/runtime.js'
 import type { KubeletConfig } from './config.js'
 import { hasFeature } from './pod-fields.js'
-
-const kubeletVersion = 'v1.36.0'
 
 /**
  * The node's status.declaredFeatures, sorted. The scheduler and admission check them before they send a pod or a resize here (KEP-5328).
@@ -123,7 +122,7 @@ export function nodeStatus(
       containerRuntimeVersion: `${info?.name ?? 'unknown'}://${info?.version ?? ''}`,
       kernelVersion: info?.kernelVersion ?? '',
       kubeProxyVersion: '',
-      kubeletVersion,
+      kubeletVersion: `v${config.kubernetesVersion ?? defaultKubernetesVersion}.0`,
       machineID: info?.machineId ?? '',
       operatingSystem: info?.operatingSystem ?? 'linux',
       osImage: info?.osImage ?? '',

@@ -10,6 +10,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { addonCatalog } from '../../../addons/catalog.js'
 import { selectAddons } from '../../../addons/framework/selection.js'
 import { CodedError } from '../../../base/errors.js'
+import { minorOf } from '../../../base/kubernetes-version.js'
+import { requestedVersion } from '../../config/kubernetes-version.js'
 import type { ClusterOptions, ClusterSettings } from '../../config/options.js'
 import type { DataDir } from '../../drivers/data-dir.js'
 import { isLocked } from '../../drivers/directory-lock.js'
@@ -20,6 +22,7 @@ import { exportPki, importPki } from '../../pki/drivers/pki-bundle.js'
 import { keptFrontProxy } from '../../pki/drivers/pki-folders.js'
 import type { ClusterPki, FrontProxyPki } from '../../pki/pki.js'
 import { podRangesOf } from '../../topology/pod-network.js'
+import { unrecordedVersion } from '../stored-version.js'
 import { type ClusterRecord, ClusterRecordStore, type HostRecord } from './cluster-record.js'
 import { openExternalEtcd } from './external-etcd.js'
 
@@ -63,6 +66,7 @@ async function describeHost({ dataDir, settings }: Applicant): Promise<HostRecor
   return { id, hostname: hostname(), directory: dataDir.path, ephemeral: dataDir.ephemeral, runtime: settings.runtime }
 }
 
+const versionName = 'Kubernetes version'
 const nameOf = (host: HostRecord): string => `${host.hostname}:${host.directory}`
 const sha256 = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex')
 const hashOf = (key: KeyObject): string => `sha256:${sha256(key.export({ type: 'spki', format: 'der' }))}`
@@ -78,6 +82,7 @@ function sharedValues({ settings, options }: Applicant, pki: ClusterPki, frontPr
     'network mode': settings.advertiseAddress ? 'multi-host (--advertise-address)' : 'single-host (no --advertise-address)',
     role: options.federation ? 'federation hub' : 'ordinary cluster',
     'pod range': `${clusterCidr} with a /${maskSize} per node`,
+    [versionName]: settings.kubernetesVersion,
     'list of add-ons': addons.sort().join() || 'empty',
   }
 }
@@ -99,6 +104,7 @@ class Admission {
 
   async decide(): Promise<{ settings: ClusterSettings; next: ClusterRecord }> {
     const { settings: wanted, options, dataDir } = this.#applicant
+    this.#checkVersion()
     const otherNodeHost = await this.#otherNodeHost()
     const settings = this.#withServiceRange(otherNodeHost ? { ...wanted, nodes: [] } : wanted)
     const published = this.#record ? undefined : await this.#store.publishedCa()
@@ -116,6 +122,17 @@ class Admission {
     }
     await this.#checkShared(next)
     return { settings, next }
+  }
+
+  /** The data moves up only on request, and never down. #checkShared() refuses a move while other hosts run. */
+  #checkVersion(): void {
+    if (!this.#record) return
+    const { settings, options } = this.#applicant
+    const [stored, own] = [this.#record.shared[versionName] ?? unrecordedVersion, settings.kubernetesVersion]
+    if (minorOf(stored) > minorOf(own))
+      this.#refuse(`it holds Kubernetes ${stored} and cannot move down to ${own}. Use --kubernetes-version ${stored}.`)
+    if (stored !== own && !requestedVersion(options))
+      this.#refuse(`it holds Kubernetes ${stored}. Use --kubernetes-version ${stored}, or name a newer version to move it up.`)
   }
 
   /** Every host would give its built-in nodes the same names and addresses, so they belong to one host. */

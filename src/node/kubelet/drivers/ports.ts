@@ -27,9 +27,9 @@ export const kubeletPorts: KubeletPorts = {
     if (runtime === 'sim') return createSimulatedVolumes()
     return runtime === 'cri' ? withMounts(createFileVolumes()) : createFileVolumes()
   },
-  prober({ runtime, socket = '', node, portMap }) {
+  prober({ runtime, socket = '', node, portMap, kubernetesVersion }) {
     if (runtime === 'sim') return createSimulatedProber()
-    return createProber(runtime === 'oci' ? nodeDialer(networkSocketOf(socket), node) : loopbackDialer(portMap))
+    return createProber(runtime === 'oci' ? nodeDialer(networkSocketOf(socket), node) : loopbackDialer(portMap), kubernetesVersion)
   },
   transport: nodeTransport,
   csi: (config) => (runsContainers(config) ? createCsiHost(config.directory) : undefined),

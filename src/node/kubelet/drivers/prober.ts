@@ -3,6 +3,7 @@
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { isIP, type Socket } from 'node:net'
+import { defaultKubernetesVersion } from '../../../base/kubernetes-version.js'
 import { put } from '../../../base/records.js'
 import { relayedSocket } from '../../../kernel/drivers/relayed-socket.js'
 import { type Dial, dialHost } from '../../network/drivers/dial.js'
@@ -11,12 +12,12 @@ import type { HttpRequest, ProbeResult, Prober } from '../probes.js'
 
 const redirectsMax = 10
 const bodyBytesMax = 10 * 1024
-const userAgent = 'kube-probe/1.36'
 
 type Connect = (address: Address) => Promise<Socket>
 
 /** Creates a Prober that connects through `dial`. It never rejects: every error is a failed check. */
-export function createProber(dial: Dial = dialHost): Prober {
+export function createProber(dial: Dial = dialHost, kubernetesVersion = defaultKubernetesVersion): Prober {
+  const userAgent = `kube-probe/${kubernetesVersion}`
   /** Runs a check under its deadline, then closes its connections. */
   async function attempt(
     { host, port, timeoutMs }: Address & { readonly timeoutMs: number },
@@ -47,7 +48,7 @@ export function createProber(dial: Dial = dialHost): Prober {
     http(target) {
       const errorPrefix = `Get "${urlOf(target)}": `
       const timeout = `${errorPrefix}context deadline exceeded (Client.Timeout exceeded while awaiting headers)`
-      return attempt(target, { timeout, errorPrefix }, (connect) => checkHttp(connect, target))
+      return attempt(target, { timeout, errorPrefix }, (connect) => checkHttp(connect, target, userAgent))
     },
     tcp: (target) =>
       attempt(target, { timeout: `dial tcp ${target.host}:${target.port}: i/o timeout`, errorPrefix: '' }, async (connect) => {
@@ -56,17 +57,17 @@ export function createProber(dial: Dial = dialHost): Prober {
       }),
     grpc(target) {
       const timeout = `timeout: failed to connect service "${target.host}:${target.port}" within ${target.timeoutMs / 1000}s: context deadline exceeded`
-      return attempt(target, { timeout, errorPrefix: 'error: ' }, (connect) => checkGrpc(connect, target))
+      return attempt(target, { timeout, errorPrefix: 'error: ' }, (connect) => checkGrpc(connect, target, userAgent))
     },
   }
 }
 
 const urlOf = ({ scheme, host, port, path }: HttpRequest): string => `${scheme}://${host}:${port}${path}`
 
-async function checkHttp(connect: Connect, first: HttpRequest): Promise<ProbeResult> {
+async function checkHttp(connect: Connect, first: HttpRequest, userAgent: string): Promise<ProbeResult> {
   let target = first
   for (let redirects = 0; redirects < redirectsMax; redirects++) {
-    const response = await get(connect, target)
+    const response = await get(connect, target, userAgent)
     const { statusCode: status = 0, headers } = response
     if (status < 200 || status >= 400) return { ok: false, message: `HTTP probe failed with statuscode: ${status}` }
     if (status < 300) return { ok: true, message: String(await readBody(response)) }
@@ -78,7 +79,11 @@ async function checkHttp(connect: Connect, first: HttpRequest): Promise<ProbeRes
   throw new Error(`stopped after ${redirectsMax} redirects`)
 }
 
-async function get(connect: Connect, { scheme, host, port, path, headers: custom }: HttpRequest): Promise<IncomingMessage> {
+async function get(
+  connect: Connect,
+  { scheme, host, port, path, headers: custom }: HttpRequest,
+  userAgent: string,
+): Promise<IncomingMessage> {
   const { request } = await import('node:http')
   const tls = scheme === 'https' ? await import('node:tls') : undefined
   const headers: Record<string, string> = { host: `${host}:${port}`, 'user-agent': userAgent, accept: '*/*', connection: 'close' }
@@ -108,7 +113,11 @@ function healthCheckRequest(service: string): Buffer {
   return message
 }
 
-async function checkGrpc(connect: Connect, { host, port, service }: Address & { readonly service: string }): Promise<ProbeResult> {
+async function checkGrpc(
+  connect: Connect,
+  { host, port, service }: Address & { readonly service: string },
+  userAgent: string,
+): Promise<ProbeResult> {
   const http2 = await import('node:http2')
   const socket = await connect({ host, port })
   const session = http2.connect(`http://${host}:${port}`, { createConnection: () => relayedSocket(socket) }).on('error', () => {})
