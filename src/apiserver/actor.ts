@@ -4,6 +4,7 @@
  * watch cache has synced.
  */
 
+import { CauseHistory } from '../api/causes/history.js'
 import { type CompiledOpenApi, compileOpenApi } from '../api/openapi/compile.js'
 import { builtinRegistry, type ServedApis } from '../api/registry.js'
 import { messageOf } from '../base/errors.js'
@@ -43,6 +44,8 @@ export interface ApiServerPorts extends OptionalPorts {
   readonly compileOpenApi?: (apis: ServedApis) => Promise<CompiledOpenApi>
   /** Absent in the simulator. */
   readonly usage?: () => ProcessUsage
+  /** The simulator's history of causes, which outlives the server. */
+  readonly causes?: CauseHistory
 }
 
 /** The grace period for responses in flight at shutdown. */
@@ -71,7 +74,9 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     if (listening) address = { host: listening.host, port: listening.port }
 
     let identity: Identity | undefined
+    const causes = config.whyHistory === 0 ? undefined : (ports.causes ?? new CauseHistory(config.whyHistory))
     const resources = createResources({
+      causes,
       context,
       registry,
       store: withEncryption(createStoreClient(context, config.replicas), config, ports, registry),
@@ -106,6 +111,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       identity,
       compileOpenApi: async () => ports.compileOpenApi?.(config) ?? compileOpenApi(registry, '{}'),
       handler: resources.handler,
+      why: resources.why,
       lookup: resources.lookup,
       stored: resources.stored,
       usage: ports.usage,
@@ -134,20 +140,26 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const leave = (): void => {
       isLeaving = true
     }
-    return instance(pipeline, config, resources.withdraw, { terminate, inspect: () => ({ ...address }), casts: { leave } })
+    return instance(
+      pipeline,
+      config,
+      { withdraw: resources.withdraw, causes },
+      { terminate, inspect: () => ({ ...address }), casts: { leave } },
+    )
   },
 }
 
 function instance(
   pipeline: Pipeline,
   { controllers = [] }: ApiServerConfig,
-  withdraw: () => Promise<void>,
+  { withdraw, causes }: { withdraw: () => Promise<void>; causes: CauseHistory | undefined },
   more: Pick<Instance<ApiServerProtocol>, 'terminate' | 'inspect' | 'casts'>,
 ): Instance<ApiServerProtocol> {
   return {
     ...more,
     calls: {
       request: (request, received) => serveCall(pipeline, userOfSender(received.from, controllers), request, received),
+      causes: (object) => (causes ? [causes.of(object)] : []),
       withdraw: () =>
         withdraw().then(
           () => true,

@@ -34,5 +34,7 @@ export interface ApiServerConfig extends ApiServerSettings {
   readonly nodeLocalVolumes?: boolean
   /** The accounts of the built-in controllers, including those that are disabled. */
   readonly controllers?: readonly ControllerAccount[]
+  /** The size of the history of causes in MiB. 0 records none. Default: 12. */
+  readonly whyHistory?: number
   readonly addonApis?: readonly AddonApi[]
 }

@@ -3,6 +3,8 @@
  * path. An actor's address determines its Kubernetes user.
  */
 
+import type { Cause, ObjectName } from '../api/causes/explanation.js'
+import type { ObjectHistory } from '../api/causes/history.js'
 import type { PodSecurityConfiguration } from '../api/pod-security/policy.js'
 import type { Versioned } from '../base/kubernetes-version.js'
 import type { NamedCertificate } from '../http/listener.js'
@@ -22,6 +24,8 @@ export interface ApiRequest {
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Uint8Array
+  /** Why an actor writes. HTTPS has no equivalent. */
+  readonly cause?: Cause
 }
 
 export interface ApiResponse {
@@ -44,6 +48,8 @@ export interface ApiServerProtocol extends Protocol {
     request: { params: ApiRequest; result: ApiResponse }
     /** Removes the server from the endpoints of default/kubernetes before its host stops. Returns false if the store write failed. */
     withdraw: { params: Record<never, never>; result: boolean }
+    /** The writes to an object that this server has recorded, for another server's `troupe why`. Empty if it records none. */
+    causes: { params: ObjectName; result: readonly ObjectHistory[] }
   }
   casts: {
     /** Announces a shutdown: /readyz fails from now on, and all other requests are still served. */

@@ -3,6 +3,7 @@
  * is thrown as an ApiError. If there is no response, the Transport's CodedError is thrown.
  */
 
+import type { Cause } from '../api/causes/explanation.js'
 import { exactJson, parseExact } from '../api/codec/exact-json.js'
 import { omitManagedFieldsHeader } from '../api/meta/headers.js'
 import { ApiError, type Status } from '../api/meta/status.js'
@@ -12,6 +13,9 @@ import { type ApiObject, pathOf, type ResourceType } from './resources.js'
 import { apiErrorOf } from './status-error.js'
 import type { ApiRequest, ApiResponse, Transport } from './transport.js'
 import { decodeWatch, type WatchEvent } from './watch-stream.js'
+
+/** The key under which causes.ts adds a write's cause to its options. */
+export const causeOption = Symbol('cause')
 
 export interface CallOptions {
   readonly signal?: AbortSignal
@@ -262,8 +266,10 @@ function createRequester({ transport, clock, userAgent }: ClientConfig): Request
   const headers = { accept: 'application/json', 'user-agent': userAgent }
 
   async function send(request: ApiRequest, options: CallOptions = {}): Promise<ApiResponse> {
+    const { cause: _given, ...sent } = { ...request, headers: { ...headers, ...request.headers } }
+    const cause = (options as { [causeOption]?: Cause })[causeOption]
     for (let retries = 0; ; retries++) {
-      const response = await transport.request({ ...request, headers: { ...headers, ...request.headers } }, callOptions(options))
+      const response = await transport.request(cause ? { ...sent, cause } : sent, callOptions(options))
       const wait = retryAfterMs(response)
       if (wait === undefined || retries === retriesMax) return response
       await sleep(clock, wait, options.signal)

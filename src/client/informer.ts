@@ -5,6 +5,7 @@
  * It also reports its progress, so that a controller can wait until it has observed its own writes (consistency.ts).
  */
 import type { Context } from '../kernel/context.js'
+import { type Delivery, deliver, noteRead } from './causes.js'
 import type { Client, ListOptions } from './client.js'
 import { createIndexer, type IndexFunction, type Lister } from './indexer.js'
 import { createReflector } from './reflector.js'
@@ -64,20 +65,26 @@ export function createInformer<T extends ApiObject>(
   let listsAsked = 0
   let listSeen = 0
 
-  function put(object: T): void {
+  function put(object: T, list?: Delivery['list']): void {
     delete object.metadata.managedFields
     options.trim?.(object)
     const old = cache.get(keyOf(object))
     // The object was deleted and recreated between two observations, so report a delete and an add.
-    if (old && old.metadata.uid !== object.metadata.uid) remove(keyOf(object))
+    if (old && old.metadata.uid !== object.metadata.uid) remove(keyOf(object), undefined, list)
     cache.set(object)
-    for (const handler of handlers)
-      if (old && old.metadata.uid === object.metadata.uid) handler.update?.(old, object)
-      else handler.add?.(object)
+    const before = old?.metadata.uid === object.metadata.uid ? old : undefined
+    deliver({ resource, change: before ? 'modified' : 'added', object, old: before, list }, () => {
+      for (const handler of handlers)
+        if (before) handler.update?.(before, object)
+        else handler.add?.(object)
+    })
   }
-  function remove(key: string, last?: T): void {
+  function remove(key: string, last: T | undefined, list?: Delivery['list']): void {
     const old = cache.delete(key)
-    if (old) for (const handler of handlers) handler.delete?.(last ?? old)
+    if (!old) return
+    deliver({ resource, change: 'deleted', object: old, list, at: resourceVersion }, () => {
+      for (const handler of handlers) handler.delete?.(last ?? old)
+    })
   }
   const reflector = createReflector<T>({
     client,
@@ -93,14 +100,15 @@ export function createInformer<T extends ApiObject>(
         listsAsked++
       },
       replace(items, at) {
+        const list = listSeen === 0 ? 'start' : 'relist'
         resourceVersion = at
         listSeen = listsAsked
         const kept = new Set(items.map(keyOf))
-        for (const object of cache.list()) if (!kept.has(keyOf(object))) remove(keyOf(object))
+        for (const object of cache.list()) if (!kept.has(keyOf(object))) remove(keyOf(object), undefined, list)
         for (const object of items) {
           const known = cache.get(keyOf(object))?.metadata
           // Compare the uid too, because a restored store reuses resourceVersions.
-          if (known?.resourceVersion !== object.metadata.resourceVersion || known?.uid !== object.metadata.uid) put(object)
+          if (known?.resourceVersion !== object.metadata.resourceVersion || known?.uid !== object.metadata.uid) put(object, list)
         }
         for (const resolve of waiting.splice(0)) resolve()
       },
@@ -118,10 +126,20 @@ export function createInformer<T extends ApiObject>(
   })
   return {
     resource,
-    cache,
+    cache: {
+      ...cache,
+      get(key) {
+        const object = cache.get(key)
+        if (object) noteRead(resource, object)
+        return object
+      },
+      get size() {
+        return cache.size
+      },
+    },
     addHandler(handler) {
       handlers.push(handler)
-      for (const object of cache.list()) handler.add?.(object)
+      for (const object of cache.list()) deliver({ resource, change: 'added', object, list: 'start' }, () => handler.add?.(object))
     },
     hasSynced: () => listSeen > 0,
     synced: () => (listSeen > 0 ? Promise.resolve() : new Promise((resolve) => waiting.push(resolve))),

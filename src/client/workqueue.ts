@@ -1,10 +1,11 @@
 /**
  * A queue of keys for level-triggered controllers, like client-go's util/workqueue. A key is queued at most once, and is processed by at
  * most one worker at a time. A key that is added during processing is queued again when its worker is done. With one entry per key, the
- * number of objects bounds the queue.
+ * number of objects bounds the queue. Each key keeps the trigger that queued it, for `troupe why` (causes.ts).
  */
 import { assert } from '../base/assert.js'
 import type { Clock, Timer } from '../base/clock.js'
+import { currentTrigger, type RankedTrigger, stronger } from './causes.js'
 
 export interface WorkQueueOptions {
   /** A key's first retry delay, which doubles with each failure. Default: 5 ms, as upstream. */
@@ -17,8 +18,13 @@ export interface WorkQueueOptions {
 }
 
 export interface WorkQueue {
-  add(key: string): void
+  /** The default trigger is the informer event that is being handled. */
+  add(key: string, trigger?: RankedTrigger): void
   addAfter(key: string, delayMs: number): void
+  /** Requeues a key that its worker could not process yet, with the same trigger. */
+  postpone(key: string, delayMs: number): void
+  /** What queued a key that is with a worker. */
+  triggerOf(key: string): RankedTrigger | undefined
   /** Requeues a failed key after its own backoff or the token bucket's delay, whichever is longer. */
   addRateLimited(key: string): void
   /** Resets the key's backoff. */
@@ -39,17 +45,30 @@ const wallCheckMs = 30_000
 export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): WorkQueue {
   const { itemDelayMsMin = 5, itemDelayMsMax = 1_000_000, overallPerSecond = 10, overallBurst = 100 } = options
   const waiting = new Set<string>()
-  const processing = new Set<string>()
+  const processing = new Map<string, RankedTrigger | undefined>()
+  /** The triggers of each key's next reconcile. */
+  const triggers = new Map<string, RankedTrigger>()
   const dirty = new Set<string>()
   const failures = new Map<string, number>()
-  const delayed = new Map<string, { at: number; timer: Timer }>()
+  const delayed = new Map<string, { at: number; timer: Timer; origin: RankedTrigger | undefined }>()
   const takers: ((key: string | undefined) => void)[] = []
   let isShutDown = false
   let tokens = overallBurst
   let refilledAt = clock.monotonic()
 
-  function add(key: string): void {
-    if (isShutDown || waiting.has(key)) return
+  function remember(key: string, trigger: RankedTrigger | undefined): void {
+    const kept = stronger(triggers.get(key), trigger)
+    if (kept) triggers.set(key, kept)
+  }
+  function take(key: string): string {
+    processing.set(key, triggers.get(key))
+    triggers.delete(key)
+    return key
+  }
+  function add(key: string, trigger = currentTrigger(key)): void {
+    if (isShutDown) return
+    remember(key, trigger)
+    if (waiting.has(key)) return
     if (processing.has(key)) {
       dirty.add(key)
       return
@@ -59,14 +78,15 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
       waiting.add(key)
       return
     }
-    processing.add(key)
-    taker(key)
+    taker(take(key))
   }
-  function addAfter(key: string, delayMs: number): void {
+  function addAfter(key: string, delayMs: number, cause = currentTrigger(key) ?? processing.get(key)): void {
     if (isShutDown) return
-    if (delayMs <= 0) return add(key)
+    if (delayMs <= 0) return add(key, cause)
     const at = clock.monotonic() + delayMs
     const known = delayed.get(key)
+    const origin = stronger(known?.origin, cause)
+    if (known) known.origin = origin
     if (known && known.at <= at) return
     known?.timer.cancel()
     const wallAt = clock.now() + delayMs
@@ -74,10 +94,11 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
       const timer = clock.after(Math.min(ms, wallCheckMs), () => {
         const left = ms > wallCheckMs ? Math.min(at - clock.monotonic(), wallAt - clock.now()) : 0
         if (left > 0) return wait(left)
+        const source = delayed.get(key)?.origin?.trigger.source
         delayed.delete(key)
-        add(key)
+        add(key, { trigger: { type: 'timer', ...(source && { source }) }, rank: 0 })
       })
-      delayed.set(key, { at, timer })
+      delayed.set(key, { at, timer, origin: delayed.get(key)?.origin ?? origin })
     }
     wait(delayMs)
   }
@@ -91,10 +112,17 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
   }
   return {
     add,
-    addAfter,
+    addAfter: (key, delayMs) => addAfter(key, delayMs),
+    postpone(key, delayMs) {
+      remember(key, processing.get(key))
+      addAfter(key, delayMs)
+    },
+    triggerOf: (key) => processing.get(key),
     addRateLimited(key) {
       const before = failures.get(key) ?? 0
       failures.set(key, before + 1)
+      const failed = processing.get(key)
+      if (failed) remember(key, { ...failed, trigger: { ...failed.trigger, type: 'retry' } })
       addAfter(key, Math.max(Math.min(itemDelayMsMax, itemDelayMsMin * 2 ** before), takeToken()))
     },
     forget: (key) => void failures.delete(key),
@@ -103,8 +131,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
       if (isShutDown) return Promise.resolve(undefined)
       for (const key of waiting) {
         waiting.delete(key)
-        processing.add(key)
-        return Promise.resolve(key)
+        return Promise.resolve(take(key))
       }
       return new Promise((resolve) => takers.push(resolve))
     },
@@ -119,6 +146,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
       isShutDown = true
       waiting.clear()
       dirty.clear()
+      triggers.clear()
       for (const { timer } of delayed.values()) timer.cancel()
       delayed.clear()
       for (const taker of takers.splice(0)) taker(undefined)

@@ -4,10 +4,14 @@
  *
  * Afterwards the pod is either bound and in the cache, or forgotten and requeued unless it was deleted.
  */
+
 import { InvariantError } from '../base/assert.js'
 import type { Clock } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
+import { versionOf } from '../client/causes.js'
+import { pods } from '../client/resources.js'
 import type { Cache } from './cache.js'
+import { bindCause } from './framework/cause.js'
 import type { CycleState } from './framework/cycle-state.js'
 import type { Framework } from './framework/runtime.js'
 import { failed, isRejected, type Status, success } from './framework/status.js'
@@ -59,6 +63,7 @@ export async function bind(options: BindingOptions, placement: Placement): Promi
   const permitted = await framework.permitted(pod.uid)
   if (permitted.code !== 'Success') return rollBack(options, placement, permitted)
   options.queue.done(entry)
+  state.write(bindCause, { ...state.read(bindCause), trigger: entry.trigger, read: versionOf(pods, pod.pod) })
   const status = await attempt(options, async () => {
     const prepared = await framework.preBind(state, pod, node)
     return prepared.code === 'Success' ? await framework.bind(state, pod, node) : prepared

@@ -5,6 +5,7 @@
 
 import type { Random } from '../base/random.js'
 import { type CandidateReview, candidateReview } from './framework/candidates.js'
+import { bindCause } from './framework/cause.js'
 import { CycleState } from './framework/cycle-state.js'
 import { Diagnosis } from './framework/fit-error.js'
 import type { NodeInfo } from './framework/node-info.js'
@@ -111,13 +112,17 @@ export function createCycle({ random, percentageOfNodesToScore, profilePercentag
       const [first] = feasible
       const evidence: Evidence = { framework, state, diagnosis, feasible }
       if (!first) return fitFailure(evidence, withoutPostFilter ? { status: success } : framework.postFilter(state, pod, diagnosis))
+      state.write(bindCause, { reason: first.name === pod.pod.status?.nominatedNodeName ? 'its nominated node' : 'the only node that fit' })
       if (feasible.length === 1) return { type: 'node', node: first.name, state, evidence }
       const scoring = framework.score(state, pod, feasible)
       if (scoring.status.code !== 'Success') return { type: 'failed', message: messageOfStatus(scoring.status) }
       evidence.scoring = extraScores?.size ? withExtraScores(scoring, feasible, extraScores) : scoring
       const { totals } = evidence.scoring
       const most = Math.max(...totals)
-      return { type: 'node', node: random.pick(feasible.filter((_node, i) => totals[i] === most)).name, state, evidence }
+      const best = feasible.filter((_node, i) => totals[i] === most)
+      const tie = best.length > 1 ? `, tied with ${best.length - 1}` : ''
+      state.write(bindCause, { reason: `highest score of ${feasible.length} nodes${tie}` })
+      return { type: 'node', node: random.pick(best).name, state, evidence }
     },
   }
 }

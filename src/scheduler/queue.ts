@@ -12,10 +12,12 @@
  * backoff. After five minutes an unschedulable pod is retried without an event.
  */
 
+import type { Trigger } from '../api/causes/explanation.js'
 import type { Pod } from '../api/types/core-v1.js'
 import { assert } from '../base/assert.js'
 import type { Clock, Timer } from '../base/clock.js'
 import { Heap } from '../base/heap.js'
+import { currentTrigger } from '../client/causes.js'
 import { type ClusterEvent, podChanges } from './framework/events.js'
 import type { Queued } from './framework/plugin.js'
 import type { PodInfo } from './framework/pod-info.js'
@@ -32,6 +34,8 @@ export interface QueuedPod extends Queued {
   ordinal: number
   state: 'active' | 'backoff' | 'unschedulable' | 'in-flight' | 'gone'
   attempts: number
+  /** The informer event that last made the pod ready for an attempt, if it was one. */
+  trigger?: Trigger | undefined
   /** The consecutive rejections and errors, which determine the backoff. */
   rejections: number
   failures: number
@@ -282,6 +286,7 @@ class PriorityQueue implements SchedulingQueue {
   #enter(entry: QueuedPod, state: 'active' | 'backoff'): void {
     const status = this.#options.framework(entry.pod).preEnqueue(entry.pod)
     if (status.code === 'Success') {
+      entry.trigger = currentTrigger(entry.pod.key)?.trigger
       entry.gate = undefined
       entry.gateMessage = undefined
       return this.#put(entry, state)

@@ -2,8 +2,10 @@
  * Writes the PodScheduled condition and nominatedNodeName of unscheduled pods, in the background so that cycles never wait. Pending updates
  * for a pod are merged, and one that changes nothing is skipped.
  */
+
 import type { PodCondition } from '../api/types/core-v1.js'
 import { messageOf } from '../base/errors.js'
+import { versionOf, withCause } from '../client/causes.js'
 import type { Client } from '../client/client.js'
 import { pods } from '../client/resources.js'
 import { isConflict, isNotFound } from '../client/status-error.js'
@@ -47,7 +49,7 @@ export function createStatusWriter({ context, client, pod: newest }: StatusWrite
     if (!status) return
     try {
       const { name, namespace, uid } = pod
-      await client.patch(
+      await withCause(client, { read: versionOf(pods, pod.pod) }).patch(
         pods,
         name,
         'strategic',

@@ -3,6 +3,7 @@
  * a real machine, such as a disk or a node's containers, is kept here.
  */
 
+import { CauseHistory } from '../api/causes/history.js'
 import { CodedError } from '../base/errors.js'
 import type { Random } from '../base/random.js'
 import { activatorActor } from '../controllers/framework/activation/actor.js'
@@ -27,6 +28,8 @@ export interface SimulatedPorts {
   disk(name: string): SimDisk
   /** Exposes the Raft state of the store replicas. */
   readonly raft: RaftInspector
+  /** The API servers' history of causes. Unlike on threads, it survives their restarts. */
+  readonly causes: CauseHistory
 }
 
 export function createSimulatedPorts(timeline: Timeline, components: Components): SimulatedPorts {
@@ -45,6 +48,7 @@ export function createSimulatedPorts(timeline: Timeline, components: Components)
     return found
   }
   const raft = createRaftInspector()
+  const causes = new CauseHistory()
   const controllerCrypto = createSimControllerCrypto(timeline.random.fork('controller-crypto'))
   /** Counts API server starts. Each start gets its own random stream, so that nonces do not repeat. */
   let servers = 0
@@ -59,6 +63,7 @@ export function createSimulatedPorts(timeline: Timeline, components: Components)
       ports: {
         createCrypto: async (keys: Parameters<typeof createSimCrypto>[0]) => createSimCrypto(keys),
         compression: noCompression,
+        causes,
         ciphers: createSimCiphers(timeline.random.fork(`ciphers/${++servers}`)),
       },
     }),
@@ -82,6 +87,7 @@ export function createSimulatedPorts(timeline: Timeline, components: Components)
   return {
     disk,
     raft,
+    causes,
     bind(spec) {
       const binding = bindings[spec.entry]
       if (!binding) throw new CodedError('InvalidChildSpec', `Cannot start "${spec.entry}": unknown entry point`)

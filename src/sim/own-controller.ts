@@ -7,6 +7,7 @@
  */
 import { messageOf } from '../base/errors.js'
 import { programmingErrorOf } from '../base/programming-error.js'
+import { startReconcile } from '../client/causes.js'
 import { type Client, createClient } from '../client/client.js'
 import { createInformer, type Informer } from '../client/informer.js'
 import { type ApiObject, keyOf, type ResourceType, splitKey } from '../client/resources.js'
@@ -115,7 +116,7 @@ function run(context: Context, { watches, owns = [], reads = [], reconcile }: Ow
       progress.reconciles++
       progress.unfinished[key] ??= 'has not returned'
       try {
-        const result = await enter(() => reconcile(client, request, cache))
+        const result = await enter(() => startReconcile(client, queue.triggerOf(key)?.trigger, (own) => reconcile(own, request, cache)))
         delete progress.unfinished[key]
         queue.forget(key)
         if (result?.requeueAfterMs !== undefined) queue.addAfter(key, result.requeueAfterMs)

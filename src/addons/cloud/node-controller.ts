@@ -23,7 +23,7 @@ export const nodeController = (instances: Instances, onInstancesChanged: (listen
     informer.addHandler(enqueueSelf(kit.queue))
     onInstancesChanged(enqueueAll)
     const otherManager = watchOtherManager(kit, enqueueAll)
-    return async (name) => {
+    return async (name, kit) => {
       const instance = await instances.get(name)
       const node = informer.cache.get(name)
       if (!node || otherManager()) return undefined

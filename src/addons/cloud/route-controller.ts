@@ -33,7 +33,7 @@ export const routeController = ({ instances, routes }: CloudProvider): Controlle
         return false
       }
     }
-    return async () => {
+    return async (_key, kit) => {
       if (otherManager()) return undefined
       const existing = new Set<string>()
       for (const route of await routes.list())

@@ -22,14 +22,20 @@ export const serviceController = (balancers: LoadBalancers): Controller => ({
     }
     const otherManager = watchOtherManager(kit, enqueueAll)
     const metalLb = watchMetalLb(kit, enqueueAll)
-    async function publish(service: Service, balancer: LoadBalancer | undefined, reason: string, message: string): Promise<undefined> {
+    async function publish(
+      kit: ControllerKit,
+      service: Service,
+      balancer: LoadBalancer | undefined,
+      reason: string,
+      message: string,
+    ): Promise<undefined> {
       const written = await setLoadBalancer(kit.client, service, balancer)
       if (!written) return
       kit.writes.wrote(keyOf(service), informer, written)
       kit.events.event(service, 'Normal', reason, message)
     }
     let hasAdopted = false
-    return async (key) => {
+    return async (key, kit) => {
       if (!hasAdopted) for (const service of informer.cache.list()) balancers.adopt(service)
       hasAdopted = true
       const service = informer.cache.get(key)
@@ -39,6 +45,7 @@ export const serviceController = (balancers: LoadBalancers): Controller => ({
         // An address is withdrawn only once, since the replacement may assign a loopback address too.
         if (balancers.has(key) || hostPortsOf(service).size > 0)
           await publish(
+            kit,
             service,
             undefined,
             'DeletedLoadBalancer',
@@ -49,7 +56,7 @@ export const serviceController = (balancers: LoadBalancers): Controller => ({
       const balancer = await ensure(kit, balancers, service)
       if (!balancer) return { requeueAfterMs: retryMs }
       const addresses = new Set(service.spec.ports?.map(({ port }) => `${balancer.ip}:${balancer.hostPorts.get(port) ?? port}`))
-      return publish(service, balancer, 'EnsuredLoadBalancer', `Ensured load balancer at ${[...addresses].join(', ')}`)
+      return publish(kit, service, balancer, 'EnsuredLoadBalancer', `Ensured load balancer at ${[...addresses].join(', ')}`)
     }
   },
 })

@@ -17,7 +17,7 @@ export const volumeAttacher = (disks: Disks): Controller => ({
   start(kit) {
     const informer = kit.watch(volumeAttachments)
     informer.addHandler(enqueueSelf(kit.queue))
-    return async (key) => {
+    return async (key, kit) => {
       const attachment = informer.cache.get(key)
       if (attachment?.spec.attacher !== disks.driver) return undefined
       const { annotations, finalizers = [], deletionTimestamp } = attachment.metadata

@@ -26,7 +26,7 @@ export const volumeProvisioner = (disks: Disks): Controller => ({
     claims.addHandler(enqueueSelf(kit.queue))
     volumes.addHandler(enqueueSelf(kit.queue))
     enqueueKeys(kit, attachments, ({ spec }) => [spec.source.persistentVolumeName ?? ''])
-    return async (key) => {
+    return async (key, kit) => {
       const volume = volumes.cache.get(key)
       if (volume?.spec?.csi?.driver === disks.driver && attachments.cache.byIndex('source', key).length === 0)
         await reclaim(kit, disks, volume)

@@ -31,7 +31,7 @@ export const ingressActor: Behaviour<ControllerProtocol, IngressConfig, IngressP
       name: 'ingress-controller',
       start(kit) {
         const reconciler = new IngressReconciler(kit, config, (router) => ports.server(config, router, network), network)
-        return (key) => reconciler.reconcile(key)
+        return (key, { client }) => reconciler.reconcile(key, client)
       },
     }
     let inspect: (() => unknown) | undefined

@@ -3,6 +3,7 @@ import type { Secret } from '../../api/types/core-v1.js'
 import type { Ingress, IngressClass } from '../../api/types/networking-v1.js'
 import { textOfBase64 } from '../../base/bytes.js'
 import { messageOf } from '../../base/errors.js'
+import type { Client } from '../../client/client.js'
 import type { Informer } from '../../client/informer.js'
 import { ingressClasses, ingresses, keyOf, secrets } from '../../client/resources.js'
 import type { ControllerKit, ReconcileResult } from '../../controllers/framework/controller.js'
@@ -98,9 +99,9 @@ export class IngressReconciler {
     })
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | undefined> {
+  async reconcile(key: string, client: Client): Promise<ReconcileResult | undefined> {
     if (key === keys.routes) return this.#syncRoutes()
-    await (key === keys.defaultClass ? this.#syncDefaultClass() : this.#syncIngress(key))
+    await (key === keys.defaultClass ? this.#syncDefaultClass(client) : this.#syncIngress(key, client))
     return undefined
   }
 
@@ -164,7 +165,7 @@ export class IngressReconciler {
     )
   }
 
-  async #syncIngress(key: string): Promise<void> {
+  async #syncIngress(key: string, client: Client): Promise<void> {
     const ingress = this.#ingresses.cache.get(key)
     if (!ingress || !this.#compiled.has(ingress)) return
     const served = isServed(ingress, this.#classes.cache.list())
@@ -172,7 +173,7 @@ export class IngressReconciler {
     this.#announce(ingress, [...this.#classNotices(ingress), ...(this.#table.problems.get(key) ?? []), ...this.#listenerNotices(listeners)])
     if (served) this.#addressed.add(key)
     if (!this.#addressed.has(key)) return
-    const written = await reportPorts(this.#kit.client, ingress, listeners, this.#network !== undefined)
+    const written = await reportPorts(client, ingress, listeners, this.#network !== undefined)
     if (written) this.#kit.writes.wrote(key, this.#ingresses, written)
     if (!served) this.#addressed.delete(key)
   }
@@ -202,13 +203,13 @@ export class IngressReconciler {
   }
 
   /** The add-on's class stops being the default for as long as the user has another default. */
-  async #syncDefaultClass(): Promise<void> {
+  async #syncDefaultClass(client: Client): Promise<void> {
     const own = this.#classes.cache.get(className)
     if (own?.spec?.controller !== controllerName) return
     const other = this.#classes.cache.list().find((one) => one !== own && isDefault(one))
     if (other ? !isDefault(own) : !own.metadata.annotations?.[replacedAnnotation]) return
     const annotations = { [defaultAnnotation]: String(!other), [replacedAnnotation]: other?.metadata.name ?? null }
-    await this.#kit.client.patch(ingressClasses, className, 'merge', {
+    await client.patch(ingressClasses, className, 'merge', {
       metadata: { resourceVersion: own.metadata.resourceVersion, annotations },
     })
   }

@@ -35,6 +35,8 @@ export interface Cause {
   readonly trigger?: Trigger | undefined
   /** The version of the reconciled object that the actor read. */
   readonly read?: ObjectVersion | undefined
+  /** Another object's version on which the decision rested. The chain follows it instead of the trigger. */
+  readonly basis?: ObjectVersion | undefined
   /** The decision in a few words, such as '0 of 1 replicas existed'. It must not quote the contents of objects. */
   readonly reason?: string | undefined
 }

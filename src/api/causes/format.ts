@@ -29,7 +29,10 @@ export function explanationLines({ steps, cut, field }: Explanation, { all = fal
     if (isFolded && i === shown.first) lines.push({ who: '', what: `${omitted} more steps` })
     if (isFolded) continue
     if (step.afterRestart)
-      lines.push({ who: '', what: `${step.actor} restarted and found its work in a list: the events that it missed are not in this chain` })
+      lines.push({
+        who: '',
+        what: `${step.actor} had restarted and found its work in a list: what happened while it was down is not in this chain`,
+      })
     const previous = lines.at(-1)?.step
     const what = describe(step, previous && isSame(previous.object, step.object), i === steps.length - 1 ? field : undefined)
     lines.push({ who: step.outside ? `${step.actor} (${step.user})` : step.actor, what, step })
@@ -46,11 +49,11 @@ function describe(step: CauseStep, isRepeated: boolean | undefined, field: strin
   return `${verb} ${name}${node ? ` to ${node}` : ''}${details ? `: ${details}` : ''}${remarks ? ` [${remarks}]` : ''}`
 }
 
-function remarksOn({ link, trigger }: CauseStep): string[] {
+function remarksOn({ link, trigger, object }: CauseStep): string[] {
   if (link === 'inferred') return ['inferred']
   if (trigger?.type === 'timer' || trigger?.type === 'retry') return [trigger.type]
   const source = link === 'later' ? trigger?.source : undefined
-  return source ? [`after ${source.kind} ${source.name} was ${source.change}`] : []
+  return source && !isSame(source, object) ? [`after ${source.kind} ${source.name} was ${source.change}`] : []
 }
 
 /** Lists the field in question first, and then the changes that have a value. */

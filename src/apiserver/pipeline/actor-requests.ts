@@ -8,7 +8,7 @@ import type { Received } from '../../kernel/behaviour.js'
 import type { Stream } from '../../kernel/stream.js'
 import type { ApiFrame, ApiRequest, ApiResponse } from '../protocol.js'
 import type { Pipeline } from './pipeline.js'
-import type { User } from './request.js'
+import type { Sender, User } from './request.js'
 
 /** Leaves room in the message for the headers. */
 const bodyBytesMax = limits.messageBytesMax - 2 * 1024 * 1024
@@ -81,9 +81,10 @@ async function sendBytes(stream: Stream<unknown, ApiFrame>, bytes: Uint8Array): 
 }
 
 function toHttpRequest(
-  { method, path, headers = {}, body = noBytes }: ApiRequest,
+  { method, path, headers = {}, body = noBytes, cause }: ApiRequest,
   { from, signal }: Pick<Received, 'from' | 'signal'>,
 ): HttpRequest {
+  const sender: Sender = cause ? { ...from, cause } : from
   const abort = new AbortController()
   if (signal.aborted) abort.abort()
   else signal.addEventListener('abort', () => abort.abort(), { once: true })
@@ -97,7 +98,7 @@ function toHttpRequest(
       yield body
     },
     remote: from.name,
-    actor: from,
+    actor: sender,
     local: 'cast',
     signal: abort.signal,
     abort: () => abort.abort(),

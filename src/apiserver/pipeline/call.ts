@@ -4,7 +4,7 @@ import { type LeaseTerm, leaseTermHeader, parseLeaseTerm } from '../../api/meta/
 import type { Timer } from '../../base/clock.js'
 import type { HttpRequest } from '../../http/listener.js'
 import { cacheLimits } from '../watch-cache/limits.js'
-import type { Annotate, ApiCall, PathTarget, ResourceTarget, User, Waits } from './request.js'
+import type { Annotate, ApiCall, PathTarget, ResourceTarget, Sender, User, Waits } from './request.js'
 
 export class Call implements ApiCall {
   readonly target: ResourceTarget | PathTarget
@@ -43,6 +43,10 @@ export class Call implements ApiCall {
   get fence(): LeaseTerm | undefined {
     const token = this.#incoming.actor && this.headers[leaseTermHeader]
     return token ? parseLeaseTerm(token) : undefined
+  }
+
+  get sender(): Sender | undefined {
+    return this.#incoming.actor as Sender | undefined
   }
 
   get signal(): AbortSignal {

@@ -3,6 +3,7 @@
  * handler. actor.ts passes the real resource handler, and tests pass an in-memory one.
  */
 
+import { whyPath } from '../../api/causes/explanation.js'
 import { removedIn } from '../../api/kinds/deprecations.js'
 import type { Registry } from '../../api/registry.js'
 import { effectiveFlags } from '../../flags/effective-flags.js'
@@ -72,6 +73,8 @@ export interface HandlerChainOptions extends AddonApisOptions, Pick<KubeletsOpti
   readonly identity: Identity
   readonly compileOpenApi: CompileOpenApi
   readonly handler: Handler
+  /** Serves `troupe why`. */
+  readonly why?: Handler
   readonly lookup: Lookup
   readonly admission: AdmissionChain
   readonly extensions: ExtensionServers
@@ -171,7 +174,7 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
     authenticator: identity.authenticator,
     authorizer: identity.authorizer,
     metrics,
-    paths,
+    paths: (call) => ((call.path === whyPath && options.why) || paths)(call),
     resources: options.handler,
     reviews: createReviews({ clock: context.clock, registry, ...identity, admission }),
     streams: createStreams({ kubelets: createKubelets(options), lookup, admission, forwarding: options.forwarding }),

@@ -3,11 +3,13 @@
  * HandlerResult, which ../response/ encodes in the negotiated format.
  */
 
+import type { Cause } from '../../api/causes/explanation.js'
 import type { Kind, Strategy, Subresource } from '../../api/kind.js'
 import type { LeaseTerm } from '../../api/meta/lease-term.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Status } from '../../api/meta/status.js'
 import type { Feed } from '../../base/feed.js'
+import type { Address } from '../../kernel/address.js'
 
 /** The requesting user (authentication.k8s.io/v1 UserInfo). */
 export interface User {
@@ -52,6 +54,11 @@ export interface Waits {
   validating: number
 }
 
+/** The actor that sent a request as a message, and the cause that it named. */
+export interface Sender extends Address {
+  readonly cause?: Cause
+}
+
 export interface ApiCall {
   readonly target: ResourceTarget | PathTarget
   readonly method: string
@@ -74,6 +81,8 @@ export interface ApiCall {
   readonly pageBytesMax?: number | undefined
   /** A fencing token. Writes succeed only while this leader election term lasts. */
   readonly fence?: LeaseTerm | undefined
+  /** Absent for an HTTPS request. */
+  readonly sender?: Sender | undefined
 }
 
 /** An object ready to be sent to a client, including its resourceVersion. */

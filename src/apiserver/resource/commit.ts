@@ -7,12 +7,15 @@
  * transaction as additional compares and operations.
  */
 
+import type { Kind } from '../../api/kind.js'
+import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, type GroupResource, serverTimeout, timeout } from '../../api/meta/status.js'
 import { CodedError } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import type { StoreClient } from '../../store/client.js'
 import type { Compare, KeyValue, Operation, TxnResult } from '../../store/protocol.js'
+import type { ApiCall } from '../pipeline/request.js'
 import type { ResourceCache } from '../watch-cache/resource-cache.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
 import { noSpace, tooManyObjects } from './no-space.js'
@@ -25,6 +28,14 @@ export interface Companions {
 }
 export const noCompanions: Companions = { compare: [], operations: [] }
 
+/** A write as the history of causes sees it. `old` is absent for a creation, and `object` for a deletion. */
+export interface Change {
+  readonly call: ApiCall
+  readonly kind: Kind
+  readonly old?: KubeObject
+  readonly object?: KubeObject | undefined
+}
+
 export interface Write extends Companions {
   readonly resource: GroupResource
   /** The verb, for error messages. */
@@ -35,6 +46,7 @@ export interface Write extends Companions {
   readonly expected: number
   /** The new value, or undefined to delete the key. */
   readonly value: Uint8Array | undefined
+  readonly change?: Change
 }
 
 export type Committed =

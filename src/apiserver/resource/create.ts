@@ -125,6 +125,7 @@ async function createOnce(scope: RequestScope, { call, target, dryRun, make }: C
         key,
         expected: 0,
         value: encoder.encode(text),
+        change: { call, kind, object },
         compare: [...attributes.companions.compare, ...(claim?.compare ?? [])],
         operations: [...attributes.companions.operations, ...(claim?.operations ?? [])],
       },

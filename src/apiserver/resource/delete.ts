@@ -114,6 +114,7 @@ export async function deleteObject(scope: RequestScope, call: ApiCall, target: R
         key,
         expected: item.revision,
         value: text === undefined ? undefined : encoder.encode(text),
+        change: { call, kind, old: present(kind, item).object, object: step.type === 'mark' ? step.object : undefined },
         ...(claim ?? companions),
       },
       call,

@@ -5,6 +5,7 @@
  * Pod logs and the review kinds are handled in ../streaming/ and ../authz/reviews.ts.
  */
 
+import type { CauseHistory } from '../../api/causes/history.js'
 import type { VerifySignature } from '../../api/kind.js'
 import { type KubeObject, parseApiVersion } from '../../api/meta/object.js'
 import type { GroupResource } from '../../api/meta/status.js'
@@ -35,6 +36,8 @@ import {
   untilStoreResponds,
 } from '../bootstrap/bootstrap.js'
 import { ServiceEndpoints } from '../bootstrap/service-endpoints.js'
+import { withCauses } from '../causes/recorder.js'
+import { createWhyHandler } from '../causes/route.js'
 import { createConverter } from '../custom-resources/converter.js'
 import { serveDefinitions } from '../custom-resources/definitions.js'
 import { type CallWebhook, createWebhookClient } from '../egress/webhook-client.js'
@@ -82,10 +85,14 @@ export interface ResourcesOptions {
   readonly dynamicAdmission?: readonly AdmissionPlugin[]
   /** The HTTP client for webhooks. If absent, every webhook is unreachable. */
   readonly outbound?: Outbound | undefined
+  /** If absent, the causes of writes are not recorded. */
+  readonly causes?: CauseHistory | undefined
 }
 
 export interface Resources {
   readonly handler: Handler
+  /** Serves `troupe why`. */
+  readonly why: Handler
   readonly lookup: Lookup
   /** Object counts by resource. */
   stored(): Iterable<StoredKind>
@@ -122,11 +129,13 @@ export function createResources(options: ResourcesOptions): Resources {
     const system = planSystemObjects(scope, settings, serviceCidrs)
     await untilStoreResponds(scope, () => bootstrap(scope, system)).catch(ignoreNoSpace)
     if (serviceCidrs.length > 0) await untilStoreResponds(scope, () => endpoints.start())
+    options.causes?.begin(watchCache.revision)
     startControllers(scope, options, extensions, system)
     markSynced()
   }
   return {
     handler: createHandler(scope),
+    why: createWhyHandler(scope, options.causes),
     label: (ref, labels) =>
       changeObject(scope, ref, ({ metadata }) => {
         metadata.labels = { ...metadata.labels, ...labels }
@@ -169,7 +178,7 @@ function createRequestScope(options: ResourcesOptions): RequestScope {
     freeze,
     watchSecondsMin: settings.watchSecondsMin,
     tokenSecondsMax: settings.tokenSecondsMax,
-    committer: withFencing(createCommitter({ store, watchCache }), registry, watchCache, reader),
+    committer: withCauses(withFencing(createCommitter({ store, watchCache }), registry, watchCache, reader), options.causes, context),
     converter,
     allocation: allocationOf(options, watchCache, serviceCidrsOf(settings)),
     signToken: options.signToken,

@@ -171,6 +171,7 @@ async function write(scope: RequestScope, { request, object: validated, item, at
       key: item.key,
       expected: item.revision,
       value: deletes ? undefined : encoder.encode(text),
+      change: { call, kind, old, object },
       compare: [...attributes.companions.compare, ...(given?.compare ?? claimed.compare)],
       operations: given ? [...attributes.companions.operations, ...given.operations] : operations,
     },

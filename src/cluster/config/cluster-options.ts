@@ -2,6 +2,7 @@
  * The one description of the cluster's options. An entry gives the option's TypeScript type, default, validation, field in the
  * configuration file and flag of `troupe up`. Its doc comment appears in the declarations and in docs/reference/configuration.md.
  */
+import { historyMebibytesDefault } from '../../api/causes/history.js'
 import {
   anyArray,
   anyObject,
@@ -223,6 +224,13 @@ export const clusterOptions = {
     range: integer(1, 5),
     flag: '--apiservers <n>',
     help: 'Number of API servers, on consecutive ports from --port',
+  }),
+  /** MiB of memory in which each API server keeps the causes of recent writes for `why()`, at most 256. 0 records none. Default 12. */
+  whyHistory: option(count, {
+    default: historyMebibytesDefault,
+    range: integer(0, 256),
+    flag: '--why-history <MiB>',
+    help: 'Size of the history of causes for `troupe why`; 0 turns it off',
   }),
   /** Store replicas: 1, 3 or 5. Default 3, or the number that a snapshot was restored with. */
   replicas: option(count, {

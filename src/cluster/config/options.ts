@@ -29,6 +29,8 @@ export interface ClusterSettings {
   readonly advertiseAddress?: string
   readonly port: number
   readonly apiServers: number
+  /** In MiB. */
+  readonly whyHistory: number
   /** If absent, the etcd API is not served. */
   readonly etcdPort?: number
   /** Replaces the built-in store. `replicas` is then 1: a single store actor forwards requests to etcd. */
@@ -203,6 +205,7 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
     ...(advertiseAddress === undefined ? {} : { advertiseAddress }),
     port,
     apiServers,
+    whyHistory: defaulted.whyHistory,
     ...(etcdPort === undefined ? {} : { etcdPort }),
     ...(externalEtcd ? { externalEtcd } : {}),
     ...(options.tlsSans ? { tlsSans: options.tlsSans } : {}),

@@ -184,6 +184,7 @@ function apiServerConfig(
     serviceAccountKey: pki.serviceAccountKey,
     ...(environment.kubeletPki ? { kubeletPki: environment.kubeletPki } : {}),
     controllers: controllerAccounts,
+    whyHistory: settings.whyHistory,
     providesVolumes: !settings.components?.controllersOff.includes('persistentvolume-binder-controller'),
     nodeLocalVolumes: Boolean(settings.advertiseAddress),
     ...(frontProxy ? { proxyClient: { ca: frontProxy.caCertificate, certificate: frontProxy.certificate, key: frontProxy.key } } : {}),

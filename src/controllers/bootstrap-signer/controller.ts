@@ -25,7 +25,7 @@ export const bootstrapSignerController: Controller = {
     const enqueue = () => kit.queue.add(`${namespace}/${name}`)
     infos.addHandler({ add: enqueue, update: enqueue })
     tokens.addHandler({ add: enqueue, update: enqueue, delete: enqueue })
-    return async (key) => {
+    return async (key, kit) => {
       const info = infos.cache.get(key)
       const kubeconfig = info?.data?.['kubeconfig']
       if (!info || kubeconfig === undefined) return undefined

@@ -50,7 +50,7 @@ export const certificateApprovingController: Controller = {
   start(kit) {
     const requests = kit.watch(certificateSigningRequests)
     requests.addHandler(enqueueSelf(kit.queue))
-    return async (key) => {
+    return async (key, kit) => {
       const found = requests.cache.get(key)
       const signer = signers.find(({ name }) => name === found?.spec.signerName)
       if (!found || !isPending(found) || !signer) return undefined

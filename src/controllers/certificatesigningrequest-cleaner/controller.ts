@@ -23,7 +23,7 @@ export const certificateCleanerController: Controller = {
       },
     })
     requests.addHandler(enqueueSelf(kit.queue))
-    return async (key) => {
+    return async (key, kit) => {
       const request = requests.cache.get(key)
       if (!request) return undefined
       const left = cleaningTime(request) - kit.now()

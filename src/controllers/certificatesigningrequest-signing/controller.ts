@@ -34,7 +34,7 @@ export const certificateSigningController: Controller = {
     const requests = kit.watch(certificateSigningRequests)
     requests.addHandler(enqueueSelf(kit.queue))
     const authorities = new Map<string, Authority>()
-    return async (key) => {
+    return async (key, kit) => {
       const found = requests.cache.get(key)
       const pair = found && needsSigning(found) ? signingPairFor(signing, found.spec.signerName) : undefined
       if (!found || !pair) return undefined

@@ -20,7 +20,7 @@ export const clusterRoleAggregationController: Controller = {
       for (const { metadata, aggregationRule } of roles.cache.list()) if (aggregationRule) kit.queue.add(metadata.name)
     }
     roles.addHandler({ add: enqueueAll, update: enqueueAll, delete: enqueueAll })
-    return async (key) => {
+    return async (key, kit) => {
       const role = roles.cache.get(key)
       if (!role?.aggregationRule) return undefined
       const rules = aggregatedRules(role, roles.cache.list())

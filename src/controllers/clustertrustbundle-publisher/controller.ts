@@ -24,7 +24,7 @@ export const trustBundlePublisherController: Controller = {
     const enqueue = () => kit.queue.add(signerName)
     bundles.addHandler({ add: enqueue, update: enqueue, delete: enqueue })
     enqueue()
-    return async (key) => {
+    return async (key, kit) => {
       if (!trustBundle) return undefined
       const digest = (await kit.crypto()).digest(trustBundle).subarray(0, hashBytes)
       const name = `${signerName.replace('/', ':')}:${Array.from(digest, (byte) => byte.toString(16).padStart(2, '0')).join('')}`

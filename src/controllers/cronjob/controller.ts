@@ -9,6 +9,7 @@ import type { CronJob, CronJobStatus, Job } from '../../api/types/batch-v1.js'
 import type { ObjectReference } from '../../api/types/core-v1.js'
 import { isTimeZone, scheduleError } from '../../api/validation/batch/cron-schedule.js'
 import { messageOf } from '../../base/errors.js'
+import { because } from '../../client/causes.js'
 import { referenceTo } from '../../client/events.js'
 import type { Informer } from '../../client/informer.js'
 import { cronJobs as cronJobsResource, jobs as jobsResource, keyOf } from '../../client/resources.js'
@@ -55,7 +56,7 @@ export const cronJobController: Controller = {
     caches.jobs.addHandler(
       dependentHandler({ owners: caches.cronJobs, selectorOf: () => undefined, enqueue: (owner) => kit.queue.add(keyOf(owner)) }),
     )
-    return (key) => reconcile(kit, caches, key)
+    return (key, kit) => reconcile(kit, caches, key)
   },
 }
 
@@ -199,7 +200,7 @@ async function start(sync: SyncState, at: number): Promise<void> {
     }
   let created: Job
   try {
-    created = await createDependent(kit, keyOf(cronJob), caches.jobs, job)
+    created = await createDependent(because(kit, 'its scheduled time had come'), keyOf(cronJob), caches.jobs, job)
     kit.events.event(cronJob, 'Normal', 'SuccessfulCreate', `Created job ${name}`)
   } catch (error) {
     if (!isAlreadyExists(error)) {

@@ -5,6 +5,7 @@
 
 import type { ControllerRevision, DaemonSet, DaemonSetStatus } from '../../api/types/apps-v1.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
+import { because } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import {
   controllerRevisions,
@@ -87,7 +88,7 @@ export const daemonSetController: Controller = {
         }
       },
     })
-    return (key) => reconcile(kit, state, key)
+    return (key, kit) => reconcile(kit, state, key)
   },
 }
 
@@ -142,8 +143,10 @@ async function applyPlan(kit: ControllerKit, state: State, set: DaemonSet, plan:
   }
   const create = plan.create.slice(0, burst)
   const remove = plan.remove.slice(0, burst)
-  const made = await createPods(kit, state.pods, set, create.length, (ordinal) => podFor(set, create[ordinal] ?? '', hash))
-  return (await deletePods(kit, state.pods, set, remove)) ?? made
+  const made = await createPods(because(kit, 'an eligible node lacked a current pod'), state.pods, set, create.length, (ordinal) =>
+    podFor(set, create[ordinal] ?? '', hash),
+  )
+  return (await deletePods(because(kit, 'it was outdated, finished or not wanted on its node'), state.pods, set, remove)) ?? made
 }
 
 /** Doubles the backoff for a node on which pods keep failing. */

@@ -7,6 +7,7 @@ import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../api/types/apps-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
+import { because } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import {
   deployments as deploymentsResource,
@@ -65,7 +66,7 @@ export const deploymentController: Controller = {
         if (isPodTerminal(pod)) podEnded(pod)
       },
     })
-    return (key) => reconcile(kit, caches, key)
+    return (key, kit) => reconcile(kit, caches, key)
   },
 }
 
@@ -137,7 +138,7 @@ async function applyAction(
       return
     }
     case 'delete':
-      await deleteDependent(kit, key, caches.replicaSets, action.replicaSet)
+      await deleteDependent(because(kit, 'it was beyond revisionHistoryLimit'), key, caches.replicaSets, action.replicaSet)
   }
 }
 

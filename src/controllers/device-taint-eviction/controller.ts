@@ -3,6 +3,7 @@
 import { isGroup } from '../../api/devices/pod-claims.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { ResourceClaim, ResourceSlice } from '../../api/types/resource-v1.js'
+import { because } from '../../client/causes.js'
 import { keyOf, pods as podsResource, resourceClaims, resourceSlices } from '../../client/resources.js'
 import type { Controller } from '../framework/controller.js'
 import { keysOfGroup } from '../framework/pods.js'
@@ -35,7 +36,7 @@ export const deviceTaintEvictionController: Controller = {
       indexes: { pool: ({ status }) => (status?.allocation?.devices?.results ?? []).map(({ driver, pool }) => poolKey(driver, pool)) },
     })
     const slices = kit.watch(resourceSlices, { indexes: { pool: ({ spec }) => [poolKey(spec.driver, spec.pool.name)] } })
-    const evict = createTimedEviction(kit, pods, {
+    const evict = createTimedEviction(pods, {
       eventReason: 'DeviceTaintManagerEviction',
       messages: () => ({ marked: 'Marking for deletion', cancelled: 'Cancelling deletion' }),
       disruption,
@@ -73,12 +74,12 @@ export const deviceTaintEvictionController: Controller = {
       : undefined
     const observed = { ...cached, rules: () => rules?.evicting() ?? [] }
 
-    return async (key) => {
+    return async (key, kit) => {
       const ruleResult = rules?.reconcile(key)
       if (ruleResult) return ruleResult
       const pod = pods.cache.get(key)
       const eviction = pod && !pod.metadata.deletionTimestamp ? deviceEviction(pod, observed) : undefined
-      const result = await evict(key, eviction?.at)
+      const result = await evict(because(kit, 'it did not tolerate a taint of its device'), key, eviction?.at)
       if (eviction) rules?.recordEviction(eviction, !result)
       return result
     }

@@ -58,7 +58,7 @@ export const disruptionController: Controller = {
         changed(pod)
       },
     })
-    return (key) => (key.startsWith(podPrefix) ? clearStaleDisruption(kit, caches, key) : reconcile(kit, caches, key))
+    return (key, kit) => (key.startsWith(podPrefix) ? clearStaleDisruption(kit, caches, key) : reconcile(kit, caches, key))
   },
 }
 

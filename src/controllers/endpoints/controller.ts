@@ -34,7 +34,7 @@ export const endpointsController: Controller = {
     // Clean up Endpoints whose Service was deleted while the controller was down, and recreate Endpoints that a user deleted.
     endpoints.addHandler({ add: (one) => kit.queue.add(keyOf(one)), delete: (one) => kit.queue.add(keyOf(one)) })
 
-    return async (key) => {
+    return async (key, kit) => {
       const service = services.cache.get(key)
       const current = endpoints.cache.get(key)
       if (!service) {

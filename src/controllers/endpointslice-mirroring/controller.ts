@@ -31,7 +31,7 @@ export const endpointSliceMirroringController: Controller = {
     sources.addHandler(enqueueSelf(kit.queue))
     const enqueueService = (slice: EndpointSlice) => kit.queue.add(serviceOf(slice))
     slices.addHandler({ add: enqueueService, update: (_old, slice) => enqueueService(slice), delete: enqueueService })
-    return async (key) => {
+    return async (key, kit) => {
       const [source, service] = [sources.cache.get(key), services.cache.get(key)]
       const existing = slices.cache.byIndex('service', key)
       const mirrored = source && service && !service.spec?.selector && isMirrored(source)

@@ -65,7 +65,7 @@ export const endpointSliceController: Controller = {
     })
     const state: State = { services, pods, nodes, slices, hintMessages: new Map() }
     addHandlers(kit, state)
-    return (key) => reconcile(kit, state, key)
+    return (key, kit) => reconcile(kit, state, key)
   },
 }
 

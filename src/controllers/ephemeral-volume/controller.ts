@@ -25,7 +25,7 @@ export const ephemeralVolumeController: Controller = {
         for (const pod of pods.cache.byIndex('claim', keyOf(claim))) enqueue(pod)
       },
     })
-    return async (key) => {
+    return async (key, kit) => {
       const pod = pods.cache.get(key)
       if (!pod || pod.metadata.deletionTimestamp) return undefined
       for (const { name, ephemeral } of pod.spec?.volumes ?? []) {

@@ -10,6 +10,7 @@
  */
 import { InvariantError } from '../../base/assert.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { startReconcile } from '../../client/causes.js'
 import type { Client } from '../../client/client.js'
 import { createReadYourWrites, type ReadYourWrites } from '../../client/consistency.js'
 import { createEventRecorder, type EventRecorder } from '../../client/events.js'
@@ -28,8 +29,11 @@ export interface ReconcileResult {
   readonly requeueAfterMs?: number
 }
 
-/** Moves the actual state towards the desired state of the object with this key. A rejection is retried with backoff. */
-export type Reconcile = (key: string) => Promise<ReconcileResult | undefined>
+/**
+ * Moves the actual state towards the desired state of the object with this key. A rejection is retried with backoff. It must write through
+ * the kit that it is given, whose client names the cause of this reconcile.
+ */
+export type Reconcile = (key: string, kit: ControllerKit) => Promise<ReconcileResult | undefined>
 
 /** A controller's implementation. */
 export interface Controller {
@@ -98,7 +102,7 @@ export function runController(
     [0.001, 0.01, 0.1, 1, 10],
   )
   const retries = context.metrics.counter('workqueue_retries_total', 'Retries handled by the workqueue')
-  const reconcile = controller.start({
+  const kit: ControllerKit = {
     context: tracked,
     client,
     queue,
@@ -121,7 +125,8 @@ export function runController(
       context.spawn(`watch ${resource.resource}`, () => informer.run())
       return informer
     },
-  })
+  }
+  const reconcile = controller.start(kit)
   const stop = () => queue.shutDown()
   context.signal.addEventListener('abort', stop, { once: true })
 
@@ -140,11 +145,15 @@ export function runController(
   }
   async function processKey(key: string): Promise<void> {
     if (!writes.fresh(key)) {
-      queue.addAfter(key, staleRetryMs)
+      queue.postpone(key, staleRetryMs)
       return
     }
     try {
-      const result = await reconcile(key)
+      const queued = queue.triggerOf(key)
+      const add: WorkQueue['add'] = (other) => queue.add(other, queued)
+      const result = await startReconcile(client, queued?.trigger, (own) =>
+        reconcile(key, { ...kit, client: own, queue: { ...queue, add } }),
+      )
       queue.forget(key)
       if (result?.requeueAfterMs !== undefined) queue.addAfter(key, Math.max(1, result.requeueAfterMs))
     } catch (error) {

@@ -9,6 +9,7 @@ import type { ReplicaSetStatus } from '../../api/types/apps-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { LabelSelector } from '../../api/types/meta-v1.js'
 import { messageOf } from '../../base/errors.js'
+import { because } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, pods as podsResource, type ResourceType } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
@@ -59,7 +60,7 @@ export function replicaController<T extends Replicated>(kind: ReplicaKind<T>): C
       caches.pods.addHandler(
         dependentHandler({ owners: caches.replicaSets, selectorOf: kind.selectorOf, enqueue: (owner) => kit.queue.add(keyOf(owner)) }),
       )
-      return (key) => reconcile(kit, caches, key)
+      return (key, kit) => reconcile(kit, caches, key)
     },
   }
 }
@@ -84,8 +85,14 @@ async function reconcile<T extends Replicated>(kit: ControllerKit, caches: Cache
     matches: matcherOf(caches.kind.selectorOf(replicaSet)),
   })
   let failure: unknown
+  const counted = because(kit, `${pods.filter(isPodActive).length} of ${replicaSet.spec?.replicas ?? 1} replicas existed`)
   if (!replicaSet.metadata.deletionTimestamp)
-    failure = await manageReplicas(kit, caches.pods, replicaSet, planReplicas(replicaSet, pods, relatedPods(caches, replicaSet), kit.now()))
+    failure = await manageReplicas(
+      counted,
+      caches.pods,
+      replicaSet,
+      planReplicas(replicaSet, pods, relatedPods(caches, replicaSet), kit.now()),
+    )
   // Read before the status write: a pod that becomes available during the write still needs another reconcile.
   const observedAt = kit.now()
   // The status describes the pods as observed. The changes just made trigger another reconcile.

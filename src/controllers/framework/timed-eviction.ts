@@ -18,13 +18,12 @@ export interface TimedEviction {
  * passed. An undefined `at` cancels the eviction.
  */
 export function createTimedEviction(
-  kit: ControllerKit,
   pods: Informer<Pod>,
   { eventReason, messages, disruption }: TimedEviction,
-): (key: string, at: number | undefined) => Promise<{ readonly requeueAfterMs: number } | undefined> {
+): (kit: ControllerKit, key: string, at: number | undefined) => Promise<{ readonly requeueAfterMs: number } | undefined> {
   /** Keys of the pods with a pending eviction. */
   const marked = new Set<string>()
-  return async (key, at) => {
+  return async (kit, key, at) => {
     const pod = pods.cache.get(key)
     if (!pod || at === undefined) {
       if (marked.delete(key) && pod && !pod.metadata.deletionTimestamp)

@@ -7,6 +7,7 @@
 import type { OwnerReference } from '../../api/types/meta-v1.js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
+import { because } from '../../client/causes.js'
 import { type DiscoveredResource, discover } from '../../client/discovery.js'
 import { createInformer, type Informer } from '../../client/informer.js'
 import type { ApiObject } from '../../client/resources.js'
@@ -71,7 +72,7 @@ export const garbageCollectorController: Controller = {
   start(kit) {
     const state: State = { graph: createGraph(), monitors: new Map(), absent: new Set(), ready: false, triggerDiscovery: () => {} }
     kit.context.spawn('discovery', () => syncMonitors(kit, state))
-    return (key) => {
+    return (key, kit) => {
       if (!state.ready) return Promise.resolve({ requeueAfterMs: syncRetryMs })
       const [type, uid = ''] = key.split(' ')
       return type === 'orphan' ? orphanDependents(kit, state, uid) : attemptToDelete(kit, state, uid)
@@ -243,8 +244,13 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
         )
       const { name, namespace, resourceVersion } = latest.metadata
       const preconditions = { uid, ...(resourceVersion ? { resourceVersion } : {}) }
-      await kit.client
-        .delete(resource, name, { propagationPolicy: decision.propagationPolicy, preconditions, ...(namespace ? { namespace } : {}) })
+      const isWaitedFor = owners.some(([, owner]) => owner === 'waiting')
+      await because(kit, isWaitedFor ? 'its owner was waiting for its deletion' : 'its owners were gone')
+        .client.delete(resource, name, {
+          propagationPolicy: decision.propagationPolicy,
+          preconditions,
+          ...(namespace ? { namespace } : {}),
+        })
         .catch(ignoreNotFound)
       return undefined
     }
@@ -278,7 +284,7 @@ async function classifyOwner(kit: ControllerKit, state: State, owner: OwnerRefer
 /** Foreground deletion: enqueues the blocking dependents, and removes the owner's finalizer once there are none. */
 async function waitForDependents(kit: ControllerKit, resource: DiscoveredResource, node: GraphNode, live: ApiObject): Promise<undefined> {
   const blocking = blockingDependents(node)
-  if (blocking.length === 0) await removeFinalizer(kit, resource, live, foregroundFinalizer)
+  if (blocking.length === 0) await removeFinalizer(because(kit, 'no dependent blocked it'), resource, live, foregroundFinalizer)
   for (const { identity, deleting } of blocking) if (!deleting) kit.queue.add(`delete ${identity.uid}`)
   await pace(kit, blocking.length)
   return undefined

@@ -15,6 +15,7 @@ import type {
 } from '../../api/types/autoscaling-v2.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
+import { withCause } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import {
   type ApiObject,
@@ -71,7 +72,7 @@ export const horizontalPodAutoscalerController: Controller = {
       // Ignore status updates, which would make the controller reconcile before its period has passed.
       update: (old, one) => (semanticallyEqual(old.spec, one.spec) ? undefined : self.update(old, one)),
     })
-    return (key) => reconcile(kit, state, key)
+    return (key, kit) => reconcile(kit, state, key)
   },
 }
 
@@ -174,7 +175,11 @@ async function updateScale(
   let latest = target
   for (let attempt = 1; ; attempt++)
     try {
-      await client.update(scales, { ...latest, spec: { replicas } }, options)
+      await withCause(client, { reason: `the autoscaler wanted ${replicas} replicas instead of ${target.spec?.replicas ?? 0}` }).update(
+        scales,
+        { ...latest, spec: { replicas } },
+        options,
+      )
       return
     } catch (error) {
       if (!isConflict(error) || attempt === scaleAttemptsMax) throw error

@@ -7,6 +7,7 @@ import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Job, JobStatus } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
+import { because } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import { jobs as jobsResource, keyOf, pods as podsResource } from '../../client/resources.js'
 import { isNamespaceTerminating, isNotFound } from '../../client/status-error.js'
@@ -54,7 +55,7 @@ export const jobController: Controller = {
       dependentHandler({ owners: state.jobs, selectorOf: ({ spec }) => spec?.selector, enqueue: (owner) => kit.queue.add(keyOf(owner)) }),
     )
     state.pods.addHandler({ add: (pod) => enqueueOrphan(kit, state, pod), update: (_old, pod) => enqueueOrphan(kit, state, pod) })
-    return (key) => (key.startsWith(orphanPrefix) ? releaseOrphan(kit, state, key) : reconcile(kit, state, key))
+    return (key, kit) => (key.startsWith(orphanPrefix) ? releaseOrphan(kit, state, key) : reconcile(kit, state, key))
   },
 }
 
@@ -107,13 +108,16 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     finalizer: trackingFinalizer,
   })
   const plan = planJob({ job, pods, record: state.records.get(job.metadata.uid ?? ''), now: kit.now() })
-  const failure = await scale(kit, state, job, plan)
+  const failure = await scale(plan.create.length > 0 ? because(kit, progressOf(job)) : kit, state, job, plan)
   await updateStatus(kit, state, job, plan)
   await Promise.all(plan.release.map((pod) => releasePod(kit, key, state.pods, pod)))
   if (failure !== undefined) throw failure
   if (plan.create.length + plan.remove.length === 0) await pace(kit, pods.length)
   return plan.requeueAfterMs === undefined ? undefined : { requeueAfterMs: plan.requeueAfterMs }
 }
+
+const progressOf = ({ spec, status }: Job): string =>
+  `${status?.succeeded ?? 0} of ${spec?.completions ?? 1} completions were done, and ${status?.failed ?? 0} pods had failed`
 
 /** Creates and deletes the plan's pods, and returns the first error. */
 async function scale(kit: ControllerKit, { pods }: State, job: Job, { create, remove, removedPodsFail }: JobPlan): Promise<unknown> {

@@ -24,7 +24,7 @@ export const legacyTokenCleanerController: Controller = {
   start(kit) {
     kit.queue.add(sweep)
     const unusedMs = kit.settings.legacyTokenUnusedMs ?? unusedDefaultMs
-    return async () => {
+    return async (_key, kit) => {
       if ((await trackedForMs(kit)) >= unusedMs) await clean(kit, unusedMs)
       return { requeueAfterMs: dayMs }
     }

@@ -8,6 +8,7 @@ import { semanticallyEqual } from '../../api/meta/equality.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { Namespace } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
+import { because } from '../../client/causes.js'
 import { type DiscoveredResource, discover } from '../../client/discovery.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, namespaces as namespacesResource } from '../../client/resources.js'
@@ -26,7 +27,7 @@ export const namespaceController: Controller = {
   start(kit) {
     const namespaces = kit.watch(namespacesResource)
     namespaces.addHandler(enqueueSelf(kit.queue))
-    return (key) => reconcile(kit, namespaces, key)
+    return (key, kit) => reconcile(kit, namespaces, key)
   },
 }
 
@@ -38,7 +39,7 @@ async function reconcile(kit: ControllerKit, namespaces: Informer<Namespace>, ke
     return undefined
   }
   if (!namespace.metadata.deletionTimestamp || !namespace.spec?.finalizers?.includes(finalizer)) return undefined
-  const result = await deleteContent(kit, key)
+  const result = await deleteContent(because(kit, 'its namespace was being deleted'), key)
   const current = namespace.status?.conditions ?? []
   const conditions = deletionConditions(current, result, kit.now())
   let latest = namespace

@@ -41,7 +41,7 @@ export const nodeIpamController: Controller = {
         for (const { metadata, spec } of nodes.cache.list()) if (!spec?.podCIDR) kit.queue.add(metadata.name)
       },
     })
-    return async (name) => {
+    return async (name, kit) => {
       const node = nodes.cache.get(name)
       if (!node || node.spec?.podCIDR) return void pending.delete(name)
       const podCIDR = pending.get(name) ?? freeRange(clusterCidr, maskSize, [...reserved, ...pending.values(), ...taken()])

@@ -7,6 +7,7 @@
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
+import { withCause } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, leases as leasesResource, nodes as nodesResource, pods as podsResource } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
@@ -74,7 +75,7 @@ export const nodeLifecycleController: Controller = {
         recordNodeEvent(kit, node, 'RemovingNode', `Removing Node ${node.metadata.name} from Controller`)
       },
     })
-    return (key) => reconcile(kit, state, key)
+    return (key, kit) => reconcile(kit, state, key)
   },
 }
 
@@ -114,7 +115,9 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   if (unresponsive) {
     const conditions = unknownConditions(node, kit.now())
     if (conditions) {
-      node = await kit.client.updateStatus(nodesResource, { ...node, status: { ...node.status, conditions } })
+      // Silence is the cause, and no event.
+      const client = withCause(kit.client, { trigger: { type: 'timer' }, reason: 'its kubelet had stopped sending heartbeats' })
+      node = await client.updateStatus(nodesResource, { ...node, status: { ...node.status, conditions } })
       kit.writes.wrote(key, state.nodes, node)
     }
   }

@@ -22,7 +22,7 @@ export const attachDetachController: Controller = {
   start(kit) {
     const caches = new VolumeCaches(kit)
     const volumes = new Map<string, VolumeReconciler>()
-    return async (key) => {
+    return async (key, kit) => {
       const id = parseUniqueVolumeName(key)
       if (!id) return undefined
       if (caches.holders(id).size + caches.users(id).size === 0) return void volumes.delete(key)

@@ -44,12 +44,12 @@ export const persistentVolumeBinderController: Controller = {
       },
     })
     classes.addHandler({ add: enqueueWaiting, update: enqueueWaiting })
-    return async (key) => {
+    return async (key, kit) => {
       const [kind, name = ''] = key.split(' ')
       const claim = kind === 'claim' ? claims.cache.get(name) : undefined
       const volume = kind === 'volume' ? volumes.cache.get(name) : undefined
-      if (claim) await syncClaim(binder, key, claim)
-      else if (volume) await syncVolume(binder, key, volume)
+      if (claim) await syncClaim({ ...binder, kit }, key, claim)
+      else if (volume) await syncVolume({ ...binder, kit }, key, volume)
       else kit.writes.forget(key)
       return undefined
     }

@@ -17,7 +17,7 @@ export const volumeExpanderController: Controller = {
   start(kit) {
     const claims = kit.watch(persistentVolumeClaims)
     claims.addHandler(enqueueSelf(kit.queue))
-    return async (key) => {
+    return async (key, kit) => {
       const claim = claims.cache.get(key)
       if (!claim || !needsExpansion(claim)) return undefined
       const storage = claim.spec?.resources?.requests?.['storage'] ?? '0'

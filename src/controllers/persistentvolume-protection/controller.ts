@@ -12,7 +12,7 @@ export const volumeProtectionController: Controller = {
   start(kit) {
     const volumes = kit.watch(persistentVolumes)
     volumes.addHandler(enqueueSelf(kit.queue))
-    return async (key) => {
+    return async (key, kit) => {
       const volume = volumes.cache.get(key)
       if (!volume) return undefined
       if (!volume.metadata.deletionTimestamp) await addFinalizer(kit, persistentVolumes, volume, finalizer)

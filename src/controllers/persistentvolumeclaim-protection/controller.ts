@@ -23,7 +23,7 @@ export const claimProtectionController: Controller = {
     }
     claims.addHandler(enqueueSelf(kit.queue))
     pods.addHandler({ update: (_old, pod) => enqueueClaims(pod), delete: enqueueClaims })
-    return async (key) => {
+    return async (key, kit) => {
       const claim = claims.cache.get(key)
       if (!claim) return undefined
       if (!claim.metadata.deletionTimestamp) {

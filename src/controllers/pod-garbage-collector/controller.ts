@@ -5,6 +5,7 @@
 
 import { ApiError } from '../../api/meta/status.js'
 import type { Node } from '../../api/types/core-v1.js'
+import { because } from '../../client/causes.js'
 import { keyOf, nodes as nodesResource, pods as podsResource } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import type { Controller, ControllerKit } from '../framework/controller.js'
@@ -36,7 +37,7 @@ export const podGarbageCollectorController: Controller = {
     /** The nodes that pods are bound to but that do not exist, with the monotonic time at which that was first seen. */
     const missing = new Map<string, number>()
     kit.queue.add(sweep)
-    return async () => {
+    return async (_key, kit) => {
       const all = pods.cache.list()
       trackMissingNodes(missing, new Set(all.flatMap(({ spec }) => spec?.nodeName ?? [])), nodes.cache.get, kit.context.clock.monotonic())
       const lostNodes = await findLostNodes(kit, missing)
@@ -45,7 +46,12 @@ export const podGarbageCollectorController: Controller = {
         try {
           // No kubelet is left to report that the pod stopped.
           if (!isPodTerminal(pod)) await markDisruptionTarget(kit, pod, lost ? nodeGone : undefined, 'Failed')
-          await deleteDependent(kit, sweep, pods, pod, { gracePeriodSeconds: 0 })
+          const reason = lost
+            ? 'its node was gone'
+            : pod.metadata.deletionTimestamp
+              ? 'no kubelet would remove it'
+              : 'too many pods had terminated'
+          await deleteDependent(because(kit, reason), sweep, pods, pod, { gracePeriodSeconds: 0 })
         } catch (error) {
           if (!(error instanceof ApiError)) throw error
           // A webhook that protects one pod must not block the collection of the others.

@@ -14,7 +14,7 @@ export const podCertificateCleanerController: Controller = {
   start(kit) {
     const requests = kit.watch(podCertificateRequests, { select: { metadataOnly: true } })
     requests.addHandler(enqueueSelf(kit.queue))
-    return async (key) => {
+    return async (key, kit) => {
       const request = requests.cache.get(key)
       if (!request) return undefined
       const { uid, creationTimestamp } = request.metadata

@@ -16,7 +16,7 @@ export const podGroupProtectionController: Controller = {
   start(kit) {
     const groups = kit.watch(podGroups)
     groups.addHandler(enqueueSelf(kit.queue))
-    return async (key) => {
+    return async (key, kit) => {
       const group = groups.cache.get(key)
       if (!group?.metadata.deletionTimestamp || !group.metadata.finalizers?.includes(finalizer)) return undefined
       const { namespace, name } = splitKey(key)

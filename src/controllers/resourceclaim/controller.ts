@@ -75,7 +75,7 @@ export const resourceClaimController: Controller = {
     for (const users of [pods, groups]) users?.addHandler({ delete: consumerDeleted })
     claims.addHandler({ add: claimUpdated, update: (_old, claim) => claimUpdated(claim), delete: claimChanged })
     templates.addHandler({ add: templateUpdated, update: (_old, template) => templateUpdated(template) })
-    return async (key) => {
+    return async (key, kit) => {
       const colon = key.indexOf(':')
       const [type, object] = [key.slice(0, colon), key.slice(colon + 1)]
       const context = { kit, key, pods, claims, templates, groups }

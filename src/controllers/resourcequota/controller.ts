@@ -58,7 +58,7 @@ export const resourceQuotaController: Controller = {
       },
       delete: () => stopIdleMonitors(state),
     })
-    return (key) => reconcile(kit, state, key)
+    return (key, kit) => reconcile(kit, state, key)
   },
 }
 

@@ -28,7 +28,7 @@ export const rootCaCertificatePublisherController: Controller = {
     published.addHandler({ add: changed, update: (_old, one) => changed(one), delete: changed })
     let rootCa = kit.settings.rootCa
 
-    return async (key) => {
+    return async (key, kit) => {
       const namespace = namespaces.cache.get(key)
       if (!namespace || namespace.metadata.deletionTimestamp || namespace.status?.phase === 'Terminating') return undefined
       rootCa ??= await findCa(kit)

@@ -37,7 +37,7 @@ export const serviceCidrController: Controller = {
     ranges.addHandler(enqueueSelf(kit.queue))
     ranges.addHandler({ add: enqueueTerminating, delete: enqueueTerminating })
     addresses.addHandler({ add: enqueueTerminating, delete: enqueueTerminating })
-    return async (key) => {
+    return async (key, kit) => {
       const range = ranges.cache.get(key)
       if (!range) return undefined
       if (range.metadata.deletionTimestamp) return finalize(kit, range, ranges.cache.list(), addresses.cache.list())

@@ -50,7 +50,7 @@ export const serviceAccountTokenController: Controller = {
     accounts.addHandler({ add: enqueueSecrets, delete: enqueueSecrets })
     let rootCa = kit.settings.rootCa
 
-    return async (key) => {
+    return async (key, kit) => {
       const secret = secrets.cache.get(key)
       const former = deleted.get(key)
       if (former && !secret) await removeReference(kit, former)

@@ -16,7 +16,7 @@ export const serviceAccountController: Controller = {
     namespaces.addHandler(enqueueSelf(kit.queue))
     accounts.addHandler({ delete: ({ metadata }) => kit.queue.add(metadata.namespace ?? '') })
 
-    return async (key) => {
+    return async (key, kit) => {
       const namespace = namespaces.cache.get(key)
       if (
         !namespace ||

@@ -52,7 +52,7 @@ export const statefulSetController: Controller = {
           if (metadata.name.includes(`-${set.metadata.name}-`)) enqueue(set)
       },
     })
-    return (key) => reconcile(kit, caches, key)
+    return (key, kit) => reconcile(kit, caches, key)
   },
 }
 

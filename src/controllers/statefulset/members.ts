@@ -1,7 +1,9 @@
 /** Applies the plan from reconcile.ts: creates, repairs and deletes pods and their claims, and records events. */
+
 import type { ControllerRevision, StatefulSet } from '../../api/types/apps-v1.js'
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { because } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, persistentVolumeClaims, pods as podsResource } from '../../client/resources.js'
 import { isAlreadyExists } from '../../client/status-error.js'
@@ -50,7 +52,7 @@ export function applyStage(kit: ControllerKit, caches: Caches, set: StatefulSet,
 async function create(kit: ControllerKit, caches: Caches, set: StatefulSet, pod: Pod, ordinal: number): Promise<void> {
   await withEvent(kit, set, 'Create', pod, async () => {
     await createClaims(kit, caches, set, pod, ordinal)
-    const created = await createDependent(kit, keyOf(set), caches.pods, pod)
+    const created = await createDependent(because(kit, `ordinal ${ordinal} had no pod`), keyOf(set), caches.pods, pod)
     await setOwners(kit, caches, set, created, ordinal)
   })
 }
@@ -80,7 +82,7 @@ async function createClaims(kit: ControllerKit, { claims }: Caches, set: Statefu
     if (existing) continue
     const subject = `Claim ${name} Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`
     try {
-      await createDependent(kit, keyOf(set), claims, claim)
+      await createDependent(because(kit, `ordinal ${ordinal} had no claim`), keyOf(set), claims, claim)
       kit.events.event(set, 'Normal', 'SuccessfulCreate', `Create ${subject} success`)
     } catch (error) {
       failures.push(`failed to create PVC ${name}: ${messageOf(error)}`)

@@ -37,7 +37,7 @@ export const storageVersionMigratorController: Controller = {
     const migrations = kit.watch(storageVersionMigrations)
     const enqueue = (migration: Migration) => kit.queue.add(keyOf(migration))
     migrations.addHandler({ add: enqueue, update: (_old, migration) => enqueue(migration), delete: enqueue })
-    return async (key) => {
+    return async (key, kit) => {
       const all = migrations.cache
         .list()
         .filter((one) => keyOf(one) === key)

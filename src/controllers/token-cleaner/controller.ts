@@ -12,7 +12,7 @@ export const tokenCleanerController: Controller = {
   start(kit) {
     const tokens = watchBootstrapTokens(kit)
     tokens.addHandler(enqueueSelf(kit.queue))
-    return async (key) => {
+    return async (key, kit) => {
       const token = tokens.cache.get(key)
       const left = token ? tokenLeftMs(token, kit.now()) : Number.POSITIVE_INFINITY
       if (left === Number.POSITIVE_INFINITY) return undefined

@@ -1,6 +1,7 @@
 /** Deletes a finished Job once spec.ttlSecondsAfterFinished has passed (pkg/controller/ttlafterfinished). */
 
 import type { Job } from '../../api/types/batch-v1.js'
+import { because } from '../../client/causes.js'
 import { jobs as jobsResource, splitKey } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { parseTime } from '../../client/time.js'
@@ -26,7 +27,7 @@ export const ttlAfterFinishedController: Controller = {
     })
     const { add, update } = enqueueSelf<Job>(kit.queue)
     jobs.addHandler({ add, update })
-    return async (key) => {
+    return async (key, kit) => {
       const job = jobs.cache.get(key)
       const left = job && leftMs(job, kit.now())
       if (left === undefined) return undefined
@@ -39,7 +40,11 @@ export const ttlAfterFinishedController: Controller = {
         if (still === undefined) return undefined
         if (still > 0) return { requeueAfterMs: still }
         const preconditions = fresh.metadata.uid ? { uid: fresh.metadata.uid } : {}
-        await kit.client.delete(jobsResource, name, { namespace, propagationPolicy: 'Foreground', preconditions })
+        await because(kit, 'ttlSecondsAfterFinished had passed').client.delete(jobsResource, name, {
+          namespace,
+          propagationPolicy: 'Foreground',
+          preconditions,
+        })
       } catch (error) {
         if (!isNotFound(error)) throw error
       }

@@ -37,7 +37,7 @@ export const ttlController: Controller = {
     })
     let step = 0
     nodes.addHandler(enqueueSelf(kit.queue))
-    return async (name) => {
+    return async (name, kit) => {
       const node = nodes.cache.get(name)
       const after = ttlStep(nodes.cache.size, step)
       if (after !== step) {

@@ -20,7 +20,7 @@ export const policyStatusController: Controller = {
   start(kit) {
     const policies = kit.watch(validatingAdmissionPolicies)
     policies.addHandler(enqueueSelf(kit.queue))
-    return async (key) => {
+    return async (key, kit) => {
       const policy = policies.cache.get(key)
       const generation = policy?.metadata.generation ?? 0
       if (!policy || generation <= (policy.status?.observedGeneration ?? 0)) return undefined

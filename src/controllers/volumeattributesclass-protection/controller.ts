@@ -19,7 +19,7 @@ export const volumeAttributesClassProtectionController: Controller = {
   start(kit) {
     const classes = kit.watch(volumeAttributesClasses)
     classes.addHandler(enqueueSelf(kit.queue))
-    return async (name) => {
+    return async (name, kit) => {
       const found = classes.cache.get(name)
       if (!found) return undefined
       if (!found.metadata.deletionTimestamp) {

@@ -10,6 +10,7 @@ import type { Node, NodeStatus } from '../../api/types/core-v1.js'
 import type { CSINode } from '../../api/types/storage-v1.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { because } from '../../client/causes.js'
 import type { Client } from '../../client/client.js'
 import type { EventRecorder } from '../../client/events.js'
 import { csiNodes, leases, nodes } from '../../client/resources.js'
@@ -72,7 +73,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
         const { problem, images, ...seen } = await checkRuntime(parts)
         // While the runtime is down, keep its last info so that the node's capacity does not change.
         info = seen.info ?? info
-        node = await ensureNode(parts, info)
+        node = await ensureNode(because(parts, 'the kubelet registered its node'), info)
         if (isLost) context.problem?.('node', undefined)
         isLost = false
         const before = node.status
@@ -80,13 +81,19 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
         wanted.volumesInUse = parts.volumesInUse(before?.volumesInUse)
         const status = statusPatch(wanted, before, context.clock.monotonic() - reportedAt >= reportMs)
         if (status) {
-          node = await parts.client.patch(nodes, config.node, 'strategic', { status }, { subresource: 'status' })
+          node = await because(parts, 'the kubelet reported its status').client.patch(
+            nodes,
+            config.node,
+            'strategic',
+            { status },
+            { subresource: 'status' },
+          )
           recordTransitions(parts, before, wanted)
           reportedAt = context.clock.monotonic()
         }
         resolve()
         if (node.metadata.uid !== csiNodeOf) {
-          await ensureCsiNode(parts, node)
+          await ensureCsiNode(because(parts, 'the kubelet registered its node'), node)
           csiNodeOf = node.metadata.uid ?? ''
         }
         await pause(statusMs)
@@ -210,7 +217,7 @@ async function renewLease(parts: RegistrationParts, nodeUid: () => string | unde
     let pauseMs = renewMs
     try {
       const uid = nodeUid()
-      lease = uid === undefined ? undefined : await writeLease(parts, lease, uid)
+      lease = uid === undefined ? undefined : await writeLease(because(parts, 'heartbeat'), lease, uid)
       if (clock.now() - renewedAt > 2 * renewMs) resumed()
       renewedAt = clock.now()
     } catch (error) {

@@ -8,6 +8,7 @@ import { exactJson } from '../../api/codec/exact-json.js'
 import type { Pod, PodStatus } from '../../api/types/core-v1.js'
 import { sleep, type Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
+import { versionOf, withCause } from '../../client/causes.js'
 import { compareResourceVersions, pods } from '../../client/resources.js'
 import { isConflict, isNotFound, reasonOf } from '../../client/status-error.js'
 import type { KubeletParts } from './parts.js'
@@ -62,7 +63,7 @@ export function createStatusSync({ context, client }: Pick<KubeletParts, 'contex
         // Diff against the newer of the last response and the informer's copy.
         const isInformerCurrent = sentVersion === '' || compareResourceVersions(resourceVersion, sentVersion) >= 0
         const before = isInformerCurrent ? { ...sent, ...pod().status } : (sent ?? {})
-        const updated = await client.patch(
+        const updated = await withCause(client, { read: versionOf(pods, pod()), reason: statusReason(status) }).patch(
           pods,
           name,
           'strategic',
@@ -111,12 +112,26 @@ export function createStatusSync({ context, client }: Pick<KubeletParts, 'contex
       await running
       const { name, namespace = '', uid } = pod().metadata
       try {
-        await client.delete(pods, name, { namespace, gracePeriodSeconds: 0, ...(uid ? { preconditions: { uid } } : {}) })
+        await withCause(client, { read: versionOf(pods, pod()), reason: 'its containers had stopped' }).delete(pods, name, {
+          namespace,
+          gracePeriodSeconds: 0,
+          ...(uid ? { preconditions: { uid } } : {}),
+        })
       } catch (error) {
         if (!isNotFound(error) && !(isConflict(error) && (await isGone()))) throw error
       }
     },
   }
+}
+
+/** The reason for `troupe why`. It has no messages, because they can quote a container's output. */
+function statusReason({ reason, initContainerStatuses = [], containerStatuses = [] }: PodStatus): string | undefined {
+  if (reason) return reason
+  for (const { name, state } of [...initContainerStatuses, ...containerStatuses]) {
+    if (state?.terminated?.exitCode) return `container ${name} exited with code ${state.terminated.exitCode}`
+    if (state?.waiting?.reason && state.waiting.reason !== 'PodInitializing') return `container ${name} was in ${state.waiting.reason}`
+  }
+  return undefined
 }
 
 const optionalFields = ['reason', 'message', 'podIP'] as const

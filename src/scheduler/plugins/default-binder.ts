@@ -2,12 +2,15 @@
  * DefaultBinder creates the pod's Binding (plugins/defaultbinder). The API server rejects it if the pod is already bound, gated or
  * terminating. If the response is lost, the plugin reads the pod to learn the outcome.
  */
+
 import type { Binding } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
+import { withCause } from '../../client/causes.js'
 import { pods, resourceType } from '../../client/resources.js'
 import { isNotFound, reasonOf } from '../../client/status-error.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
+import { bindCause } from '../framework/cause.js'
 import type { Handle, PluginFactory } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
 import { failed, type Status, success } from '../framework/status.js'
@@ -19,7 +22,7 @@ const attemptsMax = 20
 
 export const defaultBinder: PluginFactory = (handle) => ({
   name: 'DefaultBinder',
-  async bind(_state, pod, node) {
+  async bind(state, pod, node) {
     const binding: Binding = {
       apiVersion: 'v1',
       kind: 'Binding',
@@ -27,7 +30,7 @@ export const defaultBinder: PluginFactory = (handle) => ({
       target: { kind: 'Node', name: node },
     }
     try {
-      await handle.client.create(bindings, binding, {
+      await withCause(handle.client, state.read(bindCause) ?? {}).create(bindings, binding, {
         name: pod.name,
         namespace: pod.namespace,
         subresource: 'binding',

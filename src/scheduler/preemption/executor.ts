@@ -2,7 +2,9 @@
  * Evicts preemption victims in the background (KEP-4832; framework/preemption/executor.go). The preemptor is gated until the eviction ends,
  * and is activated if no further event would requeue it.
  */
+
 import { messageOf } from '../../base/errors.js'
+import { versionOf, withCause } from '../../client/causes.js'
 import { pods } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { formatTime } from '../../client/time.js'
@@ -82,14 +84,17 @@ async function evict(handle: Handle, preemptor: Preemptor, victim: PodInfo, node
     try {
       const { name, namespace, uid } = victim
       const { signal } = handle
-      await handle.client.patch(
+      const [first] = preemptor.pods
+      const reason = `preempted on ${nodeName} by ${preemptor.type} ${preemptor.key}, of priority ${preemptor.priority}`
+      const client = withCause(handle.client, { read: first && versionOf(pods, first.pod), reason })
+      await client.patch(
         pods,
         name,
         'strategic',
         { metadata: { uid }, status: { conditions: [disruption(handle, preemptor, victim)] } },
         { namespace, subresource: 'status', signal },
       )
-      await handle.client.delete(pods, name, { namespace, preconditions: { uid }, signal })
+      await client.delete(pods, name, { namespace, preconditions: { uid }, signal })
     } catch (error) {
       if (isNotFound(error)) return
       throw error

@@ -1,0 +1,84 @@
+/** Adds every committed write to the history of causes. */
+import { changedFields } from '../../api/causes/changes.js'
+import type { CauseStep } from '../../api/causes/explanation.js'
+import type { CauseHistory, WriteRecord } from '../../api/causes/history.js'
+import { type KubeObject, parseApiVersion } from '../../api/meta/object.js'
+import type { Context } from '../../kernel/context.js'
+import type { ApiCall } from '../pipeline/request.js'
+import type { Change, Committer, Write } from '../resource/commit.js'
+
+const nameLengthMax = 256
+const reasonLengthMax = 200
+const noChanges = { changes: [] }
+
+export function withCauses(committer: Committer, history: CauseHistory | undefined, { clock }: Pick<Context, 'clock'>): Committer {
+  if (!history) return committer
+  return {
+    async commit(write, caller) {
+      const committed = await committer.commit(write, caller)
+      const { change } = write
+      if (committed.type !== 'done' || !change) return committed
+      const { kind, old, object } = change
+      const { namespace = '', name, uid = '' } = (object ?? (old as KubeObject)).metadata
+      const record: Mutable<WriteRecord> = {
+        revision: committed.revision,
+        previous: write.expected,
+        timeMs: Math.round(clock.now()),
+        uid,
+        verb: verbOf(write, change),
+        actor: '',
+        user: change.call.user.name.slice(0, nameLengthMax),
+        outside: false,
+        ...(old && object ? changedFields(old, object) : noChanges),
+      }
+      if (!write.value) record.gone = true
+      addWriter(record, change)
+      history.add({ group: kind.storedAs.group, kind: kind.kind, namespace, name }, record)
+      return committed
+    },
+  }
+}
+
+type Mutable<T> = { -readonly [K in keyof T]: T[K] }
+
+function verbOf({ action, value }: Write, { call: { target }, old }: Change): CauseStep['verb'] {
+  if (!old) return 'created'
+  const subresource = target.type === 'resource' ? target.subresource?.name : undefined
+  if (old.metadata.deletionTimestamp && !value) return 'removed'
+  if (action === 'delete' && !old.metadata.deletionTimestamp) return subresource === 'eviction' ? 'evicted' : 'deleted'
+  if (subresource === 'binding' || (target.type === 'resource' && target.kind.kind === 'Binding')) return 'bound'
+  return target.verb === 'patch' ? 'patched' : 'updated'
+}
+
+/** A cause arrives only in an actor message, so a client on the network cannot forge one. */
+function addWriter(record: Mutable<WriteRecord>, { call, old, object }: Change): void {
+  const { sender } = call
+  if (isInternal(call)) {
+    record.actor = 'apiserver'
+    record.reason = 'maintained by the API server'
+  } else if (sender && !actsForUser(sender)) {
+    const { trigger, read, basis, reason } = sender.cause ?? {}
+    record.actor = sender.name
+    record.trigger = trigger
+    record.read = read
+    record.basis = basis
+    record.reason = reason?.slice(0, reasonLengthMax)
+    if (!basis && trigger?.source?.list === 'start' && sender.incarnation > 1) record.afterRestart = true
+  } else {
+    record.actor = /^[^\s/]{1,64}/.exec(call.headers['user-agent'] ?? '')?.[0] ?? 'client'
+    record.outside = true
+    const owners = old ? undefined : object?.metadata.ownerReferences
+    const owner = owners?.find(({ controller }) => controller) ?? owners?.[0]
+    if (!owner) return
+    const [group = '', kind = '', name = '', uid = ''] = [parseApiVersion(owner.apiVersion)?.group, owner.kind, owner.name, owner.uid].map(
+      (text) => text?.slice(0, nameLengthMax),
+    )
+    record.owner = { group, kind, name, uid }
+  }
+}
+
+/** See resource/internal-call.ts. */
+const isInternal = ({ method }: ApiCall): boolean => method === ''
+
+/** The `cluster` role sends a user's own requests. In the simulator, users' controllers have that role too, under their own names. */
+const actsForUser = ({ role, name, cause }: NonNullable<ApiCall['sender']>): boolean => role === 'cluster' && (name === 'cluster' || !cause)

@@ -1,0 +1,90 @@
+/**
+ * Serves `troupe why`. The pipeline has authorized the path. The user must also be allowed to get each object in the chain. Each API
+ * server records only its own writes, so the others on this host are asked too.
+ */
+import { explain } from '../../api/causes/explain.js'
+import type { Explanation, ObjectName } from '../../api/causes/explanation.js'
+import type { CauseHistory, ObjectHistory } from '../../api/causes/history.js'
+import type { Kind } from '../../api/kind.js'
+import { ApiError, badRequest, forbidden } from '../../api/meta/status.js'
+import type { Registry } from '../../api/registry.js'
+import { CodedError } from '../../base/errors.js'
+import { retryWhenResolved } from '../authz/pending-decision.js'
+import type { ApiCall, Handler } from '../pipeline/request.js'
+import { noSuchMethod } from '../pipeline/router.js'
+import type { ApiServerProtocol } from '../protocol.js'
+import { keyOf } from '../resource/keys.js'
+import { present } from '../resource/present.js'
+import { resourceOf } from '../resource/read.js'
+import type { RequestScope } from '../resource/request-scope.js'
+
+const peerTimeoutMs = 5000
+
+export function createWhyHandler(scope: RequestScope, history: CauseHistory | undefined): Handler {
+  return async (call) => {
+    if (call.method !== 'GET') throw noSuchMethod()
+    if (!history) throw badRequest('The cluster records no causes: it was started with --why-history 0')
+    const body = new TextEncoder().encode(JSON.stringify(await answer(scope, history, call)))
+    return { type: 'bytes', code: 200, headers: { 'content-type': 'application/json' }, body }
+  }
+}
+
+async function answer(scope: RequestScope, history: CauseHistory, call: ApiCall): Promise<Explanation> {
+  const { query } = call
+  const [type, name, extra] = (query.get('object') ?? '').split('/')
+  if (!type || !name || extra !== undefined) throw badRequest('Expected TYPE/NAME, such as deployment/web')
+  await scope.reader.fresh('', call)
+  const kind = kindNamed(scope.registry, type)
+  const namespace = kind.namespaced ? query.get('namespace') || 'default' : ''
+  const object: ObjectName = { group: kind.storedAs.group, kind: kind.kind, namespace, name }
+  if (!(await mayGet(scope, call, object)))
+    throw forbidden(resourceOf(kind), name, `User "${call.user.name}" cannot get it, and so cannot ask for its causes`)
+  const item = scope.watchCache.resource(kind).get(keyOf(kind, namespace, name))
+  if (item) await scope.converter.prepare(kind, [item])
+  const walk = explain({ object, field: query.get('field') ?? undefined, stored: item ? present(kind, item).object : 'absent' })
+  const { running, self } = scope.context
+  const peers = new Set(running().flatMap(({ role, name }) => (role === 'apiserver' && name !== self.name ? [name] : [])))
+  for (let next = walk.next(); ; ) {
+    if (next.done) return next.value
+    const wanted = next.value
+    call.signal.throwIfAborted()
+    const isAllowed = await mayGet(scope, call, wanted)
+    next = walk.next(isAllowed ? [...(await askPeers(scope, peers, wanted)), history.of(wanted)] : undefined)
+  }
+}
+
+/** A peer that does not respond is removed from `peers`. Its writes are then reported as not recorded. */
+async function askPeers({ context }: RequestScope, peers: Set<string>, object: ObjectName): Promise<ObjectHistory[]> {
+  const responses = [...peers].map((name) =>
+    context
+      .actor<ApiServerProtocol>(name)
+      .call('causes', object, { timeoutMs: peerTimeoutMs })
+      .catch((error: unknown) => {
+        if (!(error instanceof CodedError)) throw error
+        peers.delete(name)
+        return []
+      }),
+  )
+  return (await Promise.all(responses)).flat()
+}
+
+/** `text` is NAME, NAME.GROUP or NAME.VERSION.GROUP, where NAME is a plural, singular, kind or short name. The core group comes first. */
+function kindNamed(registry: Registry, text: string): Kind {
+  const [name = '', ...rest] = text.toLowerCase().split('.')
+  const found = [...registry.kinds()].filter(
+    ({ plural, singular, kind, shortNames, group, version, verbs }) =>
+      verbs.includes('watch') &&
+      [plural, singular, kind.toLowerCase(), ...shortNames].includes(name) &&
+      ['', group, `${version}.${group}`].includes(rest.join('.')),
+  )
+  const kind = found.find(({ group }) => group === '') ?? found.find(({ version, storedAs }) => version === storedAs.version) ?? found[0]
+  if (!kind) throw new ApiError(404, 'NotFound', `the server stores no resource type ${JSON.stringify(text.slice(0, 100))}`)
+  return kind
+}
+
+/** A kind that is no longer served can be read only by a user who may get every resource of its group. */
+async function mayGet({ registry, authorize }: RequestScope, { user }: ApiCall, object: ObjectName): Promise<boolean> {
+  const { group, namespace, name } = object
+  const resource = [...registry.kinds()].find((one) => one.group === group && one.kind === object.kind)?.plural ?? '*'
+  return retryWhenResolved(() => authorize({ user, verb: 'get', group, resource, namespace, name }))
+}
