@@ -17,7 +17,8 @@ import type { ExecutionMode, TargetActor } from './vocabulary.js'
 /** The User-Agent of probes and the workload. A fault's request selector can use it to include or exclude them. */
 export const userAgent = 'troupe-chaos'
 
-export const clientOf = ({ transport, clock }: FaultTarget): Client => createClient({ transport, clock, userAgent })
+export const clientOf = ({ transport, clock }: Pick<FaultTarget, 'transport' | 'clock'>): Client =>
+  createClient({ transport, clock, userAgent })
 
 /** A lifecycle event of an actor. */
 export interface ActorEvent {

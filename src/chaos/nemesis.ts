@@ -117,10 +117,12 @@ class Run {
     const earlierCrashes = new Set(this.#cluster.crashes?.())
     this.#faultPhaseEnd.signal.addEventListener('abort', () => this.#wakeAll(), { once: true })
     let workload: WorkloadResult | undefined
+    let causes: ChaosResult['causes'] = []
     const clients: ClientResult[] = []
     try {
       this.#emit({ type: 'begun', plan: this.#plan.name, within: this.#safety.within })
       if (await this.#prepare()) workload = await this.#injectAndCheck()
+      if (this.#findings.failures.length > 0 && !this.#cancelled.signal.aborted) causes = await this.#recovery.causes()
     } catch (error) {
       this.#findings.failures.push(messageOf(error))
     } finally {
@@ -134,7 +136,7 @@ class Run {
     }
     for (const crash of this.#cluster.crashes?.() ?? [])
       if (!earlierCrashes.has(crash)) this.#findings.warnings.push(`"${crash.actor}" crashed, and no fault caused it: ${crash.message}`)
-    return this.#result(startedAt, workload, clients)
+    return { ...this.#result(startedAt, workload, clients), ...(causes.length > 0 && { causes }) }
   }
 
   #result(startedAt: number, workload: WorkloadResult | undefined, clients: readonly ClientResult[]): ChaosResult {

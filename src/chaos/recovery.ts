@@ -1,7 +1,9 @@
 /** Decides whether a cluster has recovered from a plan, and keeps apart what was broken before the plan. */
+import type { Explanation } from '../api/causes/explanation.js'
 import { sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
 import { type Fault, faultCatalog } from './catalog.js'
+import { explainSuspects, latestWrite } from './causes.js'
 import type { FaultTarget } from './fault-target.js'
 import type { Findings } from './findings.js'
 import { describeViolation, type Violation } from './invariants/violation.js'
@@ -41,6 +43,8 @@ export class RecoveryCheck {
   readonly #faulted = new Set<string>()
   readonly #injected = new Map<string, { readonly fault: Fault; readonly actors: readonly string[] }>()
   #monitor: ClusterMonitor | undefined
+  /** What the last check found. */
+  #unconverged: readonly Violation[] = []
 
   constructor(plan: Plan, context: RecoveryContext) {
     this.#plan = plan
@@ -112,6 +116,18 @@ export class RecoveryCheck {
     return (this.#monitor?.violations() ?? []).map((violation) => `invariant violated: ${describeViolation(violation)}`)
   }
 
+  /** Explains the objects that violate an invariant or have not converged. Pods come first, because their chains include their owners. */
+  causes(): Promise<Explanation[]> {
+    const suspects = [...(this.#monitor?.violations() ?? []), ...this.#unconverged].flatMap(({ objects, resourceVersion }) =>
+      objects.map((object) => ({ object, questions: [resourceVersion ? { resourceVersion } : latestWrite] })),
+    )
+    const isPod = ({ object }: { object: string }): number => Number(object.startsWith('Pod '))
+    return explainSuspects(
+      this.#context.cluster,
+      suspects.sort((a, b) => isPod(b) - isPod(a)),
+    )
+  }
+
   /** Undefined if the cluster was not monitored. */
   summary(): MonitorSummary | undefined {
     return this.#monitor?.summary()
@@ -138,7 +154,8 @@ export class RecoveryCheck {
     const unconverged = await this.#monitor?.unconverged().catch((error: unknown) => {
       unknown = `cannot check convergence: ${messageOf(error)}`
     })
-    const problems = (unconverged ?? []).filter(({ invariant }) => invariant !== 'StaysReady').map(notConverged)
+    this.#unconverged = (unconverged ?? []).filter(({ invariant }) => invariant !== 'StaysReady')
+    const problems = this.#unconverged.map(notConverged)
     const isOnProbation = problems.length < (unconverged ?? []).length
     const missing = await this.#missingActors()
     if (missing.length > 0) problems.unshift(`actors did not recover within ${this.#plan.settleMs} ms: ${missing.join(', ')}`)
@@ -149,7 +166,8 @@ export class RecoveryCheck {
   async #awaitProbation(): Promise<string[]> {
     const { findings, signal } = this.#context
     try {
-      return ((await this.#monitor?.awaitProbation(signal)) ?? []).map(notConverged)
+      this.#unconverged = (await this.#monitor?.awaitProbation(signal)) ?? []
+      return this.#unconverged.map(notConverged)
     } catch (error) {
       if (!signal.aborted) findings.doubts.push(`cannot check convergence: ${messageOf(error)}`)
       return []

@@ -1,4 +1,5 @@
 /** The events and the result of a chaos run, as plain JSON. Times are in milliseconds since the start of the run. */
+import type { Explanation } from '../api/causes/explanation.js'
 import type { Fault } from './catalog.js'
 import type { HistoryResult } from './clients/check-history.js'
 import type { Plan, ProbePhase } from './plan/plan.js'
@@ -94,6 +95,8 @@ export interface ChaosResult {
   /** Those of the plan's clients that were started. */
   readonly clients?: readonly ClientResult[]
   readonly verdict: Verdict
+  /** In a failed run: `troupe why` for the first few objects that violate an invariant or have not converged. */
+  readonly causes?: readonly Explanation[]
   /** What was already broken before the plan. It does not affect the verdict. */
   readonly preexisting?: readonly string[]
   /** Steps that took effect fewer times than requested, checks that passed only on a retry, and crashes that no fault caused. */

@@ -1,5 +1,7 @@
 /** A hunt's result as one HTML page without scripts or external files. */
+
 import { toYaml } from '../api/codec/yaml-text.js'
+import { causeLines } from '../chaos/causes.js'
 import { table, text } from '../chaos/report/parts.js'
 import { style } from '../chaos/report/style.js'
 import { diffLines, headline, summary } from './report-text.js'
@@ -22,7 +24,7 @@ function differenceHtml(difference: Difference): string {
   return `<h3>${text(headline(difference))}</h3>${lines.length > 0 ? `<pre>${lines.join('\n')}</pre>` : ''}`
 }
 
-function findingHtml({ description, differences, failures, timeline, output, plan }: Finding, i: number): string {
+function findingHtml({ description, differences, failures, causes, timeline, output, plan }: Finding, i: number): string {
   const rows = timeline.map(
     ({ atMs, source, message }) => `<tr class="${source}"><td>${atMs} ms</td><td>${source}</td><td>${text(message)}</td></tr>`,
   )
@@ -30,7 +32,7 @@ function findingHtml({ description, differences, failures, timeline, output, pla
 <p class="meta">Confirmed by a second run. <span class="expected">- without faults</span>, <span class="actual">+ with the fault</span></p>
 ${failures.map(({ check, message }) => `<h3>${text(check)}</h3><pre>${text(message)}</pre>`).join('')}
 ${differences.map(differenceHtml).join('')}
-<h3>Timeline</h3>${rowsTable(['Time', 'Source', 'Event'], rows)}
+${causes ? `<h3>Causes</h3><pre>${text(causeLines(causes).join('\n'))}</pre>` : ''}<h3>Timeline</h3>${rowsTable(['Time', 'Source', 'Event'], rows)}
 ${folded('Operator output', output)}${folded('Plan: save it and pass it with --plan', [toYaml(plan)])}</section>`
 }
 

@@ -1,4 +1,5 @@
 /** A hunt's result for a terminal or an assertion message. */
+import { causeLines } from '../chaos/causes.js'
 import { formatDuration } from '../chaos/plan/duration.js'
 import type { Difference, Finding, HuntPlan, HuntResult } from './types.js'
 
@@ -40,13 +41,14 @@ export function summary({ findings, points, durationMs }: HuntResult): string {
   return `${counted(findings.length, 'finding')} in ${counted(points.length, 'point')} (${[...counts, formatDuration(durationMs)].join(', ')})`
 }
 
-export function findingLines({ fault, description, differences, failures, timeline, plan }: Finding, i: number): string[] {
+export function findingLines({ fault, description, differences, failures, causes, timeline, plan }: Finding, i: number): string[] {
   const faultIndex = timeline.findIndex(({ source }) => source === 'fault')
   const nearFault = timeline.slice(faultIndex < 0 ? -linesMax : Math.max(0, faultIndex - 2))
   const { omitChanges = [] } = plan as Partial<HuntPlan>
   const details = [
     ...limited(failures.map(({ check, message }) => `${check}: ${message}`)),
     ...differences.flatMap((difference) => [headline(difference), ...indented(limited(diffLines(difference)))]),
+    ...causeLines(causes),
     faultIndex < 0 ? 'End of the timeline:' : 'Timeline around the fault:',
     ...indented(limited(nearFault.map(({ atMs, source, message }) => `${String(atMs).padStart(6)} ms  ${source.padEnd(8)}  ${message}`))),
     ...(omitChanges.length > 0 ? [`Not needed to reproduce it: change ${omitChanges.join(', ')}`] : []),

@@ -1,4 +1,5 @@
 /** One run: reset the cluster, start the operator, run the workload, and check the state before each change and at the end. */
+import type { Explanation } from '../api/causes/explanation.js'
 import type { KubeObject } from '../api/meta/object.js'
 import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
 import { sleep } from '../base/clock.js'
@@ -7,7 +8,9 @@ import type { RequestSelector } from '../chaos/faults/api.js'
 import type { Invariant } from '../chaos/invariants/invariant.js'
 import { kubernetesInvariants } from '../chaos/invariants/kubernetes/catalog.js'
 import { createMonitor } from '../chaos/invariants/monitor.js'
+import type { Violation } from '../chaos/invariants/violation.js'
 import type { Plan } from '../chaos/plan/plan.js'
+import { explainRun } from './causes.js'
 import { createInjector, pointsOf } from './faults/catalog.js'
 import type { Injector, RunControl } from './faults/fault.js'
 import { Hurry } from './hurry.js'
@@ -67,6 +70,8 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   readonly states: State[] = []
   readonly failures: Failure[] = []
   output: readonly string[] = []
+  /** By a Difference's object or a Failure's check. */
+  causes = new Map<string, Explanation>()
   /** The last state that was compared. */
   compared: (Moment & { readonly state: State }) | undefined
   longestPauseMs = 0
@@ -131,8 +136,11 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     }
     this.end()
     this.output = operator.output
-    this.#checkInvariants(initial)
+    const violations = this.#checkInvariants(initial)
     for (const id of this.#faults) await cluster.chaos.heal(id)
+    const { compared } = this
+    const differences = (this.#isWrong && compared && this.#options.test?.oracle.compare(compared.stage, compared.state)) || []
+    if (this.#options.test) this.causes = await explainRun(this.testbed, this.events, { differences, violations })
     return this
   }
 
@@ -342,14 +350,15 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     return this.#outside ? { ...state, objects: [...state.objects, this.#outside.object] } : state
   }
 
-  #checkInvariants(initial: readonly KubeObject[]): void {
+  #checkInvariants(initial: readonly KubeObject[]): Violation[] {
     const monitor = createMonitor({ invariants: invariantsOf(this.testbed.settings) })
     const inOrder = initial.toSorted((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
     for (const object of inOrder) monitor.observe({ type: 'ADDED', object, timeMs: this.began, isInitial: true })
     // Hunt itself releases the leases of a killed operator.
     const events = this.events.filter(({ object }) => object.kind !== 'Lease')
-    for (const { invariant, objects, message } of [...events.flatMap((event) => monitor.observe(event)), ...monitor.finish()])
-      this.fail(invariant, `${objects.join(', ')}: ${message}`)
+    const violations = [...events.flatMap((event) => monitor.observe(event)), ...monitor.finish()]
+    for (const { invariant, objects, message } of violations) this.fail(invariant, `${objects.join(', ')}: ${message}`)
+    return violations
   }
 
   serve(request: ClientRequest, raw: ApiRequest, send: Send): AsyncIterable<ApiFrame> {

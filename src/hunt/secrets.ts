@@ -28,7 +28,7 @@ export class SecretValues {
     return found.reduce((masked, value) => masked.replaceAll(value, hidden), text)
   }
 
-  maskEvidence({ differences, failures, timeline, output }: Evidence): Evidence {
+  maskEvidence({ differences, failures, causes, timeline, output }: Evidence): Evidence {
     return {
       differences: differences.map((difference) => ({
         ...difference,
@@ -38,6 +38,9 @@ export class SecretValues {
         }),
       })),
       failures: failures.map((failure) => ({ ...failure, message: this.mask(failure.message) })),
+      ...(causes && {
+        causes: JSON.parse(JSON.stringify(causes), (_key, value) => (typeof value === 'string' ? this.mask(value) : value)),
+      }),
       timeline: timeline.map((entry) => ({ ...entry, message: this.mask(entry.message) })),
       output: output.map((line) => this.mask(line)),
     }

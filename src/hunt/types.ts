@@ -1,4 +1,5 @@
 /** The public types of troupe/hunt; see docs/guides/hunt.md. */
+import type { Explanation } from '../api/causes/explanation.js'
 import type { ClusterOptions } from '../cluster/config/options.js'
 import type { ManifestSource } from '../cluster/handle/options.js'
 import type { Cluster } from '../cluster/types.js'
@@ -210,6 +211,8 @@ export interface TimelineEntry {
 export interface Evidence {
   readonly differences: readonly Difference[]
   readonly failures: readonly Failure[]
+  /** `troupe why` for the first few objects that are wrong. */
+  readonly causes?: readonly Explanation[]
   readonly timeline: readonly TimelineEntry[]
   /** The operator's last lines of output. */
   readonly output: readonly string[]

@@ -2,7 +2,7 @@
  * Follows recorded causes back from one write. The walk is a generator that yields each object whose history it needs, so that an API
  * server can ask its peers and the simulator can answer at once.
  */
-import { ApiError } from '../meta/status.js'
+import { ApiError, badRequest } from '../meta/status.js'
 import { formatPath } from './changes.js'
 import type { CauseStep, ChainCut, Explanation, ObjectName, ObjectVersion } from './explanation.js'
 import { isWithin, parseField, resolveField } from './field.js'
@@ -14,6 +14,7 @@ const stepsMax = 2000
 export interface Question {
   readonly object: ObjectName
   readonly field?: string | undefined
+  readonly resourceVersion?: string | undefined
   /** The stored object, or 'absent'. By default the latest recorded write is taken to be the latest write. */
   readonly stored?: StoredObject | 'absent'
 }
@@ -37,29 +38,46 @@ export function explainFrom(history: CauseHistory, question: Question): Explanat
 }
 
 /** Throws ApiError 400 or 404. */
-export function* explain({ object, field, stored }: Question): Walk<Explanation> {
+export function* explain(question: Question): Walk<Explanation> {
+  const of = new ObjectWrites(question.object, (yield question.object) ?? [])
+  const { found, later = [], ...asked } = findWrite(of, question)
+  const after = later.map((record) => stepOf(of.object, record, 'later'))
+  const { steps, cut } = isCut(found) ? { steps: [], cut: found } : yield* chainTo({ of, record: found })
+  return { object: of.object, ...asked, steps: [...steps, ...after], ...(cut && { cut }) }
+}
+
+/** The write that answers a question, and the later writes that are shown with it. */
+interface Answer extends Pick<Explanation, 'question' | 'field'> {
+  readonly found: WriteRecord | ChainCut
+  readonly later?: readonly WriteRecord[]
+}
+
+function findWrite(of: ObjectWrites, { object, field, resourceVersion, stored }: Question): Answer {
   const segments = field === undefined ? undefined : parseField(field)
-  const of = new ObjectWrites(object, (yield object) ?? [])
+  if (resourceVersion !== undefined && (segments || !/^\d{1,16}$/.test(resourceVersion)))
+    throw badRequest('resourceVersion must be a whole number, and cannot be combined with a field')
   const last = of.records.at(-1)
   const live = typeof stored === 'object' ? stored : undefined
-  if (!live && !last) throw notFound(`${object.kind} "${object.name}" does not exist, and the history has no write to it`)
+  if (!live && !last) throw notFound(`${nameOf(object)} does not exist, and the history has no write to it`)
   const revision = live ? Number(live.metadata.resourceVersion) : (last?.revision ?? 0)
+  if (resourceVersion !== undefined) return { question: 'write', found: writeAt(of, revision, Number(resourceVersion)) }
+  if (segments) {
+    const exists = live && resolveField(live, segments)
+    const path = formatPath(segments)
+    return { question: 'field', field: path, found: lastChange(of, revision, path, exists) }
+  }
   const uid = live?.metadata.uid ?? last?.uid
   const own = of.records.filter((record) => record.uid === uid && record.revision <= revision)
-  const hasField = segments && live && resolveField(live, segments)
-  const path = segments && formatPath(segments)
-  const isDeleted = live ? Boolean(live.metadata.deletionTimestamp) : stored === 'absent' || last?.gone || own.some(beginsDeletion)
-  const head = { object: of.object, ...(path ? { field: path } : {}) }
-  const question = path ? 'field' : isDeleted ? 'deletion' : 'existence'
-  const found = path ? lastChange(of, revision, path, hasField) : isDeleted ? deletion(of, own) : creation(of, own, revision)
-  const isLater = (record: WriteRecord): boolean =>
-    question === 'existence'
-      ? record.verb === 'bound'
-      : question === 'deletion' && record.verb === 'removed' && !endsOwnDeletion(of, record)
-  const later = own.filter(isLater).map((record) => stepOf(object, record, 'later'))
-  if (isCut(found)) return { ...head, question, steps: later, cut: found }
-  const { steps, cut } = yield* chainTo({ of, record: found })
-  return { ...head, question, steps: [...steps, ...later], ...(cut && { cut }) }
+  const isDeleted = live ? live.metadata.deletionTimestamp : stored === 'absent' || last?.gone || own.some(beginsDeletion)
+  return isDeleted
+    ? { question: 'deletion', found: deletion(of, own), later: own.filter((one) => one.verb === 'removed' && !endsOwnDeletion(of, one)) }
+    : { question: 'existence', found: creation(of, own, revision), later: own.filter(({ verb }) => verb === 'bound') }
+}
+
+function writeAt(of: ObjectWrites, latest: number, wanted: number): WriteRecord | ChainCut {
+  const found = of.records.find(({ revision }) => revision === wanted) ?? of.search(latest, ({ revision }) => revision <= wanted)
+  if (!isCut(found) && found.revision > wanted) throw notFound(`${nameOf(of.object)} was created after resourceVersion ${wanted}`)
+  return found
 }
 
 function creation(of: ObjectWrites, own: readonly WriteRecord[], revision: number): WriteRecord | ChainCut {
@@ -84,7 +102,7 @@ function lastChange(of: ObjectWrites, revision: number, path: string, exists: bo
   const touches = ({ changes }: WriteRecord): boolean =>
     changes.some((change) => isWithin(change.path, path) || (isWithin(path, change.path) && (exists !== false || change.removed === true)))
   const found = of.search(revision, (record) => touches(record) || record.moreChanges === true)
-  const name = `${of.object.kind} ${of.object.name}`
+  const name = nameOf(of.object)
   if (!isCut(found) && touches(found)) return found
   if (!isCut(found) && found.moreChanges)
     return { reason: 'too-long', message: `the write to ${name} at resourceVersion ${found.revision} changed too many fields to record` }
@@ -174,3 +192,4 @@ function* inferCause({ of, record }: Write, known: Known): Walk<Write | ChainCut
 }
 
 const notFound = (message: string): ApiError => new ApiError(404, 'NotFound', message)
+const nameOf = ({ kind, namespace, name }: ObjectName): string => `${kind} ${namespace && `${namespace}/`}${name}`

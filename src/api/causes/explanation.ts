@@ -88,8 +88,8 @@ export interface ChainCut {
 
 export interface Explanation {
   readonly object: ObjectName
-  /** `deletion` if the object is gone or terminating and no field was named. */
-  readonly question: 'existence' | 'deletion' | 'field'
+  /** `deletion` if the object is gone or terminating and nothing else was asked. `write` if a resourceVersion was. */
+  readonly question: 'existence' | 'deletion' | 'field' | 'write'
   readonly field?: string
   /** Oldest first. */
   readonly steps: readonly CauseStep[]
@@ -102,5 +102,8 @@ export interface WhyOptions {
   readonly namespace?: string | undefined
   /** Explains the last change of this field, such as 'spec.replicas'. */
   readonly field?: string | undefined
+  /** Explains the write that produced this version of the object, or else the last one before it. */
+  readonly resourceVersion?: string | undefined
+  readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
 }

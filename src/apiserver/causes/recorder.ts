@@ -65,7 +65,7 @@ function addWriter(record: Mutable<WriteRecord>, { call, old, object }: Change):
     record.reason = reason?.slice(0, reasonLengthMax)
     if (!basis && trigger?.source?.list === 'start' && sender.incarnation > 1) record.afterRestart = true
   } else {
-    record.actor = /^[^\s/]{1,64}/.exec(call.headers['user-agent'] ?? '')?.[0] ?? 'client'
+    record.actor = sender?.role === 'external' ? sender.name : (/^[^\s/]{1,64}/.exec(call.headers['user-agent'] ?? '')?.[0] ?? 'client')
     record.outside = true
     const owners = old ? undefined : object?.metadata.ownerReferences
     const owner = owners?.find(({ controller }) => controller) ?? owners?.[0]
@@ -80,5 +80,9 @@ function addWriter(record: Mutable<WriteRecord>, { call, old, object }: Change):
 /** See resource/internal-call.ts. */
 const isInternal = ({ method }: ApiCall): boolean => method === ''
 
-/** The `cluster` role sends a user's own requests. In the simulator, users' controllers have that role too, under their own names. */
-const actsForUser = ({ role, name, cause }: NonNullable<ApiCall['sender']>): boolean => role === 'cluster' && (name === 'cluster' || !cause)
+/**
+ * The `external` role relays an operator's requests, and the `cluster` role sends a user's own. In the simulator, users' controllers have
+ * the `cluster` role too, under their own names.
+ */
+const actsForUser = ({ role, name, cause }: NonNullable<ApiCall['sender']>): boolean =>
+  role === 'external' || (role === 'cluster' && (name === 'cluster' || !cause))

@@ -41,7 +41,8 @@ async function answer(scope: RequestScope, history: CauseHistory, call: ApiCall)
     throw forbidden(resourceOf(kind), name, `User "${call.user.name}" cannot get it, and so cannot ask for its causes`)
   const item = scope.watchCache.resource(kind).get(keyOf(kind, namespace, name))
   if (item) await scope.converter.prepare(kind, [item])
-  const walk = explain({ object, field: query.get('field') ?? undefined, stored: item ? present(kind, item).object : 'absent' })
+  const [field, resourceVersion] = ['field', 'resourceVersion'].map((name) => query.get(name) ?? undefined)
+  const walk = explain({ object, field, resourceVersion, stored: item ? present(kind, item).object : 'absent' })
   const { running, self } = scope.context
   const peers = new Set(running().flatMap(({ role, name }) => (role === 'apiserver' && name !== self.name ? [name] : [])))
   for (let next = walk.next(); ; ) {

@@ -2,6 +2,7 @@
  * Renders a chaos result as one HTML page: the verdict, a timeline of faults and outages, write latency and throughput, recoveries and
  * probes. The page is a pure function of the result, and has no scripts or external resources.
  */
+import { causeLines } from '../causes.js'
 import type { HistoryResult } from '../clients/check-history.js'
 import { formatDuration } from '../plan/duration.js'
 import { describeFault } from '../plan/random-plan.js'
@@ -22,7 +23,7 @@ export function reportHtml(result: ChaosResult, { checks = [], commands = [], me
 <p class="meta">${stage === 'sim' ? 'simulated, virtual time' : 'real threads'} · ${new Date(startedAt).toISOString()} · ${formatDuration(lengthMs)} · seed ${text(plan.seed)} · ${
       verdict.within === 'safe' ? 'all faults are within the fault model' : 'unsafe faults: failures and data loss are possible'
     }</p></header>
-${reasonList(verdict.reasons)}
+${reasonList(verdict.reasons)}${causesSection(result)}
 ${listSection('Ended worse than it began', result.worse)}${listSection('Warnings', result.warnings)}${listSection('Broken before the run', result.preexisting)}
 ${(result.clients ?? []).map((client) => historySection(`Client ${client.name}`, client)).join('')}
 <section class="cards">${cards(result)}</section>
@@ -63,6 +64,10 @@ function reasonList(reasons: readonly string[], kind = 'reasons'): string {
   return rest.length === 0
     ? list(reasons)
     : `${list(reasons.slice(0, reasonsShown))}<details class="inline"><summary>and ${rest.length} more</summary>${list(rest)}</details>`
+}
+
+function causesSection({ causes }: ChaosResult): string {
+  return causes ? `<section><h2>Causes</h2><div class="scroll"><pre>${text(causeLines(causes).join('\n'))}</pre></div></section>` : ''
 }
 
 function listSection(title: string, items: readonly string[] = [], kind?: string): string {

@@ -1,4 +1,5 @@
 /** A run's summary for a terminal. */
+import { causeLines } from '../causes.js'
 import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
 import { anomalyLines, describeCounts } from './history.js'
@@ -21,6 +22,7 @@ export function reportText(result: ChaosResult, htmlPath: string | undefined): s
   const sections: Record<string, readonly string[] | undefined> = {
     Plan: [`${plan.name}, ${formatDuration(lengthMs)}, seed ${plan.seed}`],
     Verdict: [`${verdict.outcome}${verdict.within === 'unsafe' ? ' (the plan contains unsafe faults)' : ''}`, ...verdict.reasons],
+    Causes: causeLines(result.causes),
     Clients: clients,
     'Ended worse': result.worse,
     Warning: result.warnings,

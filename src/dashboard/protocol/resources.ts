@@ -1,3 +1,4 @@
+import type { Explanation as Causes } from '../../api/causes/explanation.js'
 import type { Explanation } from '../../scheduler/protocol.js'
 import type { NoParams } from './api.js'
 
@@ -95,6 +96,8 @@ export interface ResourcesApi {
     /** One tree for each topmost owner. */
     owners: { params: Ref; result: readonly OwnerNode[] }
     events: { params: Ref; result: readonly ObjectEvent[] }
+    /** `field` is '' for the object itself. */
+    why: { params: Ref & { field: string }; result: Causes }
     /** A server-side dry run. */
     review: { params: Edit & { reveal?: boolean }; result: Review }
     /** Fails with 'Conflict' if the object has changed since the review. */

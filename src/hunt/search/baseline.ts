@@ -102,6 +102,9 @@ export class Baseline {
   }
 
   evidence(run: Run): Evidence {
-    return { differences: this.#differences(run), failures: this.failures(run), timeline: run.timeline, output: run.output }
+    const [differences, failures] = [this.#differences(run), this.failures(run)]
+    const keys = [...failures.map(({ check }) => check), ...differences.map(({ object }) => object)]
+    const causes = [...new Set(keys.flatMap((key) => run.causes.get(key) ?? []))]
+    return { differences, failures, ...(causes.length > 0 && { causes }), timeline: run.timeline, output: run.output }
   }
 }

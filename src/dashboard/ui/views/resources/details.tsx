@@ -12,6 +12,7 @@ import { objectKey, resourcesApi, type TabProps } from './model.js'
 import { Events, Overview, Owners } from './overview.js'
 import { Revisions } from './revisions.js'
 import { Scheduling } from './scheduling.js'
+import { Why } from './why.js'
 import { Yaml } from './yaml.js'
 
 function tabsOf({ hasRevisions, containers }: ObjectDetails): Map<string, ComponentType<TabProps>> {
@@ -20,6 +21,7 @@ function tabsOf({ hasRevisions, containers }: ObjectDetails): Map<string, Compon
       Overview,
       Owners,
       Events,
+      Why,
       YAML: Yaml,
       ...(hasRevisions && { Revisions }),
       ...(containers && { Scheduling, Logs: ContainerLog, Terminal: ContainerTerminal }),

@@ -1,0 +1,47 @@
+/** The chain of causes behind an object or one of its fields. */
+import { useState } from 'preact/hooks'
+import { explanationLines } from '../../../../api/causes/format.js'
+import { Loaded, Notice } from '../../components/basics.js'
+import { age } from '../../lib/format.js'
+import { resourcesApi, type TabProps } from './model.js'
+
+export function Why({ target }: TabProps) {
+  const [field, setField] = useState('')
+  const ask = (event: SubmitEvent & { currentTarget: HTMLFormElement }) => {
+    event.preventDefault()
+    setField(String(new FormData(event.currentTarget).get('field')).trim())
+  }
+  return (
+    <div class="scroll">
+      <form class="row pad" onSubmit={ask}>
+        <input name="field" aria-label="Field" placeholder="Field, such as spec.replicas" size={32} />
+        <button type="submit">Explain</button>
+      </form>
+      <Chain key={field} target={target} field={field} />
+    </div>
+  )
+}
+
+function Chain({ target, field }: Pick<TabProps, 'target'> & { field: string }) {
+  return (
+    <Loaded remote={resourcesApi.useCall('why', { ...target, field }, { everyMs: 3_000 })}>
+      {(explanation) => (
+        <>
+          {explanationLines(explanation, { all: true }).map(({ who, what, step }) =>
+            step ? (
+              <div class="section">
+                <div class="row">
+                  <strong>{who}</strong>
+                  <span class="muted end">{age(Date.parse(step.time))} ago</span>
+                </div>
+                <p>{what}</p>
+              </div>
+            ) : (
+              <Notice tone="warn">{what}</Notice>
+            ),
+          )}
+        </>
+      )}
+    </Loaded>
+  )
+}

@@ -1,0 +1,41 @@
+/** Explains the objects that are wrong at the end of a run. It must be asked before the next run resets the cluster. */
+import type { Explanation } from '../api/causes/explanation.js'
+import { explainSuspects, latestWrite, type Suspect } from '../chaos/causes.js'
+import { describeObject } from '../chaos/invariants/cluster-state.js'
+import type { Violation } from '../chaos/invariants/violation.js'
+import type { StoredEvent } from './observer.js'
+import type { Testbed } from './testbed.js'
+import type { Difference } from './types.js'
+
+/** The result is keyed by a Difference's object or a violated invariant. Only objects that the run's `events` changed are explained. */
+export async function explainRun(
+  { system, clock }: Testbed,
+  events: readonly StoredEvent[],
+  wrong: { readonly differences: readonly Difference[]; readonly violations: readonly Violation[] },
+): Promise<Map<string, Explanation>> {
+  if (wrong.differences.length + wrong.violations.length === 0) return new Map()
+  const written = events.map(({ object }) => describeObject(object))
+  // `*` ends a generated name, and the object that was written last stands for its group.
+  const resolve = (id: string) => written.findLast((one) => (id.endsWith('*') ? one.startsWith(id.slice(0, -1)) : one === id))
+  const suspects = [
+    ...wrong.violations.map(({ invariant, objects: [id = ''], resourceVersion }) => ({
+      key: invariant,
+      object: resolve(id),
+      questions: [resourceVersion ? { resourceVersion } : latestWrite],
+    })),
+    ...wrong.differences.map((difference) => ({
+      key: difference.object,
+      object: resolve(difference.object),
+      questions: questionsOf(difference),
+    })),
+  ].filter((suspect): suspect is typeof suspect & Suspect => suspect.object !== undefined)
+  const found = await explainSuspects({ transport: system.transport, clock }, suspects)
+  const byObject = new Map(found.map((one) => [describeObject({ kind: one.object.kind, metadata: one.object }), one]))
+  return new Map(suspects.flatMap(({ key, object }) => (byObject.has(object) ? [[key, byObject.get(object) as Explanation]] : [])))
+}
+
+function questionsOf({ type, fields: [first] }: Difference): Suspect['questions'] {
+  if (!first || type === 'missing' || type === 'extra' || type === 'recreated') return [{}]
+  // A Difference's path does not quote a key that has dots, so the field may not be found.
+  return [{ field: first.path.replace(/\.(\d+)(?=\.|$)/g, '[$1]') }, latestWrite]
+}
