@@ -159,7 +159,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   // Tools built on those.
   'user-actors': { may: ['base', 'kernel', 'chaos:linearizability', 'trace', 'sim'], parts: { scenarios: ['definition', 'simulation'] } },
   study: { may: [...apiClient, 'raft', 'chaos', 'trace', 'sim', 'user-actors', 'store:protocol'] },
-  playground: { may: [...apiClient, 'trace', 'sim'] },
+  playground: { may: [...apiClient, 'chaos', 'trace', 'sim'] },
   jobs: {
     may: ['base', 'api', 'kernel:threads', 'sim:runs', 'sim:scenarios', 'user-actors:scenarios'],
     parts: { scenarios: ['scenario-file'] },
@@ -180,9 +180,9 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   dashboard: {
     may: [...apiClient, 'chaos', 'cluster', 'trace', 'store:protocol', 'scheduler:protocol', 'addons:protocol', 'study:protocol'],
-    parts: { ui: ['ui/'] },
+    parts: { ui: ['ui/'], serving: ['drivers/access', 'drivers/assets'] },
   },
-  'study-site': { may: [...apiClient, 'trace', 'sim', 'user-actors', 'study', 'playground', 'dashboard:ui'] },
+  'study-site': { may: [...apiClient, 'trace', 'sim', 'user-actors', 'study', 'playground', 'dashboard:ui', 'dashboard:serving'] },
   join: { may: [...apiClient, 'pki', 'cluster', 'node:host-setup'] },
 
   // What users load. Each file of entry/ is a subpath of the package, and index.ts is its root.
