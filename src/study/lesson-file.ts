@@ -1,0 +1,59 @@
+/**
+ * A lesson is a module whose default export is a system of `troupe/actors`, and optionally a Markdown page beside it. In the page, the
+ * sections "Question" and "Answer" are special. The answer can have `diff` blocks that fix the code, and a `schedule` block that shows the bug.
+ */
+import { CodedError } from '../base/errors.js'
+
+export interface Lesson {
+  readonly name: string
+  readonly title: string
+  /** Markdown, as are `story` and `answer`. Each is empty if the page lacks it. */
+  readonly question: string
+  readonly story: string
+  readonly answer: string
+  readonly code: string
+  /** The code with the answer's diff applied. */
+  readonly fixedCode: string | undefined
+  /** The steps that lead to the bug. */
+  readonly schedule: string | undefined
+}
+
+const blocksOf = (language: string): RegExp => new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\`$\\n?`, 'gm')
+const normalized = (text: string): string => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n')
+
+/** Throws 'InvalidScenario' if a diff does not fit the code. */
+export function parseLesson(name: string, source: string, page = ''): Lesson {
+  const code = normalized(source)
+  const [, title = name, body = ''] = /^\s*(?:# (.*)\n?)?([\s\S]*)$/.exec(normalized(page)) ?? []
+  const [before = '', ...answers] = body.split(/^## Answer[ \t]*$/im)
+  const [story = '', ...questions] = before.split(/^## Question[ \t]*$/im)
+  const answer = answers.join('')
+  const diffs = [...answer.matchAll(blocksOf('diff'))].flatMap(([, block = '']) => block.split(/^@@.*\n/m)).filter((hunk) => hunk !== '')
+  const [, schedule] = blocksOf('schedule').exec(answer) ?? []
+  return {
+    name,
+    title: title.trim(),
+    question: questions.join('').trim(),
+    story: story.trim(),
+    answer: answer.replace(blocksOf('schedule'), '').trim(),
+    code,
+    fixedCode: diffs.length > 0 ? diffs.reduce((fixed, hunk) => applyHunk(name, fixed, hunk), code) : undefined,
+    schedule: schedule
+      ?.trim()
+      .split(/[\s,]+/)
+      .join(','),
+  }
+}
+
+/** A hunk has no line numbers, so its old lines must occur exactly once. */
+function applyHunk(name: string, code: string, hunk: string): string {
+  const lines = hunk.replace(/\n$/, '').split('\n')
+  const without = (sign: string): string => `\n${lines.flatMap((line) => (line.startsWith(sign) ? [] : [`${line.slice(1)}\n`])).join('')}`
+  const parts = `\n${code}`.split(without('+'))
+  if (parts.length !== 2)
+    throw new CodedError(
+      'InvalidScenario',
+      `Cannot apply the answer of lesson "${name}": the code has these lines ${parts.length - 1} times, expected once:${without('+')}`,
+    )
+  return parts.join(without('-')).slice(1)
+}
