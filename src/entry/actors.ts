@@ -9,25 +9,31 @@ import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
-import { anything, callback, custom, string } from '../base/schema.js'
+import { anything, boolean, callback, custom, string } from '../base/schema.js'
 import { nextTurn, rejectionScope } from '../kernel/thread/platform.js'
 import type { Crash } from '../sim/crash-watch.js'
 import { groupRuns, isNotable } from '../sim/tally.js'
 import type { TraceHeader, TraceRecord } from '../trace/event.js'
 import { createTraceRecorder } from '../trace/recorder.js'
-import { check, checkOptions, checkSignal, isSystem, positiveInteger, presentationOf } from '../user-actors/definition.js'
+import { checkOptions, checkSignal, check as checkValue, isSystem, positiveInteger, presentationOf } from '../user-actors/definition.js'
 import { loadSystem } from '../user-actors/drivers/load.js'
+import type { CheckResult } from '../user-actors/model/protocol.js'
 import type { SystemDefinition } from '../user-actors/types.js'
 
 export { CodedError } from '../base/errors.js'
 export type { Crash, ExpectedCrash } from '../sim/crash-watch.js'
 export { defineSystem, supervisor, worker } from '../user-actors/definition.js'
+export type { CheckResult, Covered, ModelRun, Verdict } from '../user-actors/model/protocol.js'
 export type {
   Actor,
   ActorContext,
   ActorRef,
+  FaultBudget,
   Heal,
+  Properties,
+  SequentialSpec,
   StableStorage,
+  States,
   SupervisorDefinition,
   SupervisorOptions,
   System,
@@ -50,13 +56,26 @@ export interface RunOptions {
 export interface SimulateOptions extends RunOptions {
   /** How to order events that are due at about the same time, as in `troupe sim --strategy`. Default 'random'. */
   readonly strategy?: string
-  /** Replays the decisions made in `troupe step`. */
+  /** Replays the decisions made in `troupe step`, or a counterexample's schedule. */
   readonly schedule?: string
 }
 
 export interface SweepOptions extends Pick<SimulateOptions, 'strategy' | 'signal'> {
   /** Runs the seeds from 1 to this number. */
   readonly seeds: number
+}
+
+export interface CheckOptions extends Pick<RunOptions, 'signal'> {
+  /** The number of random runs. Default 2000. */
+  readonly seeds?: number
+  /** Visits every state instead. */
+  readonly exhaustive?: boolean
+  /** With `exhaustive`: the most steps of a run. Default: no limit. */
+  readonly depth?: number
+  /** With `exhaustive`: the most states to visit. Default 200,000. */
+  readonly states?: number
+  /** Writes the counterexample's trace to this file, if there is one. */
+  readonly trace?: string
 }
 
 export interface Outcome {
@@ -95,7 +114,7 @@ const traceRecordsMax = 2_000_000
 
 function pathOf(module: string | URL): string {
   const isUrl = String(module).startsWith('file:')
-  check(
+  checkValue(
     'The module',
     isSystem(module) ? 'a system' : module,
     custom('the path or URL of a file that exports the system', () => isUrl || typeof module === 'string'),
@@ -168,11 +187,29 @@ export async function simulate(system: SystemDefinition | string | URL, options:
   return { seed, ok, message, value, hash, crashes, warnings, unchecked }
 }
 
+/** Model-checks a system within its `faults`, and shrinks the first failing run. A failure resolves with `outcome: 'failed'`. */
+export async function check(system: SystemDefinition | string | URL, options: CheckOptions = {}): Promise<CheckResult> {
+  const counts = { seeds: positiveInteger, depth: positiveInteger, states: positiveInteger }
+  checkOptions('check()', options, { ...counts, exhaustive: boolean, trace: string, signal: signalSchema })
+  const { exhaustive = false, trace, ...rest } = options
+  const unused = (exhaustive ? (['seeds'] as const) : (['depth', 'states'] as const)).find((name) => options[name] !== undefined)
+  if (unused) throw new CodedError('InvalidOption', `check(): ${unused} ${exhaustive ? 'conflicts with' : 'requires'} exhaustive`)
+  const definition = isSystem(system) ? system : await loadSystem(pathOf(system))
+  const { saveTrace, traceFormatOf } = await import('../trace/drivers/save.js')
+  if (trace !== undefined) traceFormatOf(trace)
+  const { checkModel, exhaustModel } = await import('../user-actors/model/check.js')
+  const common = { ...rest, seed: '1', turn: nextTurn, rejectionScope }
+  const result = await (exhaustive ? exhaustModel(definition, common) : checkModel(definition, common))
+  checkSignal(options.signal)
+  if (trace !== undefined && result.counterexample) await saveTrace(trace, result.counterexample.trace)
+  return result
+}
+
 /** Simulates many seeds, one after another, and returns the runs that failed. */
 export async function sweep(system: SystemDefinition | string | URL, options: SweepOptions): Promise<SweepOutcome> {
   checkOptions('sweep()', options, { seeds: anything, strategy: string, signal: signalSchema })
   const { seeds, ...common } = options
-  check('sweep(): seeds', seeds, positiveInteger)
+  checkValue('sweep(): seeds', seeds, positiveInteger)
   const notable: SimulatedOutcome[] = []
   for (let seed = 1; seed <= seeds; seed++) {
     const outcome = await simulate(system, { ...common, seed })

@@ -37,6 +37,10 @@ export async function minimize(
     const withPlan = (plan: Plan): RunSpec => ({ ...smallest.spec, plan })
     await shrinkPlan(failed.plan, (plan) => stillFails(withPlan(plan)), triesMax)
   }
+  const numbers = (failed.injected ?? []).map((_, index) => index + 1)
+  const keeping = (kept: readonly number[]): RunSpec => ({ ...smallest.spec, skip: numbers.filter((number) => !kept.includes(number)) })
+  const active = numbers.filter((number) => !spec.skip?.includes(number))
+  await shrink(active, (kept) => stillFails(keeping(kept)), { trialsMax: triesMax })
   const deviations = parseDeviations(smallest.spec.schedule ?? smallest.result.deviations)
   if (deviations.length > 0)
     await shrink(deviations, (some) => stillFails({ ...smallest.spec, schedule: formatDeviations(some) }), {

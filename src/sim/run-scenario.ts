@@ -51,7 +51,8 @@ export interface ScenarioOutcome {
 
 /** Runs the scenario. Never rejects. */
 export async function runScenario(request: ScenarioRun, { scenario: _, ...environment }: RunEnvironment): Promise<ScenarioOutcome> {
-  const { scenario, seed, mutants, schedule, observer, wrapBinding, settings, options } = request
+  const { seed, mutants, schedule, observer, wrapBinding, settings, options } = request
+  const scenario = request.scenario.fresh?.() ?? request.scenario
   let plan: Plan | undefined
   let chaos: ChaosResult | undefined
   let judged: number | undefined
@@ -66,6 +67,7 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
     ...scenario.settings?.(seed),
     ...settings,
     own: scenario.own?.(onUnchecked),
+    monitor: scenario.monitor,
     expectedCrashes: scenario.expectedCrashes,
   }
   const onPlan = (one: Plan): void => {

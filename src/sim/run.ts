@@ -16,6 +16,7 @@ import { createScript, formatDeviations, parseDeviations, recorded } from './sch
 import { memberOf, scheduleOf } from './schedule/strategies.js'
 import type { Deviation, Schedule } from './schedule/strategy.js'
 import type { SimulationResult } from './simulation.js'
+import type { Steppable } from './stepper/session.js'
 import { type Swarm, swarmOf } from './swarm.js'
 
 /** Plain data, so that a sweep can send it to other threads. */
@@ -35,6 +36,8 @@ export interface RunSpec {
   readonly mutants?: readonly string[] | undefined
   /** For `directed:N`, the names or roles of the actors to target. */
   readonly targets?: readonly string[] | undefined
+  /** For a system of actors, the numbers of the scenario's faults to leave out, from 1. */
+  readonly skip?: readonly number[] | undefined
   /** Whether to record coverage. */
   readonly coverage?: boolean | undefined
 }
@@ -58,7 +61,39 @@ export interface RunResult extends SimulationResult {
   /** The scheduling decisions that departed from time order, in the format of `--schedule`. */
   readonly deviations: string
   readonly coverage?: Coverage
+  /** The faults that a system's scenario asked for, in order. `skip` numbers these. */
+  readonly injected?: readonly string[]
+  /** For a failed run of the model checker, a description of each step. */
+  readonly steps?: readonly string[]
 }
+
+/** A scenario that a model checker runs in place of the timeline. Its schedules have the checker's own format. */
+export interface CheckedScenario extends Scenario {
+  readonly checker: {
+    /** Throws 'InvalidOption'. */
+    checkSpec(spec: RunSpec): void
+    execute(spec: RunSpec, environment: RunEnvironment): Promise<RunResult>
+    /** Returns the schedule of the smallest run found that fails as this one does. */
+    shrink(spec: RunSpec, environment: RunEnvironment): Promise<{ readonly schedule: string; readonly tries: number }>
+    exhaust(spec: RunSpec, bounds: Bounds, environment: RunEnvironment): Promise<Searched>
+    steppable(spec: RunSpec, turn: RunEnvironment['turn'], replay: (schedule: string) => string): Steppable
+  }
+}
+
+interface Bounds {
+  readonly depth?: number | undefined
+  readonly states?: number | undefined
+}
+
+interface Searched {
+  readonly outcome: 'passed' | 'failed' | 'inconclusive'
+  readonly summary: string
+  readonly covered: { readonly runs: number; readonly limit?: string }
+  readonly counterexample?: { readonly schedule: string }
+}
+
+export const checkerOf = (scenario: Scenario | undefined): CheckedScenario['checker'] | undefined =>
+  (scenario as CheckedScenario | undefined)?.checker
 
 /** The reordering window of a replayed schedule. It must equal that of the strategies. */
 const windowMs = 5
@@ -70,6 +105,10 @@ const windowMs = 5
 export async function executeRun(spec: RunSpec, environment: RunEnvironment): Promise<RunResult> {
   const { seed, plan, mutants, targets } = spec
   const scenario = checkSpec(spec, environment.scenario)
+  const checker = checkerOf(scenario)
+  if (checker) return checker.execute(spec, environment)
+  const injected: string[] = []
+  const own = { skip: spec.skip, onFault: (description: string) => void injected.push(description) }
   const recorder = spec.coverage ? recordCoverage() : undefined
   const number = pointOf(spec.strategy)
   const swarm = spec.strategy === 'swarm' ? swarmOf(seed) : undefined
@@ -79,7 +118,8 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
   let outcome: ScenarioOutcome
   let about: string | undefined
   if (number === undefined) {
-    outcome = await runScenario({ ...common, ...swarmOverrides(swarm, plan) }, environment)
+    const { options, ...overrides } = swarmOverrides(swarm, plan)
+    outcome = await runScenario({ ...common, ...overrides, options: { ...options, ...own } }, environment)
     about = swarm?.description
   } else {
     const point = await runPoint({ ...common, targets, number, plan }, environment)
@@ -97,16 +137,24 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
     ...(unchecked.length > 0 ? { unchecked } : {}),
     ...(judged === undefined ? {} : { judged }),
     ...(outcome.plan ? { plan: outcome.plan, faults: summarize(outcome.plan) } : {}),
+    ...(injected.length > 0 && { injected }),
     deviations: formatDeviations(schedule?.deviations ?? []),
     ...(recorder ? { coverage: recorder.coverage(chaos) } : {}),
   }
 }
 
 /** Validates a spec and returns its scenario. Throws 'InvalidOption'. */
-export function checkSpec({ seed, scenario, strategy = 'random', schedule, plan, mutants = [] }: RunSpec, own?: Scenario): Scenario {
+export function checkSpec(spec: RunSpec, own?: Scenario): Scenario {
+  const { seed, scenario, strategy = 'random', schedule, plan, mutants = [], skip } = spec
   const found = own ?? scenarioOf(scenario ?? 'crashes')
   for (const name of mutants) mutantOf(name)
-  if (schedule !== undefined) parseDeviations(schedule)
+  const checker = checkerOf(found)
+  if (checker) checker.checkSpec(spec)
+  else if (schedule !== undefined) parseDeviations(schedule)
+  if (skip && !found.skippable)
+    throw new CodedError('InvalidOption', 'Cannot use --skip-faults: it requires a system of troupe/actors', {
+      details: { option: 'skip-faults' },
+    })
   // A plan without steps is harmless.
   if (found.takesNoPlan && plan && plan.steps.length > 0)
     throw new CodedError(

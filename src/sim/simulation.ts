@@ -22,7 +22,7 @@ import { bindOwnActor, type OwnActor, withOwnActors } from './own-actor.js'
 import { createScenarioContext, type ScenarioContext, scenarioActorName } from './scenario-context.js'
 import type { Schedule } from './schedule/strategy.js'
 import { withSettings } from './settings.js'
-import { createTimeline, type Timeline, type Turn } from './timeline.js'
+import { createTimeline, epochMs, type Timeline, type Turn } from './timeline.js'
 
 export interface SimulateOptions {
   readonly seed: string
@@ -60,6 +60,8 @@ export interface SimulateOptions {
   readonly trace?: TraceRecorder
   /** The scenario's own actors. */
   readonly own?: readonly OwnActor[] | undefined
+  /** Called before the run starts. Returns a function that is called after every event. */
+  readonly monitor?: ((run: MonitoredRun) => () => void) | undefined
   /** See createCrashWatch(). */
   readonly expectedCrashes?: readonly ExpectedCrash[] | undefined
   /** Observes the run (observer.ts). It is ignored if `trace` is set. */
@@ -68,6 +70,14 @@ export interface SimulateOptions {
   readonly wrapBinding?: ((spec: StartSpec, binding: ActorBinding) => ActorBinding) | undefined
   /** Replaces the default event loop, for the stepper. The run ends when it resolves. */
   readonly drive?: ((simulation: DrivenSimulation) => Promise<void>) | undefined
+}
+
+/** The simulation as `monitor` sees it. */
+export interface MonitoredRun {
+  /** Ends the run as a failure. `actor` is the column of the violation in the trace. */
+  fail(message: string, actor: string): void
+  /** Records an actor's state in the trace. Absent without a trace. */
+  readonly recordState: ((actor: string, json: string) => void) | undefined
 }
 
 /** The simulation as `drive` sees it. */
@@ -99,11 +109,10 @@ export interface SimulationResult {
 const virtualMsMax = 30 * 60_000
 const eventsMax = 5_000_000
 
-/** The start time of every simulation, in milliseconds since 1970. */
-export const simulatedEpochMs = 1_767_225_600_000
+export { epochMs }
 
 export function simulationHeader(seed: string, presentation?: TracePresentation): TraceHeader {
-  return { troupeTrace: 1, source: 'simulation', epochMs: simulatedEpochMs, seed, ...presentation }
+  return { troupeTrace: 1, source: 'simulation', epochMs, seed, ...presentation }
 }
 
 /** Runs the scenario. Never rejects: failures are reported in the result. */
@@ -140,6 +149,14 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
   })
   let over: { readonly ok: boolean; readonly message: string } | undefined
   let sim: ScenarioContext | undefined
+  const afterEvent = options.monitor?.({
+    fail(message, actor) {
+      if (!over) trace?.mark('violation', timeline.clock.monotonic(), actor, message)
+      fail(message)
+    },
+    recordState: trace && ((actor, json) => (over ? undefined : trace.state?.(timeline.clock.monotonic(), actor, json))),
+  })
+  if (afterEvent) timeline.onSettled = () => (over ? undefined : afterEvent())
   start({ timeline, host, ports, warn: (text) => void warnings.add(text) }, options, (own) => scenario((sim = own))).then(
     () => {
       over ??= { ok: true, message: '' }

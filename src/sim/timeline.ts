@@ -49,12 +49,14 @@ export interface Timeline {
   /** 16 hexadecimal digits. */
   hash(): string
   readonly events: number
+  /** Called after each event and its promise callbacks, possibly more than once. */
+  onSettled?: () => void
   /** Called with every note. */
   onNote?: (at: number, label: string, bytes?: Uint8Array) => void
 }
 
 /** The start time of every simulation: 2026-01-01T00:00:00Z. */
-const epochMs = 1_767_225_600_000
+export const epochMs = 1_767_225_600_000
 
 /** Calls `run` after all pending promise callbacks have run. The caller supplies it, because it depends on the platform's event loop. */
 export type Turn = (run: () => void) => void
@@ -132,6 +134,7 @@ export function createTimeline({ seed, turn, schedule }: TimelineOptions): Timel
       return new Promise((resolve, reject) => {
         const next = (): void => {
           try {
+            timeline.onSettled?.()
             const outcome = runNext(done, until, stopAt)
             if (outcome === undefined) turn(next)
             else resolve(outcome)
@@ -169,7 +172,7 @@ function createClock(monotonic: () => number, after: Clock['after']): Clock {
 }
 
 /** A non-cryptographic hash for comparing runs: FNV-1a in two 32-bit lanes. */
-function createTraceHash(): { add(at: number, label: string, bytes?: Uint8Array): void; text(): string } {
+export function createTraceHash(): { add(at: number, label: string, bytes?: Uint8Array): void; text(): string } {
   let a = 0x811c9dc5
   let b = 0x01000193
   const mix = (word: number): void => {

@@ -1,8 +1,9 @@
 /** Runs a lesson with or without its bug: to its verdict, with a trace for its diagram, or under the stepper. */
 import type { LogRecord } from '../base/log.js'
-import { createScript, parseDeviations } from '../sim/schedule/script.js'
+import { createScript, formatDeviations, parseDeviations } from '../sim/schedule/script.js'
 import { type SimulateOptions, type SimulationResult, simulate, simulationHeader } from '../sim/simulation.js'
 import type { Steppable } from '../sim/stepper/session.js'
+import { beginOnTimeline } from '../sim/stepper/timeline-session.js'
 import type { Turn } from '../sim/timeline.js'
 import type { TraceFile, TracePresentation } from '../trace/event.js'
 import { formatMermaid } from '../trace/mermaid.js'
@@ -79,7 +80,9 @@ export function steppableLesson(lesson: Lesson, { seed = lesson.seed, fixed = fa
   return {
     seed,
     presentation: presentationOf(lesson, fixed),
-    run: (schedule, environment) => runLesson(lesson, { seed, fixed, schedule }, { turn, ...environment }),
+    parse: async (schedule) => parseDeviations(schedule),
+    begin: (script) =>
+      beginOnTimeline((environment) => runLesson(lesson, { seed, fixed, schedule: formatDeviations(script) }, { turn, ...environment })),
     replay: (schedule) => lessonLine(lesson, { seed, fixed, schedule }),
   }
 }

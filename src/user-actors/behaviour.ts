@@ -4,16 +4,28 @@ import { sleep } from '../base/clock.js'
 import { CodedError, codeOf, fromWire, messageOf } from '../base/errors.js'
 import { callback, custom } from '../base/schema.js'
 import type { Instance, Received } from '../kernel/behaviour.js'
-import type { CallOptions, Context } from '../kernel/context.js'
+import type { ActorRef, CallOptions, Context } from '../kernel/context.js'
 import type { Protocol } from '../kernel/protocol.js'
 import type { Enter } from '../sim/own-actor.js'
 import { atLeast, check, checkOptions, scenarioName } from './definition.js'
 import type { ActorContext, Environment, StableStorage, WorkerDefinition } from './types.js'
 
+/** The part of the kernel's Context that users' actors need. The model checker implements only this. */
+export interface WorkerContext extends Pick<Context, 'self' | 'clock' | 'random' | 'log' | 'signal' | 'spawn' | 'monitor' | 'finish'> {
+  actor(name: string): Pick<ActorRef<Protocol>, 'call' | 'cast'>
+}
+
 /** The port behind one actor's stable storage. */
 export interface StorageFile {
   read(): string | undefined
   write(json: string): void
+}
+
+export interface WorkerPorts {
+  readonly file: StorageFile
+  readonly enter?: Enter
+  /** Receives the argument of expose(). */
+  readonly onExpose?: (read: () => object) => void
 }
 
 /** Not a CodedError, so that a misspelled name is not mistaken for an actor that is down. */
@@ -30,7 +42,7 @@ function checkUsage(checks: () => void): void {
   }
 }
 
-export function createEnvironment(context: Context, names: readonly string[]): Environment {
+export function createEnvironment(context: WorkerContext, names: readonly string[]): Environment {
   const { clock, random, log, signal } = context
   const call = async (name: string, method: string, message: unknown, options: CallOptions = {}): Promise<unknown> => {
     checkUsage(() => checkOptions('call()', options, { timeoutMs: atLeast(1) }))
@@ -70,7 +82,11 @@ function createStorage(file: StorageFile, signal: AbortSignal): StableStorage {
   }
 }
 
-function createActorContext(context: Context, names: readonly string[], file: StorageFile, enter: Enter): ActorContext {
+function createActorContext(
+  context: WorkerContext,
+  names: readonly string[],
+  { file, enter, onExpose }: Required<WorkerPorts>,
+): ActorContext {
   const timer = (kind: 'after' | 'every', minMs: number) => (ms: number, run: () => unknown) => {
     checkUsage(() => check(`${kind}(): ms`, ms, atLeast(minMs)))
     return context.clock[kind](ms, () => context.spawn('timer', async () => void (await enter(run))))
@@ -87,6 +103,10 @@ function createActorContext(context: Context, names: readonly string[], file: St
       return context.monitor(name, ({ type }) => context.spawn('monitor', async () => void (await enter(() => listener(type)))))
     },
     stop: () => context.finish?.(),
+    expose(read) {
+      checkUsage(() => check('expose(): the argument', read, callback))
+      onExpose(read)
+    },
   }
 }
 
@@ -96,15 +116,26 @@ function rethrow(error: unknown): never {
 }
 
 export async function startWorker(
-  context: Context,
+  context: WorkerContext,
   workers: ReadonlyMap<string, WorkerDefinition>,
-  file: StorageFile,
-  enter: Enter = (run) => run(),
+  { file, enter = (run) => run(), onExpose }: WorkerPorts,
 ): Promise<Instance<Protocol>> {
   const { name } = context.self
   const definition = workers.get(name)
   if (!definition) throw new Error(`The module did not define "${name}" when this thread loaded it`)
-  const actorContext = createActorContext(context, [...workers.keys()], file, enter)
+  let exposed: (() => object) | undefined
+  const expose = (read: () => object): void => {
+    checkUsage(() =>
+      check(
+        'expose()',
+        exposed,
+        custom('called only once', () => exposed === undefined),
+      ),
+    )
+    exposed = read
+    onExpose?.(read)
+  }
+  const actorContext = createActorContext(context, [...workers.keys()], { file, enter, onExpose: expose })
   const handlers = await enter(() => definition.actor(actorContext, structuredClone(definition.config) as never))
   checkUsage(() => checkHandlers(name, handlers))
   const [calls, casts] = [Object.create(null), Object.create(null)]
@@ -127,7 +158,7 @@ export async function startWorker(
   return {
     calls: withMissingHandlers(calls, name, 'call'),
     casts: withMissingHandlers(casts, name, 'cast'),
-    inspect: () => ({ storage: readAll(file) }),
+    inspect: () => ({ storage: readAll(file), ...(exposed && { exposed: exposed() }) }),
   }
 }
 

@@ -3,6 +3,7 @@ import { CodedError, messageOf } from '../base/errors.js'
 import {
   anyObject,
   anything,
+  boolean,
   callback,
   custom,
   type FieldSchemas,
@@ -13,13 +14,17 @@ import {
   oneOf,
   type Problem,
   parse,
+  required,
   type Schema,
   string,
+  strings,
   where,
+  wholeNumber,
 } from '../base/schema.js'
 import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
 import { problemOfExpectedCrashes } from '../sim/crash-watch.js'
-import type { TracePresentation } from '../trace/event.js'
+import { type TracePresentation, userRole } from '../trace/event.js'
+import { faultKinds } from './model/protocol.js'
 import type {
   Actor,
   SupervisorDefinition,
@@ -88,6 +93,8 @@ export function supervisor(children: SupervisorDefinition['children'], options: 
 export const scenarioName = 'scenario'
 const reservedNames = [scenarioName, 'cluster', 'root', 'troupe']
 
+const properties = where(anyObject, 'an object of functions', (all) => Object.values(all).every((one) => typeof one === 'function'))
+
 /** A supervision tree and the scenario to run against it. Make it a module's default export. */
 export function defineSystem(options: SystemOptions): SystemDefinition {
   checkOptions('defineSystem()', options, {
@@ -96,6 +103,11 @@ export function defineSystem(options: SystemOptions): SystemDefinition {
     root: anything,
     scenario: anything,
     expectedCrashes: anything,
+    invariants: properties,
+    eventually: properties,
+    linearizable: object({ initial: anything, apply: required(callback) }),
+    faults: object({ ...Object.fromEntries(faultKinds.map((kind) => [kind, wholeNumber()])), crashable: strings, longestMs: atLeast(1) }),
+    completeState: boolean,
   })
   check(
     'defineSystem(): root',
@@ -112,7 +124,9 @@ export function defineSystem(options: SystemOptions): SystemDefinition {
       )
     taken.add(name)
   }
-  const problem = problemOfExpectedCrashes(options.expectedCrashes, [...workersOf(options).keys()])
+  const names = [...workersOf(options).keys()]
+  for (const name of options.faults?.crashable ?? []) check('defineSystem(): an entry of faults.crashable', name, oneOf(...names))
+  const problem = problemOfExpectedCrashes(options.expectedCrashes, names)
   if (problem) throw new CodedError('InvalidOption', `defineSystem(): ${problem}`)
   return { ...options, type: 'actor-system' }
 }
@@ -137,7 +151,7 @@ export function presentationOf({ title, question }: SystemDefinition): TracePres
 }
 
 /** Faults select peers by name or role, so the role is no valid name. */
-export const role = 'user actor'
+export const role = userRole
 
 /** How the host starts each worker. */
 export interface Launch {

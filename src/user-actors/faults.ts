@@ -11,6 +11,7 @@ export interface FaultLog {
   acted: number
   /** Descriptions of those that have not, by number. */
   readonly idle: Map<number, string>
+  readonly heals: Heal[]
 }
 
 type Faults = Pick<System, 'pause' | 'partition' | 'delay' | 'drop' | 'duplicate'>
@@ -33,7 +34,9 @@ export function createFaults(names: readonly string[], faults: FaultHost, log: F
       actors.map((name) => ({ name, spec: { ...fault, id: `#${number}${'peers' in fault ? ` to ${fault.peers.join(', ')}` : ''}` } })),
     )
     await Promise.all(specs.map(({ name, spec }) => faults.fault(name, spec)))
-    return async () => void (await Promise.all(specs.map(({ name, spec }) => faults.heal(name, spec.id))))
+    const heal: Heal = async () => void (await Promise.all(specs.map(({ name, spec }) => faults.heal(name, spec.id))))
+    log.heals.push(heal)
+    return heal
   }
   const unreliable =
     (type: 'drop' | 'duplicate') =>

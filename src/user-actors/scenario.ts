@@ -10,29 +10,44 @@ import type { FaultHost } from '../kernel/host.js'
 import type { NoProtocol } from '../kernel/protocol.js'
 import type { Supervisor, TreeNode } from '../kernel/supervision/supervisor.js'
 import type { RejectionScope } from '../sim/own-actor.js'
-import { checkName, createEnvironment } from './behaviour.js'
+import { checkName, createEnvironment, type WorkerContext } from './behaviour.js'
 import { atLeast, check, checkOptions, type Launch, role, scenarioName, supervisorSpec, workersOf } from './definition.js'
 import { awaitCrashReports, drain } from './drain.js'
 import { createFaults, type FaultLog } from './faults.js'
+import { createOperationLog } from './operations.js'
+import { skipping } from './skip.js'
 import type { Environment, System, SystemDefinition } from './types.js'
 
-export interface ScenarioHost {
+/** What the scenario's `system` acts on. */
+export interface SystemHost {
   readonly seed: string
-  readonly launch: Launch
-  /** A running supervisor, below which the system's tree is started. */
-  readonly supervisor: Supervisor
+  readonly supervisor: { kill(name: string, why: string): unknown; restart(name: string): Promise<unknown> }
   readonly faults: FaultHost
-  readonly rejectionScope: RejectionScope
-  join(name: string, behaviour: Behaviour<NoProtocol, undefined, undefined>): Promise<void>
+  /** The numbers of the scenario's faults to leave out. The first fault is 1. */
+  readonly skip?: readonly number[] | undefined
+  /** Called for each fault that the scenario asks for, also if it is left out. */
+  readonly onFault?: ((description: string) => void) | undefined
   recordFault(actor: string, detail: string): void
   warn(text: string): void
   /** Makes the run inconclusive. */
   onUnchecked(reason: string): void
 }
 
+export interface ScenarioHost extends SystemHost {
+  readonly launch: Launch
+  /** A running supervisor, below which the system's tree is started. */
+  readonly supervisor: Supervisor
+  readonly rejectionScope: RejectionScope
+  /** Describes an `eventually` property that does not hold now. Absent where the actors' state cannot be read. */
+  readonly unmet?: () => string | undefined
+  join(name: string, behaviour: Behaviour<NoProtocol, undefined, undefined>): Promise<void>
+}
+
 /** Longer than the simulator takes to announce a start to the other actors, under any schedule. */
 const announceMs = 10
 const pollMsMax = 500
+/** How long after the faults end the `eventually` properties may take to hold. */
+export const settleMs = 10_000
 
 /** Resolves with the scenario's result. Its error also names the actors that crashed by themselves, which is often the cause. */
 export async function runScenario(definition: SystemDefinition, host: ScenarioHost): Promise<unknown> {
@@ -47,13 +62,16 @@ export async function runScenario(definition: SystemDefinition, host: ScenarioHo
     await supervisor.startChild(supervisor.tree().name, { ...supervisorSpec('root', definition.root, host.launch), onGiveUp: 'degrade' })
     checkRoot(supervisor)
     await sleep(context.clock, announceMs)
-    const progress: Progress = { faults: { acted: 0, idle: new Map() }, waits: new Set() }
-    const system = createSystem(context, [...workersOf(definition).keys()], host, progress)
+    const progress = createProgress()
     const value = await new Promise((resolve, reject) => {
       const fail = (cause: unknown) => reject(new Error(`Unhandled rejection in the scenario: ${messageOf(cause)}`, { cause }))
       const enter = host.rejectionScope(context.signal, fail)
-      enter(async () => definition.scenario(system))
-        .then((returned) => drain(supervisor, context.clock).then(() => returned))
+      enter(() => playScenario(definition, context, host, progress))
+        .then(async (returned) => {
+          await drain(supervisor, context.clock)
+          if (definition.eventually && host.unmet) await settle(context.clock, progress.faults, host.unmet)
+          return returned
+        })
         .then(resolve, reject)
     })
     checkRoot(supervisor)
@@ -71,6 +89,31 @@ interface Progress {
   readonly waits: Set<{ readonly what: string }>
 }
 
+export const createProgress = (): Progress => ({ faults: { acted: 0, idle: new Map(), heals: [] }, waits: new Set() })
+
+/** Runs the user's scenario, and checks the operations that it recorded. */
+export async function playScenario(
+  definition: SystemDefinition,
+  context: WorkerContext,
+  host: SystemHost,
+  progress: Progress,
+): Promise<unknown> {
+  const operations = createOperationLog(definition.linearizable)
+  const system = { ...createSystem(context, [...workersOf(definition).keys()], host, progress), record: operations.record }
+  const value = await definition.scenario(skipping(system, host.skip ?? [], host.onFault))
+  operations.check(host.onUnchecked)
+  return value
+}
+
+async function settle(clock: Clock, { heals }: FaultLog, unmet: () => string | undefined): Promise<void> {
+  await Promise.all(heals.map((heal) => heal()))
+  for (const deadline = clock.monotonic() + settleMs; ; await sleep(clock, 10)) {
+    const problem = unmet()
+    if (problem === undefined) return
+    if (clock.monotonic() >= deadline) throw new Error(problem)
+  }
+}
+
 function reportUnfinished({ faults, waits }: Progress, host: ScenarioHost): void {
   for (const { what } of waits) host.warn(`The scenario returned while it was waiting until ${what}. Is an await missing?`)
   for (const fault of faults.idle.values()) host[faults.acted > 0 ? 'warn' : 'onUnchecked'](`${fault} never affected a message`)
@@ -86,7 +129,12 @@ function crashesIn({ name, lastExit, children }: TreeNode): string[] {
   return [...(failed ? [`${name} ${lastExit.type}: ${lastExit.message}`] : []), ...children.flatMap(crashesIn)]
 }
 
-function createSystem(context: Context, names: readonly string[], host: ScenarioHost, { faults, waits }: Progress): System {
+function createSystem(
+  context: WorkerContext,
+  names: readonly string[],
+  host: SystemHost,
+  { faults, waits }: Progress,
+): Omit<System, 'record'> {
   const environment = createEnvironment(context, names)
   return {
     ...environment,
@@ -115,7 +163,7 @@ function createSystem(context: Context, names: readonly string[], host: Scenario
 }
 
 /** A scenario often ignores the errors of its calls, because it kills their receivers. */
-function warnOfMissingHandlers(ref: ReturnType<Environment['actor']>, host: ScenarioHost): object {
+function warnOfMissingHandlers(ref: ReturnType<Environment['actor']>, host: SystemHost): object {
   const call = ref.call as (...args: unknown[]) => Promise<unknown>
   return {
     cast: ref.cast,
@@ -127,7 +175,12 @@ function warnOfMissingHandlers(ref: ReturnType<Environment['actor']>, host: Scen
   }
 }
 
-async function until({ clock }: Context, what: string, holds: () => unknown, options: { readonly timeoutMs?: number }): Promise<void> {
+async function until(
+  { clock }: WorkerContext,
+  what: string,
+  holds: () => unknown,
+  options: { readonly timeoutMs?: number },
+): Promise<void> {
   check('until(): the second argument', holds, callback)
   checkOptions('until()', options, { timeoutMs: atLeast(0) })
   const { timeoutMs = 10_000 } = options

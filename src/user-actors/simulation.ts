@@ -1,18 +1,40 @@
 /** A user's system as a scenario of the simulator, with no cluster in it. */
 import type { Context } from '../kernel/context.js'
-import { type OwnActor, ownActorEntry, type RejectionScope, reportingTimers } from '../sim/own-actor.js'
+import { type Enter, type OwnActor, ownActorEntry, type RejectionScope, reportingTimers } from '../sim/own-actor.js'
+import type { CheckedScenario } from '../sim/run.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
-import { type StorageFile, startWorker } from './behaviour.js'
+import { startWorker } from './behaviour.js'
 import { presentationOf, role, workersOf } from './definition.js'
+import { checkerOf } from './model/checker.js'
 import { runScenario } from './scenario.js'
+import { StateWatch } from './state-watch.js'
 import type { SystemDefinition } from './types.js'
 
-export function systemScenario(definition: SystemDefinition, rejectionScope: RejectionScope, onValue?: (value: unknown) => void): Scenario {
+/** A system that declares its faults runs in the model checker. */
+export function systemScenario(
+  definition: SystemDefinition,
+  rejectionScope: RejectionScope,
+  onValue?: (value: unknown) => void,
+): Scenario | CheckedScenario {
+  const fresh = (): Scenario => scenarioOfOneRun(definition, rejectionScope, onValue)
+  const scenario = { ...fresh(), fresh }
+  return definition.faults ? { ...scenario, checker: checkerOf(definition, { name: scenario.name, rejectionScope, onValue }) } : scenario
+}
+
+function scenarioOfOneRun(definition: SystemDefinition, rejectionScope: RejectionScope, onValue?: (value: unknown) => void): Scenario {
   const workers = workersOf(definition)
+  const states = new StateWatch(definition)
   const ownActor = (name: string, scope: RejectionScope): OwnActor => {
-    let stored: string | undefined
-    const file: StorageFile = { read: () => stored, write: (json) => void (stored = json) }
-    const init = (context: Context) => startWorker(context, workers, file, scope(context.signal, context.crash))
+    const init = async (context: Context) => {
+      const inScope = scope(context.signal, context.crash)
+      // One event of the simulator can handle several messages.
+      const enter: Enter = (run) => {
+        const result = inScope(run)
+        states.check()
+        return result
+      }
+      return startWorker(context, workers, { ...states.portsOf(name, context.signal), enter })
+    }
     return { name, startedByScenario: true, behaviour: { role, init } }
   }
   return {
@@ -22,19 +44,23 @@ export function systemScenario(definition: SystemDefinition, rejectionScope: Rej
     topology: 'none',
     takesNoPlan: true,
     exhaustible: true,
+    skippable: true,
     own: (onUnchecked) =>
       [...workers.keys()].map((name) => ownActor(name, reportingTimers(rejectionScope, `Actor "${name}"`, onUnchecked))),
+    monitor: (run) => states.attach(run),
     expectedCrashes: definition.expectedCrashes,
-    async run({ supervisor, faultTarget, join, recordFault, warn }, { seed, explore, onUnchecked = () => {} }) {
+    async run({ supervisor, faultTarget, join, recordFault, warn }, { seed, explore, skip, onFault, onUnchecked = () => {} }) {
       const scenario: SystemDefinition['scenario'] = (system) => {
+        states.begin()
         explore?.()
         return definition.scenario(system)
       }
       const launch = { entry: ownActorEntry, config: undefined }
       const scope = reportingTimers(rejectionScope, 'The scenario', onUnchecked)
+      const reports = { recordFault, warn, onUnchecked, onFault, unmet: () => states.unmet() }
       const value = await runScenario(
         { ...definition, scenario },
-        { seed, launch, supervisor, faults: faultTarget.faults, join, recordFault, warn, onUnchecked, rejectionScope: scope },
+        { seed, skip, launch, supervisor, faults: faultTarget.faults, join, rejectionScope: scope, ...reports },
       )
       onValue?.(value)
     },

@@ -54,6 +54,8 @@ export interface ActorContext extends Environment {
   monitor(name: string, listener: (state: 'up' | 'down') => unknown): { cancel(): void }
   /** Exits normally. */
   stop(): void
+  /** Shows local variables to invariants and the trace viewer. `read` returns an object of plain data, and is called after each event. */
+  expose(read: () => object): void
 }
 
 export interface WorkerOptions<Config> {
@@ -93,6 +95,8 @@ export type Heal = () => Promise<void>
 export interface System extends Environment {
   /** Polls `check` until it is truthy, retrying if it throws. Rejects after `timeoutMs` (default 10,000), quoting `what`. */
   until(what: string, check: () => unknown, options?: { readonly timeoutMs?: number }): Promise<void>
+  /** Runs one operation and records it for the `linearizable` check. If `run` throws, the operation may take effect later, or never. */
+  record<Output>(input: unknown, run: () => Output | Promise<Output>): Promise<Output>
   /** Crashes an actor, and resolves when it is down. Its supervisor decides what follows. */
   kill(name: string): Promise<void>
   /** Starts an actor again, stopping it first if it runs. */
@@ -108,6 +112,38 @@ export interface System extends Environment {
   duplicate(from: Names, to: Names, probability?: number): Promise<Heal>
 }
 
+/** The most faults of each kind that the model checker may choose in one run. Each defaults to 0. */
+export interface FaultBudget {
+  /** Casts that are lost. */
+  readonly drops?: number
+  /** Casts that arrive twice. The copy can arrive late. */
+  readonly duplicates?: number
+  /** Messages that overtake earlier casts from the same sender to the same receiver. */
+  readonly reorders?: number
+  /** Timers that fire while messages are in flight. Those messages become late. */
+  readonly delays?: number
+  readonly partitions?: number
+  readonly crashes?: number
+  /** The actors that may crash. Default: all. */
+  readonly crashable?: readonly string[]
+  /** How long a delay, a partition or an actor's downtime can last. Faults end this long after the scenario returns. Default 1000. */
+  readonly longestMs?: number
+}
+
+/** Each actor's stored values and, while it runs, the values that it exposes. */
+// biome-ignore lint/suspicious/noExplicitAny: the values are the user's, and `unknown` would need a cast in every invariant.
+export type States = Readonly<Record<string, Readonly<Record<string, any>>>>
+
+/** Properties by name. Each returns true if it holds. Otherwise it returns false, or throws an error that says why. */
+export type Properties = Readonly<Record<string, (actors: States) => boolean>>
+
+/** What the recorded operations would return if they ran one at a time. */
+export interface SequentialSpec {
+  readonly initial: unknown
+  // biome-ignore lint/suspicious/noExplicitAny: as in States.
+  apply(state: any, input: any): { readonly state: unknown; readonly output?: unknown }
+}
+
 export interface SystemOptions {
   /** The trace viewer shows the title and the question. */
   readonly title?: string
@@ -117,6 +153,16 @@ export interface SystemOptions {
   readonly scenario: (system: System) => unknown
   /** If it is set, any other crash fails the run. Otherwise only failed assertions and programming errors do. */
   readonly expectedCrashes?: readonly ExpectedCrash[]
+  /** Must hold after every event of a simulation. */
+  readonly invariants?: Properties
+  /** Must all hold within 10 virtual seconds after the faults end. */
+  readonly eventually?: Properties
+  /** Checks the operations of `system.record()` when the scenario returns. */
+  readonly linearizable?: SequentialSpec
+  /** If it is set, even to `{}`, simulations use the model checker, which chooses the faults and the order of all messages. */
+  readonly faults?: FaultBudget
+  /** Promises that the actors remember nothing but what they store or expose. Exhaustive search then merges equal states. */
+  readonly completeState?: boolean
 }
 
 export interface SystemDefinition extends SystemOptions {

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { executeRun, type RunSpec } from '../../src/sim/run.js'
-import { simulatedEpochMs } from '../../src/sim/simulation.js'
+import { epochMs } from '../../src/sim/simulation.js'
 import { keepTrace } from '../../src/trace/recorder.js'
 import { readRun } from '../../src/trace/run.js'
 
@@ -12,7 +12,7 @@ setMaxListeners(0)
 async function recorded(spec: RunSpec) {
   const trace = keepTrace()
   const result = await executeRun(spec, { turn: nextTurn, trace })
-  const run = readRun({ troupeTrace: 1, source: 'simulation', epochMs: simulatedEpochMs, seed: spec.seed }, trace.records)
+  const run = readRun({ troupeTrace: 1, source: 'simulation', epochMs, seed: spec.seed }, trace.records)
   return { result, records: run.records, violations: run.records.filter(({ kind }) => kind === 'violation') }
 }
 

@@ -19,12 +19,18 @@ export function show({ spec, result }: CompletedRun, json: boolean): void {
         judged === undefined ? '' : `  ${judged} operations checked`
       }${spec.strategy === strategy && !strategy.startsWith('directed') ? '' : `  ${strategy}`}${about === undefined ? '' : `  ${about}`}`,
       ...(ok ? [] : [message]),
+      ...numbered(result.steps ?? []),
       ...remarksOn(result),
       ...(!ok && faults ? [`faults: ${faults}`] : []),
+      ...(!ok && spec.skip && result.injected
+        ? [`faults: ${result.injected.filter((_, i) => !spec.skip?.includes(i + 1)).join(', ') || 'none'}`]
+        : []),
       ...(!ok || hasCrashed(result) ? [`replay: ${replayLine(spec)}`] : []),
     ].join('\n'),
   )
 }
+
+export const numbered = (steps: readonly string[]): string[] => steps.map((text, index) => `${String(index + 1).padStart(4)}. ${text}`)
 
 function verdictOf(result: RunResult): string {
   if (!result.ok) return 'FAILED'

@@ -9,7 +9,7 @@ import { inPlanFile } from '../../chaos/plan/plan-reader.js'
 import { readTextFile } from '../../client/drivers/user-file.js'
 import { nextTurn } from '../../kernel/thread/platform.js'
 import type { Coverage } from '../../sim/coverage.js'
-import type { RunSpec } from '../../sim/run.js'
+import type { CheckedScenario, RunSpec } from '../../sim/run.js'
 import type { Scenario } from '../../sim/scenarios/scenario.js'
 import { isInconclusive, isNotable } from '../../sim/tally.js'
 import { writeText } from '../../trace/drivers/save.js'
@@ -30,6 +30,8 @@ export interface SimOptions {
   readonly points?: number
   readonly orders?: number
   readonly depth?: number
+  readonly states?: number
+  readonly skipFaults?: readonly number[]
   /** A file path, or true for stdout. */
   readonly coverage?: string | true
   readonly schedule?: string
@@ -60,17 +62,19 @@ async function search(options: SimOptions): Promise<number> {
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
   checkOptions(options)
-  const { checkSpec } = await import('../../sim/run.js')
+  const { checkerOf, checkSpec } = await import('../../sim/run.js')
   const plan = await planOf(options.plan)
   const own =
     options.scenarioFile === undefined ? undefined : await (await import('../../jobs/scenario-file.js')).loadScenario(options.scenarioFile)
   const spec = specOf(options, 0, plan)
   const scenario = checkSpec(spec, own)
   if (options.strategy === 'directed') return directed(options, spec, own)
-  if (options.strategy === 'exhaustive') return exhaustive(options, spec, scenario)
+  const checker = checkerOf(scenario)
+  if (options.strategy === 'exhaustive')
+    return checker ? exhaustModel(options, spec, scenario, checker) : exhaustive(options, spec, scenario)
   const { seeds, untilFail = false, json = false, verbose = false } = options
   if ((seeds ?? 1) === 1 && !untilFail) {
-    const log = options.log && createRunLog(options.log, (await import('../../sim/simulation.js')).simulatedEpochMs)
+    const log = options.log && createRunLog(options.log, (await import('../../sim/simulation.js')).epochMs)
     const completed = await runOnThisThread(spec, own, verbose, log)
     if (log) process.stdout.write(log.text())
     show(completed, json)
@@ -92,6 +96,10 @@ async function search(options: SimOptions): Promise<number> {
   return finish(failed, options, own, { interrupted, inconclusive: inconclusive === runs })
 }
 
+function refuse(option: string, why: string): never {
+  throw new CodedError('InvalidOption', `Cannot use --${option}: ${why}`, { details: { option } })
+}
+
 /** Rejects options that conflict or would have no effect. */
 function checkOptions({
   strategy,
@@ -101,15 +109,13 @@ function checkOptions({
   points,
   orders,
   depth,
+  states,
   seeds,
   untilFail,
   coverage,
   log,
   plan,
 }: SimOptions): void {
-  const refuse = (option: string, why: string): never => {
-    throw new CodedError('InvalidOption', `Cannot use --${option}: ${why}`, { details: { option } })
-  }
   if (log !== undefined && ((seeds ?? 1) !== 1 || untilFail || strategy === 'directed' || strategy === 'exhaustive'))
     refuse('log', 'it requires a single run')
   // The plan would replace the fault of every point.
@@ -122,6 +128,8 @@ function checkOptions({
   if (points === 0) refuse('points', 'it must be at least 1')
   if ((orders ?? depth) !== undefined && strategy !== 'exhaustive')
     refuse(orders === undefined ? 'depth' : 'orders', 'it requires --strategy exhaustive')
+  if (states !== undefined && (strategy !== 'exhaustive' || states === 0))
+    refuse('states', 'it requires --strategy exhaustive, and must be at least 1')
   if (orders === 0 || depth === 0) refuse(orders === 0 ? 'orders' : 'depth', 'it must be at least 1')
   if (strategy === 'exhaustive' && coverage !== undefined) refuse('coverage', '--strategy exhaustive does not collect coverage')
   if ((strategy === 'directed' || strategy === 'exhaustive') && (seeds !== undefined || (untilFail && strategy === 'exhaustive')))
@@ -136,7 +144,7 @@ export async function planOf(text: string | undefined): Promise<Plan | undefined
 }
 
 function specOf(options: SimOptions, number: number, plan: Plan | undefined): RunSpec {
-  const { seed, scenario, scenarioFile, strategy, schedule, mutant, target, coverage } = options
+  const { seed, scenario, scenarioFile, strategy, schedule, mutant, target, coverage, skipFaults } = options
   // A numeric seed is incremented. Any other seed gets the suffix /1, /2 and so on.
   const own = /^\d+$/.test(seed) ? String(BigInt(seed) + BigInt(number)) : number === 0 ? seed : `${seed}/${number}`
   return {
@@ -148,6 +156,7 @@ function specOf(options: SimOptions, number: number, plan: Plan | undefined): Ru
     plan,
     mutants: mutant,
     targets: target,
+    skip: skipFaults,
     coverage: coverage === undefined ? undefined : true,
   }
 }
@@ -207,10 +216,28 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
   return finish(failed, options, own, { interrupted, inconclusive: inconclusive === points.length })
 }
 
+/** Visits every state of a system that declares its faults. */
+async function exhaustModel(options: SimOptions, spec: RunSpec, scenario: Scenario, checker: CheckedScenario['checker']): Promise<number> {
+  const { json = false, depth, states } = options
+  if (options.orders !== undefined) refuse('orders', 'the model checker counts states; use --states')
+  if (spec.schedule !== undefined) refuse('schedule', '--strategy exhaustive tries every schedule')
+  const { outcome, summary, covered, counterexample } = await checker.exhaust(spec, { depth, states }, { turn: nextTurn })
+  process.stderr.write(`${summary}\n`)
+  if (counterexample) {
+    show(await runOnThisThread({ ...spec, strategy: 'random', schedule: counterexample.schedule }, scenario, false), json)
+    return exitCodes.failed
+  }
+  const released = { orders: covered.runs, complete: covered.limit !== 'states', cutShort: covered.limit !== undefined }
+  if (json) process.stdout.write(`${JSON.stringify({ ...released, outcome, summary, covered })}\n`)
+  return outcome === 'passed' ? exitCodes.ok : exitCodes.inconclusive
+}
+
 /** One run for each interleaving of a small scenario. */
 async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario): Promise<number> {
   const { exhaust } = await import('../../sim/exhaustive.js')
   const { json = false, orders: ordersMax, depth = 12 } = options
+  if (options.states !== undefined) refuse('states', 'it requires a system that sets `faults`')
+  if (spec.skip) refuse('skip-faults', 'with --strategy exhaustive it requires a system that sets `faults`')
   const { failed, ...found } = await exhaust(
     { scenario, seed: spec.seed, mutants: spec.mutants, depth, ...(ordersMax === undefined ? {} : { ordersMax }) },
     { turn: nextTurn },
@@ -222,6 +249,10 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
   )
   if (!failed) {
     for (const line of json ? [JSON.stringify(found)] : remarksOn(found)) process.stdout.write(`${line}\n`)
+    if (scenario.skippable)
+      process.stderr.write(
+        'Only events within 5 ms of each other were reordered. Set `faults` in the system to search all orders and faults.\n',
+      )
     if (!complete)
       process.stderr.write('Not checked: the remaining interleavings. Lower --depth or raise --orders to complete the search.\n')
     return unchecked ? exitCodes.inconclusive : exitCodes.ok
@@ -252,18 +283,26 @@ async function finish(
   const first = completed.find(({ result }) => !result.ok)
   if (!first && interrupted) return 128 + constants.signals.SIGINT
   if (!first) return inconclusive ? exitCodes.inconclusive : exitCodes.ok
-  if (shrink) {
-    const { minimize } = await import('../../sim/minimize.js')
-    const { spec, result, tries } = await minimize(
-      first.spec,
-      first.result,
-      async (spec) => (await runOnThisThread(spec, own, false)).result,
-    )
-    process.stderr.write(`Smallest failing run after ${tries} attempts:\n`)
-    show({ spec, result }, json)
-    if (result.plan && !json) process.stdout.write(`${formatPlan(result.plan)}\n`)
-  }
+  if (shrink) await showShrunk(first, own, json)
   return exitCodes.failed
+}
+
+async function showShrunk(first: CompletedRun, own: Scenario | undefined, json: boolean): Promise<void> {
+  const { minimize } = await import('../../sim/minimize.js')
+  const checker = (await import('../../sim/run.js')).checkerOf(own)
+  const run = async (spec: RunSpec) => (await runOnThisThread(spec, own, false)).result
+  const byChecker = async ({ schedule, tries }: { readonly schedule: string; readonly tries: number }) => {
+    const spec = { ...first.spec, schedule }
+    return { spec, result: await run(spec), tries }
+  }
+  const { spec, result, tries } = checker
+    ? await byChecker(await checker.shrink(first.spec, { turn: nextTurn }))
+    : await minimize(first.spec, first.result, run)
+  if (tries === 0)
+    return void process.stderr.write('Nothing to shrink: the run has no faults or scheduling decisions that could be removed\n')
+  process.stderr.write(`Smallest failing run after ${tries} attempts:\n`)
+  show({ spec, result }, json)
+  if (result.plan && !json) process.stdout.write(`${formatPlan(result.plan)}\n`)
 }
 
 async function reportCoverage({ coverage: where }: SimOptions, coverage: Coverage | undefined): Promise<void> {

@@ -22,6 +22,7 @@ export interface StepOptions {
   /** A file path, or JSON text. */
   readonly plan?: string
   readonly mutant?: readonly string[]
+  readonly skipFaults?: readonly number[]
   /** A lesson's name, in place of a scenario. */
   readonly lesson?: string
   /** The lesson without its bug. */
@@ -75,7 +76,8 @@ interface Opened {
 }
 
 async function simulation(options: StepOptions): Promise<Opened> {
-  const { seed = '1', scenario, scenarioFile, strategy, schedule, plan, mutant } = options
+  const { seed = '1', scenario, scenarioFile, strategy, schedule, plan, mutant, skipFaults: skip } = options
+  const { checkerOf, executeRun } = await import('../../sim/run.js')
   const { steppableRun } = await import('../../sim/stepper/run-spec.js')
   if (strategy === 'directed' || strategy === 'exhaustive')
     throw new CodedError(
@@ -83,19 +85,27 @@ async function simulation(options: StepOptions): Promise<Opened> {
       `Cannot step through --strategy ${strategy}: it produces several runs. Use the options of the replay command printed for the failed run.`,
     )
   const own = scenarioFile === undefined ? undefined : await (await import('../../jobs/scenario-file.js')).loadScenario(scenarioFile)
-  const spec: RunSpec = { seed, scenario, scenarioFile, strategy, plan: await planOf(plan), mutants: mutant }
+  const spec: RunSpec = { seed, scenario, scenarioFile, strategy, plan: await planOf(plan), mutants: mutant, skip }
   const run = steppableRun(spec, { turn: nextTurn, scenario: own, replay: replayLine })
-  if (schedule !== undefined || strategy === undefined) return { run, schedule: schedule ?? '' }
+  // The model checker's seed decides the order, where the timeline's only varies latencies.
+  if (schedule !== undefined || (strategy === undefined && !(options.seed !== undefined && checkerOf(own))))
+    return { run, schedule: schedule ?? '' }
   // A strategy's decisions are known only afterwards. Run it once, and use its decisions as the schedule.
-  const { executeRun } = await import('../../sim/run.js')
   return { run, schedule: (await executeRun(spec, { turn: nextTurn, scenario: own })).deviations }
 }
 
 async function lesson(
   name: string,
-  { seed, schedule, fixed, scenario, scenarioFile, strategy, plan, mutant }: StepOptions,
+  { seed, schedule, fixed, scenario, scenarioFile, strategy, plan, mutant, skipFaults }: StepOptions,
 ): Promise<Opened> {
-  for (const [option, value] of Object.entries({ scenario, 'scenario-file': scenarioFile, strategy, plan, mutant }))
+  for (const [option, value] of Object.entries({
+    scenario,
+    'scenario-file': scenarioFile,
+    strategy,
+    plan,
+    mutant,
+    'skip-faults': skipFaults,
+  }))
     if (value !== undefined)
       throw new CodedError('InvalidOption', `Cannot use --${option} with --lesson: a lesson defines its own actors and bug`)
   const { steppableLesson } = await import('../../study/run-lesson.js')

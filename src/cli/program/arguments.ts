@@ -25,6 +25,8 @@ export function integer(text: string): number {
   return value
 }
 
+export const integers = (text: string): number[] => text.split(',').map(integer)
+
 export function collected(text: string, before: readonly string[]): string[] {
   return [...before, text]
 }

@@ -32,6 +32,10 @@ export interface ScenarioOptions {
   readonly onUnchecked?: (reason: string) => void
   /** Called with the final objects, once the cluster is idle. */
   readonly onEnd?: (objects: readonly KubeObject[]) => void
+  /** The numbers of the scenario's own faults to leave out, from 1. */
+  readonly skip?: readonly number[] | undefined
+  /** Called for each fault that the scenario asks for and that `skip` could leave out. */
+  readonly onFault?: (description: string) => void
   /** The scenario calls this at the point where exhaustive exploration should start to vary the order of events. */
   readonly explore?: () => void
 }
@@ -48,6 +52,11 @@ export interface Scenario {
   readonly settings?: (seed: string) => Pick<SimulateOptions, 'nodes' | 'replicas' | 'store' | 'components'>
   /** Creates the scenario's own actors. It is called for each run. */
   readonly own?: (onUnchecked?: ScenarioOptions['onUnchecked']) => readonly OwnActor[]
+  /** Creates a copy of the scenario for one run, if its parts share state. */
+  readonly fresh?: () => Scenario
+  readonly monitor?: SimulateOptions['monitor']
+  /** Whether it supports `skip`. */
+  readonly skippable?: boolean
   readonly expectedCrashes?: readonly ExpectedCrash[] | undefined
   /** Whether the scenario supports directed exploration: it runs any given plan and calls `onEnd`. */
   readonly directed?: boolean

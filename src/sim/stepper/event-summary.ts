@@ -3,6 +3,7 @@ import { CodedError } from '../../base/errors.js'
 import { decodeEnvelope } from '../../kernel/codec.js'
 import type { Envelope } from '../../kernel/envelope.js'
 import { describe } from '../../trace/describe.js'
+import type { SimHost } from '../host.js'
 import type { Candidate } from '../schedule/strategy.js'
 
 export interface EventSummary {
@@ -16,9 +17,12 @@ export interface EventSummary {
   readonly text: string
 }
 
-export function summarizeEvent({ label, actor, at, frame }: Candidate, number: number): EventSummary {
+export function summarizeEvent({ label, actor, at, frame }: Candidate, number: number, host: SimHost): EventSummary {
   const of = (type: EventSummary['type'], text: string): EventSummary => ({ number, type, actor, at, text })
-  if (frame) return of('message', `${label.replace(/ frame$/, '')}: ${summarizeFrame(frame)}`)
+  if (frame) {
+    const role = host.living().find(({ address }) => address.name === actor)?.address.role
+    return of('message', `${label.replace(/ frame$/, '')}: ${summarizeFrame(frame, role)}`)
+  }
   if (label.endsWith(' close')) return of('close', `${label.replace(/ close$/, '')}: the link closes`)
   if (label.endsWith(' turn')) return of('turn', `${actor} processes its mailbox or deferred work`)
   if (label === 'timer' || label.endsWith(' timer')) return of('timer', actor === '' ? 'simulator timer fires' : `${actor} timer fires`)
@@ -26,7 +30,7 @@ export function summarizeEvent({ label, actor, at, frame }: Candidate, number: n
 }
 
 /** Summarizes a frame, as in `call request PUT /api/v1/...`. */
-function summarizeFrame(frame: Uint8Array): string {
+function summarizeFrame(frame: Uint8Array, role: string | undefined): string {
   let envelope: Envelope
   try {
     envelope = decodeEnvelope(frame)
@@ -34,6 +38,6 @@ function summarizeFrame(frame: Uint8Array): string {
     if (error instanceof CodedError) return error.message
     throw error
   }
-  const { detail } = describe(envelope, undefined)
+  const { detail } = describe(envelope, undefined, role)
   return [envelope.type, 'method' in envelope ? envelope.method : undefined, detail].filter((word) => word !== undefined).join(' ')
 }

@@ -1,6 +1,6 @@
 /** Formats the stepper's results for a terminal. */
 import { unreachable } from '../../base/assert.js'
-import { type TraceRecord, titleOf } from '../../trace/event.js'
+import { lineOf } from '../../trace/event.js'
 import { type CommandResult, usages } from './commands.js'
 import type { EventSummary } from './event-summary.js'
 import type { ActorState } from './inspect.js'
@@ -53,16 +53,10 @@ function moved({ happened, records, place, found }: Move): string {
     ...(found === false ? ['no match in the rest of the run'] : []),
     ...happened.slice(-recordsShownMax).map(formatEvent),
     ...(left > 0 ? [`  ... ${left} earlier records omitted; use "trace" to save them all`] : []),
-    ...records.slice(-recordsShownMax).map((record) => `  ${line(record)}`),
+    ...records.slice(-recordsShownMax).map((record) => `  ${record.actor} ${lineOf(record)}`),
     ...(place.over ? [verdictOf(place.over)] : []),
     head(place),
   ].join('\n')
-}
-
-function line(record: TraceRecord): string {
-  const { actor, kind, detail } = record
-  const more = detail && (kind === 'sent' || kind === 'received') ? ` (${detail})` : ''
-  return `${actor} ${titleOf(record)}${more}`
 }
 
 function verdictOf({ ok, message }: NonNullable<Position['over']>): string {

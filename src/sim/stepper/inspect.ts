@@ -1,10 +1,11 @@
-/** Inspects a paused simulation without advancing it: an actor's state, or an API object. */
+/** Inspects a paused simulation: an actor's state, or an API object. */
 import { CodedError, messageOf } from '../../base/errors.js'
 import { discover } from '../../client/discovery.js'
 import type { ActorHealth } from '../../kernel/actor.js'
 import type { Wait } from '../../kernel/wait-graph.js'
-import { type EventSummary, summarizeEvent } from './event-summary.js'
-import type { Session } from './session.js'
+import type { SimHost } from '../host.js'
+import type { DrivenSimulation } from '../simulation.js'
+import type { EventSummary } from './event-summary.js'
 
 export interface ActorState {
   readonly name: string
@@ -25,8 +26,7 @@ export interface ActorState {
 }
 
 /** Throws 'NoSuchActor' if the actor is not running. */
-export async function stateOf(session: Session, name: string): Promise<ActorState> {
-  const { host } = session.simulation
+export async function stateOf(host: SimHost, name: string, pending: readonly EventSummary[]): Promise<ActorState> {
   const actor = host.living().find(({ address }) => address.name === name)
   if (!actor) {
     const names = host.living().map(({ address }) => address.name)
@@ -44,10 +44,7 @@ export async function stateOf(session: Session, name: string): Promise<ActorStat
     waitingFor,
     longWaits: longWaits.map(({ callee, method, ageMs }) => ({ callee, method, ageMs })),
     deadLetters,
-    next: session
-      .upcoming()
-      .candidates.map(summarizeEvent)
-      .filter((one) => one.actor === name),
+    next: pending.filter((one) => one.actor === name),
     shows: (await actor.inspect()) ?? null,
   }
 }
@@ -55,37 +52,32 @@ export async function stateOf(session: Session, name: string): Promise<ActorStat
 /** The API server's time limit, in virtual milliseconds. */
 const responseMs = 5_000
 
-/** Reads an object in a throwaway replay of the run. `kind` is a kind or a plural resource name, and is case-insensitive. */
+/** Reads an object, which advances the run. `kind` is a kind or a plural resource name, and is case-insensitive. */
 export async function readObject(
-  copy: () => Promise<Session>,
+  simulation: DrivenSimulation,
   { kind, name, namespace = 'default' }: { readonly kind: string; readonly name: string; readonly namespace?: string | undefined },
 ): Promise<unknown> {
-  const session = await copy()
-  try {
-    const sim = session.simulation.scenarioContext()
-    if (!sim) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": the cluster has not started yet`)
-    if (!sim.context.running().some(({ role }) => role === 'apiserver'))
-      throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": no API server is running`)
-    const reading = async () => {
-      const { resources } = await discover(sim.client)
-      const wanted = kind.toLowerCase()
-      const resource = resources.find((one) => one.kind.toLowerCase() === wanted || one.resource === wanted)
-      if (!resource) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": the server has no such kind`)
-      return sim.client.get(resource, name, resource.namespaced ? { namespace } : {})
-    }
-    let response: { readonly object?: unknown; readonly error?: unknown } | undefined
-    reading().then(
-      (object) => (response = { object }),
-      (error) => (response = { error }),
-    )
-    await session.simulation.timeline.run(() => response !== undefined, { virtualMs: responseMs })
-    if (!response)
-      throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": the API server did not respond within ${responseMs} ms`)
-    const { object, error } = response
-    if (error instanceof CodedError) throw error
-    if (error) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": ${messageOf(error)}`, { cause: error })
-    return object
-  } finally {
-    await session.close()
+  const sim = simulation.scenarioContext()
+  if (!sim) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": the cluster has not started yet`)
+  if (!sim.context.running().some(({ role }) => role === 'apiserver'))
+    throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": no API server is running`)
+  const reading = async () => {
+    const { resources } = await discover(sim.client)
+    const wanted = kind.toLowerCase()
+    const resource = resources.find((one) => one.kind.toLowerCase() === wanted || one.resource === wanted)
+    if (!resource) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": the server has no such kind`)
+    return sim.client.get(resource, name, resource.namespaced ? { namespace } : {})
   }
+  let response: { readonly object?: unknown; readonly error?: unknown } | undefined
+  reading().then(
+    (object) => (response = { object }),
+    (error) => (response = { error }),
+  )
+  await simulation.timeline.run(() => response !== undefined, { virtualMs: responseMs })
+  if (!response)
+    throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": the API server did not respond within ${responseMs} ms`)
+  const { object, error } = response
+  if (error instanceof CodedError) throw error
+  if (error) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": ${messageOf(error)}`, { cause: error })
+  return object
 }

@@ -7,11 +7,11 @@
  */
 import { CodedError } from '../../base/errors.js'
 import type { TraceFile, TraceRecord } from '../../trace/event.js'
-import { formatDeviations, parseDeviations } from '../schedule/script.js'
+import { formatDeviations } from '../schedule/script.js'
 import type { Deviation } from '../schedule/strategy.js'
 import { simulationHeader } from '../simulation.js'
-import { type EventSummary, summarizeEvent } from './event-summary.js'
-import { type ActorState, readObject, stateOf } from './inspect.js'
+import type { EventSummary } from './event-summary.js'
+import type { ActorState } from './inspect.js'
 import { openSession, type Session, type Steppable } from './session.js'
 import { matcherOf, type Target } from './target.js'
 
@@ -54,14 +54,14 @@ const moveRecordsMax = 60
 
 /** Opens the run before its first event. `schedule` is the script to follow, such as the one printed for a failed run. */
 export async function createStepper(run: Steppable, { schedule = '' }: { readonly schedule?: string } = {}): Promise<Stepper> {
-  const script = parseDeviations(schedule)
+  const script = await run.parse(schedule)
   return new Stepper(run, script, await openSession(run, script))
 }
 
 export class Stepper {
   readonly #run: Steppable
   /** The saved positions of the other branches. */
-  readonly #saved = new Map<string, { readonly script: Deviation[]; readonly events: number }>()
+  readonly #saved = new Map<string, { readonly script: Deviation[]; readonly events: number; readonly schedule: string }>()
   #script: Deviation[]
   #session: Session
   #branch = 'main'
@@ -74,7 +74,7 @@ export class Stepper {
 
   /** Lists the events that can run next. The list is empty if the run is over. */
   list(): readonly EventSummary[] {
-    return this.#session.upcoming().candidates.map(summarizeEvent)
+    return this.#session.list()
   }
 
   /** Runs `count` events, following the script or else time order. */
@@ -91,7 +91,7 @@ export class Stepper {
 
   /** Runs this event of list(), and drops the rest of the script. Throws 'NoSuchChoice'. */
   async choose(number: number): Promise<Move> {
-    const { candidates, decision } = this.#session.upcoming()
+    const [candidates, { decision }] = [this.list(), this.#session]
     if (number >= candidates.length) throw noSuchChoice(number, candidates.length)
     const { length } = this.#session.records
     this.#script = this.#deviationsSoFar()
@@ -116,7 +116,7 @@ export class Stepper {
     const { length } = session.records
     const { events } = session
     const stopped = await session.run(matcherOf(target, session))
-    const found = stopped || (target.type === 'end' ? session.simulation.over() !== undefined : isFoundAtEnd(target, session, length))
+    const found = stopped || (target.type === 'end' ? session.over() !== undefined : isFoundAtEnd(target, session, length))
     return { ...(found ? this.#moveSince(length, []) : await this.#replay(this.#script, events)), found }
   }
 
@@ -139,7 +139,7 @@ export class Stepper {
   fork(name: string): Position {
     if (name === this.#branch || this.#saved.has(name))
       throw new CodedError('BranchExists', `Cannot fork "${name}": the branch already exists`)
-    this.#saved.set(this.#branch, { script: [...this.#script], events: this.#session.events })
+    this.#saved.set(this.#branch, this.#bookmark())
     this.#branch = name
     return this.where()
   }
@@ -152,7 +152,7 @@ export class Stepper {
       const names = [this.#branch, ...this.#saved.keys()].join(', ')
       throw new CodedError('NoSuchBranch', `Unknown branch "${name}"; available branches: ${names}`)
     }
-    const current = { script: [...this.#script], events: this.#session.events }
+    const current = this.#bookmark()
     await this.#replay(other.script, other.events)
     this.#saved.set(this.#branch, current)
     this.#saved.delete(name)
@@ -162,32 +162,33 @@ export class Stepper {
 
   branches(): readonly Branch[] {
     return [
-      { name: this.#branch, schedule: formatDeviations(this.#deviationsSoFar()), events: this.#session.events, current: true },
-      ...[...this.#saved].map(([name, { script, events }]) => ({ name, schedule: formatDeviations(script), events, current: false })),
+      { name: this.#branch, schedule: this.#session.schedule(this.#deviationsSoFar()), events: this.#session.events, current: true },
+      ...[...this.#saved].map(([name, { schedule, events }]) => ({ name, schedule, events, current: false })),
     ].sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
   where(): Position {
-    const { events, at, simulation } = this.#session
-    const over = simulation.over()
+    const { events, at } = this.#session
+    const over = this.#session.over()
     const made = this.#deviationsSoFar()
-    const schedule = formatDeviations(made)
+    const schedule = this.#session.schedule(made)
     const ahead = formatDeviations(this.#script.slice(made.length))
     return { branch: this.#branch, events, at, schedule, ahead, replay: this.#run.replay(schedule), ...(over ? { over } : {}) }
   }
 
   /** Returns an actor's state. Throws 'NoSuchActor'. */
   state(name: string): Promise<ActorState> {
-    return stateOf(this.#session, name)
+    return this.#session.state(name)
   }
 
   actors(): readonly string[] {
-    return this.#session.simulation.host.living().map(({ address }) => address.name)
+    return this.#session.actors()
   }
 
   /** Returns an object as the API server would serve it at this position. Throws 'NoSuchObject'. */
-  object(kind: string, name: string, namespace?: string): Promise<unknown> {
-    return readObject(() => openSession(this.#run, this.#script, this.#session.events), { kind, name, namespace })
+  async object(kind: string, name: string, namespace?: string): Promise<unknown> {
+    const copy = await openSession(this.#run, this.#script, this.#session.events)
+    return copy.object(kind, name, namespace).finally(() => copy.close())
   }
 
   /** Returns the trace up to this position. */
@@ -199,8 +200,12 @@ export class Stepper {
     return this.#session.close()
   }
 
+  #bookmark() {
+    return { script: [...this.#script], events: this.#session.events, schedule: this.#session.schedule(this.#script) }
+  }
+
   #deviationsSoFar(): Deviation[] {
-    const { decision } = this.#session.upcoming()
+    const { decision } = this.#session
     return this.#script.filter(([step]) => step < decision)
   }
 
@@ -212,11 +217,9 @@ export class Stepper {
 
   /** Runs one event and returns its description, or undefined if the run is over. */
   async #advance(choice?: number): Promise<EventSummary | undefined> {
-    const { candidates, decision } = this.#session.upcoming()
-    const number = choice ?? (candidates.length > 1 ? scripted(this.#script, decision, candidates.length) : 0)
-    const candidate = candidates[number]
-    // Describe the event first, because the receiver takes ownership of the frame.
-    const summary = candidate && summarizeEvent(candidate, number)
+    // Describe the events first, because the receiver takes ownership of the frame.
+    const candidates = this.list()
+    const summary = candidates[choice ?? (candidates.length > 1 ? scripted(this.#script, this.#session.decision, candidates.length) : 0)]
     return (await this.#session.step(choice)) ? summary : undefined
   }
 

@@ -21,7 +21,7 @@ function storageFile(path: string): StorageFile {
 async function init(context: Context, { file, storageDirectory }: ThreadConfig) {
   // Hexadecimal, because names that differ only in case are one file on some systems.
   const path = join(storageDirectory, Buffer.from(context.self.name).toString('hex'))
-  return startWorker(context, workersOf(await loadSystem(file)), storageFile(path))
+  return startWorker(context, workersOf(await loadSystem(file)), { file: storageFile(path) })
 }
 
 void runActor({ role, init }, undefined)

@@ -67,6 +67,20 @@ export interface ModelRun {
   readonly trace: TraceFile
 }
 
+/** What an exhaustive search covered. */
+export interface Covered {
+  readonly states: number
+  readonly transitions: number
+  /** Transitions that partial-order reduction left out. */
+  readonly skipped: number
+  /** The states in which a run ends. */
+  readonly runs: number
+  /** Every run was covered for this many steps. */
+  readonly depth: number
+  /** The bound that ended the search. Absent if the search is complete or found a failure. */
+  readonly limit?: 'depth' | 'states'
+}
+
 /** What a search found and covered. */
 export interface CheckResult {
   readonly outcome: Verdict['outcome']
@@ -75,4 +89,6 @@ export interface CheckResult {
   readonly runs: number
   /** A failing run, shrunk. */
   readonly counterexample?: ModelRun
+  /** Set by an exhaustive search. */
+  readonly covered?: Covered
 }

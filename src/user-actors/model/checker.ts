@@ -1,0 +1,106 @@
+/** Adapts the model checker to `troupe sim`, `troupe step` and `troupe trace`. */
+import { CodedError } from '../../base/errors.js'
+import type { Crash } from '../../sim/crash-watch.js'
+import type { RejectionScope } from '../../sim/own-actor.js'
+import type { CheckedScenario, RunResult, RunSpec } from '../../sim/run.js'
+import type { RunEnvironment } from '../../sim/run-scenario.js'
+import type { SystemDefinition } from '../types.js'
+import { exhaustModel } from './check.js'
+import { idsTo, type Model, type ModelOptions, type Position, pathTo, withModel } from './model.js'
+import { createPathRecorder, hashOf, logOf } from './record.js'
+import { complete, follow, parseSchedule, runAtRandom } from './runs.js'
+import { steppableModel } from './session.js'
+import { shrinkRun } from './shrink.js'
+import { stepViews } from './view.js'
+
+export interface CheckerOptions {
+  /** The scenario's name in results. */
+  readonly name: string
+  readonly rejectionScope?: RejectionScope | undefined
+  readonly onValue?: ((value: unknown) => void) | undefined
+}
+
+export function checkerOf(definition: SystemDefinition, { name, rejectionScope, onValue }: CheckerOptions): CheckedScenario['checker'] {
+  const optionsOf = ({ seed, skip }: RunSpec, { turn, signal }: RunEnvironment): ModelOptions => ({
+    seed,
+    skip,
+    turn,
+    signal,
+    rejectionScope,
+  })
+  return {
+    checkSpec,
+    execute: (spec, environment) =>
+      withModel(definition, optionsOf(spec, environment), async (model) => {
+        if (spec.strategy === 'exhaustive') refuse('strategy', '"exhaustive" produces several runs')
+        const position = await runOf(model, spec)
+        if (environment.trace) pathTo(position).forEach(createPathRecorder(environment.trace))
+        if (environment.onLog) logOf(position).forEach((record) => void environment.onLog?.(record))
+        if (position.verdict?.outcome !== 'failed') onValue?.(position.world.returned?.value)
+        return resultOf(position, spec, name)
+      }),
+    shrink: (spec, environment) =>
+      withModel(definition, optionsOf(spec, environment), async (model) => {
+        const failed = await runOf(model, spec)
+        if (failed.verdict?.outcome !== 'failed')
+          throw new CodedError(
+            'NotDeterministic',
+            'A run failed, but its replay did not. Check for Date.now(), Math.random(), I/O or state in module variables.',
+          )
+        const { position, tries } = await shrinkRun(model, failed)
+        return { schedule: idsTo(position).join(','), tries }
+      }),
+    exhaust: (spec, bounds, environment) => exhaustModel(definition, { ...optionsOf(spec, environment), ...bounds }),
+    steppable: (spec, turn, replay) => steppableModel(definition, optionsOf(spec, { turn }), replay),
+  }
+}
+
+function refuse(option: string, why: string): never {
+  throw new CodedError('InvalidOption', `Cannot use --${option} with a system that sets \`faults\`: ${why}`, { details: { option } })
+}
+
+function checkSpec({ strategy = 'random', mutants = [], coverage }: RunSpec): void {
+  if (strategy !== 'random' && strategy !== 'exhaustive') refuse('strategy', 'the model checker has "random" and "exhaustive"')
+  if (mutants.length > 0) refuse('mutant', 'it runs none of the components')
+  if (coverage) refuse('coverage', 'use --strategy exhaustive, which reports what it covered')
+}
+
+/** A schedule continues in the default order. Without one, the seed decides. */
+async function runOf(model: Model, { seed, schedule }: RunSpec): Promise<Position> {
+  const start = await model.start()
+  return schedule === undefined
+    ? runAtRandom(model, start, seed)
+    : complete(model, await follow(model, start, parseSchedule(schedule), false))
+}
+
+function resultOf(position: Position, { seed, schedule }: RunSpec, scenario: string): RunResult {
+  const { world, steps, verdict } = position
+  const ok = verdict?.outcome !== 'failed'
+  const message = verdict?.message ?? ''
+  return {
+    seed,
+    ok,
+    message: ok ? '' : message,
+    hash: hashOf(position),
+    events: steps,
+    virtualMs: Math.round(world.now),
+    scenario,
+    strategy: 'random',
+    deviations: idsTo(position).join(','),
+    ...(world.crashes.length > 0 && { crashes: tally(world.crashes) }),
+    ...(world.warnings.length > 0 && { warnings: world.warnings }),
+    ...(world.asked.length > 0 && { injected: world.asked }),
+    ...(verdict?.outcome === 'inconclusive' && { inconclusive: true, unchecked: [message] }),
+    // The steps of a random run are too many to be worth reading.
+    ...(!ok && schedule !== undefined && { steps: stepViews(position).map(({ text }) => text) }),
+  }
+}
+
+function tally(crashes: readonly Crash[]): Crash[] {
+  const counted = new Map<string, Crash>()
+  for (const crash of crashes) {
+    const key = `${crash.actor} ${crash.message}`
+    counted.set(key, { ...crash, count: (counted.get(key)?.count ?? 0) + 1 })
+  }
+  return [...counted.values()]
+}

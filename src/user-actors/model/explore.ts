@@ -1,0 +1,145 @@
+/**
+ * Exhaustive search: visits the reachable states breadth first, so the first failure has the fewest steps. A state is expanded once.
+ * Deliveries to different actors commute, and sleep sets (Godefroid, 1996) take them in only one order. That skips transitions but no
+ * state, so the invariants are still checked in each.
+ */
+import { checkSignal } from '../definition.js'
+import type { Choice } from './choices.js'
+import type { Model, Position } from './model.js'
+import type { Covered, Verdict } from './protocol.js'
+import { keyOf } from './world.js'
+
+export interface ExploreOptions {
+  /** The most steps of a run. Default: no limit. */
+  readonly depth?: number | undefined
+  /** The most states to visit. */
+  readonly states?: number | undefined
+  /** Turns the sleep sets off, to test them. */
+  readonly unreduced?: boolean
+  readonly onProgress?: ((covered: Covered) => void) | undefined
+}
+
+export interface Explored extends Covered {
+  /** The schedule of the first failing run. */
+  readonly failed?: readonly string[]
+  /** The verdict of the first run that was inconclusive. */
+  readonly inconclusive?: Verdict
+}
+
+export const statesDefault = 200_000
+const progressStates = 2_000
+
+/** A position without its past, which would keep every visited state in memory. */
+interface Node {
+  readonly position: Position
+  readonly trail: Trail | undefined
+  /** Deliveries that another branch has taken, and that commute with every step since. */
+  readonly asleep: readonly Choice[]
+  /** On a second visit, the ids of the choices that were asleep in the first. */
+  readonly only?: readonly string[]
+}
+
+interface Trail {
+  readonly id: string
+  readonly before: Trail | undefined
+}
+
+export async function explore(model: Model, options: ExploreOptions): Promise<Explored> {
+  const search = new Search(model, options)
+  return search.run()
+}
+
+class Search {
+  readonly #model: Model
+  readonly #options: ExploreOptions
+  /** For each state, the ids of the choices that have been asleep in every visit. */
+  readonly #visited = new Map<string, readonly string[]>()
+  readonly #texts = new Map<string, number>()
+  readonly #covered = { states: 0, transitions: 0, skipped: 0, runs: 0, depth: 0 }
+  #next: Node[] = []
+  #failed: string[] | undefined
+  #inconclusive: Verdict | undefined
+
+  constructor(model: Model, options: ExploreOptions) {
+    this.#model = model
+    this.#options = options
+  }
+
+  async run(): Promise<Explored> {
+    const { depth = Number.POSITIVE_INFINITY, states = statesDefault, onProgress } = this.#options
+    const covered = this.#covered
+    this.#visit(await this.#model.start(), undefined, [])
+    for (let reported = 0; this.#next.length > 0 && !this.#failed; covered.depth++) {
+      if (covered.depth >= depth) return this.#result('depth')
+      const level = this.#next.reverse()
+      this.#next = []
+      for (let node = level.pop(); node && !this.#failed; node = level.pop()) {
+        if (covered.states >= states) return this.#result('states')
+        await this.#expand(node)
+        if (covered.states - reported < progressStates) continue
+        reported = covered.states
+        onProgress?.({ ...covered })
+        // Known steps need no turn, so without this one an abort might never arrive.
+        await new Promise<void>(this.#model.options.turn)
+        checkSignal(this.#model.options.signal)
+      }
+    }
+    return this.#result()
+  }
+
+  #result(limit?: Covered['limit']): Explored {
+    const [failed, inconclusive] = [this.#failed, this.#inconclusive]
+    return { ...this.#covered, ...(limit && { limit }), ...(failed && { failed }), ...(inconclusive && { inconclusive }) }
+  }
+
+  async #expand({ position, trail, asleep, only }: Node): Promise<void> {
+    const model = this.#model
+    const taken = [...asleep]
+    for (const choice of position.choices) {
+      if (choice.redundant || (only && !only.includes(choice.id))) continue
+      const isAsleep = asleep.some(({ id }) => id === choice.id)
+      if (isAsleep) this.#covered.skipped++
+      // A crash in the middle of a step is another transition, which is never asleep.
+      if (isAsleep && position.world.budget.crashes === 0) continue
+      const next = await model.take(position, choice)
+      if (!isAsleep) {
+        this.#visit(next, trail, next.isLocal ? taken.filter(({ actor }) => actor !== choice.actor) : [])
+        if (next.isLocal && !this.#options.unreduced) taken.push(choice)
+      }
+      for (const cut of only ? [] : model.interruptions(next)) this.#visit(await model.take(position, cut), trail, [])
+    }
+  }
+
+  #visit(reached: Position, before: Trail | undefined, asleep: readonly Choice[]): void {
+    const { choice, verdict, world } = reached
+    const trail = choice && { id: choice.id, before }
+    if (choice) this.#covered.transitions++
+    if (verdict?.outcome === 'failed') this.#failed ??= idsOf(trail)
+    if (verdict?.outcome === 'inconclusive') this.#inconclusive ??= verdict
+    const key = keyOf(world, this.#intern)
+    const ids: readonly string[] = asleep.length === 0 ? none : asleep.map(({ id }) => id)
+    const known = this.#visited.get(key)
+    const only = known?.filter((id) => !ids.includes(id))
+    if (only?.length === 0) return
+    const still = known ? known.filter((id) => ids.includes(id)) : ids
+    this.#visited.set(key, still)
+    if (!known) this.#covered.states++
+    if (!known && verdict) this.#covered.runs++
+    const position = { ...reached, previous: undefined, events: none, visible: none }
+    if (!verdict) this.#next.push({ position, trail, asleep: asleep.filter(({ id }) => still.includes(id)), ...(only && { only }) })
+  }
+
+  readonly #intern = (text: string): number => {
+    const number = this.#texts.get(text) ?? this.#texts.size
+    this.#texts.set(text, number)
+    return number
+  }
+}
+
+const none: readonly never[] = []
+
+function idsOf(last: Trail | undefined): string[] {
+  const ids: string[] = []
+  for (let trail = last; trail; trail = trail.before) ids.push(trail.id)
+  return ids.reverse()
+}

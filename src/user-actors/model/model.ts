@@ -1,0 +1,164 @@
+/** A user's system as a transition system: the first state, the choices in each state, and the verdict of a state that ends a run. */
+import { scenarioName, supervisorSpec, workersOf } from '../definition.js'
+import { brokenInvariant, snapshotOf, unmetEventually } from '../properties.js'
+import { settleMs } from '../scenario.js'
+import type { States, SystemDefinition } from '../types.js'
+import { type Choice, choicesOf, interrupted, type Limits, sidesOf } from './choices.js'
+import { type LocalOptions, Locals } from './local.js'
+import type { Effect } from './process.js'
+import { type Budget, faultKinds, type Verdict } from './protocol.js'
+import { type ModelEvent, type Rules, Transition } from './transition.js'
+import type { Slot, World } from './world.js'
+
+/** A state, and the way that led to it. */
+export interface Position {
+  readonly world: World
+  readonly previous: Position | undefined
+  /** Absent in the first state. */
+  readonly choice: Choice | undefined
+  readonly steps: number
+  readonly events: readonly ModelEvent[]
+  /** See Transition. */
+  readonly visible: readonly Effect[]
+  readonly isLocal: boolean
+  /** Empty if there is a verdict. */
+  readonly choices: readonly Choice[]
+  readonly verdict: Verdict | undefined
+}
+
+export interface ModelOptions extends LocalOptions {
+  readonly signal?: AbortSignal | undefined
+}
+
+export const stepsMax = 10_000
+
+export class Model {
+  readonly definition: SystemDefinition
+  readonly options: ModelOptions
+  readonly budget: Budget
+  readonly #rules: Rules
+  readonly #limits: Limits
+  readonly #names: readonly string[]
+
+  constructor(definition: SystemDefinition, options: ModelOptions) {
+    const names = [...workersOf(definition).keys()]
+    const { faults = {} } = definition
+    const { longestMs = 1_000, crashable = names } = faults
+    const tree = supervisorSpec('root', definition.root, { entry: '', config: undefined })
+    this.definition = definition
+    this.options = options
+    this.budget = Object.fromEntries(faultKinds.map((kind) => [kind, faults[kind] ?? 0])) as Budget
+    this.#names = names
+    this.#limits = { longestMs, crashable, sides: this.budget.partitions > 0 ? sidesOf(names) : [] }
+    this.#rules = { definition, tree, locals: new Locals(definition, options), seed: options.seed, longestMs }
+  }
+
+  close(): void {
+    this.#rules.locals.close()
+  }
+
+  /** Starts the actors in order, and then the scenario. */
+  async start(budget: Budget = this.budget): Promise<Position> {
+    const names = [...this.#names, scenarioName]
+    const transition = new Transition(this.#rules, firstWorld(names, budget, this.#rules.locals))
+    for (const name of names) await transition.start(name)
+    return this.#positionOf(transition, undefined, undefined)
+  }
+
+  async take(from: Position, choice: Choice): Promise<Position> {
+    const transition = new Transition(this.#rules, from.world)
+    await transition.apply(choice)
+    return this.#positionOf(transition, from, choice)
+  }
+
+  /** The choices that would have ended the last step with a crash between two of its stores and sends. */
+  interruptions({ choice, world, visible }: Position): Choice[] {
+    if (!choice || choice.cut || world.budget.crashes === 0 || !this.#limits.crashable.includes(choice.actor ?? '')) return []
+    return visible.slice(1).map((_, index) => interrupted(choice, index + 1))
+  }
+
+  #positionOf({ world, events, visible, isLocal }: Transition, previous: Position | undefined, choice: Choice | undefined): Position {
+    const steps = previous ? previous.steps + 1 : 0
+    const choices = choicesOf(world, this.#limits)
+    const verdict = world.failure ?? this.#violation(world, previous?.world) ?? this.#ending(world, choices, steps)
+    return { world, previous, choice, steps, events, visible, isLocal, choices: verdict ? [] : choices, verdict }
+  }
+
+  #violation(world: World, before: World | undefined): Verdict | undefined {
+    if (!this.definition.invariants || before?.slots.every(({ snapshot }, i) => snapshot === world.slots[i]?.snapshot)) return undefined
+    const broken = brokenInvariant(this.definition, statesOf(world))
+    return broken && { outcome: 'failed', ...broken }
+  }
+
+  #ending(world: World, [next]: readonly Choice[], steps: number): Verdict | undefined {
+    const { calmAt, now, unchecked } = world
+    const inconclusive = (message: string): Verdict => ({ outcome: 'inconclusive', property: '', message })
+    if (calmAt === undefined && (!next || next.cost))
+      return unchecked.length > 0
+        ? inconclusive(unchecked.join('; '))
+        : { outcome: 'failed', property: scenarioName, message: 'The scenario is still waiting, and no message or timer is left' }
+    if (calmAt !== undefined && (!next || (next.type === 'timer' && next.at > now && isQuiet(world)))) {
+      const unmet = unmetEventually(this.definition, statesOf(world))
+      const isLast = !next || next.at > calmAt + settleMs
+      if ((!unmet || isLast) && unchecked.length > 0) return inconclusive(unchecked.join('; '))
+      if (!unmet) return { outcome: 'passed', property: '', message: '' }
+      if (isLast) return { outcome: 'failed', ...unmet }
+    }
+    if (steps < stepsMax) return undefined
+    return inconclusive(`The run did not end within ${stepsMax} steps, at ${now} ms. A loop of messages needs a sleep to let time pass.`)
+  }
+}
+
+/** Runs `use` with a model of the system, and closes the model. */
+export async function withModel<T>(definition: SystemDefinition, options: ModelOptions, use: (model: Model) => Promise<T>): Promise<T> {
+  const model = new Model(definition, options)
+  try {
+    return await use(model)
+  } finally {
+    model.close()
+  }
+}
+
+const isQuiet = ({ network, slots }: World): boolean => network.length === 0 && slots.every(({ restart }) => !restart)
+
+const statesOf = ({ slots }: World): States => Object.fromEntries(slots.slice(0, -1).map(({ name, snapshot }) => [name, snapshot.values]))
+
+function firstWorld(names: readonly string[], budget: Budget, locals: Locals): World {
+  const empty = {
+    incarnation: 0,
+    stored: undefined,
+    snapshot: snapshotOf(undefined),
+    timers: [],
+    serving: [],
+    monitors: [],
+    restart: undefined,
+  }
+  return {
+    now: 0,
+    slots: names.map((name): Slot => ({ ...empty, name, local: locals.root(name) })),
+    network: [],
+    sent: 0,
+    budget,
+    partition: undefined,
+    rules: [],
+    restarts: [],
+    returned: undefined,
+    calmAt: undefined,
+    failure: undefined,
+    crashes: [],
+    warnings: [],
+    unchecked: [],
+    asked: [],
+  }
+}
+
+/** The positions from the first to this one. */
+export function pathTo(position: Position): Position[] {
+  const path: Position[] = []
+  for (let one: Position | undefined = position; one; one = one.previous) path.push(one)
+  return path.reverse()
+}
+
+export const choicesTo = (position: Position): Choice[] => pathTo(position).flatMap(({ choice }) => choice ?? [])
+
+export const idsTo = (position: Position): string[] => choicesTo(position).map(({ id }) => id)

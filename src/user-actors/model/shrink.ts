@@ -1,0 +1,62 @@
+/** Shrinks a failing run of a model to one with fewer faults, and then fewer steps, that fails in the same way. */
+import { shrink } from '../../base/shrink.js'
+import { faultsIn } from './choices.js'
+import { choicesTo, idsTo, type Model, type Position } from './model.js'
+import { type Budget, faultKinds } from './protocol.js'
+import { complete, follow, runAtRandom } from './runs.js'
+
+const trialsMax = 2_000
+/** The number of random runs that look for the failure with one fault less, for each kind of fault that it has. */
+const retriesMax = 300
+
+export const faultCount = (position: Position): number => choicesTo(position).reduce((sum, choice) => sum + faultsIn(choice), 0)
+
+/** Negative if `a` is the smaller run. */
+const compare = (a: Position, b: Position): number => faultCount(a) - faultCount(b) || a.steps - b.steps
+
+/** The property, and for the failures that have no name, the start of the message with numbers masked. */
+function kindOf({ verdict }: Position): string {
+  const { outcome, property = '', message = '' } = verdict ?? {}
+  const detail = property === 'scenario' || property === 'crash' ? /^[^:(\n]*/.exec(message)?.[0].replace(/\d+/g, 'N') : ''
+  return `${outcome} ${property} ${detail}`
+}
+
+export async function shrinkRun(model: Model, failed: Position): Promise<{ readonly position: Position; readonly tries: number }> {
+  const kind = kindOf(failed)
+  let best = failed
+  let tries = 0
+  const accept = (candidate: Position): boolean => {
+    tries++
+    if (kindOf(candidate) !== kind || compare(candidate, best) > 0) return false
+    best = candidate
+    return true
+  }
+  // With no spare budget, a step that would now need a fault is skipped.
+  const replay = async (ids: readonly string[]): Promise<boolean> =>
+    accept(await complete(model, await follow(model, await model.start(usedBy(best)), ids, true)))
+  /** Removing steps cannot reach a failure that needs another order, so this searches again with a smaller budget. */
+  const retry = async (): Promise<void> => {
+    const used = usedBy(best)
+    for (const spare of faultKinds.filter((one) => used[one] > 0)) {
+      const first = await model.start({ ...used, [spare]: used[spare] - 1 })
+      for (let i = 0; i < retriesMax; i++, tries++) {
+        const run = await runAtRandom(model, first, `${model.options.seed}/${spare}/${i}`)
+        if (kindOf(run) === kind && (await replay(idsTo(run)))) return
+      }
+    }
+  }
+  for (let before: Position | undefined; !before || compare(best, before) < 0; ) {
+    before = best
+    await shrink(idsTo(best), replay, { trialsMax })
+    for (const { id, cut } of choicesTo(best)) if (cut) await replay(idsTo(best).map((one) => (one === id ? id.replace(/!.*/, '') : one)))
+    if (compare(best, before) === 0) await retry()
+  }
+  return { position: best, tries }
+}
+
+function usedBy(position: Position): Budget {
+  const choices = choicesTo(position)
+  const count = (kind: string): number =>
+    choices.filter(({ cost }) => cost === kind).length + choices.filter(({ cut }) => cut && kind === 'crashes').length
+  return Object.fromEntries(faultKinds.map((kind) => [kind, count(kind)])) as Budget
+}

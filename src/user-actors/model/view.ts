@@ -1,0 +1,86 @@
+/** Describes choices, messages and actors for a reader. */
+import { unreachable } from '../../base/assert.js'
+import { encodeValue, inlineValue, shorten, stateCharsMax } from '../../trace/value.js'
+import { canonical } from '../values.js'
+import type { Choice } from './choices.js'
+import { type Message, payloadOf } from './message.js'
+import { type Position, pathTo } from './model.js'
+import type { Effect } from './process.js'
+import type { ActorView, ChoiceView, MessageView } from './protocol.js'
+import type { World } from './world.js'
+
+const valueCharsMax = 120
+
+export function messageView(message: Message): MessageView {
+  const { from, to, type, method } = message
+  const value = payloadOf(message)
+  return { from, to, type, method, value: value === undefined ? '' : encodeValue(value) }
+}
+
+function messageText(message: Message): string {
+  const { type, method, value } = messageView(message)
+  const shown = shorten(value && inlineValue(value), valueCharsMax)
+  const what = type === 'result' ? `the reply to ${method}` : type === 'failure' ? `the failure of ${method}` : method
+  return shown === '' ? what : `${what} (${shown})`
+}
+
+function actionText({ type, at, cost, actor, flight, side = [] }: Choice, { now, slots }: World): string {
+  const message = flight ? `${messageText(flight.message)} from ${flight.message.from} to ${actor}` : ''
+  const when = at > now ? ` at ${at} ms${cost === 'delays' ? ', delaying the messages in flight' : ''}` : ''
+  switch (type) {
+    case 'deliver': {
+      const isDown = !slots.find(({ name }) => name === actor)?.local
+      return `Deliver ${message}${when}${cost === 'reorders' ? ', out of order' : ''}${isDown ? ', which is down' : ''}`
+    }
+    case 'drop':
+      return `Drop ${message}`
+    case 'duplicate':
+      return `Duplicate ${message}`
+    case 'timer':
+      return `Fire the timer of ${actor}${when}`
+    case 'crash':
+      return `Crash ${actor}`
+    case 'restart':
+      return `Restart ${actor}${when}`
+    case 'partition':
+      return `Partition ${side.join(', ')} from the others`
+    case 'heal':
+      return 'Heal the partition'
+    case 'end':
+      return `End the faults${when}`
+    default:
+      return unreachable(type)
+  }
+}
+
+function effectText(effect: Effect | undefined): string {
+  if (effect?.type !== 'send') return 'storing'
+  const { type, method, to } = effect.message
+  return type === 'result' || type === 'failure' ? `replying to ${to}` : `sending ${method} to ${to}`
+}
+
+/** `visible` has the stores and sends of the step, which describe a crash in its middle. */
+export function choiceView(choice: Choice, world: World, visible: readonly Effect[] = []): ChoiceView {
+  const { id, type, actor, flight, cut } = choice
+  const crash = cut ? `; crash ${actor} after ${effectText(visible[cut - 1])}, before ${effectText(visible[cut])}` : ''
+  const cost = cut ? 'crashes' : choice.cost
+  return {
+    id,
+    type: type === 'end' ? 'timer' : type,
+    text: `${actionText(choice, world)}${crash}`,
+    ...(actor !== undefined && { actor }),
+    ...(flight && { message: world.network.indexOf(flight) }),
+    ...(cost && { cost }),
+  }
+}
+
+export const stepViews = (position: Position): ChoiceView[] =>
+  pathTo(position).flatMap(({ previous, choice, visible }) => (previous && choice ? [choiceView(choice, previous.world, visible)] : []))
+
+export function actorViews({ world, previous }: Position): ActorView[] {
+  return world.slots.slice(0, -1).map(({ name, local, snapshot: { values } }, index) => {
+    const before = previous?.world.slots[index]?.snapshot.values ?? values
+    const changed = Object.keys(values).filter((key) => canonical(values[key]) !== canonical(before[key]))
+    return { name, up: local !== undefined, state: JSON.parse(encodeValue(values, stateCharsMax)), changed }
+  })
+}

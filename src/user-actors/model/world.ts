@@ -1,0 +1,92 @@
+/** A global state of the model: the actors' local states, the messages in flight, the timers and the faults. It is never changed. */
+import type { FaultSpec } from '../../kernel/faults.js'
+import type { Crash } from '../../sim/crash-watch.js'
+import type { Snapshot } from '../properties.js'
+import type { Local } from './local.js'
+import type { Message } from './message.js'
+import { type Budget, faultKinds, type Verdict } from './protocol.js'
+
+/** The earliest and the latest virtual time at which something can happen. */
+export interface Window {
+  readonly due: number
+  readonly by: number
+}
+
+export interface Flight extends Window {
+  readonly message: Message
+  /** Numbers the sends of a run. A duplicate has that of its original. */
+  readonly serial: number
+  /** It was delayed once, and cannot be delayed again. */
+  readonly late: boolean
+  /** It is outside the order of its link. */
+  readonly loose: boolean
+}
+
+export interface Slot {
+  readonly name: string
+  /** Absent while the actor is down. */
+  readonly local: Local | undefined
+  readonly incarnation: number
+  readonly stored: string | undefined
+  readonly snapshot: Snapshot
+  /** Earliest first. */
+  readonly timers: readonly { readonly id: number; readonly due: number }[]
+  /** The calls that it has received and not answered. */
+  readonly serving: readonly Message[]
+  readonly monitors: readonly { readonly name: string; readonly id: number }[]
+  /** Set while it waits to be restarted. `after` is a sibling that starts first. */
+  readonly restart: (Window & { readonly after: string | undefined }) | undefined
+}
+
+/** A fault that the scenario injected into the actor `name`. */
+export interface Rule {
+  readonly name: string
+  readonly spec: FaultSpec
+  /** The number of random decisions that it has made. */
+  readonly draws: number
+}
+
+export interface World {
+  readonly now: number
+  /** The actors in the order of the tree, and then the scenario. */
+  readonly slots: readonly Slot[]
+  /** In the order of sending. */
+  readonly network: readonly Flight[]
+  readonly sent: number
+  readonly budget: Budget
+  readonly partition: { readonly side: readonly string[]; readonly by: number } | undefined
+  readonly rules: readonly Rule[]
+  /** The recent restarts of each supervisor. */
+  readonly restarts: readonly { readonly supervisor: string; readonly at: number }[]
+  /** Set when the scenario has returned. */
+  readonly returned: { readonly at: number; readonly value: unknown } | undefined
+  /** When the faults ended. */
+  readonly calmAt: number | undefined
+  readonly failure: Verdict | undefined
+  readonly crashes: readonly Crash[]
+  readonly warnings: readonly string[]
+  readonly unchecked: readonly string[]
+  /** The faults that the scenario asked for. */
+  readonly asked: readonly string[]
+}
+
+/** Equal for states with the same future. `intern` shortens a text to a number. */
+export function keyOf(world: World, intern: (text: string) => number): string {
+  const { now, slots, network, budget, partition, rules, restarts, returned, calmAt, unchecked } = world
+  const links = new Map<string, string>()
+  const loose: string[] = []
+  for (const flight of network) {
+    const timing = flight.late || flight.due > now ? `@${Math.max(now, flight.due)}-${flight.by}` : ''
+    const text = `${intern(flight.message.key)}${timing}`
+    if (flight.loose) loose.push(text)
+    else links.set(flight.message.link, `${links.get(flight.message.link) ?? ''}${text} `)
+  }
+  const actors = slots.map(({ local, incarnation, stored, timers, serving, restart }) =>
+    local
+      ? `${local.id}${timers.map(({ id, due }) => ` ${id}@${due}`)}${serving.map(({ key }) => ` ${intern(key)}`)}`
+      : `-${intern(JSON.stringify([incarnation, stored, restart]))}`,
+  )
+  const rest = [now, faultKinds.map((kind) => budget[kind]), partition, rules, restarts, returned?.at, calmAt, unchecked]
+  // join() makes one flat string, which takes far less memory than a chain of concatenations.
+  return [actors.join(), [...links.values()].sort().join(), loose.sort().join(), intern(JSON.stringify(rest))].join('|')
+}

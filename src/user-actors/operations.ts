@@ -1,0 +1,69 @@
+/** Records the operations of `system.record()`, and checks them for linearizability against the user's specification. */
+import { CodedError } from '../base/errors.js'
+import { callback } from '../base/schema.js'
+import type { Operation } from '../chaos/history.js'
+import { type Counterexample, checkLinearizable } from '../chaos/invariants/linearizable.js'
+import type { Model } from '../chaos/invariants/model.js'
+import { check } from './definition.js'
+import type { SequentialSpec, System } from './types.js'
+import { canonical } from './values.js'
+
+export interface OperationLog {
+  readonly record: System['record']
+  /** Throws 'NotLinearizable'. */
+  check(onUnchecked: (reason: string) => void): void
+}
+
+export function createOperationLog(spec: SequentialSpec | undefined): OperationLog {
+  const operations: Operation[] = []
+  // Only the order of calls and returns matters, and the scenario sees all of them.
+  let instant = 0
+  return {
+    async record(input, run) {
+      if (!spec) throw new TypeError('record() needs the `linearizable` option of defineSystem()')
+      check('record(): the second argument', run, callback)
+      const started: Operation = { client: '', input: structuredClone(input), outcome: 'unknown', call: ++instant }
+      const index = operations.push(started) - 1
+      const output = await run()
+      operations[index] = { ...started, outcome: 'ok', return: ++instant, output: structuredClone(output) }
+      return output
+    },
+    check(onUnchecked) {
+      if (!spec) return
+      if (!operations.some(({ outcome }) => outcome === 'ok')) return onUnchecked('Linearizability: no recorded operation returned')
+      const result = checkLinearizable(modelOf(spec), operations)
+      if (result.verdict === 'unknown') onUnchecked(`Linearizability: the search gave up after ${result.steps} steps`)
+      if (result.verdict === 'illegal') throw new CodedError('NotLinearizable', explain(result.counterexample))
+    },
+  }
+}
+
+function modelOf(spec: SequentialSpec): Model<unknown, unknown, unknown> {
+  return {
+    name: 'specification',
+    initial: spec.initial,
+    apply(before, input) {
+      const step = spec.apply(structuredClone(before), input)
+      if (typeof step !== 'object' || step === null || !('state' in step))
+        throw new TypeError('linearizable.apply() must return { state, output }')
+      return { state: canonical(step.state) === canonical(before) ? before : step.state, output: step.output }
+    },
+    accepts: (expected, seen) => canonical(expected) === canonical(seen),
+    changesNothing: () => false,
+    key: (state) => canonical(state),
+    describeState: (state) => canonical(state),
+    describe: (input) => canonical(input),
+  }
+}
+
+function explain({ prefix, unplaced, state }: Counterexample<unknown, unknown>): string {
+  const valid = prefix.map(({ input }) => canonical(input)).join(', ')
+  return [
+    'The operations are not linearizable',
+    `  ${valid ? `After ${valid}` : 'At first'}, the state is ${state}`,
+    ...unplaced.map(
+      ({ operation, expected }) =>
+        `  ${canonical(operation.input)} returned ${canonical(operation.output)}, expected ${canonical(expected)}`,
+    ),
+  ].join('\n')
+}
