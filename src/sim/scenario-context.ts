@@ -1,5 +1,6 @@
 /** The API that a scenario uses: an administrator's client, fault injection, and waiting in virtual time. */
 import type { Explanation, WhyOptions } from '../api/causes/explanation.js'
+import type { CauseHistory } from '../api/causes/history.js'
 import { defined } from '../base/assert.js'
 import { sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
@@ -55,6 +56,8 @@ export interface ScenarioContext {
   leader(): Promise<string>
   /** Explains why an object such as 'pod/web-abc' exists, was deleted or has a field's value. */
   why(object: string, options?: WhyOptions): Promise<Explanation>
+  /** The history behind `why`. Reading it sends no message, so it does not change the run. */
+  readonly causes: CauseHistory
   /** Polls until `check` returns true, retrying if it throws. After 120 virtual seconds it rejects, quoting `what`. */
   until(what: string, check: () => Promise<boolean>): Promise<void>
 }
@@ -119,6 +122,7 @@ export async function createScenarioContext(
     stage: faultTarget,
     client,
     why: (object, options) => why(client, object, options),
+    causes: ports.causes,
     supervisor,
     until,
     insight: host,
