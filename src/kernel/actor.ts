@@ -203,6 +203,7 @@ class Actor implements RunningActor, SessionHost {
         this.#problems.set(key, message)
       },
       faults: this.#faults,
+      outside: this.tracer.outside,
     }
   }
 

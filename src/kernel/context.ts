@@ -11,6 +11,7 @@ import type { Address } from './address.js'
 import type { Faults } from './faults.js'
 import type { Protocol } from './protocol.js'
 import type { Stream } from './stream.js'
+import type { OutsideTracer } from './tracer.js'
 
 export interface Context {
   readonly self: Address
@@ -50,6 +51,8 @@ export interface Context {
   problem?(key: string, message: string | undefined): void
   /** The injected faults, for components that implement a fault layer themselves. Absent when there is no host. */
   readonly faults?: Faults
+  /** Records exchanges with clients that are not actors. Absent when there is no host. */
+  readonly outside?: OutsideTracer
 }
 
 export interface SupervisorRequest {

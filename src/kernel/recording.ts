@@ -21,7 +21,7 @@ export interface Description {
 
 /** The call or stream that a response, item, cancel, credit, end or close belongs to. */
 export interface RecordedRequest extends Description {
-  /** `NAME:COUNT`: the requester and its own clock entry at the time. Unique within a run. */
+  /** `NAME:COUNT`: the requester and its own clock entry at the time. Unique within a run. For an outside client, the receiver's. */
   readonly request: string
   readonly method: string
   readonly params: unknown
@@ -68,7 +68,7 @@ export function createRecording({ name: self, role }: Address, describe: Describ
     let origin = key === undefined ? undefined : requests.get(key)
     const description = describe(envelope, origin, role)
     if (key !== undefined && (envelope.type === 'call' || envelope.type === 'open')) {
-      const request = event.direction === 'sent' ? `${self}:${event.count}` : `${event.peer}:${sent ?? 0}`
+      const request = event.direction === 'sent' || event.isOutside ? `${self}:${event.count}` : `${event.peer}:${sent ?? 0}`
       origin = { ...description, request, method: envelope.method, params: envelope.params }
       requests.set(key, origin)
     } else if (key !== undefined && endsRequest(event.direction, envelope)) requests.delete(key)

@@ -13,6 +13,18 @@ export interface TraceEvent {
   readonly method?: string
   readonly id?: number
   readonly count: number
+  /** The peer is no actor, such as an HTTPS client. It records nothing itself. */
+  readonly isOutside?: true
+}
+
+type WithoutTrace<E> = E extends unknown ? Omit<E, 'trace'> : never
+export type OutsideMessage = WithoutTrace<Envelope>
+
+/** Lets an actor add its exchanges with peers that are not actors to a recording. */
+export interface OutsideTracer {
+  isRecording(): boolean
+  /** Does nothing unless a recording runs. `exchange` is the same object for a request and its responses. */
+  record(direction: TraceEvent['direction'], peer: string, message: OutsideMessage, exchange: object): void
 }
 
 /** Called for each event. `clock` is live, so copy it to keep it. `session` identifies the link. */
@@ -26,6 +38,7 @@ export interface Tracer {
   record(direction: TraceEvent['direction'], peer: string, envelope: Envelope, session: object): void
   /** Reports every later event to `observer`. Pass undefined to stop. */
   observe(observer: TraceObserver | undefined): void
+  readonly outside: OutsideTracer
   clock(): readonly number[]
   /** The last events, oldest first. */
   recent(): TraceEvent[]
@@ -82,6 +95,14 @@ export function createTracer(slot: number, incarnation: number, monotonic: () =>
     },
     observe(next) {
       observer = next
+    },
+    outside: {
+      isRecording: () => observer !== undefined,
+      record(direction, peer, message, exchange) {
+        const method = 'method' in message ? { method: message.method } : {}
+        const event = { at: monotonic(), direction, peer, type: message.type, ...method, isOutside: true as const }
+        observer?.({ ...event, count: count() }, { ...message, trace: { clock: [] } }, clock, exchange)
+      },
     },
     clock: () => clock,
     recent() {

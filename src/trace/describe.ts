@@ -12,7 +12,7 @@ import { encodeValue, formatValue, parseValue, shorten } from './value.js'
 
 type Fields = Readonly<Record<string, unknown>>
 
-const objectsMax = 16
+const objectsMax = 500
 /** A larger body is not parsed. */
 const bodyBytesMax = 512 * 1024
 
@@ -102,10 +102,10 @@ function peerMessage({ type, from: _from, to: _to, entries, ...rest }: Fields): 
 }
 
 function response(result: Fields, origin: RecordedRequest | undefined): Description {
-  const { status, body, headers } = result
+  const { status, body, headers, name } = result
   if (typeof status === 'number' && headers !== undefined) {
     const path = pathOf(origin)
-    const named = origin?.objects || path === undefined || resourceOfPath(path) === undefined ? [] : objectsInBody(body, path)
+    const named = origin?.objects || path === undefined || resourceOfPath(path) === undefined ? [] : objectsInBody(body, path, name)
     return { ...(named.length > 0 ? { objects: named } : {}), detail: String(status) }
   }
   return { detail: plainFields(result) }
@@ -117,6 +117,11 @@ function item(fields: Fields, origin: RecordedRequest | undefined): Description 
     const changes = listOf(events).map(({ type, item: changed }) => ({ type, key: String(fieldsOf(changed)['key']) }))
     const detail = changes.map(({ type, key }) => `${type} ${objectOfKey(key) ?? key}`).join(', ')
     return { objects: changes.flatMap(({ key }) => objectOfKey(key) ?? []), detail: `revision ${revision}${detail ? `: ${detail}` : ''}` }
+  }
+  if (Array.isArray(fields['changes'])) {
+    const changes = listOf(fields['changes'])
+    const objects = changes.flatMap(({ object }) => (typeof object === 'string' ? [object] : []))
+    return { objects, detail: changes.map(({ type, object = '' }) => `${type} ${object}`.trimEnd()).join(', ') }
   }
   if (head !== undefined) return { detail: `head ${fieldsOf(head)['status']}` }
   const path = pathOf(origin)
@@ -143,9 +148,9 @@ function watchEvents(bytes: Uint8Array, path: string): Description {
   return { objects, detail }
 }
 
-function objectsInBody(body: unknown, path: string): string[] {
-  if (!(body instanceof Uint8Array)) return []
-  const found = objectKey(json(text(body)) ?? {}, path)
+/** The response to an outside client has the object's `name` in place of a body. */
+function objectsInBody(body: unknown, path: string, name?: unknown): string[] {
+  const found = objectKey(body instanceof Uint8Array ? (json(text(body)) ?? {}) : { metadata: { name } }, path)
   return found ? [found] : []
 }
 

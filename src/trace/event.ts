@@ -26,7 +26,7 @@ export interface TraceRecord {
   readonly at: number
   readonly actor: string
   readonly incarnation: number
-  /** The actor's index in vector clocks, or -1 if the record belongs to no actor. */
+  /** The actor's index in vector clocks, or -1 if the record belongs to no actor, such as that of an outside client. */
   readonly slot: number
   readonly kind: TraceKind
   /** The vector clock after the event, indexed by slot. An incarnation's own entries are higher than those of its predecessor. */
@@ -38,9 +38,9 @@ export interface TraceRecord {
   readonly method?: string
   /** The envelope's id: the sender's counter on its link. */
   readonly id?: number
-  /** For 'received', the sender's own clock entry at the send. Together with `peer`, it identifies the send. */
+  /** For 'received', the sender's own clock entry at the send. Together with `peer`, it identifies the send. An outside client has no clock entry, so its sends are numbered here. */
   readonly sent?: number
-  /** The call or stream that the message belongs to, as the caller's NAME:COUNT. */
+  /** The call or stream that the message belongs to, as the caller's NAME:COUNT, or the API server's for an outside client. */
   readonly request?: string
   /** The W3C trace-context span, if there is one. */
   readonly span?: string
@@ -88,6 +88,11 @@ export function originOf({ source, seed, name }: TraceHeader): string {
 
 export function isMessage({ kind }: TraceRecord): boolean {
   return kind === 'sent' || kind === 'received'
+}
+
+/** Whether the record is a message of a client that is not an actor, such as kubectl. */
+export function isOutside(record: TraceRecord): boolean {
+  return record.slot < 0 && isMessage(record)
 }
 
 /** A record's content on one line. */

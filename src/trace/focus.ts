@@ -1,9 +1,10 @@
 /** Chooses what a reader sees first: the first violation or fault, and the actors involved in it. */
-import { isMessage, type TraceFile, type TraceRecord, userRole } from './event.js'
+import { isMessage, isOutside, type TraceFile, type TraceRecord, userRole } from './event.js'
 import { raftMessages } from './raft-roles.js'
 import { topicOf } from './topic.js'
 
 const lanesMax = 6
+export const liveLanesMax = 8
 /** A user's system of up to this many actors is shown whole. */
 const systemLanesMax = 16
 /** How many messages on each side of an incident decide which actors are involved. */
@@ -14,7 +15,7 @@ export function isIncident({ kind }: TraceRecord): boolean {
 }
 
 /** The index of the first violation, or else of the first fault or crash. -1 if there is none. */
-export function firstIncident(records: readonly TraceRecord[]): number {
+function firstIncident(records: readonly TraceRecord[]): number {
   const violation = records.findIndex(({ kind }) => kind === 'violation')
   return violation >= 0 ? violation : records.findIndex(isIncident)
 }
@@ -35,6 +36,36 @@ export function isHeartbeat(record: TraceRecord): boolean {
   if (batch.length > 0) return batch.every((message) => message.type.startsWith('heartbeat'))
   const prefix = /^(POST|PUT|PATCH|DELETE) /.test(detail) ? 'leases/kube-node-lease/' : 'leases/'
   return objects.length > 0 && objects.every((key) => key.startsWith(prefix))
+}
+
+export const isRaft = (record: TraceRecord): boolean => raftMessages(record).length > 0
+
+/** A request that changes a Kubernetes object. */
+function isWrite(record: TraceRecord): boolean {
+  const { kind, type, detail = '' } = record
+  return kind === 'sent' && type === 'call' && /^(POST|PUT|PATCH|DELETE) (?!\S*reviews(\?|$))/.test(detail) && !isHeartbeat(record)
+}
+
+/** The event at which a trace opens: its incident, or in a live trace the first write, preferably of an outside client. -1 for none. */
+export function openingEvent({ header, records }: TraceFile): number {
+  const incident = firstIncident(records)
+  if (incident >= 0 || header.source !== 'cluster') return incident
+  const outside = records.findIndex((record) => isOutside(record) && isWrite(record))
+  return outside >= 0 ? outside : records.findIndex(isWrite)
+}
+
+/** A live trace is about Kubernetes, unless its incident hit a store replica. */
+export function opensWithRaftFolded({ header, records }: TraceFile): boolean {
+  const victim = records[firstIncident(records)]?.actor
+  return header.source === 'cluster' && !records.some((record) => record.actor === victim && isRaft(record))
+}
+
+/** The clients and servers of the API: first those that write from `index` on, in order, then the other outside clients. */
+function apiActors(records: readonly TraceRecord[], index: number): string[] {
+  const writes = records.slice(Math.max(0, index)).filter(isWrite)
+  const calls = writes.length > 0 ? [] : records.filter(({ type, method }) => type === 'call' && method === 'request')
+  const ends = [...writes, ...records.filter(isOutside), ...calls].flatMap(({ actor, peer = actor }) => [actor, peer])
+  return [...new Set(ends)].slice(0, liveLanesMax)
 }
 
 /** What the reader has chosen to see. By default, everything. */
@@ -78,6 +109,8 @@ export function involvedActors({ header, records }: TraceFile, index: number): r
     const named = [...everyone].filter((name) => name === incident?.actor || words.has(name))
     return [...new Set([...named, ...recent.flatMap(({ actor, peer = actor }) => [actor, peer]), ...everyone])].slice(0, systemLanesMax)
   }
+  const ofApi = header.source === 'cluster' && !(incident && isIncident(incident)) ? apiActors(records, index) : []
+  if (ofApi.length > 0) return ofApi
   if (!incident) return all.slice(0, lanesMax)
   const victim = incident.kind === 'violation' ? [] : [incident.actor]
   if (all.length <= lanesMax) return [...new Set([...victim, ...all])]

@@ -36,6 +36,8 @@ const storageNames: readonly (readonly [string, string])[] = [
   ['services/specs/', 'services/'],
   ['services/endpoints/', 'endpoints/'],
   ['minions/', 'nodes/'],
+  ['controllers/', 'replicationcontrollers/'],
+  ['ingress/', 'ingresses/'],
 ]
 
 /** Returns the object key for a store key such as `/registry/pods/default/web-1`, or undefined for a prefix or another key. */

@@ -26,12 +26,13 @@ export function createTraceRecorder(emit: (record: TraceRecord) => void): Requir
     const { name: actor, incarnation } = address
     emit({ at: micros(at), actor, incarnation, slot, kind, clock, ...(detail === undefined ? {} : { detail }) })
   }
+  const emitWithClient = withClientRecords(emit)
   return {
     stage(event) {
       const { address, slot } = event
       switch (event.type) {
         case 'messages':
-          for (const one of event.events) emit(recordOf(one, address, slot))
+          for (const one of event.events) (one.isOutside ? emitWithClient : emit)(recordOf(one, address, slot))
           return void actors.set(address.name, { address, slot, clock: event.events.at(-1)?.clock ?? [] })
         case 'dropped':
           return lifecycle('note', event.at, address, slot, `${event.events} events were not recorded: the trace reader was too slow`)
@@ -61,8 +62,30 @@ export function createTraceRecorder(emit: (record: TraceRecord) => void): Requir
   }
 }
 
+/** Clients choose their own names, so the number of their columns is limited. */
+const clientsMax = 64
+
+/** An outside client records nothing, so its end of each message is derived from the server's, and has the same time. */
+function withClientRecords(emit: (record: TraceRecord) => void): (record: TraceRecord) => void {
+  const clients = new Set<string>()
+  let sends = 0
+  return (record) => {
+    const { actor: server, peer: name = '', slot, clock } = record
+    if (clients.size < clientsMax) clients.add(name)
+    const peer = clients.has(name) ? name : 'other clients'
+    const client = { ...record, actor: peer, incarnation: 0, slot: -1, peer: server }
+    if (record.kind === 'received') {
+      emit({ ...client, kind: 'sent', sent: ++sends, clock: [] })
+      emit({ ...record, peer, sent: sends })
+    } else {
+      emit({ ...record, peer })
+      emit({ ...client, kind: 'received', sent: clock[slot] ?? 0 })
+    }
+  }
+}
+
 function recordOf(event: RecordedEvent, { name: actor, incarnation }: Address, slot: number): TraceRecord {
-  const { at, direction: kind, count: _, ...rest } = event
+  const { at, direction: kind, count: _, isOutside: __, ...rest } = event
   return { at: micros(at), actor, incarnation, slot, kind, ...rest }
 }
 

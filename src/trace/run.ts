@@ -6,7 +6,7 @@
  * number of actor `a`'s recorded events in its causal past. Event x happened before event y exactly if y's entry for x's actor is at least
  * x's index (Mattern 1988, theorem 2).
  */
-import type { TraceHeader, TraceRecord } from './event.js'
+import { isOutside, type TraceHeader, type TraceRecord } from './event.js'
 import { type States, splitStates } from './states.js'
 
 interface RunActor {
@@ -21,7 +21,7 @@ export interface Run {
   /** The events: all records but those of kind 'state'. */
   readonly records: readonly TraceRecord[]
   readonly states: States
-  /** Sorted by slot. Columns that are not actors come last. */
+  /** Outside clients, then the actors by slot, then any other columns. */
   readonly actors: readonly RunActor[]
   /** For each record, the index of its actor in `actors`. */
   readonly actorOf: Int32Array
@@ -38,14 +38,34 @@ export function readRun(header: TraceHeader, recorded: readonly TraceRecord[]): 
   const { events: records, states } = splitStates(inCausalOrder(recorded))
   const { actors, actorOf, indexOf } = indexActors(records)
   const known = clocksOf(records, actors, actorOf, indexOf)
-  return { header, records, states, actors, actorOf, indexOf, partner: partnersOf(records), known }
+  const run = { header, records, states, actors, actorOf, indexOf, partner: partnersOf(records), known }
+  addClientEntries(run)
+  return run
+}
+
+/** Outside clients have no slot in the recorded clocks. An event knows of a client what the events in its past know. */
+function addClientEntries({ records, actors, actorOf, indexOf, partner, known }: Run): void {
+  const clients = [...actors.keys()].filter((a) => isClient(actors[a] as RunActor, records))
+  if (clients.length === 0) return
+  const width = actors.length
+  const learn = (i: number, from: number | undefined): void => {
+    if (from === undefined || from < 0 || from >= i) return
+    for (const c of clients) known[i * width + c] = Math.max(known[i * width + c] as number, known[from * width + c] as number)
+  }
+  for (const [i, { kind }] of records.entries()) {
+    learn(i, actors[actorOf[i] as number]?.events[(indexOf[i] as number) - 2])
+    if (kind !== 'received') continue
+    learn(i, partner[i])
+    // The send may be missing from the trace.
+    if (partner[i] === -1) for (const [a, { events }] of actors.entries()) learn(i, events[(known[i * width + a] as number) - 1])
+  }
 }
 
 /** Identifies a send within a run. */
 const sendKey = (name: string, count: number): string => `${name}:${count}`
 
-function ownCount({ clock, slot }: TraceRecord): number {
-  return clock[slot] ?? 0
+function ownCount({ clock, slot, sent }: TraceRecord): number {
+  return (slot < 0 ? sent : clock[slot]) ?? 0
 }
 
 /**
@@ -81,7 +101,7 @@ function mergeByTime(
   const queues = new Map<string, { readonly records: TraceRecord[]; next: number }>()
   for (const record of recorded) {
     const queue = queues.get(record.actor)
-    if (queue) appendBeforeLaterFaults(queue.records, record)
+    if (queue) appendInTime(queue.records, record)
     else queues.set(record.actor, { records: [record], next: 0 })
   }
   const ordered: TraceRecord[] = []
@@ -106,9 +126,9 @@ function mergeByTime(
   return ordered
 }
 
-/** On threads the host records a fault at once, while the actor's earlier messages may still be waiting in a batch. */
-function appendBeforeLaterFaults(records: TraceRecord[], record: TraceRecord): void {
-  records.splice(records.findLastIndex(({ kind, at }) => kind !== 'fault' || at <= record.at) + 1, 0, record)
+/** On threads the host records a fault at once, while the actor's earlier messages may still be waiting in a batch. An outside client's records come in the batches of several API servers. */
+function appendInTime(records: TraceRecord[], record: TraceRecord): void {
+  records.splice(records.findLastIndex((one) => (one.kind !== 'fault' && !isOutside(one)) || one.at <= record.at) + 1, 0, record)
 }
 
 function earlier<Q extends { readonly records: readonly TraceRecord[]; readonly next: number }>(
@@ -120,6 +140,8 @@ function earlier<Q extends { readonly records: readonly TraceRecord[]; readonly 
   return best && other && other.at <= head.at ? best : queue
 }
 
+const isClient = ({ events }: RunActor, records: readonly TraceRecord[]): boolean => isOutside(records[events[0] ?? 0] as TraceRecord)
+
 function indexActors(records: readonly TraceRecord[]): Pick<Run, 'actors' | 'actorOf' | 'indexOf'> {
   const found = new Map<string, { name: string; slot: number; events: number[] }>()
   for (const [i, { actor, slot }] of records.entries()) {
@@ -127,8 +149,8 @@ function indexActors(records: readonly TraceRecord[]): Pick<Run, 'actors' | 'act
     if (known) known.events.push(i)
     else found.set(actor, { name: actor, slot, events: [i] })
   }
-  const last = Number.MAX_SAFE_INTEGER
-  const actors = [...found.values()].sort((a, b) => (a.slot < 0 ? last : a.slot) - (b.slot < 0 ? last : b.slot))
+  const rankOf = (actor: RunActor) => (actor.slot >= 0 || isClient(actor, records) ? actor.slot : Number.MAX_SAFE_INTEGER)
+  const actors = [...found.values()].sort((a, b) => rankOf(a) - rankOf(b))
   const actorOf = new Int32Array(records.length)
   const indexOf = new Int32Array(records.length)
   for (const [a, { events }] of actors.entries())

@@ -5,7 +5,7 @@ import { formatColumns } from '../../src/trace/columns.js'
 import { describe } from '../../src/trace/describe.js'
 import { firstDivergence } from '../../src/trace/difference.js'
 import { formatTrace, parseTrace } from '../../src/trace/file.js'
-import { firstIncident, involvedActors } from '../../src/trace/focus.js'
+import { involvedActors, openingEvent } from '../../src/trace/focus.js'
 import { formatMermaid } from '../../src/trace/mermaid.js'
 import { packTrace, unpackTrace } from '../../src/trace/pack.js'
 import { formatPerfetto } from '../../src/trace/perfetto.js'
@@ -95,7 +95,7 @@ t.test('every format keeps values and states', async (t) => {
 })
 
 t.test("a user's system opens at its violation with every actor", async (t) => {
-  const first = firstIncident(run.records)
+  const first = openingEvent(run)
   t.equal(run.records[first].kind, 'violation')
   t.same([...involvedActors(run, first)].sort(), ['a1', 'a2', 'a3', 'learner', 'p1', 'p2', 'scenario'])
 })

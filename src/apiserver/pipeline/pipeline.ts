@@ -39,6 +39,7 @@ import { EncodedWatch, messagesOf, watchContentType } from '../response/watch-en
 import { serveKubeletPort } from '../routes/kubelet-port.js'
 import { pageNotFound } from '../routes/paths.js'
 import { Call, within } from './call.js'
+import { ClientTrace } from './client-trace.js'
 import { deadlineOf } from './deadline.js'
 import { PlainError } from './plain-error.js'
 import type { ApiCall, Handler, HandlerResult, ResourceTarget, User, Waits } from './request.js'
@@ -111,6 +112,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
     let response: HttpResponse
     let auditContext: AuditContext | undefined
     const waits: Waits = { queue: 0, mutating: 0, validating: 0 }
+    const trace = context.outside && !incoming.actor ? new ClientTrace(context.outside, incoming) : undefined
     try {
       const forKubelet = options.kubeletPort(incoming)
       info = forKubelet ?? requestInfo(incoming.method, path, query)
@@ -119,6 +121,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
       if (pending) await pending
       const authenticated = authenticate()
       const user = authenticated instanceof Promise ? await authenticated : authenticated
+      trace?.received(user, info)
       if (incoming.isHttp2 && user.name === 'system:anonymous') headers['connection'] = 'close'
       auditContext = options.audit?.begin({ incoming, info, auditId: headers['audit-id'] as string, user })
       if (auditContext) await auditContext.received()
@@ -126,16 +129,18 @@ export function createPipeline(options: PipelineOptions): Pipeline {
       const acting = retryWhenResolved(() => impersonate(incoming, () => attributesOf(parsed, user, query)))
       const impersonated = acting instanceof Promise ? await acting : acting
       if (impersonated) auditContext?.impersonated(impersonated)
-      const request: RequestContext = { incoming, info, path, query, user: impersonated?.user ?? user, headers, auditContext, waits }
+      const request: RequestContext = { incoming, info, path, query, user: impersonated?.user ?? user, headers, auditContext, waits, trace }
       const run = (): Promise<HttpResponse> =>
         options.faults.around(request, (own) => handle(options, own === incoming ? request : { ...request, incoming: own }))
       response = await (forKubelet ? serveKubeletPort(options, request) : options.flow.handle(request, run))
     } catch (error) {
+      trace?.failed(error)
       response = errorResponse(options, error, { incoming, query, headers })
       if (options.audit)
         auditContext = await auditFailure(options.audit, auditContext, error, { incoming, info, auditId: headers['audit-id'] as string })
     }
     if (auditContext) response = await auditContext.follow(response, info !== undefined && isLongRunning(info))
+    trace?.responded(response)
     metrics.observe(info, {
       status: 'status' in response ? response.status : 101,
       elapsedMs: context.clock.monotonic() - started,
@@ -168,6 +173,7 @@ interface RequestContext {
   readonly headers: Headers
   readonly auditContext: AuditContext | undefined
   readonly waits: Waits
+  readonly trace?: ClientTrace | undefined
 }
 
 /** Records a failure in the audit context. If authentication failed, the context does not exist yet and is created here. */
@@ -241,7 +247,8 @@ async function handle(options: PipelineOptions, request: RequestContext): Promis
   const call = await callOf(request, target)
   const handler = options.faults.view(request, review ?? options.resources)
   try {
-    return finish(await withDeadline(options, request, () => handler(call)), encoding, request, call.warnings)
+    const result = await withDeadline(options, request, () => handler(call))
+    return finish(request.trace?.handled(result) ?? result, encoding, request, call.warnings)
   } catch (error) {
     // Error responses carry warnings too.
     if (call.warnings.length > 0) headers.warning = warningHeaders(call.warnings)

@@ -3,6 +3,7 @@ import { setMaxListeners } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { nextTurn } from '../../kernel/thread/platform.js'
+import { nameCreatedObjects } from '../../trace/created.js'
 import { firstDivergence, formatDivergence } from '../../trace/difference.js'
 import { renderTrace, type TraceFormat, writeText } from '../../trace/drivers/save.js'
 import type { TraceFile } from '../../trace/event.js'
@@ -87,7 +88,8 @@ async function recordCluster(name: string, durationMs: number): Promise<TraceFil
   const registration = await find(name)
   if (!registration) throw new CodedError('NotRunning', `Cannot record cluster "${name}": it is not running`)
   process.stderr.write(`Recording cluster "${name}" for ${durationMs / 1000} s\n`)
-  return parseTrace(await send(registration.socket, `GET /trace?ms=${durationMs}`, { timeoutMs: durationMs + 10_000 }).text())
+  const text = await send(registration.socket, `GET /trace?ms=${durationMs}`, { timeoutMs: durationMs + 10_000 }).text()
+  return nameCreatedObjects(parseTrace(text))
 }
 
 async function readTrace(path: string): Promise<TraceFile> {

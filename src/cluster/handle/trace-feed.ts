@@ -44,9 +44,10 @@ export function createTraceFeed(host: ThreadHost, name: string): TraceFeed {
   const epochMs = Date.now()
   const now = (): number => performance.timeOrigin + performance.now() - epochMs
   let recording: { end(): void } | undefined
-  const recorder = createTraceRecorder((record) => {
+  const emit = (record: TraceRecord): void => {
     for (const reader of readers) offer(reader, record)
-  })
+  }
+  let recorder = createTraceRecorder(emit)
   const leave = (reader: Reader): void => {
     reader.over = true
     reader.wake()
@@ -54,6 +55,7 @@ export function createTraceFeed(host: ThreadHost, name: string): TraceFeed {
     if (!readers.delete(reader) || readers.size > 0) return
     recording?.end()
     recording = undefined
+    recorder = createTraceRecorder(emit)
   }
   return {
     open({ signal, recordsMax = 100_000 } = {}) {

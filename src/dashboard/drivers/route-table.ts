@@ -6,6 +6,7 @@ import { logRoutes } from '../routes/logs.js'
 import { raftRoutes } from '../routes/raft.js'
 import { resourceRoutes } from '../routes/resources/resources.js'
 import type { Backend } from '../routes/route.js'
+import { traceRoutes } from '../routes/trace.js'
 import { podRoutes } from './pods.js'
 import type { RouteTable } from './server.js'
 import { studyRoutes } from './study.js'
@@ -20,5 +21,6 @@ export function createRouteTable(backend: Backend): RouteTable {
     logs: logRoutes(backend),
     cluster: clusterRoutes(backend),
     study: studyRoutes(),
+    trace: traceRoutes(backend),
   }
 }

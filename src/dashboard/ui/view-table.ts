@@ -6,6 +6,7 @@ import { LogsView } from './views/logs/logs.js'
 import { RaftView } from './views/raft/raft.js'
 import { ResourcesView } from './views/resources/resources.js'
 import { StudyView } from './views/study/study.js'
+import { TraceView } from './views/trace/trace.js'
 
 export interface View {
   /** The VIEW of #/VIEW. */
@@ -21,4 +22,5 @@ export const views: readonly View[] = [
   { id: 'chaos', title: 'Chaos', component: ChaosView },
   { id: 'logs', title: 'Logs', component: LogsView },
   { id: 'study', title: 'Study', component: StudyView },
+  { id: 'trace', title: 'Trace', component: TraceView },
 ]

@@ -1,10 +1,10 @@
-/** The labels of a user's system: a message's value at each end of its arrow, and what an event changed in its actor's state. */
+/** The labels of a sequence diagram: a message's value at each end of its arrow, and what an event changed in its actor's state. */
 import { isMessage, summaryOf, type TraceRecord, userRole } from '../event.js'
 import type { Run } from '../run.js'
 import { formatStateChange } from '../states.js'
 import { inlineValue } from '../value.js'
 import { gutter } from './layout.js'
-import { rowText } from './row-text.js'
+import { rowText, summarize } from './row-text.js'
 import { ellipsize, font, type Scene } from './scene.js'
 
 interface Part {
@@ -19,11 +19,21 @@ export function isPeerLeft({ actors, records, actorOf }: Run, i: number): boolea
   return actors.findIndex(({ name }) => name === records[i]?.peer) < (actorOf[i] as number)
 }
 
-function messageParts({ model, palette }: Scene, record: TraceRecord, i: number): Part[] {
-  const { kind, type = 'cast', method = type, peer, value } = record
+function wordsOf({ model }: Scene, record: TraceRecord): readonly [name: string, content: string] {
+  const { type = 'cast', method = type, value, objects = [] } = record
+  if (model.hasValues) {
+    const name = type === 'result' ? `${method} ↩` : type === 'failure' ? `${method} failed` : method
+    return [name, value ? inlineValue(value) : summaryOf(record)]
+  }
+  const [name, rest] = summarize(record)
+  return type === 'result' ? ['↩', `${rest} ${objects[0] ?? ''}`] : [name === 'item' ? 'watch' : name, rest]
+}
+
+function messageParts(scene: Scene, record: TraceRecord, i: number): Part[] {
+  const { model, palette } = scene
+  const { kind, type = 'cast', peer } = record
   const isSend = kind === 'sent'
-  const name = type === 'result' ? `${method} ↩` : type === 'failure' ? `${method} failed` : method
-  const content = value ? inlineValue(value) : summaryOf(record)
+  const [name, content] = wordsOf(scene, record)
   const isUndelivered = isSend && (model.run.partner[i] as number) < 0
   return [
     { text: name, colour: palette.of(isSend ? type : 'soft'), weight: isSend ? 600 : 400 },

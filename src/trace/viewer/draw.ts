@@ -146,7 +146,7 @@ function drawEvents(pen: CanvasRenderingContext2D, scene: Scene, { firstRow, las
   const small = (lastRow - firstRow) * 4 > height
   let labelled = Number.NEGATIVE_INFINITY
   let lastDot = ''
-  const drawLabel = model.hasValues ? drawArrowLabel : label
+  const drawLabel = scene.layout.isSequence ? drawArrowLabel : label
   for (let row = firstRow; row <= lastRow; row++) {
     const i = model.rows[row] as number
     const x = laneX.get(run.actorOf[i] as number)

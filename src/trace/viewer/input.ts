@@ -7,6 +7,7 @@ export interface Commands {
   readonly viewport: Viewport
   toggleActors(): void
   toggleHeartbeats(): void
+  toggleRaft(): void
   /** Negative coordinates mean that the pointer has left the diagram. */
   hover(x: number, y: number): void
   select(record: number): void
@@ -138,6 +139,7 @@ function listenToControls(commands: Commands): void {
   click('crash', () => commands.toCrash())
   click('everyone', () => commands.toggleActors())
   click('heartbeats', () => commands.toggleHeartbeats())
+  click('raft', () => commands.toggleRaft())
   click('axis', () => viewport.toggleAxis())
   click('zoom-in', () => viewport.zoomBy(1.6))
   click('zoom-out', () => viewport.zoomBy(1 / 1.6))

@@ -13,13 +13,14 @@ export interface Layout {
   readonly descriptionX: number | undefined
   /** Whether the lanes are so narrow that their names are slanted. */
   readonly isSlanted: boolean
+  readonly isSequence?: true
 }
 
 /** The lanes fill the width and the labels are on the arrows, as in a sequence diagram. */
 export function sequenceLayoutOf(laneCount: number, width: number): Layout {
   const laneWidth = Math.max(34, Math.min(240, (width - gutter) / Math.max(1, laneCount)))
   const isSlanted = laneWidth < 56
-  return { laneWidth, headHeight: isSlanted ? 76 : laneWidth < 90 ? 44 : 32, descriptionX: undefined, isSlanted }
+  return { laneWidth, headHeight: isSlanted ? 76 : 48, descriptionX: undefined, isSlanted, isSequence: true }
 }
 
 export function layoutOf(laneCount: number, width: number): Layout {

@@ -35,6 +35,7 @@ function toolbar(): HTMLElement {
     group(
       control('everyone', 'All actors', 'Show all actors, or only those involved (a)'),
       control('heartbeats', 'Heartbeats', 'Unfold or fold heartbeats (h)'),
+      control('raft', 'Raft', 'Unfold or fold the messages between store replicas'),
       control('axis', 'Time scale', 'Space events by time, or evenly (t)'),
     ),
     group(control('zoom-out', '−', 'Zoom out (-)'), control('zoom-in', '+', 'Zoom in (+)'), control('fit', 'Fit', 'Whole run (0)')),

@@ -3,7 +3,7 @@
  * range of rows. It uses plain arrays and no DOM, so that it scales to 50,000 events.
  */
 import { isMessage, type TraceRecord, titleOf } from '../event.js'
-import { isHeartbeat, isIncident, isUserSystem } from '../focus.js'
+import { isHeartbeat, isIncident, isRaft, isUserSystem, opensWithRaftFolded } from '../focus.js'
 import { type RoleChange, raftRoles } from '../raft-roles.js'
 import type { Run } from '../run.js'
 import { type Span, spansOf } from '../spans.js'
@@ -18,6 +18,8 @@ export interface Filter {
   /** Whether to show messages whose other end is a hidden actor. */
   showsHiddenPeers: boolean
   foldsHeartbeats: boolean
+  /** Folds all Raft messages, not only the heartbeats. */
+  foldsRaft: boolean
   /** Message types, and 'life' for all other records. */
   readonly hiddenTypes: Set<string>
   /** Empty for any method. */
@@ -37,15 +39,17 @@ const margin = 14
 /** A shorter run of heartbeat events gets no row. */
 const foldEventsMin = 4
 
-function defaultFilter({ header }: Run): Filter {
-  const hiddenTypes = new Set(header.hiddenTypes ?? ['credit', 'end'])
-  return { actors: undefined, showsHiddenPeers: false, foldsHeartbeats: true, hiddenTypes, method: '', request: '', object: '' }
+function defaultFilter(run: Run): Filter {
+  const foldsRaft = opensWithRaftFolded(run)
+  const hiddenTypes = new Set(run.header.hiddenTypes ?? ['credit', 'end'])
+  return { actors: undefined, showsHiddenPeers: false, foldsHeartbeats: true, foldsRaft, hiddenTypes, method: '', request: '', object: '' }
 }
 
-function foldHeartbeats(records: readonly TraceRecord[], shown: readonly number[], folds: Map<number, number>): number[] {
+function fold({ run, filter, folds }: Model, shown: readonly number[]): number[] {
+  const isFolded = (record: TraceRecord) => (filter.foldsHeartbeats && isHeartbeat(record)) || (filter.foldsRaft && isRaft(record))
   let first = -1
   const rows = shown.filter((i) => {
-    if (!isHeartbeat(records[i] as TraceRecord)) first = -1
+    if (!isFolded(run.records[i] as TraceRecord)) first = -1
     else if (first < 0) first = i
     if (first >= 0) folds.set(first, (folds.get(first) ?? 0) + 1)
     return first < 0 || first === i
@@ -60,7 +64,8 @@ export function roleAt({ roles }: Model, a: number, record: number): RoleChange 
 }
 
 /** Returns the records and actors that pass the filter, and fills `folds`. */
-function applyFilter({ run, spans, filter, folds }: Model): { readonly shown: readonly number[]; readonly columns: readonly number[] } {
+function applyFilter(model: Model): { readonly shown: readonly number[]; readonly columns: readonly number[] } {
+  const { run, spans, filter, folds } = model
   const { records } = run
   const rootOf = (request: string | undefined) => (request === undefined ? undefined : (spans.get(request)?.root.request ?? request))
   // A complete key selects that object. Other text selects every key that contains it.
@@ -84,7 +89,7 @@ function applyFilter({ run, spans, filter, folds }: Model): { readonly shown: re
   })
   folds.clear()
   return {
-    shown: filter.foldsHeartbeats && !following ? foldHeartbeats(records, shown, folds) : shown,
+    shown: following ? shown : fold(model, shown),
     columns: [...run.actors.keys()].filter((a) => hasLane(run.actors[a]?.name)),
   }
 }

@@ -1,5 +1,5 @@
 /** The side panel: the selected event's details, and the filters. */
-import { isMessage, type TraceRecord, titleOf } from '../event.js'
+import { isMessage, isOutside, type TraceRecord, titleOf } from '../event.js'
 import { clockOf } from '../run.js'
 import { changesIn } from '../states.js'
 import { topicOf } from '../topic.js'
@@ -90,9 +90,9 @@ function facts(model: Model, i: number, record: TraceRecord, partner: number): H
   const { run, spans } = model
   const raft = roleAt(model, run.actorOf[i] ?? -1, i)
   const other = run.records[partner]
-  const travel = other ? `${Math.abs(other.at - record.at).toFixed(3)} ms` : undefined
+  const travel = other && !isOutside(other) && !isOutside(record) ? `${Math.abs(other.at - record.at).toFixed(3)} ms` : undefined
   const rows: readonly (readonly [string, string | undefined])[] = [
-    ['Actor', `${record.actor}, incarnation ${record.incarnation}`],
+    ['Actor', record.slot < 0 ? record.actor : `${record.actor}, incarnation ${record.incarnation}`],
     ['Raft role', raft && `${raft.role}, term ${raft.term}`],
     ['Event', `${run.indexOf[i]} of the actor, ${i + 1} of the run`],
     ['Time', `${record.at.toFixed(3)} ms`],
@@ -129,7 +129,7 @@ export function showStatus(
   const parts = [
     `${number(rows.filter((i) => !folds.has(i)).length)} of ${number(run.records.length)} events`,
     `${columns.length} of ${run.actors.length} actors`,
-    folded > 0 && `${number(folded)} heartbeat events folded`,
+    folded > 0 && `${number(folded)} ${filter.foldsRaft ? 'Raft and ' : ''}heartbeat events folded`,
     axis === 'order' ? 'one row per event' : 'to scale',
     drawn.arrows < drawn.arrowsInSight
       ? `showing ${number(drawn.arrows)} of ${number(drawn.arrowsInSight)} arrows: zoom in to see all`
@@ -139,7 +139,12 @@ export function showStatus(
     compared && `run ${compared} of two`,
   ]
   element(root, 'status').textContent = parts.filter(Boolean).join('  ·  ')
-  for (const [id, isOn] of Object.entries({ everyone: !filter.actors, heartbeats: !filter.foldsHeartbeats, axis: axis === 'time' }))
+  for (const [id, isOn] of Object.entries({
+    everyone: !filter.actors,
+    heartbeats: !filter.foldsHeartbeats,
+    raft: !filter.foldsRaft,
+    axis: axis === 'time',
+  }))
     element(root, id).setAttribute('aria-pressed', String(isOn))
 }
 

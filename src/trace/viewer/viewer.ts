@@ -6,7 +6,7 @@ import { messageOf } from '../../base/errors.js'
 import { type Divergence, firstDivergence, formatDivergence } from '../difference.js'
 import { lineOf, originOf, type TraceFile } from '../event.js'
 import { parseTrace } from '../file.js'
-import { firstIncident, involvedActors, isHeartbeat, isUserSystem, type Visibility } from '../focus.js'
+import { involvedActors, isHeartbeat, isRaft, isUserSystem, openingEvent, type Visibility } from '../focus.js'
 import { readRun } from '../run.js'
 import { triggerOf } from '../states.js'
 import { topicOf } from '../topic.js'
@@ -73,7 +73,7 @@ export class TraceViewer implements Commands, PanelActions {
       stopObserving()
     }
     this.#showRun()
-    this.#focusOn(firstIncident(this.#model.run.records))
+    this.#focusOn(openingEvent(this.#model.run))
   }
 
   get visibility(): Visibility {
@@ -135,6 +135,7 @@ export class TraceViewer implements Commands, PanelActions {
     this.#element('question').textContent = header.question ?? ''
     this.#element<HTMLButtonElement>('violation').disabled = !records.some(({ kind }) => kind === 'violation')
     this.#element<HTMLButtonElement>('crash').disabled = !records.some(({ kind }) => kind === 'crashed' || kind === 'fault')
+    this.#element('raft').hidden = header.source !== 'cluster' || !records.some(isRaft)
     this.#element('swap').hidden = !this.#comparison
     this.#element('swap').textContent = `Run ${this.#comparison?.shown ?? 'A'}`
     showFilters(this.#model, this)
@@ -180,6 +181,11 @@ export class TraceViewer implements Commands, PanelActions {
     this.filtered()
   }
 
+  toggleRaft(): void {
+    this.#model.filter.foldsRaft = !this.#model.filter.foldsRaft
+    this.filtered()
+  }
+
   /** Selects a record, lifting the filters that hide it. */
   select(index: number): void {
     const { run, rowOf, folds, filter } = this.#model
@@ -190,6 +196,7 @@ export class TraceViewer implements Commands, PanelActions {
       filter.actors?.add(record.actor).add(record.peer ?? record.actor)
       filter.hiddenTypes.delete(topicOf(record))
       filter.method = filter.request = filter.object = ''
+      if (isRaft(record)) filter.foldsRaft = false
       if (isHeartbeat(record)) filter.foldsHeartbeats = false
       this.#applyFilters()
     }
@@ -276,7 +283,7 @@ export class TraceViewer implements Commands, PanelActions {
     tip.hidden = !record
     if (record) {
       const text = `${record.at.toFixed(3)} ms · ${record.actor} ${lineOf(record)}`
-      tip.textContent = this.#model.folds.has(found) ? 'Click to unfold heartbeats' : text
+      tip.textContent = this.#model.folds.has(found) ? 'Click to unfold' : text
       tip.style.left = `${Math.max(0, Math.min(x + 16, this.viewport.width - 300))}px`
       tip.style.top = `${y + 16}px`
     }

@@ -1,4 +1,5 @@
 /** Scrolling, zooming and hit testing. */
+import { liveLanesMax } from '../focus.js'
 import { gutter, type Layout, layoutOf, rowHeight, sequenceLayoutOf } from './layout.js'
 import type { Model } from './model.js'
 
@@ -29,8 +30,9 @@ export class Viewport {
   }
 
   get layout(): Layout {
-    const { columns, hasValues } = this.#model()
-    return (hasValues ? sequenceLayoutOf : layoutOf)(columns.length, this.width)
+    const { columns, hasValues, run } = this.#model()
+    const isSequence = hasValues || (run.header.source === 'cluster' && columns.length <= liveLanesMax)
+    return (isSequence ? sequenceLayoutOf : layoutOf)(columns.length, this.width)
   }
 
   scrollTo(top: number): void {
