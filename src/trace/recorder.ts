@@ -14,11 +14,11 @@ export interface TraceRecorder {
   /** Records a note, a violation or a fault. If `actor` is not a known actor, the record gets its own column. */
   mark(kind: 'note' | 'violation' | 'fault', at: number, actor: string, detail: string): void
   /** Records an actor's whole exposed state, as JSON text. Call it after the event that changed the state, with that event's time. */
-  state?(at: number, actor: string, json: string): void
+  state(at: number, actor: string, json: string): void
 }
 
 /** Calls `emit` with each record, in order. */
-export function createTraceRecorder(emit: (record: TraceRecord) => void): Required<TraceRecorder> {
+export function createTraceRecorder(emit: (record: TraceRecord) => void): TraceRecorder {
   const actors = new Map<string, { readonly address: Address; readonly slot: number; readonly clock: readonly number[] }>()
   const lifecycle = (kind: TraceKind, at: number, address: Address, slot: number, detail?: string): void => {
     const clock = actors.get(address.name)?.clock ?? []
@@ -98,7 +98,7 @@ function micros(at: number): number {
  * Returns a recorder that keeps all records in memory. After `recordsMax` it throws 'TraceTooLong', because a trace with gaps would
  * mislead.
  */
-export function keepTrace(recordsMax = 2_000_000): Required<TraceRecorder> & { readonly records: readonly TraceRecord[] } {
+export function keepTrace(recordsMax = 2_000_000): TraceRecorder & { readonly records: readonly TraceRecord[] } {
   const records: TraceRecord[] = []
   const recorder = createTraceRecorder((record) => {
     if (records.length >= recordsMax) throw new CodedError('TraceTooLong', `Cannot record the run: it has more than ${recordsMax} events`)

@@ -64,6 +64,8 @@ t.test('invalid input is reported before anything starts', async (t) => {
     [['export', '--seed', '1', '--input', 'x'], 2, /one of --seed, --input and --name/],
     [['export', '--seed', '1', '--compare', 'x'], 2, /--compare requires the html format/],
     [['export', '--input', 'x', '--scenario', 'storm'], 2, /require --seed/],
+    [['export', '--input', 'x', '--skip-faults', '1'], 2, /--skip-faults requires --scenario-file/],
+    [['export', '--seed', '1', '--skip-faults', '1'], 2, /requires a system/],
     [['export', '--seed', '1', '--scenario', 'nothing'], 2, /nothing/],
     [['export', '--seed', '1', '--format', 'pdf'], 2, /Allowed choices/],
     [['export', '--name', 'nobody', '--duration', 'long'], 2, /duration/],

@@ -98,7 +98,6 @@ t.test('an outside client is recorded', { timeout }, async (t) => {
 
 t.test('the dashboard records a trace, which opens on Kubernetes events', { skip: withoutChromium, timeout }, async (t) => {
   const { page, problems, screenshot } = await openPage(t)
-  await page.setViewportSize({ width: Number(process.env.WIDTH ?? 1440), height: 768 })
   await page.goto((await startDashboard(cluster)).url)
   const click = (name, role = 'button') => page.getByRole(role, { name, exact: true }).click()
   await click('Trace', 'link')

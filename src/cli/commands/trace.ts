@@ -18,13 +18,14 @@ import { planOf } from './sim.js'
 export interface TraceExportOptions {
   readonly format: TraceFormat
   readonly seed?: string
-  /** This and the next five fields need `seed`, and are as in `troupe sim`. */
+  /** This and the next six fields need `seed`, and are as in `troupe sim`. */
   readonly scenario?: string
   readonly scenarioFile?: string
   readonly plan?: string
   readonly mutant?: readonly string[]
   readonly strategy?: string
   readonly schedule?: string
+  readonly skipFaults?: readonly number[]
   readonly input?: string
   readonly name?: string
   /** How long to record a running cluster, in milliseconds. */
@@ -62,23 +63,24 @@ function sourceOf(options: TraceExportOptions): Promise<TraceFile> {
   if (seed !== undefined) return recordSimulation(seed, options)
   if ([scenarioFile, plan, mutant, scenario, strategy, schedule].some((value) => value !== undefined))
     throw refuse('--scenario-file, --plan, --mutant, --scenario, --strategy and --schedule require --seed')
+  if (options.skipFaults) throw refuse('--skip-faults requires --scenario-file')
   return input === undefined ? recordCluster(name ?? '', duration) : readTrace(input)
 }
 
 /** `word` is a file, or seed:S for another seed of the same scenario. */
-function traceOf(word: string, { schedule: _, ...options }: Partial<TraceExportOptions> = {}): Promise<TraceFile> {
+function traceOf(word: string, { schedule: _, skipFaults: __, ...options }: Partial<TraceExportOptions> = {}): Promise<TraceFile> {
   return word.startsWith('seed:') ? recordSimulation(word.slice('seed:'.length), options) : readTrace(word)
 }
 
 async function recordSimulation(seed: string, options: Partial<TraceExportOptions>): Promise<TraceFile> {
-  const { scenario, scenarioFile, strategy, schedule, mutant: mutants } = options
+  const { scenario, scenarioFile, strategy, schedule, mutant: mutants, skipFaults: skip } = options
   const { executeRun } = await import('../../sim/run.js')
   const { simulationHeader } = await import('../../sim/simulation.js')
   const own = scenarioFile === undefined ? undefined : await (await import('../../jobs/scenario-file.js')).loadScenario(scenarioFile)
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
   const trace = keepTrace()
-  const spec = { seed, scenario, strategy, schedule, mutants, plan: await planOf(options.plan) }
+  const spec = { seed, scenario, strategy, schedule, mutants, skip, plan: await planOf(options.plan) }
   const { ok, message } = await executeRun(spec, { turn: nextTurn, trace, scenario: own })
   if (!ok) process.stderr.write(`seed ${seed} FAILED: ${message}\n`)
   return { header: simulationHeader(seed, own?.presentation), records: trace.records }

@@ -1,6 +1,6 @@
 /** Subcommands of `troupe trace`. */
 import { type Command, Option } from 'commander'
-import { duration, integer, type Run, registeredName, wordsOf } from './arguments.js'
+import { duration, integer, integers, type Run, registeredName, wordsOf } from './arguments.js'
 
 export function addTrace(program: Command, run: Run): void {
   const trace = program.command('trace').description('Record and compare the messages between actors')
@@ -19,6 +19,7 @@ export function addTrace(program: Command, run: Run): void {
     .option('--mutant <names...>', 'With --seed: enable planted bugs, as in troupe sim')
     .option('--strategy <name>', 'With --seed: search strategy, as in troupe sim')
     .option('--schedule <decisions>', 'With --seed: replay the scheduling decisions printed by a failed run')
+    .option('--skip-faults <numbers>', "Leave out these faults of a system's scenario, as printed by troupe sim --shrink", integers)
     .option('--input <file>', 'Read a trace exported as ndjson')
     .option('--name <name>', 'Record the running cluster with this name', registeredName)
     .addOption(new Option('--duration <time>', 'With --name: recording time').argParser(duration).default(5_000, '5s'))

@@ -51,6 +51,8 @@ function partsOf(scene: Scene, record: TraceRecord, i: number): Part[] {
       ? messageParts(scene, record, i)
       : rowText(scene, record, i).map(([text, colour, weight]): Part => ({ text, colour, weight }))
   const change = { text: isFirstStart ? '' : changed, colour: palette.of('ink'), background: palette.of('change') }
+  // What a crash erased matters more than its reason, which is in the panel.
+  if (changed && record.kind === 'crashed') return [{ text: 'crashed', colour: palette.of('bad'), weight: 600 }, change]
   // A received value is also at the arrow's other end, so it makes room for the change.
   return [...(changed && record.kind === 'received' ? own.slice(0, 1) : own), change].filter(({ text }) => text !== '')
 }

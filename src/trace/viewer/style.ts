@@ -26,7 +26,7 @@ export const viewerStyle = `
 h1 { display: inline; font-size: 18px; font-weight: 650; margin: 0 12px 0 0; }
 #origin { color: var(--trace-soft); }
 #question { margin: 2px 0 0; font-size: 14px; }
-#toolbar { display: flex; flex-wrap: wrap; gap: 6px 14px; align-items: center; padding: 8px 14px; border-bottom: 1px solid var(--trace-faint); }
+#toolbar { display: flex; flex-wrap: wrap; gap: 6px 10px; align-items: center; padding: 8px 14px; border-bottom: 1px solid var(--trace-faint); }
 #toolbar > :last-child { margin-left: auto; }
 button, .button, select, input { font: inherit; color: inherit; background: var(--trace-panel); border: 1px solid var(--trace-faint); border-radius: 6px; padding: 3px 9px; }
 button, .button, select { cursor: pointer; }
@@ -37,7 +37,7 @@ button[aria-pressed="true"] { background: var(--trace-accent); border-color: var
 .button input { position: absolute; opacity: 0; width: 1px; height: 1px; }
 .button:focus-within { outline: 2px solid var(--trace-accent); }
 .group { display: inline-flex; gap: 4px; align-items: center; }
-#search { width: 170px; }
+#search { width: clamp(110px, 100cqw - 930px, 170px); }
 #found { color: var(--trace-soft); font-variant-numeric: tabular-nums; text-align: right; }
 #banner { padding: 8px 14px; border-bottom: 1px solid var(--trace-faint); background: var(--trace-match); }
 #banner button { margin-left: 8px; }
