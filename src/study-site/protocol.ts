@@ -1,15 +1,5 @@
 /** What an export gives the page. */
-
-export interface Lesson {
-  readonly name: string
-  readonly title: string
-  readonly question: string
-  readonly story: string
-  readonly answer?: string
-  readonly code: string
-  readonly fixedCode?: string
-  readonly schedule?: string
-}
+import type { Lesson } from '../study/lesson-file.js'
 
 export const siteFile = 'lessons.json'
 

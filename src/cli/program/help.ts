@@ -73,6 +73,8 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   step: ['troupe step --seed 7', 'troupe step --lesson lost-update'],
   'study list': ['troupe study list'],
   'study run': ['troupe study run split-brain', 'troupe study run split-brain --fixed'],
+  'study open': ['troupe study open', 'troupe study open bank.mjs'],
+  'study export': ['troupe study export site', 'troupe study export site bank.mjs'],
   'study diagram': ['troupe study diagram lost-update'],
   'store status': ['troupe store status'],
   'store serve': ['troupe store serve --etcd-port 2379 --data-dir store'],

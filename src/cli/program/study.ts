@@ -1,6 +1,7 @@
 /** `troupe step` and the subcommands of `troupe study`. */
 import type { Command } from 'commander'
 import { integers, type Run } from './arguments.js'
+import { addStudySite } from './study-site.js'
 
 export function addStudy(program: Command, run: Run): void {
   program
@@ -19,6 +20,7 @@ export function addStudy(program: Command, run: Run): void {
     .option('--json', 'Print one JSON object per command')
     .action((options) => run(async () => (await import('../commands/step.js')).step(options)))
   const study = program.command('study').description('Run concurrency lessons, each with a bug, a question and a checker')
+  addStudySite(study, run)
   const commands = () => import('../commands/study.js')
   study
     .command('list', { isDefault: true })

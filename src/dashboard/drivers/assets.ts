@@ -7,8 +7,9 @@ export interface Asset {
   readonly body: Buffer
 }
 
-const types: Readonly<Record<string, string>> = {
+export const assetTypes: Readonly<Record<string, string>> = {
   '.html': 'text/html',
+  '.js': 'text/javascript',
   '.mjs': 'text/javascript',
   '.css': 'text/css',
   '.svg': 'image/svg+xml',
@@ -20,7 +21,7 @@ export async function readAssets(): Promise<ReadonlyMap<string, Asset>> {
   const assets = new Map<string, Asset>()
   for (const name of await readdir(folder))
     assets.set(name === 'page.html' ? '/' : `/${name}`, {
-      type: types[extname(name)] ?? 'text/plain',
+      type: assetTypes[extname(name)] ?? 'text/plain',
       body: await readFile(new URL(name, folder)),
     })
   return assets

@@ -23,7 +23,7 @@ const faults: readonly string[] = ['drop', 'duplicate', 'crash', 'partition']
 
 export function ChoiceButton({ choice, session, interrupts = false }: { choice: ChoiceView; session: Session; interrupts?: boolean }) {
   const { type, text, cost } = choice
-  const label = interrupts ? 'Crash' : labels[type]
+  const label = interrupts ? 'Crash' : choice.id === 'end' ? 'End' : labels[type]
   return (
     <button
       type="button"
@@ -57,7 +57,7 @@ export function Choices({ run, session }: Props) {
               <ul>
                 {rows.map((choice) => (
                   <li key={choice.id}>
-                    <span class="what">{choice.text}</span>
+                    <span class="what">{choice.text.replace(/^.*; crash /s, 'Crash ')}</span>
                     <ChoiceButton choice={choice} session={session} interrupts={rows === interruptions} />
                   </li>
                 ))}

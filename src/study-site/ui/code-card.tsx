@@ -79,8 +79,9 @@ function CheckOutcome({ session }: Props) {
 }
 
 function download(name: string, code: string): void {
-  const href = `data:text/javascript;charset=utf-8,${encodeURIComponent(code.toWellFormed())}`
+  const href = URL.createObjectURL(new Blob([code], { type: 'text/javascript' }))
   Object.assign(document.createElement('a'), { href, download: `${name}.mjs` }).click()
+  URL.revokeObjectURL(href)
 }
 
 function Footer({ session }: Props) {

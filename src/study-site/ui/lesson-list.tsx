@@ -1,8 +1,10 @@
 /** The first page. */
 import { Badge } from '../../dashboard/ui/components/basics.js'
 import { href } from '../../dashboard/ui/lib/router.js'
-import type { Lesson, Site } from '../protocol.js'
+import type { Lesson } from '../../study/lesson-file.js'
+import type { Site } from '../protocol.js'
 import { readDraft } from './drafts.js'
+import { Markdown } from './markdown.js'
 
 export function LessonList({ site: { own, lessons } }: { site: Site }) {
   return (
@@ -18,7 +20,7 @@ export function LessonList({ site: { own, lessons } }: { site: Site }) {
       <Lessons title={own.length > 0 ? 'More lessons' : 'Lessons'} lessons={lessons} />
       <a class="card tile wide" href={href('cluster')}>
         <strong>A whole Kubernetes cluster</strong>
-        <span>Apply YAML and watch the controllers react. Kill one, ask why a pod exists, and rewind.</span>
+        <p>Apply YAML and watch the controllers react. Kill one, ask why a pod exists, and rewind.</p>
       </a>
       <footer class="muted small">
         Everything runs in this browser. <a href="licenses.txt">Licences</a>
@@ -39,7 +41,7 @@ function Lessons({ title, lessons }: { title: string; lessons: readonly Lesson[]
               <strong>
                 {title} {isEdited && <Badge tone="accent">Edited</Badge>}
               </strong>
-              <span>{question}</span>
+              <Markdown text={question} />
             </a>
           )
         })}

@@ -5,7 +5,7 @@ import { Card, Dialog } from '../../dashboard/ui/components/basics.js'
 import { Diff } from '../../dashboard/ui/components/diff.js'
 import type { Params } from '../../dashboard/ui/lib/router.js'
 import { useStore } from '../../dashboard/ui/lib/store.js'
-import type { Lesson } from '../protocol.js'
+import type { Lesson } from '../../study/lesson-file.js'
 import { CodeCard } from './code-card.js'
 import { Markdown } from './markdown.js'
 import { Player } from './player.js'
@@ -15,7 +15,9 @@ const layouts = { both: 'Both', code: 'Code', run: 'Run' }
 
 export function LessonPage({ lesson, params }: { lesson: Lesson; params: Params }) {
   const session = useMemo(() => new Session(lesson, params), [lesson, params])
-  const { busy } = useStore(session.state)
+  const { busy, run } = useStore(session.state)
+  // A lesson without a page has only what its system declares.
+  const header = run?.trace.header
   const [layout, setLayout] = useState('both')
   useLayoutEffect(() => {
     void session.open()
@@ -25,8 +27,8 @@ export function LessonPage({ lesson, params }: { lesson: Lesson; params: Params 
     <>
       <div class="lesson-head">
         <div>
-          <h2>{lesson.title}</h2>
-          <p>{lesson.question}</p>
+          <h2>{lesson.title === lesson.name ? (header?.title ?? lesson.name) : lesson.title}</h2>
+          <Markdown text={lesson.question || (header?.question ?? '')} />
         </div>
         <fieldset class="segments" aria-label="Layout">
           {Object.entries(layouts).map(([name, label]) => (
@@ -61,7 +63,7 @@ function Story({ session }: { session: Session }) {
     <Card title={showsAnswer ? 'Answer' : 'Story'} class="story" tools={toggle}>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
       <div key={showsAnswer} class="scroll pad" tabIndex={0}>
-        <Markdown text={(showsAnswer ? answer : story) ?? ''} />
+        <Markdown text={showsAnswer ? answer : story} />
       </div>
       {showsAnswer && <AnswerButtons session={session} />}
     </Card>

@@ -2,8 +2,8 @@
 import { codeOf, messageOf } from '../../base/errors.js'
 import { href, type Params } from '../../dashboard/ui/lib/router.js'
 import { Store } from '../../dashboard/ui/lib/store.js'
+import type { Lesson } from '../../study/lesson-file.js'
 import type { CheckResult, ChoiceView, ModelRun } from '../../user-actors/model/protocol.js'
-import type { Lesson } from '../protocol.js'
 import type { Position, Request, Results } from '../worker/protocol.js'
 import { readDraft, saveDraft } from './drafts.js'
 import { packCode, unpackCode } from './link-code.js'
@@ -37,6 +37,7 @@ export class Session {
   readonly lesson: Lesson
   readonly #params: Params
   readonly #sandbox = new Sandbox()
+  #lastFailure: { readonly run: ModelRun; readonly code: string } | undefined
 
   constructor(lesson: Lesson, params: Params) {
     this.lesson = lesson
@@ -149,11 +150,15 @@ export class Session {
 
   async check(): Promise<void> {
     const { code } = this
-    const { run } = this.state.value
-    const schedules = [this.lesson.schedule, run?.verdict?.outcome === 'failed' && run.schedule].filter((one) => typeof one === 'string')
+    const failure = this.#lastFailure
+    const schedules = [failure?.run.schedule, this.lesson.schedule].flatMap((schedule) => schedule || [])
     this.#set({ check: undefined, checkedRuns: 0 })
-    const result = await this.#request({ type: 'check', code, schedules: schedules.filter(Boolean) })
-    if (!result) return
+    const searched = await this.#request({ type: 'check', code, schedules })
+    if (!searched) return
+    // The search tries these schedules with seed 1, so it can miss a failure that the student found with another.
+    const isMissed = searched.outcome !== 'failed' && failure?.code === code
+    const summary = 'The search did not find it, but you did.'
+    const result: CheckResult = isMissed ? { outcome: 'failed', summary, runs: searched.runs, counterexample: failure.run } : searched
     this.#set({ check: { code, result } })
     if (result.counterexample) this.#showRun(result.counterexample, code)
     else if (code === this.code && !this.canMove) await this.replay()
@@ -219,6 +224,7 @@ export class Session {
   #showRun(run: ModelRun, code: string): void {
     const { path, run: before, runCode } = this.state.value
     const isOnPath = runCode === code && before?.seed === run.seed && run.steps.every(({ id }, i) => id === path[i]?.id)
+    if (run.verdict?.outcome === 'failed') this.#lastFailure = { run, code }
     this.#set({ run, runCode: code, path: isOnPath ? path : run.steps })
     this.#writeAddress()
   }
