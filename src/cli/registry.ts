@@ -25,6 +25,8 @@ export interface Registration {
   readonly dataDir: string
   /** Absent when an older version started the cluster. */
   readonly runtime?: ClusterRuntime
+  /** Absent when an older version started the cluster, and for one in a container. */
+  readonly kubernetesVersion?: string
   /** Present if the cluster runs in a container. The process and the paths are then those on this machine. */
   readonly container?: RunningContainer
   readonly ephemeral: boolean

@@ -106,6 +106,7 @@ function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pi
     kubeconfigPath: started.options.kubeconfig ?? `${dataDir.path}/kubeconfig`,
     dataDir: dataDir.path,
     runtime: started.runtime,
+    kubernetesVersion: started.settings.kubernetesVersion,
     ...(etcd ? { etcd } : {}),
     get state() {
       return lifecycle.state === 'running' && supervisor.tree().state === 'degraded' ? 'degraded' : lifecycle.state

@@ -1,5 +1,6 @@
 /** The public interface of a running cluster. */
 
+import type { KubernetesVersion } from '../base/kubernetes-version.js'
 import type { Federation } from '../federation/protocol.js'
 import type { HostEvent } from '../kernel/host-diagnostics.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
@@ -38,6 +39,8 @@ export interface Cluster extends TestApi, AsyncDisposable {
   readonly dataDir: string
   /** The container runtime that was chosen, and what it lacks on this machine. */
   readonly runtime: ClusterRuntime
+  /** The Kubernetes version that it serves, such as '1.36'. */
+  readonly kubernetesVersion: KubernetesVersion
   /** 'degraded' while an actor has failed too often and is retried only occasionally. The other actors keep running. */
   readonly state: 'running' | 'degraded' | 'stopping' | 'stopped'
   /** Endpoints and credentials of the etcd API. Present only with the `etcdPort` option. */

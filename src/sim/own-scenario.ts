@@ -2,9 +2,11 @@
  * User-defined scenarios: controllers as plain functions, a workload, and invariants in addition to the built-in ones. The definition is
  * validated before anything starts. See docs/guides/simulate.md.
  */
+
 import type { KubeObject } from '../api/meta/object.js'
 import { defined } from '../base/assert.js'
 import { CodedError, messageOf } from '../base/errors.js'
+import { isKubernetesVersion, kubernetesVersions } from '../base/kubernetes-version.js'
 import type { Invariant } from '../chaos/invariants/invariant.js'
 import type { EndStateMask } from '../chaos/invariants/kubernetes/same-end-state.js'
 import { type ExpectedCrash, problemOfExpectedCrashes } from './crash-watch.js'
@@ -27,6 +29,8 @@ export interface OwnScenario {
   readonly nodes?: number
   /** Number of store replicas. Default 3. */
   readonly replicas?: number
+  /** '1.34', '1.35' or '1.36' (the default). */
+  readonly kubernetesVersion?: string
   /** Your controllers, keyed by actor name. */
   readonly controllers?: Readonly<Record<string, OwnController>>
   /** The workload, which is required. Any request can fail, and a request with no response may still have taken effect. */
@@ -50,6 +54,7 @@ const fields: ReadonlySet<string> = new Set<keyof OwnScenario>([
   'topology',
   'nodes',
   'replicas',
+  'kubernetesVersion',
   'controllers',
   'run',
   'finally',
@@ -78,6 +83,7 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
     topology: own.cast ?? own.topology ?? 'api',
     nodes,
     replicas,
+    settings: () => ({ nodes, replicas, kubernetesVersion: own.kubernetesVersion }),
     directed: true,
     exhaustible: true,
     own: (onUnchecked) =>
@@ -144,6 +150,9 @@ function check(value: unknown, where: string): OwnScenario {
   for (const field of ['nodes', 'replicas', 'faultsMs'])
     if (scenario[field] !== undefined && !(Number.isInteger(scenario[field]) && Number(scenario[field]) >= 1))
       refuse(`${field} must be a positive integer, got ${JSON.stringify(scenario[field])}`)
+  const { kubernetesVersion } = scenario
+  if (kubernetesVersion !== undefined && !isKubernetesVersion(kubernetesVersion))
+    refuse(`kubernetesVersion must be one of ${JSON.stringify(kubernetesVersions)}, got ${JSON.stringify(kubernetesVersion)}`)
   if (scenario['finally'] !== undefined && typeof scenario['finally'] !== 'function') refuse('finally must be a function')
   for (const [name, controller] of Object.entries((scenario['controllers'] ?? {}) as Record<string, Partial<OwnController> | null>)) {
     const at = `controllers["${name}"]`

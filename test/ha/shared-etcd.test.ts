@@ -26,6 +26,17 @@ t.test('a shared etcd', { skip: noTool('etcd') }, async (t) => {
   const on = (prefix) => ({ store: { etcd: { endpoints: [`http://${etcd.endpoint}`], prefix } } })
   const revision = async () => (await kv.call('etcdserverpb.KV/Range', { key: Buffer.from('x') })).header.revision
 
+  await t.test('its Kubernetes version moves up only on request, and never down', async (t) => {
+    const start = (kubernetesVersion) => createCluster({ ...bare, ...on('/versions'), pki: path('versions.json'), kubernetesVersion })
+    await (await start('1.35')).stop()
+    const before = await revision()
+    await t.rejects(start('1.34'), mismatch(/holds Kubernetes 1.35 and cannot move down to 1.34/))
+    await t.rejects(start(undefined), mismatch(/holds Kubernetes 1.35. Use --kubernetes-version 1.35/))
+    t.equal(await revision(), before, 'nothing was written')
+    await (await start('1.36')).stop()
+    await t.rejects(start('1.35'), mismatch(/holds Kubernetes 1.36/))
+  })
+
   await t.test('two hosts with default options act as one cluster', async (t) => {
     const shared = { ...on(''), pki: path('pki.json') }
     const a = await startCluster(t, { ...shared, dataDir: path('a') })

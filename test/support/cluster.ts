@@ -80,7 +80,7 @@ export function apiOf(kubeconfig: string): Api {
   }
 }
 
-function send(url: URL, method: string, body: unknown, headers: Record<string, string>, tls: RequestOptions): Promise<Answer> {
+export function send(url: URL, method: string, body: unknown, headers: Record<string, string>, tls: RequestOptions): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const raw = typeof body === 'string' || body instanceof Uint8Array || body === undefined
     const payload = raw ? body : JSON.stringify(body)

@@ -2,6 +2,7 @@
  * Compiles and evaluates admission expressions: webhook match conditions and all expressions of admission policies (apiserver's
  * pkg/admission/plugin/cel).
  */
+
 import { quoted } from '../validation/go-text.js'
 import type { NamedTypes } from './declarations.js'
 import { type Environment, functions, type Struct } from './environment.js'
@@ -9,6 +10,7 @@ import { authorizer, authorizerType, type Decide, resourceCheck, resourceCheckTy
 import { mergeLibraries } from './functions/declare.js'
 import { patchFunctions } from './functions/named-formats.js'
 import { CompileError, callCostMax, compile, type Program } from './program.js'
+import { isRestricted } from './releases.js'
 import {
   boolType,
   dynType,
@@ -127,9 +129,9 @@ export function compileFor(text: string, scope: Scope, types: readonly Type[]): 
 const conditionCache = new Map<string, Compiled>()
 const conditionCacheMax = 5000
 
-/** Compiles a match condition. The result is cached, because it depends only on the arguments. */
+/** Compiles a match condition. The result is cached, because it depends only on the arguments and the usable functions. */
 export function condition(text: string, hasParams = false): Compiled {
-  const key = `${hasParams} ${text}`
+  const key = `${hasParams} ${isRestricted()} ${text}`
   const cached = conditionCache.get(key)
   if (cached) return cached
   const compiled = compileFor(text, { hasParams, hasAuthorizer: true }, [boolType])

@@ -42,7 +42,7 @@ export class MacroError {
 /** Expands a call. Returns undefined if the call only shares the macro's name and is an ordinary function call. */
 export type Macro = (builder: Builder, args: readonly Expression[], target: Expression | undefined) => Expression | MacroError | undefined
 /** Macros by `name:argumentCount`. */
-export type Macros = Readonly<Record<string, Macro>>
+export type Macros = Readonly<Record<string, Macro | undefined>>
 
 /** The name of a fold's accumulator. It is not a valid identifier, so expressions cannot refer to it. */
 export const accumulatorName = '@result'

@@ -1,4 +1,5 @@
 /** The entry point of the CEL implementation: compile() parses, type-checks, validates and plans an expression. */
+
 import type { Expression } from './ast.js'
 import type { Activation } from './attribute.js'
 import { type Checked, check } from './checker.js'
@@ -6,6 +7,7 @@ import type { Environment } from './environment.js'
 import { costLimitError } from './functions/arithmetic.js'
 import { parse } from './parser.js'
 import { type Plan, PlanError, planOf } from './plan.js'
+import { restricted } from './releases.js'
 import { formatIssues } from './source.js'
 import { dynType, type Type } from './types.js'
 import { validate } from './validators.js'
@@ -38,7 +40,8 @@ export class CompileError {
   }
 }
 
-export function compile(text: string, environment: Environment): Program | CompileError {
+export function compile(text: string, given: Environment): Program | CompileError {
+  const environment = restricted(given)
   const { expression, issues, offsets } = parse(text, environment.macros)
   if (!expression) return new CompileError(formatIssues(text, issues))
   const checked = check(expression, environment, offsets)

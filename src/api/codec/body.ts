@@ -2,8 +2,9 @@
  * Decodes a JSON, YAML or protobuf request body into an object of the expected kind. Errors match those of apiserver's create and update
  * handlers and the versioning codec.
  */
+
 import { unreachable } from '../../base/assert.js'
-import { messageOf } from '../../base/errors.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import { readCustom } from '../custom/read.js'
 import { apiVersionOf, type GroupVersionKind, type KubeObject } from '../meta/object.js'
 import { ApiError, badRequest } from '../meta/status.js'
@@ -15,6 +16,7 @@ import { DecodeError, type DecodeResult, decodeValue } from './decode.js'
 import { exactJson } from './exact-json.js'
 import { internalPackage } from './go-names.js'
 import { JsonSyntaxError, type JsonText, NumberLiteral, parseJson } from './json-text.js'
+import { withoutEmbeddedStructs } from './layout.js'
 import { decodeProtobuf, ProtobufError } from './protobuf.js'
 import { parseYaml, YamlError } from './yaml.js'
 
@@ -175,7 +177,7 @@ function decodeDocument(
       `no kind "${gvk.kind}" is registered for version "${apiVersion}" in scheme "pkg/runtime/scheme.go:111"`,
     )
   }
-  const { object, strict } = decodeFields(document, schema, gvk, target)
+  const { object, strict } = decodeFields(document, schema, gvk, target, registry)
   const unconvertible = conversionError(gvk, object)
   if (unconvertible) throw cannotBeHandled(gvk, target, unconvertible)
   if (gvk.kind !== target.gvk.kind)
@@ -201,14 +203,20 @@ function decodeDocument(
   }
 }
 
-function decodeFields(document: Document, schema: ObjectSchema, gvk: GroupVersionKind, target: BodyTarget): DecodeResult {
+function decodeFields(
+  document: Document,
+  schema: ObjectSchema,
+  gvk: GroupVersionKind,
+  target: BodyTarget,
+  { kubernetesVersion }: Registry,
+): DecodeResult {
   try {
     if (document.protobuf) return { object: decodeProtobuf.message(document.protobuf, schema), strict: [] }
     if (schema.custom) return readCustom(document.text?.value, schema.custom, document.text?.repeated)
     return decodeValue(document.text?.value, schema, document.text?.repeated)
   } catch (error) {
-    if (error instanceof DecodeError || error instanceof ProtobufError) throw cannotBeHandled(gvk, target, messageOf(error))
-    throw error
+    if (!(error instanceof DecodeError || error instanceof ProtobufError)) throw error
+    throw cannotBeHandled(gvk, target, minorOf(kubernetesVersion) < 35 ? withoutEmbeddedStructs(error.message) : error.message)
   }
 }
 

@@ -36,6 +36,17 @@ const embedded: Readonly<Record<string, string>> = {
   Volume: 'VolumeSource',
 }
 
+/** Removes the embedded structs from the field path in a decoding error. Kubernetes 1.34's JSON decoder does not name them. */
+export function withoutEmbeddedStructs(message: string): string {
+  const names = Object.values(embedded)
+  return message.replace(/(?<=into Go struct field \w+)\.\S+/, (path) =>
+    path
+      .split('.')
+      .filter((part) => !names.includes(part))
+      .join('.'),
+  )
+}
+
 /** Returns a field's name, prefixed with the embedded structs that contain it. */
 function pathOf(struct: string, { name, protobuf = [] }: FieldSchema): string {
   let [path, within] = ['', embedded[struct]]

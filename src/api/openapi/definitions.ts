@@ -122,6 +122,7 @@ function property(field: FieldSchema, context: DefinitionContext, description: s
     ...(field.patchMergeKey === undefined ? {} : { 'x-kubernetes-patch-merge-key': field.patchMergeKey }),
     ...(field.patchStrategy.length ? { 'x-kubernetes-patch-strategy': field.patchStrategy.join(',') } : {}),
     ...(field.type.type === 'object' && field.type.mapType ? { 'x-kubernetes-map-type': field.type.mapType } : {}),
+    ...(field.type.type === 'object' && field.type.listType ? { 'x-kubernetes-list-type': field.type.listType } : {}),
   }
   return version === 3 ? withSiblings(type, extra) : { ...type, ...extra }
 }

@@ -2,6 +2,7 @@
  * The OpenAPI operations of a group-version: paths, methods, parameters, bodies and responses. They are derived from the registry's kinds,
  * as apiserver's installer derives them from its storage objects. v2.ts and v3.ts render them.
  */
+import { minorOf } from '../../base/kubernetes-version.js'
 import type { Kind, Subresource } from '../kind.js'
 import { apiVersionOf, type GroupVersionKind } from '../meta/object.js'
 import type { Registry } from '../registry.js'
@@ -124,7 +125,8 @@ export function operationsOf(registry: Registry, group: string, version: string)
     all.push(...collectionOperations(context), ...objectOperations(context), ...(kind.versions ? [] : watchOperations(context)))
     for (const subresource of kind.subresources) all.push(...subresourceOperations(context, subresource, registry))
   }
-  return all
+  if (minorOf(registry.kubernetesVersion) >= 36) return all
+  return all.map((operation) => ({ ...operation, parameters: operation.parameters.filter(({ name }) => name !== 'shardSelector') }))
 }
 
 const namespaceOf = ({ kind }: KindContext): Parameter[] =>

@@ -2,6 +2,7 @@
  * Builds the OpenAPI v3 documents of a registry and their index. /openapi/v3/... serves one document for each group-version, group and root
  * path. kubectl reads them for validation, explain and apply.
  */
+import { minorOf } from '../../base/kubernetes-version.js'
 import type { Registry } from '../registry.js'
 import { customDefinitions } from './custom.js'
 import { closure, type Dialect, infoOf, type Json, objectDefinition, reference, scalarDefinition } from './definitions.js'
@@ -60,7 +61,8 @@ function document(
     const scalar = custom.get(name)?.definition ?? scalarDefinition(name, dialect)
     if (scalar) schemas[name] = scalar
     else if (schema) {
-      const everywhere = schema.groupVersionKinds.length > 2 && own !== undefined
+      // Since 1.36, a document lists only its own group-version for the types that belong to all.
+      const everywhere = schema.groupVersionKinds.length > 2 && own !== undefined && minorOf(registry.kubernetesVersion) >= 36
       const kinds = everywhere
         ? schema.groupVersionKinds.filter(
             (k) => (k.group === '' && k.version === 'v1') || (k.group === own.group && k.version === own.version),

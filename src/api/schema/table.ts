@@ -214,7 +214,7 @@ function annotate(type: TypeSchema, kind: string | undefined, keys: string): Typ
       return { ...map, mapType: keys === 'atomic' ? 'atomic' : 'granular' }
     }
     case 'object':
-      return { ...type, mapType: keys === 'atomic' ? 'atomic' : 'granular' }
+      return kind === 'a' ? { ...type, listType: 'atomic' } : { ...type, mapType: keys === 'atomic' ? 'atomic' : 'granular' }
     case 'string':
       return { ...type, listType: 'atomic' }
     default:

@@ -37,8 +37,8 @@ export type TypeSchema =
       /** The schema inside the JSONSchemaPropsOr... unions. */
       readonly object?: ObjectSchema
     }
-  /** `mapType` is set if the field overrides the object's own map type. */
-  | { readonly type: 'object'; readonly object: ObjectSchema; readonly mapType?: 'granular' | 'atomic' }
+  /** `mapType` is set if the field overrides the object's own map type. `listType` is a mistake of older releases, which only OpenAPI shows. */
+  | { readonly type: 'object'; readonly object: ObjectSchema; readonly mapType?: 'granular' | 'atomic'; readonly listType?: 'atomic' }
   | ({
       readonly type: 'list'
       readonly items: TypeSchema

@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
 import { clusterOptions } from '../../cluster/config/cluster-options.js'
 import type { ConfigFile } from '../../cluster/config/config-file.js'
 import { readArgumentFile } from '../../cluster/config/drivers/argument-files.js'
@@ -197,6 +198,7 @@ async function publish(
     kubeconfig,
     dataDir,
     runtime,
+    ...('kubernetesVersion' in cluster && { kubernetesVersion: cluster.kubernetesVersion }),
     ...('container' in cluster && { container: cluster.container }),
   }
   await register(registration).catch(async (error: unknown) => {
@@ -261,7 +263,7 @@ function setUpCommands({ cluster: { federation, advertiseAddress, runtime }, isC
 }
 
 function announce(registration: Registration, options: UpOptions): void {
-  const { server, kubeconfig, name, runtime } = registration
+  const { server, kubeconfig, name, runtime, kubernetesVersion = defaultKubernetesVersion } = registration
   const nameFlag = name === 'troupe' ? '' : ` --name ${name}`
   const setUp = setUpCommands(options, nameFlag)
   const commands = setUp ?? [
@@ -273,6 +275,7 @@ function announce(registration: Registration, options: UpOptions): void {
     [
       `API server   ${server}`,
       `Kubeconfig   ${kubeconfig}`,
+      ...(kubernetesVersion === defaultKubernetesVersion ? [] : [`Kubernetes   ${kubernetesVersion}`]),
       ...(registration.container ? containerBanner(registration.container) : []),
       ...(runtime && !setUp ? runtimeBanner(runtime, registration.ephemeral ? undefined : nameFlag) : []),
       '',

@@ -81,7 +81,7 @@ function compareObject({ row, status, body }: Replayed, area: string): Pick<Verd
 }
 
 /** A message's first line, without server-specific pointers, UIDs and revisions. */
-const firstLine = (message: string | undefined): string | undefined =>
+export const firstLine = (message: string | undefined): string | undefined =>
   message
     ?.split('\n')[0]
     ?.replace(/0xc[0-9a-f]+/g, '0xc000000000')
@@ -92,11 +92,11 @@ const causesOf = (status: Loose): string =>
     .sort()
     .join('|')
 const distinct = (causes: string): string => [...new Set(causes.split('|'))].join('|')
-const columnsOf = (table: Loose): string =>
+export const columnsOf = (table: Loose): string =>
   JSON.stringify((table?.columnDefinitions ?? []).map(({ name, priority }: Loose) => [name, priority]))
 
 /** An object's JSON with sorted keys and without volatile fields. */
-function plain(object: Loose, area: string): string | undefined {
+export function plain(object: Loose, area: string): string | undefined {
   return JSON.stringify(object, (name, value) => {
     // managedFields are ordered by time, which varies, so sort them by manager.
     if (name === 'managedFields' && area === 'apply') return [...value].sort((a, b) => (a.manager < b.manager ? -1 : 1))
@@ -118,7 +118,7 @@ function tableDifferences(theirs: Loose, ours: Loose): Difference[] {
 }
 
 /** Lists the paths at which two JSON values differ. */
-function differences(theirs: unknown, ours: unknown, path = ''): Difference[] {
+export function differences(theirs: unknown, ours: unknown, path = ''): Difference[] {
   if (JSON.stringify(theirs) === JSON.stringify(ours)) return []
   const isObject = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null
   if (!isObject(theirs) || !isObject(ours)) return [{ path, text: `${path}: ${JSON.stringify(theirs)} → ${JSON.stringify(ours)}` }]

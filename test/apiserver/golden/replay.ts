@@ -28,7 +28,7 @@ export interface Replayed {
 type Outcome = Omit<Replayed, 'row'>
 /** The user who made the recording. */
 const user = { name: 'bench-admin', groups: ['system:masters', 'system:authenticated'] }
-const tableOnly = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json'
+export const tableOnly = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json'
 
 export async function replay(recorded: readonly Row[]): Promise<Replayed[]> {
   const rows = recorded.map(asServed)
@@ -145,12 +145,12 @@ class Replay {
 }
 
 /** Flow control's beta versions have been removed, so their requests go to v1. */
-function asServed(row: Row): Row {
+export function asServed(row: Row): Row {
   if (!row.path.includes('/flowcontrol.apiserver.k8s.io/')) return row
   const { id, ...rest } = row
   return { id, ...JSON.parse(JSON.stringify(rest).replace(/\bv1beta[23]\b/g, 'v1')) }
 }
 
 /** Whether a row creates a valid object. */
-const isBase = ({ id }: Row): boolean =>
+export const isBase = ({ id }: Row): boolean =>
   /^create\//.test(id) && !/\/(delete|bad|empty|long|neg|zero|big|str|flip|none|dup|notarray|unknown|notobject):/.test(id)
