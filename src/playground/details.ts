@@ -36,7 +36,7 @@ export function detailsOf({ run }: Session, { object: ref, field }: Question): D
   const name = { group: parseApiVersion(ref.apiVersion)?.group ?? '', kind: ref.kind, namespace: ref.namespace ?? '', name: ref.name }
   const why = () => {
     try {
-      const explanation = explainFrom(run.causes, { object: name, field, stored: isDeleted ? 'absent' : object })
+      const explanation = explainFrom(run.sim.causes, { object: name, field, stored: isDeleted ? 'absent' : object })
       return { question: explanation.question, lines: explanationLines(explanation, { all: true }) }
     } catch (error) {
       return { error: messageOf(error) }

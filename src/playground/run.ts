@@ -2,7 +2,6 @@
  * A simulated cluster that is paused at a whole virtual millisecond, counted from when it became ready. It only moves forward. How the
  * caller divides the time into calls of advance() has no effect on the run.
  */
-import type { CauseHistory } from '../api/causes/history.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { ScenarioContext } from '../sim/scenario-context.js'
 import { observeObjects } from '../sim/scenarios/observer.js'
@@ -20,12 +19,6 @@ const startMsMax = 60_000
 
 /** Starts a cluster and runs it until it is ready. Throws 'StartFailed'. */
 export async function startRun(seed: string, environment: Environment): Promise<Run> {
-  // The API server's port outlives its incarnations.
-  let causes: CauseHistory | undefined
-  const wrapBinding: SimulateOptions['wrapBinding'] = ({ role }, binding) => {
-    if (role === 'apiserver') causes = (binding.ports as { readonly causes: CauseHistory }).causes
-    return binding
-  }
   const { simulation, close } = await new Promise<{ simulation: DrivenSimulation; close: () => Promise<void> }>((resolve, reject) => {
     const drive = (simulation: DrivenSimulation) =>
       new Promise<void>((release) => {
@@ -36,13 +29,13 @@ export async function startRun(seed: string, environment: Environment): Promise<
         resolve({ simulation, close })
       })
     // The scenario never ends. The user's actions take its place.
-    const running = simulate({ seed, nodes, ...environment, wrapBinding, drive }, () => new Promise(() => {}))
+    const running = simulate({ seed, nodes, ...environment, drive }, () => new Promise(() => {}))
     running.catch(reject)
   })
   const { timeline, scenarioContext, over } = simulation
   await timeline.run(() => scenarioContext() !== undefined || over() !== undefined, { virtualMs: startMsMax })
   const sim = scenarioContext()
-  const run = sim && causes && new Run(simulation, sim, causes, close)
+  const run = sim && new Run(simulation, sim, close)
   if (await run?.becomeReady()) return run as Run
   const reason = over()?.message ?? `it was not ready after ${startMsMax} virtual milliseconds`
   await close()
@@ -54,25 +47,22 @@ export class Run {
   readonly feed: Feed
   readonly simulation: DrivenSimulation
   readonly sim: ScenarioContext
-  /** Reading it sends no message, unlike sim.why(). */
-  readonly causes: CauseHistory
   readonly close: () => Promise<void>
   /** Every event and action up to this time has happened. */
   at = 0
   /** The simulator's time when `at` was 0. Undefined during the start. */
   #origin: number | undefined
 
-  constructor(simulation: DrivenSimulation, sim: ScenarioContext, causes: CauseHistory, close: () => Promise<void>) {
+  constructor(simulation: DrivenSimulation, sim: ScenarioContext, close: () => Promise<void>) {
     this.simulation = simulation
     this.sim = sim
-    this.causes = causes
     this.close = close
     this.feed = new Feed(simulation.timeline.clock, () => this.#now())
     observeObjects(sim, (event) => {
       const change = this.objects.record(event)
       if (this.#origin !== undefined) this.feed.addChange(change)
     })
-    causes.listen((step) => this.feed.addStep(step))
+    sim.causes.listen((step) => this.feed.addStep(step))
     sim.faultTarget.onEvent((event) => this.#origin !== undefined && this.feed.addActorEvent(event))
   }
 

@@ -16,7 +16,10 @@ export const isStarted = (): boolean => worker !== undefined
 
 function start(): Worker {
   const started = new Worker('cluster-worker.js')
-  started.onmessage = ({ data }: MessageEvent<PlayerState>) => player.set(data)
+  started.onmessage = ({ data }: MessageEvent<PlayerState>) => {
+    player.set(data)
+    requestAnimationFrame(() => started.postMessage('drawn'))
+  }
   started.onerror = (event) => {
     started.terminate()
     worker = undefined
