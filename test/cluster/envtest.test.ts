@@ -1,7 +1,7 @@
 /** Drives the launchers of `troupe envtest` with the files, flags, health checks and signals of controller-runtime's envtest. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,6 +14,8 @@ import { renderKubeconfig } from '../../src/cluster/pki/kubeconfig.js'
 import { apiOf, until } from '../support/cluster.js'
 import { noTool, realEtcd } from '../support/real-etcd.js'
 import { troupe } from '../support/troupe.js'
+
+t.setTimeout(240_000)
 
 const scratch = mkdtempSync(join(tmpdir(), "troupe envtest's-"))
 t.teardown(() => rmSync(scratch, { recursive: true, force: true }))
@@ -61,7 +63,7 @@ async function startEtcd(t, ...wrapper) {
   return { url, stop: await start(t, program, args, () => fetch(`${url}/health`)) }
 }
 
-async function startApiServer(t, directory, etcdUrl) {
+async function startApiServer(t, directory, etcdUrl, flags = {}) {
   const port = await probePort('127.0.0.1', 0)
   const server = `https://127.0.0.1:${port}`
   const api = apiOf(renderKubeconfig({ name: 'envtest', server, pki: { ...clients, caCertificate: serving.caCertificate } }))
@@ -79,6 +81,7 @@ async function startApiServer(t, directory, etcdUrl) {
     'service-account-key-file': join(scratch, 'sa-signer.crt'),
     'service-account-signing-key-file': join(scratch, 'sa-signer.key'),
     'service-cluster-ip-range': '10.0.0.0/24',
+    ...flags,
   })
   const stop = await start(t, join(directory, 'kube-apiserver'), args, () => api.request('GET', '/healthz'))
   await until('the default namespace exists', () => isHealthy(api.request('GET', '/api/v1/namespaces/default')))
@@ -110,6 +113,85 @@ t.test('the default is an API server alone; its data outlives it, and --nodes ru
   const whole = await startApiServer(t, path, etcd.url)
   await until('the Deployment is ready', async () => (await whole.api.request('GET', `${deployments}/web`)).body.status.readyReplicas === 1)
   t.same([await whole.stop(), await etcd.stop()], [0, 0])
+})
+
+t.test('with a list of controllers, objects are collected and namespaces deleted, but a Deployment gets no ReplicaSet', async (t) => {
+  const { stdout } = await envtest('--controllers', 'garbagecollector,namespace', '--emulated-version', '1.35')
+  const harmless = { v: 6, 'endpoint-reconciler-type': 'none', 'etcd-prefix': '/other' }
+  const { api } = await startApiServer(t, stdout.trim(), (await startEtcd(t)).url, harmless)
+  t.match((await api.request('GET', '/version')).body, { emulationMinor: '35' })
+  await api.request('POST', deployments, web)
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'Secret', name: 'gone', uid: '1' }]
+  const created = [
+    await api.request('POST', '/api/v1/namespaces/default/configmaps', { metadata: { name: 'owned', ownerReferences } }),
+    await api.request('POST', '/api/v1/namespaces', { metadata: { name: 'old' } }),
+  ]
+  t.match(created, [{ status: 201 }, { status: 201 }])
+  await api.request('DELETE', '/api/v1/namespaces/old')
+  for (const path of ['/api/v1/namespaces/old', '/api/v1/namespaces/default/configmaps/owned'])
+    await until(`${path} is gone`, async () => (await api.request('GET', path)).status === 404)
+  t.same((await api.request('GET', '/apis/apps/v1/replicasets')).body.items, [])
+  t.equal(JSON.parse((await envtest('--controllers', '--json')).stdout).controllers, true)
+})
+
+t.test(
+  "warnings and refusals reach the stderr of a parent that discards the launcher's",
+  { skip: process.platform !== 'linux' },
+  async (t) => {
+    const output = (redirect) =>
+      String(
+        execFileSync('sh', [
+          '-c',
+          `{ "$@" ${redirect}; true; } 2>&1 | cat`,
+          'sh',
+          join(assets, 'kube-apiserver'),
+          '--v=6',
+          '--insecure-port=8080',
+        ]),
+      )
+    const once = /^troupe kube-apiserver: warning: --v=6 has no effect: .*\ntroupe kube-apiserver: --insecure-port was removed.*\n$/
+    t.match(output(''), once)
+    // dash would redirect its own stderr too, for the duration of a simple command.
+    t.match(output('>/dev/null 2>&1 & wait'), once)
+  },
+)
+
+/** Like the scaffolds of kubebuilder 4, it deletes and reinstalls $(ENVTEST), and ignores the exit code of `use`. */
+const projectMakefile = `ENVTEST = bin/setup-envtest
+test: envtest
+\t@echo $(firstword $(MAKEFILE_LIST))
+\t@"$(shell $(ENVTEST) use $(VERSION) --bin-dir bin -p path)/kube-apiserver" --version
+envtest: $(ENVTEST)
+$(ENVTEST): bin/new
+\trm -f $(ENVTEST) bin/setup-envtest && false
+bin/new:
+\t@touch $@
+`
+
+t.test('--makefile stands in for setup-envtest', { skip: spawnSync('make', ['--version']).status !== 0 && 'install make' }, async (t) => {
+  const project = mkdtempSync(join(tmpdir(), 'troupe-make-'))
+  t.teardown(() => rmSync(project, { recursive: true, force: true }))
+  mkdirSync(join(project, 'bin'))
+  writeFileSync(join(project, 'bin/setup-envtest'), 'the real program')
+  writeFileSync(join(project, 'Makefile'), projectMakefile)
+  const makefile = async (name, ...args) => (await envtest('--makefile', '--dir', join(project, name), ...args)).stdout.trim()
+  const [asked, pinned] = [await makefile('asked'), await makefile('pinned', '--kubernetes-version', '1.35.x')]
+  const make = (MAKEFILES, VERSION) =>
+    spawnSync('make', [], { cwd: project, encoding: 'utf8', env: { PATH: process.env.PATH, MAKEFILES, VERSION } })
+
+  t.match(make(asked, '1.34.1'), { status: 0, stdout: /^Makefile\nKubernetes v1.34.0\n$/, stderr: /Using Troupe as Kubernetes 1.34/ })
+  t.ok(existsSync(join(project, 'bin/new')), "the install rule's prerequisites are still made")
+  t.match(make(pinned, '1.30.0'), { status: 0, stdout: /v1.35.0/ })
+  t.match(make(asked, '1.30.0'), {
+    status: 2,
+    stderr: /kube-apiserver: The project asks for Kubernetes 1.30.0, .* --kubernetes-version 1.34/,
+  })
+  t.equal(readFileSync(join(project, 'bin/setup-envtest'), 'utf8'), 'the real program')
+
+  const standIn = (...args) => spawnSync(join(project, 'asked/troupe-setup-envtest'), args, { encoding: 'utf8' })
+  t.match(standIn('use', '-i', '--force=false', '-p', 'env'), { status: 0, stdout: /^export KUBEBUILDER_ASSETS='.*\/1.36'\n$/ })
+  t.match(standIn('use', '--prnt=path'), { status: 2, stderr: /unknown flag --prnt/ })
+  t.match(await envtest('--makefile'), { code: 2, stderr: /make cannot use .* Choose another --dir/ })
 })
 
 t.test('a real etcd can replace the launcher', { skip: noTool('etcd') }, async (t) => {
@@ -145,6 +227,7 @@ t.test('bad input is reported', async (t) => {
   const { url } = await startEtcd(t)
   t.match(launch('etcd', '--max-request-bytes=1'), { status: 2, stderr: /--max-request-bytes=1 is not supported/ })
   t.match(launch('kube-apiserver', `--etcd-servers=${url}`, '--secure-prot=1'), { status: 2, stderr: /did you mean --secure-port/ })
+  t.match(await envtest('--kubernetes-version', '1.33'), { code: 2, stderr: /must be one of 1.34, 1.35, 1.36/ })
   t.match(await envtest('--nodes', '99999'), { code: 2, stderr: /nodes is 99999/ })
   const dir = mkdtempSync(join(scratch, 'bin-'))
   writeFileSync(join(dir, 'kube-apiserver'), 'a real binary')

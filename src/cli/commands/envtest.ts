@@ -1,76 +1,44 @@
-/** `troupe envtest`: writes the `etcd`, `kube-apiserver` and `kubectl` launchers and prints their directory. */
-
-import { createHash } from 'node:crypto'
-import { existsSync, lstatSync } from 'node:fs'
-import { open } from 'node:fs/promises'
-import { delimiter, join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { CodedError, messageOf } from '../../base/errors.js'
+/** `troupe envtest`: writes the `etcd`, `kube-apiserver` and `kubectl` launchers, or a makefile that leads to them, and prints the path. */
+import { resolve } from 'node:path'
+import { CodedError } from '../../base/errors.js'
+import { isKubernetesVersion, type KubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
 import { limits } from '../../base/limits.js'
-import { makeDirectory } from '../../cluster/drivers/data-dir.js'
-import { writeAtomically } from '../../kernel/drivers/atomic-write.js'
+import { parseControllers } from '../../cluster/config/controller-list.js'
+import { writeLaunchers } from '../envtest/launchers.js'
+import { writeMakefile } from '../envtest/makefile.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
-import { home } from '../registry.js'
 
 export interface EnvtestOptions {
-  readonly controllers?: boolean
+  readonly controllers?: boolean | string
   readonly nodes: number
+  readonly kubernetesVersion?: string
+  readonly emulatedVersion?: string
+  readonly makefile?: boolean
   readonly dir?: string
   readonly json?: boolean
 }
 
-const header = '#!/bin/sh\n# Written by `troupe envtest`.\n'
-const main = fileURLToPath(new URL('../envtest/main.js', import.meta.url))
-
-const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`
-const launcher = (...command: string[]): string => `${header}exec ${command.map(quoted).join(' ')} "$@"\n`
-
-export async function envtest({ nodes, controllers = nodes > 0, dir, json = false }: EnvtestOptions): Promise<number> {
+/** envtest hides the launchers' output, so the options are checked here. */
+export async function envtest(options: EnvtestOptions): Promise<number> {
+  const { nodes, controllers = nodes > 0, makefile, dir, json = false } = options
   if (process.platform === 'win32')
     throw new CodedError('InvalidOption', 'Cannot write envtest launchers on Windows: they are shell scripts. Use WSL 2.')
-  // envtest hides the launchers' output, so a bad count is reported here.
   if (nodes > limits.simulatedNodesMax)
     throw new CodedError('InvalidOption', `--nodes is ${nodes}, it must be at most ${limits.simulatedNodesMax}`)
-  const extras = JSON.stringify({ controllers, nodes })
-  const kubectl = await findKubectl()
-  const scripts = {
-    etcd: launcher(process.execPath, main, 'etcd', extras),
-    'kube-apiserver': launcher(process.execPath, main, 'kube-apiserver', extras),
-    kubectl: kubectl ? launcher(kubectl) : `${header}echo 'kubectl was not on PATH when "troupe envtest" ran' >&2\nexit 127\n`,
+  const settings = {
+    controllers: typeof controllers === 'string' ? parseControllers(controllers) : controllers,
+    nodes,
+    kubernetesVersion: readVersion(options.kubernetesVersion ?? options.emulatedVersion),
   }
-  const digest = createHash('sha256').update(JSON.stringify(scripts)).digest('hex').slice(0, 12)
-  const path = resolve(dir ?? join(process.env['XDG_CACHE_HOME'] || join(home('XDG_CACHE_HOME'), '.cache'), 'troupe', 'envtest', digest))
-  await writeLaunchers(path, scripts).catch((cause: unknown) => {
-    throw new CodedError('FileUnusable', `Cannot write envtest launchers to "${path}": ${messageOf(cause)}`, { cause, details: { path } })
-  })
-  print({ path, controllers, nodes }, json, () => path)
+  const written = makefile ? await writeMakefile({ ...settings, dir: dir && resolve(dir) }) : { path: await writeLaunchers(settings, dir) }
+  print({ ...written, ...settings }, json, () => written.path)
   return exitCodes.ok
 }
 
-async function writeLaunchers(directory: string, scripts: Readonly<Record<string, string>>): Promise<void> {
-  for (const name of Object.keys(scripts))
-    if (isBrokenLink(join(directory, name)) || (await isOtherProgram(join(directory, name))))
-      throw new Error(`its "${name}" was not written by Troupe; choose another --dir`)
-  await makeDirectory(directory)
-  // Another test run may be executing the file.
-  for (const [name, script] of Object.entries(scripts)) await writeAtomically(join(directory, name), script, { mode: 0o755 })
-}
-
-async function findKubectl(): Promise<string | undefined> {
-  for (const directory of (process.env['PATH'] ?? '').split(delimiter).filter(Boolean)) {
-    const path = resolve(directory, 'kubectl')
-    if (await isOtherProgram(path).catch(() => false)) return path
-  }
-  return undefined
-}
-
-const isBrokenLink = (path: string): boolean => !existsSync(path) && lstatSync(path, { throwIfNoEntry: false }) !== undefined
-
-/** Whether the file exists and is not one of these launchers. */
-async function isOtherProgram(path: string): Promise<boolean> {
-  if (!existsSync(path)) return false
-  const file = await open(path)
-  const { buffer } = await file.read(Buffer.alloc(header.length)).finally(() => file.close())
-  return buffer.toString() !== header
+/** Also accepts setup-envtest's 1.34.1 and 1.34.x, and upstream's kube=1.34, so that a CI matrix can stay as it is. */
+function readVersion(given: string | undefined): KubernetesVersion | undefined {
+  const version = given?.replace(/^(?:kube=)?v?(\d+\.\d+)(?:\.(?:\d+|x))?$/, '$1')
+  if (version === undefined || isKubernetesVersion(version)) return version
+  throw new CodedError('InvalidOption', `The Kubernetes version is "${given}", it must be one of ${kubernetesVersions.join(', ')}`)
 }

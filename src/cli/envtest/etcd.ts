@@ -7,30 +7,24 @@ import { createServer, get, type IncomingMessage } from 'node:http'
 import { resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { readEtcdFlags, useRealEtcd } from './etcd-flags.js'
+import type { Warn } from './flags.js'
 
 const dataDirRoute = '/troupe/data-dir'
 const requestTimeoutMs = 10_000
-const knownFlags = ['data-dir', 'listen-client-urls', 'advertise-client-urls', 'listen-peer-urls']
-const useRealEtcd = 'Set TEST_ASSET_ETCD to the path of a real etcd to use it'
 
 const isLoopbackUrl = (url: string): boolean => /^http:\/\/(localhost|127(\.\d+){3}|\[::1\]):\d+\/?$/.test(url)
 
-function readFlags(args: readonly string[]): { url: URL; dataDir: string } {
-  const flags = new Map<string, string>()
-  for (const arg of args) {
-    const [, name = '', value = ''] = /^--?([^=]+)=(.*)$/s.exec(arg) ?? []
-    if (!knownFlags.includes(name)) throw new CodedError('InvalidOption', `${arg} is not supported. ${useRealEtcd}.`)
-    flags.set(name, value)
-  }
-  const [url = '', dataDir] = [flags.get('listen-client-urls'), flags.get('data-dir')]
+function readFlags(args: readonly string[], warn: Warn): { url: URL; dataDir: string } {
+  const { 'listen-client-urls': url = '', 'data-dir': dataDir } = readEtcdFlags(args, warn)
   if (!isLoopbackUrl(url))
     throw new CodedError('InvalidOption', `--listen-client-urls is "${url}", it must be one http URL on loopback, with a port`)
   if (!dataDir) throw new CodedError('InvalidOption', '--data-dir is required')
   return { url: new URL(url), dataDir: resolve(dataDir, 'troupe') }
 }
 
-export async function runEtcd(args: readonly string[], signal: AbortSignal): Promise<void> {
-  const { url, dataDir } = readFlags(args)
+export async function runEtcd(args: readonly string[], warn: Warn, signal: AbortSignal): Promise<void> {
+  const { url, dataDir } = readFlags(args, warn)
   const server = createServer((request, response) => {
     if (request.url === '/health') response.setHeader('content-type', 'application/json').end('{"health":"true"}')
     else if (request.url === dataDirRoute) response.end(dataDir)

@@ -2,42 +2,38 @@
 import { once } from 'node:events'
 import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError } from '../../base/errors.js'
-import { flagCatalog } from '../../flags/catalog.js'
-import { splitArguments } from '../../flags/parse.js'
-import { type ClusterOptions, createCluster } from '../../index.js'
+import { disabledBy } from '../../cluster/config/controller-list.js'
+import { createCluster } from '../../index.js'
 import { launcherDataDir } from './etcd.js'
+import { dropHarmless, type Warn } from './flags.js'
+import { readApiServerFlags, storageFormatFlags } from './kube-apiserver-flags.js'
+import type { Settings } from './launchers.js'
 
-/** What runs besides the API server. */
-interface Extras {
-  readonly controllers: boolean
-  readonly nodes: number
-}
-
-export async function runApiServer(args: readonly string[], { controllers, nodes }: Extras, signal: AbortSignal): Promise<void> {
-  const given = splitArguments(flagCatalog.kubeApiServer, args)
+export async function runApiServer(args: readonly string[], settings: Settings, warn: Warn, signal: AbortSignal): Promise<void> {
+  const { controllers, nodes, kubernetesVersion } = settings
+  const given = readApiServerFlags(args, warn)
   const { 'etcd-servers': servers, 'etcd-cafile': ca, 'etcd-certfile': certificate, 'etcd-keyfile': key, ...flags } = given
   if (!servers) throw new CodedError('InvalidOption', '--etcd-servers is required')
   const dataDir = await launcherDataDir(servers)
   const etcd = { endpoints: servers.split(','), ...(ca && { ca }), ...(certificate && { certificate }), ...(key && { key }) }
-  // envtest enables only RBAC. Troupe also requires the Node authorizer, which affects only kubelets.
-  const modes = flags['authorization-mode']
-  if (modes && !modes.split(',').includes('Node')) flags['authorization-mode'] = `Node,${modes}`
   const cluster = await createCluster({
     name: 'envtest',
     runtime: 'sim',
     nodes,
     spares: 0,
-    disable: controllers ? [] : ['controllers', 'scheduler', 'dns'],
+    disable: disabledBy(controllers),
+    // As upstream, a suite's --emulated-version replaces the version of the binary.
+    ...(kubernetesVersion && !flags['emulated-version'] && { kubernetesVersion }),
     ...(dataDir ? { dataDir, replicas: 1 } : { store: { etcd } }),
-    kubeApiServer: flags,
+    kubeApiServer: dataDir ? dropHarmless('kube-apiserver', storageFormatFlags, flags, warn) : flags,
     signal,
-    onLog,
+    onLog({ at, level, actor, message, fields }) {
+      const text = fields ? `${message} ${JSON.stringify(fields)}` : message
+      if (actor === 'cluster' && level === 'warn') warn(text)
+      else process.stderr.write(`${new Date(at).toISOString()} ${level} ${actor} ${text}\n`)
+    },
   })
   if (!signal.aborted) await once(signal, 'abort')
   await cluster.stop()
-  if (cluster.crashes().length > 0) process.stderr.write(`${describeCrashes(cluster.crashes())}\n`)
-}
-
-const onLog: NonNullable<ClusterOptions['onLog']> = ({ at, level, actor, message, fields }) => {
-  process.stderr.write(`${new Date(at).toISOString()} ${level} ${actor} ${message} ${fields ? JSON.stringify(fields) : ''}\n`)
+  if (cluster.crashes().length > 0) warn(describeCrashes(cluster.crashes()))
 }

@@ -1,6 +1,9 @@
-/** The program behind the launchers of `troupe envtest`. Arguments: the launcher's name, its Extras as JSON, and envtest's flags. */
-import { messageOf } from '../../base/errors.js'
+/** The program behind the scripts of `troupe envtest`. Arguments: the script's name, its Settings as JSON, and its own arguments. */
+import { CodedError, messageOf } from '../../base/errors.js'
+import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
 import { exitCodeOf, exitCodes } from '../exit-codes.js'
+import type { Settings } from './launchers.js'
+import { notify } from './notify.js'
 
 const parentPollMs = 1_000
 
@@ -13,30 +16,29 @@ function stopSignal(): AbortSignal {
   return stop.signal
 }
 
-/** Rewrites `--name value` as `--name=value`, and drops the empty arguments that envtest's templates produce. */
-function joinValues(args: readonly string[]): string[] {
-  const flags: string[] = []
-  for (const arg of args.filter(Boolean))
-    flags.push(!arg.startsWith('-') && /^-[^=]+$/.test(flags.at(-1) ?? '') ? `${flags.pop()}=${arg}` : arg)
-  return flags
+async function run(name: string, settings: Settings, args: readonly string[], signal: AbortSignal): Promise<void> {
+  const print = (line: string): void => void process.stdout.write(`${line}\n`)
+  const warn = (message: string): void => notify(`troupe ${name}: warning: ${message}`)
+  // envtest passes --insecure-port and --unsafe-no-fsync only if this text lists them.
+  if (args.includes('--help') || args.includes('-h')) return print(`Troupe's ${name} for envtest. See Troupe's docs/guides/envtest.md.`)
+  if (settings.refusal) throw new CodedError('InvalidOption', settings.refusal)
+  if (name === 'setup-envtest') return (await import('./setup-envtest.js')).runSetupEnvtest(args, settings)
+  if (args.includes('--version'))
+    return print(name === 'etcd' ? "Troupe's etcd for envtest" : `Kubernetes v${settings.kubernetesVersion ?? defaultKubernetesVersion}.0`)
+  if (name === 'etcd') return (await import('./etcd.js')).runEtcd(args, warn, signal)
+  return (await import('./kube-apiserver.js')).runApiServer(args, settings, warn, signal)
 }
 
-async function main([name, extras = '{}', ...args]: readonly string[]): Promise<number> {
-  // envtest passes --insecure-port and --unsafe-no-fsync only if this text lists them.
-  if (args.includes('--help') || args.includes('-h')) {
-    process.stdout.write(`Troupe's ${name} launcher for envtest. Its flags are listed in Troupe's docs/guides/envtest.md.\n`)
-    return exitCodes.ok
-  }
+async function main([name = '', settings = '{}', ...args]: readonly string[]): Promise<number> {
   // The reader of a pipe disappears with the parent, which must not interrupt the shutdown.
   process.stderr.on('error', () => {})
   const signal = stopSignal()
   try {
-    if (name === 'etcd') await (await import('./etcd.js')).runEtcd(joinValues(args), signal)
-    else await (await import('./kube-apiserver.js')).runApiServer(joinValues(args), JSON.parse(extras), signal)
+    await run(name, JSON.parse(settings), args, signal)
     return exitCodes.ok
   } catch (error) {
     if (signal.aborted) return exitCodes.ok
-    process.stderr.write(`troupe ${name}: ${messageOf(error)}\n`)
+    notify(`troupe ${name}: ${messageOf(error)}`)
     return exitCodeOf(error)
   }
 }
