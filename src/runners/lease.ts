@@ -5,10 +5,13 @@ import type { Cluster, JournalEntry } from '../index.js'
 /** Calls that leave nothing behind after a reset. Every other call, also one that is added later, ends the sharing of the cluster. */
 const undoable = new Set([
   ...['apply', 'delete', 'waitFor', 'checkpoint', 'reset', 'diagnostics', 'status', 'actors', 'crashes', 'journal'],
-  ...['get', 'list', 'create', 'update', 'patch', 'delete', 'logs'].map((name) => `client.${name}`),
+  ...['get', 'list', 'create', 'update', 'patch', 'delete', 'logs', 'apiResources', 'apiVersions', 'version'].map(
+    (name) => `client.${name}`,
+  ),
+  ...['crash', 'setReady', 'writeLog', 'finish'].map((name) => `pods.${name}`),
   ...['webhooks.install', 'clock.now', 'nodes.list', 'chaos.active', 'store.status', 'store.members', 'tokens.list'],
 ])
-const groups = new Set(['client', 'clock', 'nodes', 'cloud', 'tokens', 'logs', 'webhooks', 'chaos', 'store', 'federation'])
+const groups = new Set(['client', 'clock', 'nodes', 'pods', 'cloud', 'tokens', 'logs', 'webhooks', 'chaos', 'store', 'federation'])
 /** These return no promise, so they fail by throwing. */
 const synchronous = /^(journal|trace|client\.watch|chaos\.run|store\.snapshot)$/
 const getters = /^(crashes|clock\.now|nodes\.list|cloud\.instances|chaos\.active)$/

@@ -40,6 +40,9 @@ async function page() {
   return await (await fetch(forward.url)).text()
 }
 
+test('only simulated pods can be changed', (t) =>
+  t.rejects(cluster.pods.crash('web'), { code: 'NotSimulated', message: `the cluster's runtime is ${runtime}` }))
+
 async function hasContainers() {
   const commands = await Promise.all((await readdir('/proc')).map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')))
   return commands.some((command) => command.includes(marker))

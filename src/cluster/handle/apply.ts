@@ -7,7 +7,8 @@ import { readManifests } from './drivers/manifests.js'
 import type { Unstructured } from './kinds.js'
 import type { CallOptions, ManifestSource, WriteOptions } from './options.js'
 import { nameOf, type Target } from './resource-mapper.js'
-import { explainTimeout, hasCondition, watchUntil } from './wait.js'
+import { explainTimeout, watchUntil } from './wait.js'
+import { hasCondition } from './wait-condition.js'
 
 export interface ApplyOptions extends WriteOptions {
   /** Whether to take over fields that another field manager has set. Default true. With false, they reject with 'Conflict'. */

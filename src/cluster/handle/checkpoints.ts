@@ -20,6 +20,8 @@ interface Saved {
   snapshot: Snapshot
   readonly nodes: readonly PoolNode[]
   readonly faults: readonly string[]
+  /** The number of changes to pods before it. */
+  readonly podChanges: number
 }
 
 /** A controller that keeps creating the same object must not hold up a reset. */
@@ -36,6 +38,9 @@ export class Checkpoints {
   readonly #faults: InjectedFaults
   readonly #saved = new WeakMap<Checkpoint, Saved>()
   #initial: Saved | undefined
+  #podChanges = 0
+  /** The number of each pod's last change, by UID. */
+  readonly #changedPods = new Map<string, number>()
 
   constructor(cluster: Started, connection: Connection, keyspace: Keyspace, pool: NodePool, faults: InjectedFaults) {
     this.#faults = faults
@@ -45,12 +50,17 @@ export class Checkpoints {
     this.#pool = pool
   }
 
+  /** A container's log, readiness and restart count cannot be taken back, so a reset to an earlier checkpoint runs this pod again. */
+  podChanged(uid: string): void {
+    this.#changedPods.set(uid, ++this.#podChanges)
+  }
+
   async saveInitial(signal: AbortSignal): Promise<void> {
     const nodes = this.#pool.list()
     const actors = this.#cluster.environment.store?.founding === false ? [] : this.#cluster.supervisor.names()
     const bootstrap = { keyspace: this.#keyspace, clock: this.#connection.clock, actors, nodes: nodes.map(({ name }) => name) }
     const snapshot = await readInitialState(bootstrap, signal)
-    this.#initial = { snapshot, nodes, faults: [] }
+    this.#initial = { snapshot, nodes, faults: [], podChanges: 0 }
     // Checkpoints and resets queue behind this. If it fails, the controllers add these fields again after each reset.
     this.#connection
       .exclusive('complete the initial checkpoint', {}, (own) => completeInitialState(bootstrap, snapshot, own))
@@ -62,7 +72,7 @@ export class Checkpoints {
       await this.#settle(signal)
       const { revision, snapshot } = await this.#keyspace.read(signal)
       const checkpoint = Object.freeze({ resourceVersion: String(revision) })
-      this.#saved.set(checkpoint, { snapshot, nodes: this.#pool.list(), faults: this.#faults.ids() })
+      this.#saved.set(checkpoint, { snapshot, nodes: this.#pool.list(), faults: this.#faults.ids(), podChanges: this.#podChanges })
       return checkpoint
     })
   }
@@ -81,7 +91,9 @@ export class Checkpoints {
         const rebooted = await this.#pool.stopOthers(saved.nodes)
         step = 'writing to the store'
         const { snapshot: before } = await this.#keyspace.read(signal)
-        const plan = planRestore(saved.snapshot, before, rebooted, () => crypto.randomUUID())
+        const isLost = ({ spec, metadata }: Unstructured) =>
+          rebooted.includes(spec.nodeName) || (this.#changedPods.get(metadata.uid ?? '') ?? 0) > saved.podChanges
+        const plan = planRestore(saved.snapshot, before, isLost, () => crypto.randomUUID())
         await this.#write(plan, signal)
         saved.snapshot = plan.saved
         this.#connection.mapper.invalidate()

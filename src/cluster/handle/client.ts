@@ -1,13 +1,16 @@
 /** cluster.client: an administrator's client that takes kubectl's resource names. */
 
+import { apiVersionOf } from '../../api/meta/object.js'
 import type { ResourceType } from '../../client/resources.js'
 import type { Connection } from './connection.js'
-import type { ObjectOf, ObjectRef, Unstructured } from './kinds.js'
+import type { AnyRef, ObjectModel, ObjectOf, ObjectRef, Stored, Unstructured } from './kinds.js'
 import { listAll, listAndWatch, type ObjectEvent } from './list-watch.js'
-import type { NamespaceOptions, WriteOptions } from './options.js'
-import { type ExecOptions, type ExecResult, exec, type LogOptions, podOf, portForward, readLog } from './pod-streams.js'
+import { withApiNames } from './models.js'
+import type { CallOptions, NamespaceOptions, WriteOptions } from './options.js'
+import { type ExecOptions, type ExecResult, exec, type LogOptions, podOf, podRef, portForward, readLog } from './pod-streams.js'
 import type { PortForward } from './port-forward.js'
-import { nameOf } from './resource-mapper.js'
+import { type RawOptions, rawRequest } from './raw-request.js'
+import { type ApiResource, nameOf } from './resource-mapper.js'
 
 export interface ObjectOptions extends NamespaceOptions {
   /** Such as 'status' or 'scale'. */
@@ -32,9 +35,18 @@ export interface DeleteOptions extends Omit<WriteOptions, 'fieldManager'> {
   readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string }
 }
 
+/** The response of /version. */
+export interface VersionInfo {
+  readonly major: string
+  readonly minor: string
+  /** Such as 'v1.36.0'. */
+  readonly gitVersion: string
+  readonly platform: string
+}
+
 /** An API error rejects with a CodedError: `code` is the Status reason, such as 'NotFound', and `details` is the Status. */
 export interface ClusterClient {
-  get<T = never, Ref extends ObjectRef = ObjectRef>(ref: Ref, options?: ObjectOptions): Promise<ObjectOf<Ref, T>>
+  get<T = never, Ref extends AnyRef = AnyRef>(ref: Ref, options?: ObjectOptions): Promise<ObjectOf<Ref, T>>
   /** Returns all matching objects, or the first `limit`. */
   list<T = never, Type extends string = string>(
     type: Type,
@@ -45,17 +57,26 @@ export interface ClusterClient {
    * cluster stops. `timeoutMs` limits the wait for each event, and is off by default.
    */
   watch<T = never, Type extends string = string>(type: Type, options?: ListOptions): AsyncIterable<ObjectEvent<ObjectOf<Type, T>>>
-  create<T = Unstructured>(object: object, options?: WriteOptions): Promise<T>
+  /** The result has the type argument's type, or else the object's. */
+  create<T = never, Given extends object = object, Result = Stored<Given, T>>(object: Given, options?: WriteOptions): Promise<Result>
   update<T extends Exclude<ObjectRef, string>>(object: T, options?: ObjectOptions & WriteOptions): Promise<T>
-  patch<T = never, Ref extends ObjectRef = ObjectRef>(ref: Ref, patch: object, options?: PatchOptions): Promise<ObjectOf<Ref, T>>
+  update<T extends ObjectModel>(object: T, options?: ObjectOptions & WriteOptions): Promise<Stored<T>>
+  patch<T = never, Ref extends AnyRef = AnyRef>(ref: Ref, patch: object, options?: PatchOptions): Promise<ObjectOf<Ref, T>>
   /** Requests deletion, without waiting for finalizers. */
-  delete(ref: ObjectRef, options?: DeleteOptions): Promise<void>
+  delete(ref: AnyRef, options?: DeleteOptions): Promise<void>
   /** `ref` is a pod, or a workload or Service from which one pod is chosen. The same holds for exec() and portForward(). */
-  logs(ref: ObjectRef, options?: LogOptions): Promise<string>
+  logs(ref: AnyRef, options?: LogOptions): Promise<string>
   /** Resolves with any exit code. Rejects with 'ExecFailed' if the command cannot start. */
-  exec(ref: ObjectRef, command: readonly string[], options?: ExecOptions): Promise<ExecResult>
+  exec(ref: AnyRef, command: readonly string[], options?: ExecOptions): Promise<ExecResult>
   /** Listens on `localPort`, by default a free one. `port` is a number or a port name. */
-  portForward(ref: ObjectRef, port: number | string, options?: NamespaceOptions & { readonly localPort?: number }): Promise<PortForward>
+  portForward(ref: AnyRef, port: number | string, options?: NamespaceOptions & { readonly localPort?: number }): Promise<PortForward>
+  /** Like `kubectl api-resources`: each resource that the server has now, in its preferred version. */
+  apiResources(options?: CallOptions): Promise<ApiResource[]>
+  /** Like `kubectl api-versions`: 'apps/v1' and so on, sorted. */
+  apiVersions(options?: CallOptions): Promise<string[]>
+  version(options?: CallOptions): Promise<VersionInfo>
+  /** Like `kubectl get --raw`, for any method. A JSON response is parsed, and any other is returned as text. */
+  raw<T = Unstructured[string]>(path: string, options?: RawOptions): Promise<T>
 }
 
 interface Scope {
@@ -68,7 +89,7 @@ export function createClusterClient(connection: Connection): ClusterClient {
   /** The result has the type that the caller's reference or type argument claims. */
   const request = <T>(
     verb: string,
-    ref: ObjectRef,
+    ref: AnyRef,
     options: NamespaceOptions,
     send: (resource: ResourceType, name: string, scope: Scope) => Promise<unknown>,
   ) =>
@@ -78,12 +99,15 @@ export function createClusterClient(connection: Connection): ClusterClient {
     })
   const withObject = <T>(
     verb: string,
-    ref: ObjectRef,
+    ref: AnyRef,
     options: NamespaceOptions,
     use: (object: Unstructured, signal: AbortSignal) => Promise<T>,
-  ) =>
-    request<T>(verb, typeof ref === 'string' && !ref.includes('/') ? `pod/${ref}` : ref, options, async (resource, name, scope) =>
-      use(await client.get(resource, name, scope), scope.signal),
+  ) => request<T>(verb, podRef(ref), options, async (resource, name, scope) => use(await client.get(resource, name, scope), scope.signal))
+  const raw = <T>(path: string, options: RawOptions = {}) =>
+    connection.call(
+      `${options.method ?? 'GET'} ${path}`,
+      options,
+      (signal) => client.raw(rawRequest(path, options), { signal }) as Promise<T>,
     )
   return {
     get: (ref, options = {}) => request('get', ref, options, client.get),
@@ -99,7 +123,8 @@ export function createClusterClient(connection: Connection): ClusterClient {
         options,
         (signal) => create(connection, object as Unstructured, options, signal) as Promise<T>,
       ),
-    update: (object, options = {}) => request('update', object, options, (resource, _, scope) => client.update(resource, object, scope)),
+    update: <T>(object: ObjectModel, options: ObjectOptions & WriteOptions = {}) =>
+      request<T>('update', object, options, (resource, _, scope) => client.update(resource, bodyOf(resource, object), scope)),
     patch: (ref, patch, options = {}) =>
       request('patch', ref, options, (resource, name, scope) =>
         client.patch(resource, name, options.type ?? (Array.isArray(patch) ? 'json' : 'merge'), patch, scope),
@@ -120,6 +145,10 @@ export function createClusterClient(connection: Connection): ClusterClient {
       withObject('forward a port to', ref, options, (object, signal) =>
         portForward(connection, object, port, Number(options.localPort ?? 0), signal),
       ),
+    apiResources: (options = {}) => connection.call('list the API resources', options, (signal) => mapper.resources(signal)),
+    apiVersions: (options = {}) => connection.call('list the API versions', options, (signal) => mapper.groupVersions(signal)),
+    version: (options) => raw('/version', options),
+    raw,
   }
 }
 
@@ -130,8 +159,12 @@ export async function create(
   signal: AbortSignal,
 ): Promise<Unstructured> {
   const namespace = object.metadata?.namespace || options.namespace || 'default'
-  return client.create(await mapper.byKind(object, signal), object, { namespace, dryRun, fieldManager, signal })
+  const resource = await mapper.byKind(object, signal)
+  return client.create(resource, bodyOf(resource, object), { namespace, dryRun, fieldManager, signal })
 }
+
+const bodyOf = (resource: ResourceType, object: ObjectModel): Unstructured =>
+  withApiNames({ ...object, apiVersion: apiVersionOf(resource), kind: resource.kind } as Unstructured)
 
 function selectionOf({ namespaced }: ResourceType, options: ListOptions, signal: AbortSignal) {
   const { namespace = 'default', allNamespaces, labelSelector = '', fieldSelector = '' } = options

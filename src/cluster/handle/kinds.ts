@@ -82,3 +82,70 @@ export type ObjectOf<Ref, Given = never> = [Given] extends [never]
       ? Named<Ref>
       : Unstructured
   : NotInferred<Given>
+
+/** An object whose type does not promise an apiVersion, kind and name, such as a model of client-node. They are checked at run time. */
+export type ObjectModel = object & {
+  readonly apiVersion?: string | undefined
+  readonly kind?: string | undefined
+  readonly metadata?: { readonly name?: string | undefined; readonly namespace?: string | undefined } | undefined
+}
+
+export type AnyRef = ObjectRef | ObjectModel
+
+/**
+ * The type of the server's copy of an object: `Given` if the caller passed a type argument, otherwise the object's own type. The type of
+ * an object literal says nothing of the fields that the server adds, so that gives Unstructured.
+ */
+export type Stored<T, Given = never> = [Given] extends [never]
+  ? T extends unknown
+    ? IsDeclared<T> extends true
+      ? ApiObject & Filled<Omit<T, keyof ApiObject | 'spec' | 'status'>> & Identity<T> & SpecAndStatus<T>
+      : Unstructured
+    : never
+  : NotInferred<Given>
+
+/** Whether T is an interface or class, or an alias with an optional status. */
+type IsDeclared<T> = string extends keyof T
+  ? false
+  : 'metadata' extends keyof T
+    ? T extends Record<string, unknown>
+      ? 'status' extends OptionalKeys<T>
+        ? true
+        : false
+      : true
+    : false
+
+type OptionalKeys<T> = { [K in keyof T]-?: undefined extends T[K] ? K : never }[keyof T]
+
+/** What T promises beyond ApiObject: a literal kind, or required labels. */
+type Identity<T> = {
+  -readonly [K in keyof T & keyof ApiObject]: K extends 'metadata' ? Filled<RequiredPart<NonNullable<T[K]>>> : NonNullable<T[K]>
+}
+type RequiredPart<T> = Omit<T, OptionalKeys<T>>
+
+/** Both can be replaced as a whole, as before an update(). */
+interface SpecAndStatus<T> {
+  get spec(): 'spec' extends keyof T ? Filled<NonNullable<T['spec']>> : Unstructured[string]
+  set spec(value: Unstructured[string])
+  get status(): 'status' extends keyof T ? Filled<NonNullable<T['status']>> : Unstructured[string]
+  set status(value: Unstructured[string])
+}
+
+/** As JSON, with every field readable without a check, as those of Unstructured are. An array also takes items of the original type. */
+type Filled<T> = unknown extends T
+  ? T
+  : T extends Date
+    ? string
+    : T extends readonly (infer Item)[]
+      ? Filled<Item>[] & { push(...items: Item[]): number; unshift(...items: Item[]): number }
+      : T extends object
+        ? { -readonly [K in keyof T as ApiName<K>]-?: Filled<Exclude<T[K], undefined>> }
+        : T
+
+/** See models.ts. */
+type ApiName<K> = K extends `_${infer Name extends 'from' | 'default' | 'enum' | 'int'}`
+  ? Name
+  : K extends `x_kubernetes_${string}`
+    ? Dashed<K>
+    : K
+type Dashed<K> = K extends `${infer Head}_${infer Tail}` ? `${Head}-${Dashed<Tail>}` : K

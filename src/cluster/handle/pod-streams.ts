@@ -7,12 +7,12 @@ import { apiErrorOf } from '../../client/status-error.js'
 import type { KubeletProtocol } from '../../node/kubelet/protocol.js'
 import type { Connection } from './connection.js'
 import { forwardPort } from './drivers/port-forward.js'
-import type { Unstructured } from './kinds.js'
+import type { AnyRef, Unstructured } from './kinds.js'
 import { listAll } from './list-watch.js'
 import type { NamespaceOptions } from './options.js'
 import type { PortForward } from './port-forward.js'
 
-interface ContainerOptions extends NamespaceOptions {
+export interface ContainerOptions extends NamespaceOptions {
   /** Default: the pod's default container, or its first. */
   readonly container?: string
 }
@@ -53,6 +53,9 @@ class Output {
     return Buffer.concat(this.#chunks).toString()
   }
 }
+
+/** A bare name is a pod's. */
+export const podRef = (ref: AnyRef): AnyRef => (typeof ref === 'string' && !ref.includes('/') ? `pod/${ref}` : ref)
 
 /** The object itself if it is a pod, otherwise the healthiest pod that it selects. */
 export async function podOf(connection: Connection, object: Unstructured, signal: AbortSignal): Promise<Pod> {

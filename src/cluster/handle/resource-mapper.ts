@@ -3,7 +3,8 @@ import { apiVersionOf } from '../../api/meta/object.js'
 import { CodedError } from '../../base/errors.js'
 import type { Client } from '../../client/client.js'
 import type { ResourceType } from '../../client/resources.js'
-import type { ObjectRef } from './kinds.js'
+import type { AnyRef, ObjectModel } from './kinds.js'
+import { modelClassOf } from './models.js'
 
 export interface Target {
   readonly resource: ResourceType
@@ -12,7 +13,22 @@ export interface Target {
   readonly namespace: string
 }
 
+/** A line of `kubectl api-resources -o wide`, with its subresources. */
+export interface ApiResource {
+  /** The plural, such as 'deployments'. */
+  readonly name: string
+  /** Such as 'apps/v1'. */
+  readonly apiVersion: string
+  readonly kind: string
+  readonly namespaced: boolean
+  readonly shortNames: readonly string[]
+  readonly categories: readonly string[]
+  readonly verbs: readonly string[]
+  readonly subresources: readonly string[]
+}
+
 interface Mapping extends ResourceType {
+  readonly described: ApiResource
   /** Plural, singular, kind and short names, in lower case. */
   readonly names: readonly string[]
 }
@@ -27,6 +43,9 @@ interface GroupDiscovery {
       readonly shortNames?: readonly string[]
       readonly responseKind?: { readonly kind?: string }
       readonly scope?: string
+      readonly categories?: readonly string[]
+      readonly verbs?: readonly string[]
+      readonly subresources?: readonly { readonly subresource: string }[]
     }[]
   }[]
 }
@@ -55,29 +74,59 @@ export class ResourceMapper {
     return this.#find(matches, `the server has no resource type "${text}"`, signal)
   }
 
-  byKind({ apiVersion, kind }: { readonly apiVersion: string; readonly kind: string }, signal: AbortSignal): Promise<ResourceType> {
+  async byKind(object: ObjectModel, signal: AbortSignal): Promise<ResourceType> {
+    const { apiVersion, kind } = Object(object) as ObjectModel
+    if (!apiVersion || !kind) {
+      const model = modelClassOf(object)
+      if (!model) throw new CodedError('InvalidOption', 'the object needs an apiVersion and a kind')
+      const isModel = (one: Mapping) =>
+        one.kind === model.kind && one.version === model.version && (one.group || 'core').startsWith(model.group)
+      return this.#find(isModel, `the server has no kind "${model.kind}" in a version "${model.version}"`, signal)
+    }
     const matches = (one: Mapping) => one.kind === kind && apiVersionOf(one) === apiVersion
     return this.#find(matches, `the server has no kind "${kind}" in version "${apiVersion}"; a custom kind needs its CRD`, signal)
   }
 
-  async target(ref: ObjectRef, namespace: string | undefined, signal: AbortSignal): Promise<Target> {
+  async target(ref: AnyRef, namespace: string | undefined, signal: AbortSignal): Promise<Target> {
     const isText = typeof ref === 'string'
-    const [type, name, extra] = isText ? ref.split('/') : [ref?.kind, ref?.metadata?.name]
+    const [type, name, extra] = isText ? ref.split('/') : [kindOf(ref), ref?.metadata?.name]
     if (!type || !name || extra !== undefined)
       throw new CodedError(
         'InvalidOption',
         'expected TYPE/NAME, such as deployment/web, or an object with apiVersion, kind and metadata.name',
       )
     const resource = await (isText ? this.byName(type, signal) : this.byKind(ref, signal))
-    return { resource, name, namespace: resource.namespaced ? (!isText && ref.metadata.namespace) || namespace || 'default' : '' }
+    return { resource, name, namespace: resource.namespaced ? (!isText && ref.metadata?.namespace) || namespace || 'default' : '' }
+  }
+
+  /** Reads discovery again. Each resource appears once, in the most preferred version that serves it. */
+  async resources(signal: AbortSignal): Promise<ApiResource[]> {
+    const preferred = new Map<string, ApiResource>()
+    for (const { resource, group, described } of await this.#load(signal))
+      if (!preferred.has(`${resource}.${group}`)) preferred.set(`${resource}.${group}`, structuredClone(described))
+    return [...preferred.values()]
+  }
+
+  /** Reads discovery again. */
+  async groupVersions(signal: AbortSignal): Promise<string[]> {
+    const groups = await this.#groups(signal)
+    return groups
+      .flatMap(({ metadata, versions = [] }) => versions.map(({ version }) => apiVersionOf({ group: metadata?.name ?? '', version })))
+      .sort()
+  }
+
+  async #groups(signal: AbortSignal): Promise<GroupDiscovery[]> {
+    const lists = await Promise.all(['/api', '/apis'].map((path) => this.#client.raw({ method: 'GET', path, headers }, { signal })))
+    return (lists as { items?: GroupDiscovery[] }[]).flatMap(({ items = [] }) => items)
+  }
+
+  async #load(signal: AbortSignal): Promise<readonly Mapping[]> {
+    this.#mappings = (await this.#groups(signal)).flatMap(mappingsOf)
+    return this.#mappings
   }
 
   async #find(matches: (mapping: Mapping) => boolean, problem: string, signal: AbortSignal): Promise<ResourceType> {
-    const cached = this.#mappings.find(matches)
-    if (cached) return cached
-    const lists = await Promise.all(['/api', '/apis'].map((path) => this.#client.raw({ method: 'GET', path, headers }, { signal })))
-    this.#mappings = (lists as { items?: GroupDiscovery[] }[]).flatMap(({ items = [] }) => items.flatMap(mappingsOf))
-    const found = this.#mappings.find(matches)
+    const found = this.#mappings.find(matches) ?? (await this.#load(signal)).find(matches)
     if (!found) throw new CodedError('UnknownResource', problem)
     return found
   }
@@ -85,15 +134,22 @@ export class ResourceMapper {
 
 function mappingsOf({ metadata, versions = [] }: GroupDiscovery): Mapping[] {
   return versions.flatMap(({ version, resources = [] }) =>
-    resources.map(({ resource, singularResource, shortNames = [], responseKind, scope }) => {
-      const kind = responseKind?.kind ?? ''
-      const names = [resource, singularResource || resource, kind.toLowerCase(), ...shortNames]
-      return { group: metadata?.name ?? '', version, resource, kind, namespaced: scope === 'Namespaced', names }
-    }),
+    resources.map(
+      ({ resource, singularResource, shortNames = [], responseKind, scope, categories = [], verbs = [], subresources = [] }) => {
+        const kind = responseKind?.kind ?? ''
+        const names = [resource, singularResource || resource, kind.toLowerCase(), ...shortNames]
+        const type = { group: metadata?.name ?? '', version, resource, kind, namespaced: scope === 'Namespaced' }
+        const identity = { name: resource, apiVersion: apiVersionOf(type), kind, namespaced: type.namespaced }
+        const described = { ...identity, shortNames, categories, verbs, subresources: subresources.map(({ subresource }) => subresource) }
+        return { ...type, names, described }
+      },
+    ),
   )
 }
 
+const kindOf = (object: ObjectModel): string | undefined => object?.kind ?? modelClassOf(object)?.kind
+
 /** 'deployment/web', for messages. */
-export function nameOf(ref: ObjectRef): string {
-  return typeof ref === 'string' ? ref : `${String(ref?.kind).toLowerCase()}/${ref?.metadata?.name ?? ''}`
+export function nameOf(ref: AnyRef): string {
+  return typeof ref === 'string' ? ref : `${String(kindOf(ref) ?? 'object').toLowerCase()}/${ref?.metadata?.name ?? ''}`
 }

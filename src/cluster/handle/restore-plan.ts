@@ -18,14 +18,18 @@ export interface RestorePlan {
 const uidPattern = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
 const isTerminal = ({ status }: Unstructured): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
 
-/** `rebooted` names the nodes whose containers were lost. */
-export function planRestore(checkpoint: Snapshot, current: Snapshot, rebooted: readonly string[], newUid: () => string): RestorePlan {
+/** `isLost` tells whether a pod's containers were lost or changed, which the store may not show. */
+export function planRestore(
+  checkpoint: Snapshot,
+  current: Snapshot,
+  isLost: (pod: Unstructured) => boolean,
+  newUid: () => string,
+): RestorePlan {
   // A kubelet cannot take a pod back to an earlier state. Such a pod gets a new UID and runs again.
   const uids = new Map<string, string>()
   for (const [key, item] of checkpoint) {
     const pod = key.startsWith(prefixes.pods) ? decode(item) : undefined
-    if (pod && !isTerminal(pod) && (rebooted.includes(pod.spec.nodeName) || !isSameRun(pod, decode(current.get(key)))))
-      uids.set(pod.metadata.uid ?? '', newUid())
+    if (pod && !isTerminal(pod) && (isLost(pod) || !isSameRun(pod, decode(current.get(key))))) uids.set(pod.metadata.uid ?? '', newUid())
   }
   const saved = uids.size === 0 ? checkpoint : withUids(checkpoint, uids)
   const isLive = liveKeys(saved, current)

@@ -20,10 +20,12 @@ import type { Unstructured } from './kinds.js'
 import { NodePool } from './node-pool.js'
 import { createNodes } from './nodes.js'
 import type { CallOptions, ManifestSource } from './options.js'
+import { createPods } from './pods.js'
 import { settle } from './settle.js'
 import type { TestApi } from './types.js'
 import { waitFor } from './wait.js'
 import { createWebhooks } from './webhooks.js'
+import { why } from './why.js'
 
 /** Also finishes the start: resumes added nodes, applies `manifests` and saves the default checkpoint. */
 export async function createTestApi(cluster: Started, manifests: readonly Unstructured[]): Promise<TestApi & Pick<Started, 'chaos'>> {
@@ -54,12 +56,14 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
     apply: async (source, options = {}) => apply(await read(source, options), options),
     delete: async (source, options = {}) => deleteObjects(connection, await read(source, options), options),
     waitFor: waitFor.bind(undefined, connection) as TestApi['waitFor'],
+    why: (ref, options) => why(connection, ref, options),
     client: createClusterClient(connection),
     checkpoint: (options) => checkpoints.take(options),
     reset: (checkpoint, options) => checkpoints.reset(checkpoint, options),
     clock,
     chaos: faults.chaos,
     nodes: createNodes({ connection, pool, settings, clock }),
+    pods: createPods(connection, settings.runtime, (uid) => checkpoints.podChanged(uid)),
     tokens: {
       create: async (options) => (await tokens()).createToken(connection, cluster, clock.now().getTime(), options),
       list: async (options) => (await tokens()).listTokens(connection, options),

@@ -6,19 +6,29 @@ import type { Node, Taint } from '../../api/types/core-v1.js'
 import type { ApplyOptions, DeleteManifestOptions } from './apply.js'
 import type { ClusterClient } from './client.js'
 import type { Identity } from './credentials.js'
-import type { ObjectOf, ObjectRef, Unstructured } from './kinds.js'
+import type { AnyRef, ObjectModel, ObjectOf, ObjectRef, Stored, Unstructured } from './kinds.js'
 import type { CallOptions, ManifestSource, NamespaceOptions } from './options.js'
+import type { ClusterPods } from './pods.js'
 import type { ClusterTokens } from './token-types.js'
 import type { WaitCondition } from './wait.js'
 import type { ClusterWebhooks } from './webhooks.js'
+import type { Explanation, WhyOptions } from './why.js'
 
 export interface TestApi {
   /** Server-side apply. Resolves with the stored objects when all are written and CRDs are established. */
   apply(source: ManifestSource, options?: ApplyOptions): Promise<Unstructured[]>
   /** Deletes the objects and waits until they are gone. Objects that do not exist are skipped. */
   delete(source: ManifestSource, options?: DeleteManifestOptions): Promise<void>
+  /** Returns the chain of causes behind an object, its deletion or one field. See docs/guides/why.md. */
+  why(ref: ObjectRef, options?: WhyOptions): Promise<Explanation>
   /** Waits until the object does not exist. */
-  waitFor(ref: ObjectRef, condition: 'deleted', options?: NamespaceOptions): Promise<undefined>
+  waitFor(ref: AnyRef, condition: 'deleted' | 'delete' | '--for=delete', options?: NamespaceOptions): Promise<undefined>
+  /** Watches an object until the condition holds, and keeps its type. */
+  waitFor<T = never, Given extends ObjectModel = ObjectModel>(
+    object: Given,
+    condition: WaitCondition<Stored<Given, T>>,
+    options?: NamespaceOptions,
+  ): Promise<Stored<Given, T>>
   /** Watches an object until the condition holds. Rejects with 'WaitTimeout', whose message shows its status and recent events. */
   waitFor<T = never, Ref extends ObjectRef = ObjectRef>(
     ref: Ref,
@@ -32,6 +42,8 @@ export interface TestApi {
   reset(checkpoint?: Checkpoint, options?: CallOptions): Promise<void>
   readonly clock: ClusterClock
   readonly nodes: ClusterNodes
+  /** Changes running pods on the sim runtime. */
+  readonly pods: ClusterPods
   readonly cloud: ClusterCloud
   readonly tokens: ClusterTokens
   /** The pod and actor logs that the logs add-on has collected. */

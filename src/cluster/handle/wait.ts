@@ -3,22 +3,20 @@ import { sleep } from '../../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { type Connection, unlessMissing } from './connection.js'
 import { describeObject } from './diagnostics.js'
-import type { ObjectRef, Unstructured } from './kinds.js'
+import type { AnyRef, Unstructured } from './kinds.js'
 import { listAndWatch } from './list-watch.js'
 import type { NamespaceOptions } from './options.js'
 import { nameOf, type Target } from './resource-mapper.js'
+import { type Check, ConditionError, checkOf, isAbsent } from './wait-condition.js'
 
-/** A condition type ('Available', 'Ready=False'), a phase ('Succeeded'), 'exists', 'deleted', or a predicate. */
+/** A condition type ('Available', 'Ready=False'), a phase ('Succeeded'), 'exists', 'deleted', a value of `kubectl wait --for`, or a predicate. */
 export type WaitCondition<T> = string | ((object: T) => unknown)
-
-/** Receives undefined while the object does not exist. */
-type Check = (object: Unstructured | undefined) => unknown
 
 const discoveryRetryMs = 200
 
 export async function waitFor(
   connection: Connection,
-  ref: ObjectRef,
+  ref: AnyRef,
   condition: WaitCondition<Unstructured>,
   options: NamespaceOptions = {},
 ): Promise<Unstructured | undefined> {
@@ -37,16 +35,17 @@ export async function waitFor(
             try {
               return await check(object)
             } catch (error) {
+              if (error instanceof ConditionError) throw error
               // A predicate often reads a field that is not set yet.
-              note = `The predicate threw: ${messageOf(error)}`
+              note = `The ${typeof condition === 'string' ? 'JSONPath failed' : 'predicate threw'}: ${messageOf(error)}`
               return false
             }
           })
         } catch (error) {
           unlessMissing(error)
           // A misspelled type must not pass as deleted.
-          if (condition === 'deleted' && typeof ref === 'string' && codeOf(error) === 'UnknownResource') throw error
-          if (condition === 'deleted') return undefined
+          if (check === isAbsent && typeof ref === 'string' && codeOf(error) === 'UnknownResource') throw error
+          if (check === isAbsent) return undefined
           // An operator may still be installing its CRD.
           note = messageOf(error)
           connection.mapper.invalidate()
@@ -86,28 +85,4 @@ export async function watchUntil(
     if (await check(object)) break
   }
   return object
-}
-
-function checkOf(condition: WaitCondition<Unstructured>): Check {
-  if (typeof condition === 'function') return (object) => object && condition(object)
-  if (condition === 'exists') return (object) => object
-  if (condition === 'deleted') return (object) => !object
-  const [, type, status] =
-    /^(?:condition=)?([^=\s]+)(?:=(true|false|unknown))?$/i.exec(typeof condition === 'string' ? condition : '') ?? []
-  if (!type)
-    throw new CodedError(
-      'InvalidOption',
-      "expected a condition such as 'Ready' or 'Ready=False', a phase, 'exists', 'deleted' or a function",
-    )
-  return (object) => hasCondition(object, type, status) || (!status && isSameWord(object?.status?.phase, type))
-}
-
-const isSameWord = (found: unknown, wanted: string): boolean => typeof found === 'string' && found.toLowerCase() === wanted.toLowerCase()
-
-/** Like `kubectl wait`, ignores a condition that describes an older generation. */
-export function hasCondition(object: Unstructured | undefined, type: string, status = 'True'): boolean {
-  const conditions = object?.status?.conditions
-  const found = Array.isArray(conditions) ? conditions.find((one) => isSameWord(one?.type, type)) : undefined
-  if (!object || !isSameWord(found?.status, status)) return false
-  return !((found.observedGeneration ?? object.status.observedGeneration) < (object.metadata.generation ?? 0))
 }

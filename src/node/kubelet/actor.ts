@@ -179,6 +179,7 @@ class Kubelet {
         shutDown: ({ graceMs }) => shutDownPods(parts, this.#manager?.freeze() ?? [], graceMs).then(() => ({})),
         powerOff: () => this.#powerOff(),
         killContainers: ({ ids }) => killContainers(runtime, ({ id }) => ids.includes(id)),
+        changeContainer: async ({ podUid, id, change }) => ({ changed: this.#manager?.workers.get(podUid)?.change(id, change) ?? false }),
       },
       streams: kubeletStreams(streamParts),
       streamingUrl: streamingUrlOf(streamParts),

@@ -13,12 +13,16 @@ export interface PodProbes {
   readonly counts: ReadonlyMap<string, { readonly count: number; readonly labels: Labels }>
   /** Starts and stops loops to match the pod's state. */
   update(): void
+  /** Replaces the readiness probe of this run of the container with a fixed result. */
+  setReady(record: ContainerRecord, ready: boolean): void
   stop(): void
 }
 
 export function createPodProbes(parts: KubeletParts, state: PodState, dispatch: (event: PodEvent) => void): PodProbes {
   const loops = new Map<string, ProbeLoop>()
   const counts = new Map<string, { count: number; labels: Labels }>()
+  /** By container name, the id of the run whose readiness is fixed. */
+  const fixed = new Map<string, string>()
   function start(record: ContainerRecord, container: Container, kind: ProbeKind, probe: Probe): ProbeLoop {
     const { clock } = parts.context
     const { name, id = '' } = record
@@ -52,6 +56,7 @@ export function createPodProbes(parts: KubeletParts, state: PodState, dispatch: 
       const unneeded = new Map(loops)
       for (const record of state.containers)
         for (const kind of activeProbes(state, record)) {
+          if (kind === 'readiness' && record.id && fixed.get(record.name) === record.id) continue
           const spec = containerSpec(state.pod, record.name)
           const probe = spec?.[`${kind}Probe`]
           const key = `${record.id}/${kind}`
@@ -61,6 +66,10 @@ export function createPodProbes(parts: KubeletParts, state: PodState, dispatch: 
         loop.cancel()
         loops.delete(key)
       }
+    },
+    setReady({ name, id = '' }, healthy) {
+      fixed.set(name, id)
+      dispatch({ type: 'probe', name, id, probe: 'readiness', healthy })
     },
     stop() {
       for (const loop of loops.values()) loop.cancel()

@@ -20,6 +20,7 @@ import { hasFeature } from './pod-fields.js'
 import { advance, repeatInitContainers } from './pod-lifecycle.js'
 import { createPodProbes, type PodProbes } from './pod-probes.js'
 import { containerReference, containerSpec, newPodState, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
+import type { ContainerChange } from './protocol.js'
 import { resizeContainer, resizeSandbox } from './resize-actions.js'
 import { completeSandbox, runSandbox } from './sandbox.js'
 import type { FrozenPod } from './shutdown.js'
@@ -131,6 +132,17 @@ export class PodWorker {
       .counter('kubelet_terminated_containers_total', 'Cumulative number of container terminations.')
       .add(1, { container_type: containerTypes[record.role], exit_code: String(exit.code), reason: exit.reason })
     this.dispatch({ type: 'container-exited', id: container.id, exit: { ...exit, containerId: container.id } })
+  }
+
+  /** Changes a simulated container at a test's request. Returns false if it is not running, or for readiness not started. */
+  change(id: string, change: ContainerChange): boolean {
+    const { simulation } = this.#parts.runtime
+    const record = this.state.containers.find((one) => one.id === id)
+    if (!simulation || (record?.phase !== 'running' && record?.phase !== 'stopping')) return false
+    if (change.type === 'exit') return simulation.exit(id, change.code, change.reason)
+    if (change.type === 'log') return simulation.writeLog(id, change.text)
+    if (record.started) this.#probes.setReady(record, change.ready)
+    return record.started
   }
 
   /** Refreshes the volumes that are generated from API objects, and completes resizes of local volumes. */

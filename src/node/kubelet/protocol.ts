@@ -7,12 +7,22 @@ export interface KubeletProtocol extends KubeletApiProtocol {
   calls: KubeletApiProtocol['calls'] & {
     /** Fault injection: kills the listed containers that are running. */
     killContainers: { params: { readonly ids: readonly string[] }; result: { readonly killed: number } }
+    /** Changes a container of a simulated node. `changed` is false unless it is running, and for readiness also started. */
+    changeContainer: {
+      params: { readonly podUid: string; readonly id: string; readonly change: ContainerChange }
+      result: { readonly changed: boolean }
+    }
     /** The cluster is stopping: ends the containers within `graceMs` and starts no more. See shutdown.ts. */
     shutDown: { params: { readonly graceMs: number }; result: Record<never, never> }
     /** Kills all containers without reporting it, as a power cut would. The caller then stops the kubelet. */
     powerOff: { params: Record<never, never>; result: Record<never, never> }
   }
 }
+
+export type ContainerChange =
+  | { readonly type: 'exit'; readonly code: number; readonly reason: string }
+  | { readonly type: 'log'; readonly text: string }
+  | { readonly type: 'ready'; readonly ready: boolean }
 
 /** Serves a RetainedIndex, and with a uid appended a RetainedPod. */
 export const retainedLogsPath = '/logs/deleted/'

@@ -428,6 +428,11 @@ export interface Runtime {
    * after a clock advance or a clock fault. Absent where the runtime uses the kubelet's clock.
    */
   now?(): number
+  /** Present where containers are simulated: does what their programs would. Each method returns false unless the container is running. */
+  readonly simulation?: {
+    exit(id: string, code: number, reason: string): boolean
+    writeLog(id: string, text: string): boolean
+  }
   info(): Promise<RuntimeInfo>
   /** Lists this node's sandboxes and containers, including stopped ones that have not been removed. */
   list(): Promise<RuntimeState>

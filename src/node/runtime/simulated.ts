@@ -22,6 +22,10 @@ import type {
 } from './runtime.js'
 import { type ContainerPlan, planContainer } from './simulated-plan.js'
 
+/** The kubelet's default containerLogMaxSize. Simulated logs are not rotated. */
+const logCharsMax = 10 * 2 ** 20
+const logChunkBytes = 64 * 1024
+
 interface Sandbox {
   readonly id: string
   readonly config: SandboxConfig
@@ -67,6 +71,7 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
   const node = new SimulatedNode(options)
   const { sandboxes, runs, listeners } = node.machine
   return {
+    simulation: { exit: (id, code, reason) => node.exit(id, code, reason), writeLog: (id, text) => node.writeLog(id, text) },
     info: async () => infoOf(options),
     list: async () => ({ sandboxes: [...sandboxes.values()].map((each) => ({ ...each })), containers: [...runs.values()].map(describe) }),
     watch(listener) {
@@ -189,10 +194,29 @@ class SimulatedNode {
     await this.#pause(run.plan.startMs)
     if (run.state.type !== 'created' || !this.machine.runs.has(id)) return
     run.state = { type: 'running', startedAt: clock.now() }
-    const time = `${new Date(clock.now()).toISOString().slice(0, -1)}000000Z`
-    this.machine.logs.set(run.config.logPath, `${time} stdout F ${run.config.name} of ${run.sandbox.config.name} started\n`)
+    this.machine.logs.delete(run.config.logPath)
+    this.writeLog(id, `${run.config.name} of ${run.sandbox.config.name} started`)
     this.#emit(run)
     if (run.plan.runMs !== undefined) run.timer = clock.after(run.plan.runMs, () => this.#exit(run, run.plan.code))
+  }
+
+  exit(id: string, code: number, reason: string): boolean {
+    const run = this.machine.runs.get(id)
+    if (run?.state.type !== 'running') return false
+    this.#exit(run, code, undefined, reason)
+    return true
+  }
+
+  writeLog(id: string, text: string): boolean {
+    const run = this.machine.runs.get(id)
+    if (run?.state.type !== 'running') return false
+    const { logs } = this.machine
+    const time = `${new Date(this.#clock.now()).toISOString().slice(0, -1)}000000Z`
+    const lines = text.replace(/\n$/, '').split('\n')
+    const log = (logs.get(run.config.logPath) ?? '') + lines.map((line) => `${time} stdout F ${line}\n`).join('')
+    if (log.length > logCharsMax) throw new CodedError('OutputTooLarge', "a simulated container's log holds at most 10 MiB")
+    logs.set(run.config.logPath, log)
+    return true
   }
 
   async stopContainer(id: string, graceMs: number): Promise<void> {
@@ -206,12 +230,13 @@ class SimulatedNode {
     this.machine.runs.delete(id)
   }
 
-  async *readLog(path: string, { follow, finished, signal }: Parameters<Runtime['readLog']>[1]): AsyncGenerator<Uint8Array> {
-    let at = 0
+  async *readLog(path: string, { follow, tailLines, finished, signal }: Parameters<Runtime['readLog']>[1]): AsyncGenerator<Uint8Array> {
+    let at = tailLines === undefined ? 0 : startOfTail(this.machine.logs.get(path) ?? '', tailLines)
     while (!signal.aborted) {
       const isFinished = finished()
       const text = this.machine.logs.get(path) ?? ''
-      if (text.length > at) yield new TextEncoder().encode(text.slice(at))
+      const bytes = new TextEncoder().encode(text.slice(at))
+      for (let sent = 0; sent < bytes.length; sent += logChunkBytes) yield bytes.subarray(sent, sent + logChunkBytes)
       at = text.length
       if (!follow || isFinished) return
       await this.#pause(200)
@@ -233,7 +258,7 @@ class SimulatedNode {
     await exited
   }
 
-  #exit(run: Run, code: number, signal?: number): void {
+  #exit(run: Run, code: number, signal?: number, reason = code === 0 ? 'Completed' : 'Error'): void {
     if (run.state.type !== 'running') return
     run.timer?.cancel()
     run.state = {
@@ -242,7 +267,7 @@ class SimulatedNode {
       finishedAt: this.#clock.now(),
       code,
       ...(signal === undefined ? {} : { signal }),
-      reason: code === 0 ? 'Completed' : 'Error',
+      reason,
       message: '',
     }
     this.#emit(run)
@@ -264,6 +289,13 @@ class SimulatedNode {
   #pause(ms: number): Promise<void> {
     return new Promise((resolve) => this.#clock.after(ms, resolve))
   }
+}
+
+/** The offset of the last `lines` lines of a log. */
+function startOfTail(log: string, lines: number): number {
+  let at = log.length
+  for (let left = lines; left > 0 && at > 0; left--) at = log.lastIndexOf('\n', at - 2) + 1
+  return at
 }
 
 /** Only well-known official images are certain to run as root. The user of any other image is unknown, which satisfies runAsNonRoot. */

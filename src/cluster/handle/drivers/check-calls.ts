@@ -25,6 +25,7 @@ const count = where(either(number, string), 'a whole number', (value) => /^\d+$/
 /** 'All' is the API's spelling, and 'server' is kubectl's. */
 const dryRun = custom('a boolean', (value) => matches(boolean, value) || ['All', 'server'].includes(String(value)))
 const bytes = custom('a Uint8Array', ArrayBuffer.isView)
+const body = custom('a string, bytes, an object or an array', (value) => typeof value === 'string' || typeof value === 'object')
 
 const call = { timeoutMs: number, signal }
 const namespaced = { ...call, namespace: orOff(string) }
@@ -65,6 +66,16 @@ export function withCheckedTestApi<Api extends TestApi & Pick<Cluster, 'chaos'>>
     logs: ['rejects', 'value', logs],
     exec: ['rejects', 'value', 'value', { ...container, stdin: either(string, bytes) }],
     portForward: ['rejects', 'value', 'value', { ...namespaced, localPort: count }],
+    apiResources: ['rejects', call],
+    apiVersions: ['rejects', call],
+    version: ['rejects', call],
+    raw: ['rejects', 'value', { ...call, method: oneOf('GET', 'POST', 'PUT', 'PATCH', 'DELETE'), body, headers: anyObject }],
+  })
+  withCheckedOptions('cluster.pods', cluster.pods, {
+    crash: ['rejects', 'value', { ...container, exitCode: number, reason: oneOf('Error', 'OOMKilled') }],
+    setReady: ['rejects', 'value', 'value', container],
+    writeLog: ['rejects', 'value', 'value', container],
+    finish: ['rejects', 'value', namespaced],
   })
   withCheckedOptions('cluster.clock', cluster.clock, { now: ['throws'], advance: ['rejects', 'value', call] })
   withCheckedOptions('cluster.nodes', cluster.nodes, {
@@ -97,6 +108,7 @@ export function withCheckedTestApi<Api extends TestApi & Pick<Cluster, 'chaos'>>
     apply: ['rejects', 'value', apply],
     delete: ['rejects', 'value', { ...deletion, wait: boolean }],
     waitFor: ['rejects', 'value', 'value', namespaced],
+    why: ['rejects', 'value', { ...namespaced, field: string, resourceVersion: string }],
     checkpoint: ['rejects', call],
     reset: ['rejects', 'value', call],
     kubeconfigFor: ['rejects', 'value', call],

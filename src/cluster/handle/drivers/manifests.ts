@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { CodedError } from '../../../base/errors.js'
 import { readTextFile, unreadable } from '../../../client/drivers/user-file.js'
 import type { Unstructured } from '../kinds.js'
+import { withApiNames } from '../models.js'
 import type { ManifestSource } from '../options.js'
 import { buildKustomization, kustomizationNames } from './kustomize.js'
 
@@ -97,7 +98,7 @@ function objectsOf(value: unknown, origin: string, depth: number): Unstructured[
   if (object.kind.endsWith('List') && (object.items === null || Array.isArray(object.items)))
     return objectsOf(itemsOf(object), origin, depth + 1)
   requireString(object.metadata?.generateName ? (object.metadata.name ?? '') : object.metadata?.name, 'metadata.name', origin)
-  return [object]
+  return [withApiNames(object)]
 }
 
 /** The API server leaves apiVersion and kind out of the items of a typed list, such as a PodList. */
