@@ -47,6 +47,9 @@ const entryPoints = Object.values(JSON.parse(readFileSync('package.json', 'utf8'
 /** Piscina finds its worker beside itself, and msgpackr's addon is native. */
 const bundling = { bundle: true, platform: 'node', target: 'node20', external: ['piscina', 'msgpackr-extract'], logLevel: 'error' }
 
+/** The bundles are most of the package's size. They keep their names, for stack traces, and short lines, which Node prints with an error. */
+const compact = forPackage ? { minifyWhitespace: true, lineLimit: 160 } : {}
+
 /** Globals that fake timers replace, and their counterparts in real-time.ts. */
 const realTimeSource = 'src/kernel/thread/real-time.ts'
 const timerNames = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate', 'clearImmediate', 'queueMicrotask']
@@ -166,6 +169,7 @@ async function bundleProgram(source) {
   rmSync(codeFileOf(target), { force: true })
   await build({
     ...bundling,
+    ...compact,
     entryPoints: [outputOf(source)],
     outfile: target,
     // Only cri nodes and CSI drivers need these, and every kubelet would hold their source.
@@ -314,7 +318,7 @@ async function bundleCommonJs() {
   write(join(commonJsDir, 'support.cjs'), commonJsSupport)
   const banner = `"use strict"; const { moduleUrl, importModule } = require("./support.cjs");`
   const convert = async ({ path, text }) =>
-    writeFileSync(path, (await transform(text, { format: 'cjs', supported: { 'dynamic-import': false }, banner })).code)
+    writeFileSync(path, (await transform(text, { ...compact, format: 'cjs', supported: { 'dynamic-import': false }, banner })).code)
   await Promise.all(outputFiles.map(convert))
   for (const target of entries.map((source) => outputOf(source, '.cjs')))
     write(target, `module.exports = require('./${relative(dirname(target), join(commonJsDir, basename(target)))}')\n`)

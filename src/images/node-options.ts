@@ -1,4 +1,5 @@
 /** The flags of Node that decide how a pull connects. The process that pulls for pods needs them, but not the user's loaders or inspector. */
+import { nodeFlags } from '../base/node-flags.js'
 
 const switches =
   /^--(?:(?:no-)?use-(?:openssl|system|bundled)-ca|(?:no-|enable-)?network-family-autoselection|tls-(?:min|max)-v[\d.]+|(?:enable|force)-fips|openssl-(?:legacy-provider|shared-config))$/
@@ -6,12 +7,10 @@ const withValue = /^--(?:dns-result-order|tls-cipher-list|openssl-config)(=|$)/
 
 /** Those flags, out of NODE_OPTIONS and Node's own arguments. */
 export function networkFlags(nodeOptions: string, execArgv: readonly string[]): string[] {
-  const words = [...(nodeOptions.match(/(?:"(?:\\.|[^"\\])*"|[^\s"])+/g) ?? []).map(unquote), ...execArgv]
+  const words = nodeFlags(nodeOptions, execArgv)
   return words.flatMap((word, i) => {
     const match = withValue.exec(word)
     if (match) return [match[1] ? word : `${word}=${words[i + 1] ?? ''}`]
     return switches.test(word) ? [word] : []
   })
 }
-
-const unquote = (word: string): string => word.replace(/"((?:\\.|[^"\\])*)"/g, (_, text: string) => text.replace(/\\(.)/g, '$1'))

@@ -4,6 +4,8 @@ import { failureReport } from './suite.js'
 import { WorkerClusters, workerClustersKey } from './worker-clusters.js'
 
 const clusters = new WorkerClusters(true)
+// For jest-teardown.ts, which Jest may load through another module cache.
+Object.assign(globalThis, { [workerClustersKey]: clusters })
 /** Jest does not say which file is a worker's last, and kills a worker that is still alive 500 ms after it. */
 const lingerMs = 100
 let linger: NodeJS.Timeout | undefined

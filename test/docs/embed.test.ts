@@ -19,9 +19,17 @@ function project(page) {
 const { dir, sh, block } = project('docs/guides/embed.md')
 const operator = project('docs/guides/operator.md')
 
-t.test('node:test', async (t) => t.match((await sh(block('node:test', 'sh'))).stdout, /pass 2/))
+t.test('node:test', async (t) => t.match((await sh(block('node:test', 'sh'))).stdout, /pass 3/))
 t.test('Vitest', async (t) => t.match((await sh(block('Vitest', 'sh'))).stdout, /2 passed/))
 t.test('Jest', async (t) => t.match((await sh(block('Jest', 'sh'))).stderr, /2 passed/))
+t.test('Jest in band has stopped the cluster when its run ends', async (t) => {
+  const source = `const cluster = require('troupe/jest').useCluster({ nodes: 0, runtime: 'sim', replicas: 1 })
+    test('runs', () => require('node:fs').writeFileSync('last.log', cluster.dataDir))`
+  writeFileSync(join(dir, 'last.test.js'), source)
+  // Jest's warning depends on the time that the stop takes. An exit at the end of the run shows whether Jest waited.
+  await sh('jest --runInBand --forceExit last.test')
+  t.notOk(existsSync(readFileSync(join(dir, 'last.log'), 'utf8')))
+})
 t.test('the operator', async (t) => t.match((await operator.sh(operator.block('The tests', 'sh'))).stdout, /pass 5/))
 
 t.test('other languages', { skip: noKubectl() }, async (t) => {

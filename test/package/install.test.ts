@@ -1,14 +1,16 @@
 /**
  * Installs Troupe into new projects, from a git URL and from a tarball, and uses it there. Needs the npm registry.
  * TROUPE_OTHER_NODE is the path of a second version of Node, which packs and installs the tarball. Both run both installations.
+ * pnpm and Yarn install the same tarball. TROUPE_OLDEST_NODE and TROUPE_NEWEST_NODE are the ends of the supported range.
  */
 import { execFile } from 'node:child_process'
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
 import { codeBlocks } from '../support/doc-examples.js'
+import { compileExamples } from './typed-examples.js'
 
 const root = resolve(import.meta.dirname, '../../..')
 const scratch = mkdtempSync(join(tmpdir(), 'troupe-install-'))
@@ -27,6 +29,10 @@ function run(node, cwd, command, ...args) {
     TROUPE_STATE_DIR: join(scratch, 'state'),
     NO_COLOR: '1',
     npm_config_audit: 'false',
+    YARN_ENABLE_TELEMETRY: '0',
+    YARN_ENABLE_IMMUTABLE_INSTALLS: '0',
+    YARN_ENABLE_HARDENED_MODE: '0',
+    YARN_GLOBAL_FOLDER: join(scratch, 'yarn-cache'),
     npm_config_prefer_offline: 'true',
   }
   return new Promise((done, fail) =>
@@ -47,18 +53,28 @@ async function createRepository() {
   return dir
 }
 
-async function install(node, name, spec) {
+const tarball = () =>
+  join(
+    scratch,
+    readdirSync(scratch).find((name) => name.endsWith('.tgz')),
+  )
+
+function createProject(name, manifest = {}) {
   const dir = join(scratch, name)
   cpSync(join(root, 'test/package/project'), dir, { recursive: true })
-  writeFileSync(join(dir, 'package.json'), '{ "private": true }')
-  await run(node, dir, 'npm', 'install', spec)
+  writeFileSync(join(dir, 'package.json'), JSON.stringify({ private: true, ...manifest }))
+  return dir
+}
+
+async function install(node, name, ...specs) {
+  const dir = createProject(name)
+  await run(node, dir, 'npm', 'install', ...specs)
   return dir
 }
 
 async function packAndInstall(node, repository) {
   await run(node, repository, 'npm', 'pack', '--pack-destination', scratch)
-  const tarball = readdirSync(scratch).find((name) => name.endsWith('.tgz'))
-  return install(node, 'from tarball', join(scratch, tarball))
+  return install(node, 'from tarball', tarball())
 }
 
 let fromGit = ''
@@ -116,4 +132,55 @@ t.test('the declarations compile as CommonJS and as ES modules, without skipLibC
   for (const name of ['actors.cts', 'actors.mts']) writeFileSync(join(fromGit, name), actors)
   const flags = '--noEmit --strict --skipDefaultLibCheck --module node16 --target es2022 --lib es2022 --types node'.split(' ')
   t.equal(await run(process.execPath, fromGit, tool('tsc'), ...flags, 'use.cts', 'use.mts', 'actors.cts', 'actors.mts'), '')
+})
+
+t.test("the manual's examples and the programs in programs/ compile with `strict`", { timeout: 1_200_000 }, async (t) => {
+  const results = compileExamples(join(fromTarball, 'node_modules/troupe'))
+  t.ok(results.length > 20, 'the examples were found')
+  for (const { name, errors } of results) t.equal(errors, '', name)
+})
+
+t.test('the installed size', async (t) => {
+  const modules = join(fromTarball, 'node_modules')
+  const files = readdirSync(modules, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
+  const megabytes = (list) => (list.reduce((sum, { parentPath, name }) => sum + statSync(join(parentPath, name)).size, 0) / 1e6).toFixed(1)
+  const own = files.filter(({ parentPath }) => parentPath.startsWith(join(modules, 'troupe')))
+  t.comment(`${megabytes(files)} MB, of which Troupe's own files are ${megabytes(own)} MB`)
+  // The total also depends on what the registry has today.
+  t.ok(Number(megabytes(own)) < 40, "Troupe's own files are under 40 MB")
+  for (const name of ['@xterm', 'preact', 'uplot', '@codemirror']) t.notOk(existsSync(join(modules, name)), `${name} is not installed`)
+})
+
+const nodeFrom = (variable) => ({
+  node: process.env[variable] ?? process.execPath,
+  skip: !process.env[variable] && `a version of Node is missing: export ${variable}=/path/to/bin/node`,
+})
+const [oldest, newest] = ['TROUPE_OLDEST_NODE', 'TROUPE_NEWEST_NODE'].map(nodeFrom)
+
+t.test('the oldest Node is the one that package.json promises', { skip: oldest.skip }, async (t) => {
+  const { engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  t.match(await run(oldest.node, root, 'node', '--version'), `${engines.node.replace('>=', 'v')}.`)
+})
+t.test('the newest Node is not older than this one', { skip: newest.skip }, async (t) => {
+  t.ok(
+    Number.parseInt(await run(newest.node, root, 'node', '-p', 'process.versions.node'), 10) >= Number.parseInt(process.versions.node, 10),
+  )
+})
+
+t.test("pnpm on the newest Node, and Yarn's Plug'n'Play on the oldest", { timeout: 1_200_000 }, async (t) => {
+  const tools = await install(process.execPath, 'tools', '--ignore-scripts', 'pnpm@10.34.10', '@yarnpkg/cli-dist@4.19.0')
+  const registry = (await run(process.execPath, tools, 'npm', 'config', 'get', 'registry')).trim()
+  const [pnpm, yarn] = ['pnpm', 'yarn'].map((name) => join(tools, 'node_modules/.bin', name))
+  const manifest = { dependencies: { troupe: `file:${tarball()}` } }
+  const [withPnpm, withYarn] = ['with pnpm', 'with yarn'].map((name) => createProject(name, manifest))
+  writeFileSync(join(withYarn, '.yarnrc.yml'), JSON.stringify({ npmRegistryServer: registry }))
+  await Promise.all([
+    run(newest.node, withPnpm, pnpm, 'install', '--store-dir', join(scratch, 'pnpm-store')),
+    run(oldest.node, withYarn, yarn, 'install'),
+  ])
+  t.notOk(existsSync(join(withYarn, 'node_modules')), "Yarn uses Plug'n'Play")
+  t.equal(await run(newest.node, withPnpm, pnpm, 'exec', 'node', 'every-thread.mjs'), 'ok\n')
+  t.match(await run(oldest.node, withYarn, yarn, 'node', 'every-thread.mjs'), /^ok$/m)
+  t.match(await run(newest.node, withPnpm, pnpm, 'exec', 'troupe', '--version'), /^\d+\.\d+/)
+  t.match(await run(oldest.node, withYarn, yarn, 'troupe', '--version'), /^\d+\.\d+/m)
 })

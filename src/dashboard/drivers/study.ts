@@ -1,7 +1,9 @@
 /** The Study view's back end. Each session simulates in its own worker thread, so the cluster's supervisor is never blocked. */
+
 import { on } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { CodedError } from '../../base/errors.js'
+import { pnpFlags } from '../../base/node-flags.js'
 import type { StudyReply } from '../../study/protocol.js'
 import type { StudyApi } from '../protocol/study.js'
 import type { Routes } from '../routes/route.js'
@@ -19,7 +21,7 @@ export function studyRoutes(): Routes<StudyApi> {
           throw new CodedError('TooManyRequests', `The Study view is already open in ${sessionsMax} tabs. Close one of them.`)
         const worker = new Worker(entry, {
           name: 'study',
-          execArgv: [],
+          execArgv: pnpFlags(process),
           env: { ...process.env, NODE_OPTIONS: '' },
           resourceLimits: { maxOldGenerationSizeMb: 1024 },
         })

@@ -2,8 +2,10 @@
  * A Piscina pool for stateless, CPU-bound jobs, with a bounded queue and cancellation. Actors never run in it, because an idle pooled
  * thread blocks its event loop while it waits for a task.
  */
+
 import { Piscina } from 'piscina'
 import { CodedError, fromWire, type WireError } from '../../base/errors.js'
+import { pnpFlags } from '../../base/node-flags.js'
 
 /** A job's return value. Expected failures are returned as coded errors, and bugs are thrown. */
 export type JobOutcome<Result> = { readonly result: Result } | { readonly error: WireError }
@@ -36,7 +38,7 @@ export function createJobPool({
     maxThreads: threadsMax,
     maxQueue: queueMax,
     idleTimeout: 1_000,
-    execArgv: [],
+    execArgv: pnpFlags(process),
     resourceLimits: { maxYoungGenerationSizeMb: youngGenerationMb },
     env: { ...process.env, NODE_OPTIONS: '' } as Record<string, string>,
   })

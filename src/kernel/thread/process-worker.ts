@@ -3,7 +3,9 @@
  * (port-bridge.ts), so the host and peers see no difference except one more hop per message. Heartbeats arrive as messages: a hang is
  * detected only by their absence, and the message being handled at that time is unknown.
  */
+
 import { fork } from 'node:child_process'
+import { pnpFlags } from '../../base/node-flags.js'
 import type { StartSpec } from '../host.js'
 import { heapFloorFlag } from './heap-floor.js'
 import type { ThreadStart } from './messages.js'
@@ -29,7 +31,7 @@ type Heap = Required<Pick<StartSpec, 'heapMiB' | 'heapFloorMiB'>>
 export function openProcess(entry: URL, start: ThreadStart, heap: Heap, events: WorkerEvents): WorkerHandle {
   const child = fork(processEntry, [], {
     serialization: 'advanced',
-    execArgv: [`--max-old-space-size=${heap.heapMiB}`, heapFloorFlag(heap.heapFloorMiB)],
+    execArgv: [...pnpFlags(process), `--max-old-space-size=${heap.heapMiB}`, heapFloorFlag(heap.heapFloorMiB)],
     env: { ...process.env, NODE_OPTIONS: '' },
     stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
   })

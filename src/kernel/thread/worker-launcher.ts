@@ -2,8 +2,10 @@
  * Starts an incarnation in a new thread, a preloaded spare thread, a slot of a shared thread, or a child process. The host gets the same
  * WorkerHandle and events for all four.
  */
+
 import { fileURLToPath } from 'node:url'
 import { type ResourceLimits, Worker } from 'node:worker_threads'
+import { pnpFlags } from '../../base/node-flags.js'
 import type { ExitReason, StartSpec } from '../host.js'
 import { isBundle } from './bundle.js'
 import { withHeapFloor } from './heap-floor.js'
@@ -28,7 +30,7 @@ export interface WorkerLauncherOptions {
 }
 
 /** Workers must not inherit a test runner's loader or a debugger's flags. */
-const cleanEnvironment = () => ({ execArgv: [], env: { ...process.env, NODE_OPTIONS: '' } })
+const cleanEnvironment = () => ({ execArgv: pnpFlags(process), env: { ...process.env, NODE_OPTIONS: '' } })
 const sharedWorkerEntry = new URL('./shared-worker-entry.js', import.meta.url)
 const bundleEntry = new URL('./bundle-entry.cjs', import.meta.url)
 /** Spares are created only this long after the last start, so that they do not slow down actors that are needed now. */

@@ -1,6 +1,8 @@
 /** Starts and controls the process of packet-relay-main.ts. All faults share one, which runs only while they need it. */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { pnpFlags } from '../../../base/node-flags.js'
 import { toolPath } from '../../../kernel/drivers/host-tools.js'
 import type { RelayRequest, RelayResponse } from './packet-relay-main.js'
 
@@ -30,7 +32,7 @@ export class PacketRelay {
 
   private constructor() {
     const program = fileURLToPath(new URL('./packet-relay-main.js', import.meta.url))
-    const child = spawn('unshare', ['--net', process.execPath, '--v8-pool-size=1', program], {
+    const child = spawn('unshare', ['--net', process.execPath, '--v8-pool-size=1', ...pnpFlags(process), program], {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       env: { PATH: toolPath() },
     })

@@ -2,9 +2,11 @@
  * Starts the OCI runtime's server in new mount, PID and IPC namespaces, and in a user namespace when rootless. When the server exits, the
  * kernel kills every container and drops every mount. It stays in the host's network namespace, where it pulls images.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { accessSync, constants } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { pnpFlags } from '../../../../base/node-flags.js'
 import { networkFlags } from '../../../../images/node-options.js'
 import { homeDirectory, toolPath } from '../../../../kernel/drivers/host-tools.js'
 import { removeTree, spawnInUserNamespace } from '../../../../kernel/drivers/user-namespace.js'
@@ -56,6 +58,7 @@ function spawnServer(options: OciServerOptions): ChildProcess {
   const server = [
     process.execPath,
     '--max-semi-space-size=2',
+    ...pnpFlags(process),
     ...networkFlags(process.env['NODE_OPTIONS'] ?? '', process.execArgv),
     program,
   ]

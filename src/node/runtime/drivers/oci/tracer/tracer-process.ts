@@ -1,6 +1,8 @@
 /** The runtime server's handle on one tracer (main.ts). */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { pnpFlags } from '../../../../../base/node-flags.js'
 import type { TracerMessage, TracerRequest } from './messages.js'
 
 const requestTimeoutMs = 25_000
@@ -22,7 +24,13 @@ export class TracerProcess {
 
   constructor({ restoresClocks, onMessage, onCrash }: TracerOptions = {}) {
     const program = fileURLToPath(new URL('./main.js', import.meta.url))
-    const args = ['--v8-pool-size=1', '--max-semi-space-size=2', program, ...(restoresClocks ? ['--restore-clocks'] : [])]
+    const args = [
+      '--v8-pool-size=1',
+      '--max-semi-space-size=2',
+      ...pnpFlags(process),
+      program,
+      ...(restoresClocks ? ['--restore-clocks'] : []),
+    ]
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'pipe', 'ipc'], env: { PATH: process.env['PATH'] } })
     let stderr = ''
     child.stderr?.on('data', (chunk: Buffer) => (stderr = `${stderr}${chunk}`.slice(-4096)))

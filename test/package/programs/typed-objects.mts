@@ -1,0 +1,48 @@
+/** An object keeps its type through create() and waitFor(), and client-node's models are accepted. */
+import type { V1Deployment, V1NetworkPolicy, V1Pod } from '@kubernetes/client-node'
+import type { Cluster } from 'troupe'
+
+interface Website {
+  apiVersion: 'example.com/v1'
+  kind: 'Website'
+  metadata: { name: string; labels: { team: string } }
+  spec: { html: string }
+  status?: { visits: number }
+}
+type Alias = { [Field in keyof Website]: Website[Field] }
+declare const cluster: Cluster
+declare const website: Website
+declare const model: V1Pod
+declare const use: <T>(value: T) => void
+const { client } = cluster
+
+const created = await client.create(website)
+use<Website>(created)
+use<Website>(await cluster.waitFor(created, (one) => one.status.visits > 0))
+// @ts-expect-error It is a string.
+use<number>(created.spec.html)
+// @ts-expect-error There is no such field.
+use((await client.create(website as Alias)).spec.htlm)
+// @ts-expect-error There is no such field.
+await cluster.waitFor(website, (one) => one.status.vists)
+
+const pod = await client.get('pod/web')
+use<typeof pod>(await cluster.waitFor(pod, 'Ready'))
+// @ts-expect-error It is a string.
+use<number>((await cluster.waitFor(pod, 'Ready')).status.podIP)
+use<undefined>(await cluster.waitFor(pod, 'delete'))
+
+const ready = await cluster.waitFor(model, (one) => one.status.phase === 'Running')
+use<string>(ready.status.startTime)
+// @ts-expect-error Times arrive as text.
+ready.status.startTime.getTime()
+// @ts-expect-error There is no such field.
+use(ready.spec.nodename)
+use<string>((await client.update(model)).spec.nodeName)
+await Promise.all([client.get(model), client.patch(model, {}), client.logs(model), client.delete(model), cluster.pods.crash(model)])
+await cluster.apply([model])
+use<V1Deployment>(await client.get<V1Deployment>('deployment/web'))
+const policy = await client.create({} as V1NetworkPolicy)
+use<string>(policy.spec.ingress[0].from[0].ipBlock.cidr)
+// @ts-expect-error It is no object.
+await cluster.waitFor(1, 'Ready')
