@@ -1,4 +1,4 @@
-/** `troupe study open` and `troupe study export`. */
+/** `troupe study open`, `export` and `replay`. */
 import type { Command } from 'commander'
 import { integer, type Run } from './arguments.js'
 
@@ -19,4 +19,10 @@ export function addStudySite(study: Command, run: Run): void {
     .argument('[files...]', 'Your own lessons: modules that export an actor system')
     .option('--json', 'Print JSON')
     .action((dir: string, files: string[], options) => run(async () => (await commands()).exportTo(dir, files, options)))
+  study
+    .command('replay')
+    .description("Replay a link from the site's cluster page; exits 1 if its hash differs")
+    .argument('<link>', 'The address from Copy link, in quotes')
+    .option('--json', 'Print JSON')
+    .action((link: string, options) => run(async () => (await import('../commands/study-replay.js')).replay(link, options)))
 }
