@@ -159,7 +159,7 @@ function instance(
     ...more,
     calls: {
       request: (request, received) => serveCall(pipeline, userOfSender(received.from, controllers), request, received),
-      causes: (object) => (causes ? [causes.of(object)] : []),
+      causes: async (object) => (causes ? [await causes.settled(object)] : []),
       withdraw: () =>
         withdraw().then(
           () => true,

@@ -15,7 +15,7 @@ export const exitCodes = {
   unavailable: 5,
   /** A chaos plan's run failed or was ended early. */
   violated: 6,
-  /** A chaos run, a hunt or a simulation did not fail, but could not test what was asked. */
+  /** A chaos run, a hunt or a simulation did not fail, but could not test what was asked. Or the chain of `troupe why` is cut. */
   inconclusive: 7,
   /** A file cannot be read or written, or has invalid content. */
   badFile: 8,

@@ -26,6 +26,8 @@ import type { Scenario } from '../sim/scenarios/scenario.js'
 import { groupRuns, isNotable } from '../sim/tally.js'
 import { check, checkSignal, positiveInteger } from '../user-actors/definition.js'
 
+export type { CauseStep, Explanation } from '../api/causes/explanation.js'
+export { formatExplanation } from '../api/causes/format.js'
 export type { KubeObject } from '../api/meta/object.js'
 export { sleep } from '../base/clock.js'
 export { CodedError } from '../base/errors.js'

@@ -14,6 +14,7 @@ const benchmarks = [
   'memory',
   'node-cost',
   'api',
+  'why',
   'scheduling',
   'scale',
   'quota',

@@ -15,6 +15,8 @@ for (const [language, command, options] of [
       const result = await hunt({ ...base, command: [...command, bug], workload: workload.slice(0, steps), faults: [fault] })
       const found = result.findings.map(({ differences }) => differences.map((one) => [one.object, one.type]))
       t.same([result.verdict, found], ['failed', [[[object, type]]]], 'one finding', { report: textReport(result) })
+      if (type === 'extra')
+        t.match(textReport(result), /Why \w+ \S+ exists:\n(.*\n)* +operator \(.*\) +created /, 'it says who made the object')
     })
 
   for (let run = 1; run <= runs; run++)

@@ -12,11 +12,14 @@ setMaxListeners(0)
 
 t.test('every controller writes, and the run replays', { timeout: 300_000 }, async (t) => {
   const writers = new Set()
+  const withoutCause = new Set()
   const observer = createObserver({
     message({ actor, direction, envelope }) {
       if (direction !== 'sent' || envelope.type !== 'call') return
-      const { method = 'GET', path = '' } = envelope.params ?? {}
-      if (method !== 'GET' && !/\/events\b|reviews\b/.test(path)) writers.add(actor.name)
+      const { method = 'GET', path = '', cause } = envelope.params ?? {}
+      if (method === 'GET' || /\/events\b|reviews\b/.test(path)) return
+      writers.add(actor.name)
+      if (actor.role === 'controller' && !cause?.trigger && !cause?.read && !cause?.reason) withoutCause.add(`${actor.name}: ${path}`)
     },
   })
   const run = async () => (await runScenario({ scenario: controllers, seed: '1', observer }, { turn: nextTurn })).result
@@ -26,6 +29,7 @@ t.test('every controller writes, and the run replays', { timeout: 300_000 }, asy
     controllerNames.filter((name) => !writers.has(name)),
     [],
   )
+  t.strictSame([...withoutCause], [], 'each write names its cause for `troupe why`')
   t.equal((await run()).hash, hash)
 })
 

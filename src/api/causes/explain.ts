@@ -166,11 +166,15 @@ function endsOwnDeletion(of: ObjectWrites, record: WriteRecord): boolean {
   return before !== undefined && !isCut(before) && beginsDeletion(before) && isSameWriter(before, record)
 }
 
+/** These clients do what they are told, and react to nothing. */
+const commands: ReadonlySet<string> = new Set(['kubectl', 'troupe', 'troupe-chaos'])
+
 /**
  * An outside client names no cause. Its write to a status, or its removal of a terminating object, is linked to the last request that
  * another writer made of the object. Its write to a dependent that it created is linked to the last such request of the owner.
  */
 function* inferCause({ of, record }: Write, known: Known): Walk<Write | ChainCut | undefined> {
+  if (commands.has(record.actor)) return undefined
   const isRequest = (one: WriteRecord): boolean => one.revision < record.revision && changesIntent(one) && !isSameWriter(one, record)
   const isReport = record.changes.length > 0 && record.changes.every(({ path }) => isWithin(path, 'status'))
   if (isReport || record.verb === 'removed' || record.verb === 'bound') {

@@ -66,6 +66,7 @@ export class CauseHistory {
   readonly #objects: Generations
   /** Events and Leases are written all the time, and must not push out the rest. */
   readonly #heartbeats: Generations
+  readonly #inFlight = new Map<Promise<unknown>, ObjectName>()
   readonly #listeners = new Set<(step: CauseStep) => void>()
 
   constructor(mebibytes = historyMebibytesDefault) {
@@ -91,6 +92,20 @@ export class CauseHistory {
     const tooOld = records.findLastIndex((text) => (length += text.length) > objectLengthMax)
     const droppedThrough = tooOld < 0 ? generations.droppedThrough : (JSON.parse(records[tooOld] ?? '') as WriteRecord).revision
     return { records: records.slice(tooOld + 1), since: this.#since ?? 0, droppedThrough }
+  }
+
+  /** Announces a write that may be added before `write` settles. Watchers can see a write before its server learns the outcome. */
+  expect(object: ObjectName, write: Promise<unknown>): void {
+    const forget = (): void => void this.#inFlight.delete(write)
+    this.#inFlight.set(write, object)
+    write.then(forget, forget)
+  }
+
+  /** Like of(), but first waits for the object's writes that are in flight. */
+  async settled(object: ObjectName): Promise<ObjectHistory> {
+    const key = historyKey(object)
+    await Promise.allSettled([...this.#inFlight].flatMap(([write, one]) => (historyKey(one) === key ? [write] : [])))
+    return this.of(object)
   }
 
   /** Calls `listener` with every later write. */

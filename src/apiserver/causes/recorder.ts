@@ -14,29 +14,39 @@ const noChanges = { changes: [] }
 export function withCauses(committer: Committer, history: CauseHistory | undefined, { clock }: Pick<Context, 'clock'>): Committer {
   if (!history) return committer
   return {
-    async commit(write, caller) {
-      const committed = await committer.commit(write, caller)
+    commit(write, caller) {
       const { change } = write
-      if (committed.type !== 'done' || !change) return committed
-      const { kind, old, object } = change
-      const { namespace = '', name, uid = '' } = (object ?? (old as KubeObject)).metadata
-      const record: Mutable<WriteRecord> = {
-        revision: committed.revision,
-        previous: write.expected,
-        timeMs: Math.round(clock.now()),
-        uid,
-        verb: verbOf(write, change),
-        actor: '',
-        user: change.call.user.name.slice(0, nameLengthMax),
-        outside: false,
-        ...(old && object ? changedFields(old, object) : noChanges),
-      }
-      if (!write.value) record.gone = true
-      addWriter(record, change)
-      history.add({ group: kind.storedAs.group, kind: kind.kind, namespace, name }, record)
-      return committed
+      if (!change) return committer.commit(write, caller)
+      const { namespace = '', name } = metadataOf(change)
+      const object = { group: change.kind.storedAs.group, kind: change.kind.kind, namespace, name }
+      const recorded = committer.commit(write, caller).then((committed) => {
+        if (committed.type === 'done') history.add(object, recordOf(write, change, committed.revision, clock.now()))
+        return committed
+      })
+      history.expect(object, recorded)
+      return recorded
     },
   }
+}
+
+const metadataOf = ({ old, object }: Change): KubeObject['metadata'] => (object ?? (old as KubeObject)).metadata
+
+function recordOf(write: Write, change: Change, revision: number, nowMs: number): WriteRecord {
+  const { call, old, object } = change
+  const record: Mutable<WriteRecord> = {
+    revision,
+    previous: write.expected,
+    timeMs: Math.round(nowMs),
+    uid: metadataOf(change).uid ?? '',
+    verb: verbOf(write, change),
+    actor: '',
+    user: call.user.name.slice(0, nameLengthMax),
+    outside: false,
+    ...(old && object ? changedFields(old, object) : noChanges),
+  }
+  if (!write.value) record.gone = true
+  addWriter(record, change)
+  return record
 }
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }

@@ -3,7 +3,7 @@
  * server records only its own writes, so the others on this host are asked too.
  */
 import { explain } from '../../api/causes/explain.js'
-import type { Explanation, ObjectName } from '../../api/causes/explanation.js'
+import type { CauseStep, Explanation, ObjectName } from '../../api/causes/explanation.js'
 import type { CauseHistory, ObjectHistory } from '../../api/causes/history.js'
 import type { Kind } from '../../api/kind.js'
 import { ApiError, badRequest, forbidden } from '../../api/meta/status.js'
@@ -46,12 +46,23 @@ async function answer(scope: RequestScope, history: CauseHistory, call: ApiCall)
   const { running, self } = scope.context
   const peers = new Set(running().flatMap(({ role, name }) => (role === 'apiserver' && name !== self.name ? [name] : [])))
   for (let next = walk.next(); ; ) {
-    if (next.done) return next.value
+    if (next.done) return { ...next.value, steps: await redact(scope, call, next.value.steps) }
     const wanted = next.value
     call.signal.throwIfAborted()
     const isAllowed = await mayGet(scope, call, wanted)
-    next = walk.next(isAllowed ? [...(await askPeers(scope, peers, wanted)), history.of(wanted)] : undefined)
+    next = walk.next(isAllowed ? [...(await askPeers(scope, peers, wanted)), await history.settled(wanted)] : undefined)
   }
+}
+
+/** Removes the cause from each step that names an object which the user may not get. */
+async function redact(scope: RequestScope, call: ApiCall, steps: readonly CauseStep[]): Promise<CauseStep[]> {
+  const shown: CauseStep[] = []
+  for (const step of steps) {
+    const { trigger, read, basis, reason: _reason, ...bare } = step
+    const allowed = await Promise.all([trigger?.source, read, basis].map((object) => !object || mayGet(scope, call, object)))
+    shown.push(allowed.every(Boolean) ? step : bare)
+  }
+  return shown
 }
 
 /** A peer that does not respond is removed from `peers`. Its writes are then reported as not recorded. */

@@ -22,6 +22,7 @@ import { addStudy } from './study.js'
 import { addTrace } from './trace.js'
 import { warnAboutUnusedFlags } from './unused-flags.js'
 import { addUp } from './up.js'
+import { addWhy } from './why.js'
 
 /** Found from dist/src/cli/program/. */
 function version(): string {
@@ -41,6 +42,7 @@ export function buildProgram(run: Run): Command {
   addUp(program, run)
   addLifeCycle(program, run)
   addInspect(program, run)
+  addWhy(program, run)
   addDashboard(program, run)
   addSearch(program, run)
   addControl(program, run)

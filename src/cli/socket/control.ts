@@ -1,5 +1,5 @@
 import { CodedError } from '../../base/errors.js'
-import type { CallOptions, Checkpoint, Cluster, LogQuery, NodeOptions, TokenOptions } from '../../index.js'
+import type { CallOptions, Checkpoint, Cluster, LogQuery, NodeOptions, TokenOptions, WhyOptions } from '../../index.js'
 import { send } from './client.js'
 import { dashboardControls } from './dashboard.js'
 
@@ -32,6 +32,7 @@ export function controlsOf(cluster: Cluster) {
     'token-list': (options: CallOptions) => cluster.tokens.list(options),
     'token-delete': ({ name, ...options }: Named) => cluster.tokens.delete(name, options),
     search: (query: LogQuery) => cluster.logs.search(query),
+    why: ({ object, ...options }: WhyOptions & { readonly object: string }) => cluster.why(object, options),
     'instance-list': () => cluster.cloud.instances(),
     'instance-delete': ({ name, ...options }: Named) => cluster.cloud.deleteInstance(name, options),
     'node-list': () => cluster.nodes.list(),

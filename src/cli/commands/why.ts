@@ -1,0 +1,26 @@
+/** `troupe why`. */
+import type { Explanation } from '../../api/causes/explanation.js'
+import { formatExplanation } from '../../api/causes/format.js'
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import type { WhyOptions } from '../../index.js'
+import { exitCodes } from '../exit-codes.js'
+import { print } from '../output.js'
+import { registrationOf } from '../registry.js'
+import { sendControl } from '../socket/control.js'
+
+const timeoutMs = 30_000
+
+interface Options extends WhyOptions {
+  readonly name: string
+  readonly all?: boolean
+  readonly json?: boolean
+}
+
+export async function why(object: string, { name, all = false, json = false, ...options }: Options): Promise<number> {
+  const { socket } = await registrationOf(name)
+  const explanation = (await sendControl(socket, 'why', { object, ...options }, timeoutMs).catch((error: unknown) => {
+    throw codeOf(error) === 'BadRequest' ? new CodedError('InvalidOption', messageOf(error)) : error
+  })) as Explanation
+  print(explanation, json, () => formatExplanation(explanation, { all }))
+  return explanation.cut ? exitCodes.inconclusive : exitCodes.ok
+}

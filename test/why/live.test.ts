@@ -1,0 +1,137 @@
+/** `why` on threads: outside clients, authorization, two API servers and their restarts, a chaos run and the command. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { request } from 'node:https'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import t from 'tap'
+import { reportText } from '../../src/chaos/report/text.js'
+import { formatExplanation } from '../../src/index.js'
+import { apiOf, startCluster, until } from '../support/cluster.js'
+import { troupe } from '../support/troupe.js'
+
+t.setTimeout(600_000)
+const configMaps = '/api/v1/namespaces/default/configmaps'
+
+t.test('a cluster with two API servers', { timeout: 300_000 }, async (t) => {
+  const cluster = await startCluster(t, { nodes: 1, runtime: 'sim', replicas: 1, apiServers: 2 })
+  const admin = apiOf(cluster.kubeconfig)
+  t.teardown(() => admin.close())
+  /** Sends an HTTPS request to the second API server. Troupe's own actors use the first. */
+  const send = (agent, method, path, body, { tls = admin.tls, headers = {} } = {}) =>
+    new Promise((resolve, reject) => {
+      const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
+      const options = { ...tls, method, agent: false, headers: { 'user-agent': `${agent}/v1 (linux)`, 'content-type': type, ...headers } }
+      request(cluster.servers[1] + path, options, async (response) =>
+        resolve({ status: response.statusCode, body: JSON.parse(await text(response)) }),
+      )
+        .on('error', reject)
+        .end(body && JSON.stringify(body))
+    })
+  const summary = ({ steps }) => steps.map(({ actor, verb, object, link }) => [actor, verb, object.kind, link].join(' ').trim())
+  const labels = { app: 'web' }
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'web' }] } }
+  const web = { metadata: { name: 'web' }, spec: { selector: { matchLabels: labels }, template } }
+  await send('kubectl', 'POST', '/apis/apps/v1/namespaces/default/deployments', web)
+  const pod = await until('a pod runs', async () => (await cluster.client.list('pods')).find(({ status }) => status.phase === 'Running'))
+
+  await t.test('a chain crosses API servers', async (t) => {
+    const explanation = await cluster.why(`po/${pod.metadata.name}`)
+    t.strictSame(summary(explanation), [
+      'kubectl created Deployment',
+      'deployment-controller created ReplicaSet recorded',
+      'replicaset-controller created Pod recorded',
+      'scheduler bound Pod later',
+    ])
+    t.match(formatExplanation(explanation), /^kubectl \(\S+\) +created Deployment web\n/)
+    await t.rejects(cluster.why('pod/none'), { code: 'NotFound' })
+    await t.rejects(cluster.why('deploy/web', { field: 3 }), { code: 'InvalidOption' })
+  })
+
+  await t.test("an outside client's link is inferred, and cannot be made a recorded one", async (t) => {
+    const { body: parent } = await send('kubectl', 'POST', configMaps, { metadata: { name: 'parent' } })
+    const source = { group: '', kind: 'ConfigMap', namespace: 'default', ...parent.metadata, change: 'added' }
+    const cause = { trigger: { type: 'event', source }, reason: 'forged' }
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'parent', uid: parent.metadata.uid, controller: true }]
+    const forged = { headers: { cause: JSON.stringify(cause) } }
+    await send('scheduler', 'POST', configMaps, { metadata: { name: 'child', ownerReferences }, cause }, forged)
+    const child = await cluster.why('cm/child')
+    t.strictSame(summary(child), ['kubectl created ConfigMap', 'scheduler created ConfigMap inferred'])
+    t.match(formatExplanation(child), /\nscheduler \(\S+\) +created ConfigMap child \[inferred]$/)
+    await send('kubectl', 'PATCH', `${configMaps}/child`, { data: { a: 'b' } })
+    t.strictSame(summary(await cluster.why('cm/child', { field: 'data.a' })), ['kubectl patched ConfigMap'], 'no link for another writer')
+  })
+
+  await t.test('reading needs the path and each object', async (t) => {
+    const reader = apiOf(await cluster.kubeconfigFor({ user: 'reader' }))
+    t.teardown(() => reader.close())
+    const ask = (object) => send('curl', 'GET', `/debug/troupe/why?object=${object}`, undefined, { tls: reader.tls })
+    const grant = (name, rule) => {
+      const [apiVersion, metadata] = ['rbac.authorization.k8s.io/v1', { name }]
+      return cluster.apply([
+        { apiVersion, kind: 'ClusterRole', metadata, rules: [{ verbs: ['get'], ...rule }] },
+        {
+          apiVersion,
+          kind: 'ClusterRoleBinding',
+          metadata,
+          roleRef: { kind: 'ClusterRole', name },
+          subjects: [{ kind: 'User', name: 'reader' }],
+        },
+      ])
+    }
+    const object = `pod/${pod.metadata.name}`
+    await grant('pod-reader', { apiGroups: [''], resources: ['pods'] })
+    await until('pods can be read', async () => {
+      const path = `/api/v1/namespaces/default/pods/${pod.metadata.name}`
+      return (await send('curl', 'GET', path, undefined, { tls: reader.tls })).status === 200
+    })
+    t.equal((await ask(object)).status, 403)
+    await grant('why-reader', { nonResourceURLs: ['/debug/troupe/why'] })
+    const { body } = await until('the path is granted', async () => {
+      const response = await ask(object)
+      return response.status === 200 && response
+    })
+    t.strictSame([summary(body), body.cut.reason], [['replicaset-controller created Pod', 'scheduler bound Pod later'], 'forbidden'])
+    t.notMatch(JSON.stringify(body), /ReplicaSet",|Deployment|kubectl/, 'no version of an unreadable object is shown')
+    t.equal((await ask('deploy/web')).status, 403)
+  })
+
+  await t.test('a failed chaos run explains what did not converge', async (t) => {
+    await cluster.client.patch('node/node-1', { spec: { unschedulable: true } })
+    const fault = { type: 'pod-kill', mode: 'one', selector: { labelSelectors: labels } }
+    const plan = { name: 'kill', duration: '1s', settle: '1s', steps: [{ name: 'kill', at: '0s', fault }] }
+    const result = await (await cluster.chaos.run(plan)).result
+    t.equal(result.verdict.outcome, 'failed')
+    t.match(
+      reportText(result),
+      /Causes +Why \w+ default\/web.*:\n +(troupe-chaos \(\S+\) +deleted Pod|kubectl \(\S+\) +created Deployment) web/,
+    )
+  })
+
+  await t.test("an API server's restart cuts the chain", async (t) => {
+    await cluster.kill('apiserver-2')
+    const cut = await until('it is back', async () => {
+      const { cut } = await cluster.why('deploy/web')
+      return cut?.reason !== 'unrecorded' && cut
+    })
+    t.match(cut, { reason: 'restarted', message: 'before the API server last started' })
+  })
+})
+
+t.test('troupe why', { timeout: 300_000 }, async (t) => {
+  // A socket's path has a length limit, which the test's own directory may exceed.
+  const home = mkdtempSync(join(tmpdir(), 'troupe-why-'))
+  t.teardown(() => rmSync(home, { recursive: true, force: true }))
+  const env = { TROUPE_STATE_DIR: join(home, 'state'), XDG_DATA_HOME: join(home, 'data') }
+  const run = (...args) => troupe(args, env)
+  t.equal((await run('up', '--detach', '--runtime', 'sim', '--nodes', '1', '--replicas', '1', '--port', '0')).code, 0)
+  try {
+    t.match(await run('why', 'no', 'node-1'), { code: 0, stdout: 'kubelet-node-1  created Node node-1: the kubelet registered its node\n' })
+    const cut = await run('why', 'svc/kubernetes', '-n', 'default', '--json')
+    t.match([cut.code, JSON.parse(cut.stdout)], [7, { cut: { reason: 'restarted' } }])
+    t.match(await run('why', 'pod/none'), { code: 1, stdout: /^$/, stderr: 'Pod default/none does not exist' })
+    t.match(await run('why', 'node/node-1', '--field', 'a b'), { code: 2, stderr: 'Invalid field' })
+  } finally {
+    await run('down')
+  }
+})
