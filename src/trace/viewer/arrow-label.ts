@@ -75,9 +75,7 @@ export function drawArrowLabel(
   const size = parts.reduce((sum, part) => sum + sizeOf(part), 0)
   const [leftRoom, rightRoom] = [x - 10 - gutter, width - x - 12]
   const isPreferredLeft = isMessage(record) && isPeerLeft(model.run, i) === (record.kind === 'sent')
-  // A violation's text is worth covering its mark for.
-  if (record.kind === 'violation' && size > Math.max(leftRoom, rightRoom)) x = gutter - 12
-  const isLeft = x > gutter && size <= (isPreferredLeft ? leftRoom : rightRoom) ? isPreferredLeft : leftRoom > rightRoom
+  const isLeft = size <= (isPreferredLeft ? leftRoom : rightRoom) ? isPreferredLeft : leftRoom > rightRoom
   let at = isLeft ? Math.max(gutter, x - 10 - size + gap) : x + 12
   const end = isLeft ? x - 8 : width
   // A send's label lies above its arrow.

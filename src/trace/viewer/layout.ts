@@ -16,11 +16,17 @@ export interface Layout {
   readonly isSequence?: true
 }
 
-/** The lanes fill the width and the labels are on the arrows, as in a sequence diagram. */
-export function sequenceLayoutOf(laneCount: number, width: number): Layout {
+/** The lanes fill the width and the labels are on the arrows, as in a sequence diagram. `nameChars` is the longest name's length. */
+export function sequenceLayoutOf(laneCount: number, width: number, nameChars: number): Layout {
   const laneWidth = Math.max(34, Math.min(240, (width - gutter) / Math.max(1, laneCount)))
   const isSlanted = laneWidth < 56
-  return { laneWidth, headHeight: isSlanted ? 76 : 48, descriptionX: undefined, isSlanted, isSequence: true }
+  return {
+    laneWidth,
+    headHeight: isSlanted ? 76 : nameChars * 7.5 < laneWidth ? 32 : 48,
+    descriptionX: undefined,
+    isSlanted,
+    isSequence: true,
+  }
 }
 
 export function layoutOf(laneCount: number, width: number): Layout {

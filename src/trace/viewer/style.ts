@@ -103,4 +103,6 @@ kbd { margin-right: 4px; border: 1px solid var(--trace-faint); border-bottom-wid
 :host([data-compact]) aside { width: auto; max-height: 20%; padding-bottom: 0; border-left: 0; border-top: 1px solid var(--trace-faint); }
 :host([data-compact]) #details { min-height: 0; padding: 4px 0 0; }
 :host([data-compact]) #details pre { white-space: normal; }
+:host([data-compact]) { container-type: size; }
+@container (height < 380px) { :host([data-compact]) aside { display: none; } }
 `

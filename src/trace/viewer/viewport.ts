@@ -32,7 +32,10 @@ export class Viewport {
   get layout(): Layout {
     const { columns, hasValues, run } = this.#model()
     const isSequence = hasValues || (run.header.source === 'cluster' && columns.length <= liveLanesMax)
-    return (isSequence ? sequenceLayoutOf : layoutOf)(columns.length, this.width)
+    if (!isSequence) return layoutOf(columns.length, this.width)
+    // A cluster's lanes need the second line for Raft roles.
+    const nameChars = hasValues ? Math.max(0, ...columns.map((a) => run.actors[a]?.name.length ?? 0)) : Number.POSITIVE_INFINITY
+    return sequenceLayoutOf(columns.length, this.width, nameChars)
   }
 
   scrollTo(top: number): void {
