@@ -73,7 +73,7 @@ export function noteRead(resource: ResourceType, object: ApiObject): void {
 
 /** Starts a reconcile with a client whose writes name `trigger`, and the first cached object that it gets before it first waits. */
 export function startReconcile<T>(client: Client, trigger: Trigger | undefined, reconcile: (client: Client) => T): T {
-  const cause: Cause & { read?: ObjectVersion } = { trigger }
+  const cause: Cause & { read?: ObjectVersion } = { trigger: trigger ?? { type: 'internal' } }
   const outer = reading
   reading = cause
   try {

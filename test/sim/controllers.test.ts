@@ -19,7 +19,7 @@ t.test('every controller writes, and the run replays', { timeout: 300_000 }, asy
       const { method = 'GET', path = '', cause } = envelope.params ?? {}
       if (method === 'GET' || /\/events\b|reviews\b/.test(path)) return
       writers.add(actor.name)
-      if (actor.role === 'controller' && !cause?.trigger && !cause?.read && !cause?.reason) withoutCause.add(`${actor.name}: ${path}`)
+      if (actor.role === 'controller' && !cause?.trigger) withoutCause.add(`${actor.name}: ${path}`)
     },
   })
   const run = async () => (await runScenario({ scenario: controllers, seed: '1', observer }, { turn: nextTurn })).result

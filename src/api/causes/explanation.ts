@@ -18,8 +18,11 @@ export interface ObjectVersion extends ObjectName {
 
 /** What made an actor work. */
 export interface Trigger {
-  /** `event`: a watch event. `list`: an informer's list, at start-up or after a broken watch. `retry`: an earlier attempt failed. */
-  readonly type: 'event' | 'list' | 'timer' | 'retry'
+  /**
+   * `event`: a watch event. `list`: an informer's list, at start-up or after a broken watch. `retry`: an earlier attempt failed.
+   * `internal`: the actor queued the work without an event, as for a sweep at its start.
+   */
+  readonly type: 'event' | 'list' | 'timer' | 'retry' | 'internal'
   /** The watched change. For a timer or a retry, it is the change that led to the timer or to the first attempt. */
   readonly source?: TriggerSource
 }

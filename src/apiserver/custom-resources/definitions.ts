@@ -19,6 +19,7 @@ import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { noCompanions } from '../resource/commit.js'
 import { sameData } from '../resource/equal.js'
+import { internalCall } from '../resource/internal-call.js'
 import { keyOf } from '../resource/keys.js'
 import type { RequestScope } from '../resource/request-scope.js'
 import { trackWrite } from '../resource/tracking.js'
@@ -201,7 +202,9 @@ async function write(scope: RequestScope, old: KubeObject, { status, finalizers 
   if (finalizers) next.metadata.finalizers = [...finalizers]
   if (sameData(next, old)) return true
   const object = trackWrite({ registry, kind, subresource: 'status', manager: 'kube-apiserver', now: context.clock.now() }, next, old)
+  const call = internalCall(context, { type: 'resource', verb: 'update', kind, namespace: '', name: old.metadata.name, rest: '' })
   const { type } = await committer.commit({
+    change: { call, kind, old, object },
     resource: definitions,
     action: 'update',
     resourceCache,

@@ -75,7 +75,7 @@ export const deviceTaintEvictionController: Controller = {
     const observed = { ...cached, rules: () => rules?.evicting() ?? [] }
 
     return async (key, kit) => {
-      const ruleResult = rules?.reconcile(key)
+      const ruleResult = rules?.reconcile(key, kit.client)
       if (ruleResult) return ruleResult
       const pod = pods.cache.get(key)
       const eviction = pod && !pod.metadata.deletionTimestamp ? deviceEviction(pod, observed) : undefined

@@ -23,7 +23,7 @@ export interface TaintRules {
   /** Records a pending or completed eviction, and schedules a status update for its rules. */
   recordEviction(eviction: Eviction, isDone: boolean): void
   /** Updates the status of the rule with this key. Returns undefined for a pod's key. */
-  reconcile(key: string): Promise<ReconcileResult | undefined> | undefined
+  reconcile(key: string, client: ControllerKit['client']): Promise<ReconcileResult | undefined> | undefined
 }
 
 export interface RulesOptions {
@@ -79,7 +79,11 @@ export function watchTaintRules(kit: ControllerKit, { name, pods, claims, slices
     }
   }
 
-  async function update(key: string, rule: DeviceTaintRule | undefined): Promise<ReconcileResult | undefined> {
+  async function update(
+    client: ControllerKit['client'],
+    key: string,
+    rule: DeviceTaintRule | undefined,
+  ): Promise<ReconcileResult | undefined> {
     if (!rule) return undefined
     const { generation, uid } = rule.metadata
     const before = findCondition(rule.status?.conditions, evictionInProgress)
@@ -95,7 +99,7 @@ export function watchTaintRules(kit: ControllerKit, { name, pods, claims, slices
     }
     // The apply configuration has no spec, so the spec is unchanged.
     const options = { subresource: 'status', fieldManager: name, force: true }
-    kit.writes.wrote(key, rules, await kit.client.apply(deviceTaintRules, applied as unknown as DeviceTaintRule, options))
+    kit.writes.wrote(key, rules, await client.apply(deviceTaintRules, applied as unknown as DeviceTaintRule, options))
     return undefined
   }
 
@@ -107,7 +111,7 @@ export function watchTaintRules(kit: ControllerKit, { name, pods, claims, slices
         kit.queue.addAfter(keyOfRule(rule), statusPeriodMs)
       }
     },
-    reconcile: (key) => (key.startsWith(prefix) ? update(key, rules.cache.get(key.slice(prefix.length))) : undefined),
+    reconcile: (key, client) => (key.startsWith(prefix) ? update(client, key, rules.cache.get(key.slice(prefix.length))) : undefined),
   }
 }
 
