@@ -253,16 +253,13 @@ const bundleStudySite = () =>
     build({
       ...asPage,
       entryPoints: [
-        ...['main.tsx', 'index.html', 'sandbox.html'].map((file) => `src/study-site/ui/${file}`).filter(existsSync),
+        ...['main.tsx', 'index.html', 'sandbox.html'].map((file) => `src/study-site/ui/${file}`),
         join(dashboardUi, 'icon.svg'),
       ],
       entryNames: '[name]',
-      external: existsSync('src/study-site/cluster/page.tsx') ? [] : ['../cluster/page.js'],
       outdir,
     }),
-    ...Object.entries(studySiteWorkers)
-      .filter(([, { entryPoints }]) => existsSync(entryPoints[0]))
-      .map(([name, options]) => build({ ...forBrowsers, ...options, outfile: join(outdir, name), keepNames: true })),
+    ...Object.entries(studySiteWorkers).map(([name, options]) => build({ ...forBrowsers, ...options, outfile: join(outdir, name) })),
   ])
 
 const commonJsDir = 'dist/src/commonjs'

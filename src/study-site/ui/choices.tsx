@@ -74,7 +74,7 @@ function Verdict({ verdict: { outcome, property, message } }: { verdict: NonNull
     <output class={`verdict ${outcomes[outcome].tone}`} aria-label="Verdict" tabIndex={-1}>
       <strong>
         {outcomes[outcome].runTitle}
-        {property && `: ${property}`}
+        {!message.includes(property) && `: ${property}`}
       </strong>
       <span>{outcome === 'passed' ? message || 'Go back and try another order of events, or a fault.' : message}</span>
     </output>
@@ -88,7 +88,7 @@ function Messages({ run: { inFlight, choices, budget }, session }: Props) {
   return (
     <section aria-label="Messages in flight">
       <h3>
-        Messages in flight <span class="end">{left.length > 0 ? `Faults left: ${left.join(', ')}` : 'No faults left'}</span>
+        Messages in flight <span class="budget">{left.length > 0 ? `Faults left: ${left.join(', ')}` : 'No faults left'}</span>
       </h3>
       {inFlight.length === 0 && <p class="muted">None.</p>}
       <ul>

@@ -65,15 +65,10 @@ function CheckOutcome({ session }: Props) {
   if (busy === 'check') return <div class="notice accent">Checking… {checkedRuns.toLocaleString('en')} runs so far</div>
   // A result says nothing about other code.
   if (check?.code !== session.code) return null
-  const { outcome, summary, counterexample } = check.result
-  const steps = counterexample?.steps.length
+  const { outcome, summary } = check.result
   return (
     <output class={`notice ${outcomes[outcome].tone}`} aria-label="Check result">
-      <strong>
-        {outcomes[outcome].checkTitle}
-        {steps !== undefined && ` of ${steps} ${steps === 1 ? 'step' : 'steps'}`}.
-      </strong>{' '}
-      <span class="plain">{summary}</span>
+      <strong>{outcomes[outcome].checkTitle}.</strong> <span class="plain">{summary}</span>
     </output>
   )
 }

@@ -3,7 +3,7 @@ import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirro
 import { javascript } from '@codemirror/lang-javascript'
 import { bracketMatching, HighlightStyle, indentOnInput, syntaxHighlighting } from '@codemirror/language'
 import { Compartment, EditorState } from '@codemirror/state'
-import { EditorView, highlightActiveLineGutter, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view'
+import { Decoration, EditorView, highlightActiveLineGutter, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view'
 import { tags } from '@lezer/highlight'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 
@@ -28,14 +28,27 @@ const colours = HighlightStyle.define([
 const appearance = EditorView.theme({
   '&': { height: '100%' },
   '&.cm-focused': { outline: '2px solid var(--accent)', outlineOffset: '-2px' },
-  '.cm-scroller': { font: '13px/1.55 var(--mono)', fontVariantLigatures: 'none' },
+  '.cm-scroller': { font: '13px/1.45 var(--mono)', fontVariantLigatures: 'none' },
   '.cm-content': { caretColor: 'var(--text)', padding: '8px 0' },
   '.cm-content:focus-visible': { outline: 'none' },
-  '.cm-gutters': { border: 'none', background: 'var(--surface)', color: 'var(--muted)', fontSize: '11px', lineHeight: '20px' },
+  '.cm-gutters': { border: 'none', background: 'var(--surface)', color: 'var(--muted)', fontSize: '11px', lineHeight: '19px' },
   '.cm-activeLineGutter': { background: 'none', color: 'var(--text)' },
 })
 
+/** A wrapped line continues further in than it began, so the code keeps its shape in a narrow column. */
+const hangingIndent = EditorView.decorations.compute(['doc'], ({ doc }) =>
+  Decoration.set(
+    Array.from({ length: doc.lines }, (_, i) => {
+      const { from, text } = doc.line(i + 1)
+      const columns = Math.min(text.length - text.trimStart().length + 4, 20)
+      return Decoration.line({ attributes: { style: `padding-left: ${columns + 1}ch; text-indent: -${columns}ch` } }).range(from)
+    }),
+  ),
+)
+
 const common = [
+  EditorView.lineWrapping,
+  hangingIndent,
   lineNumbers(),
   highlightActiveLineGutter(),
   highlightSpecialChars(),

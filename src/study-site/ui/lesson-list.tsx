@@ -4,7 +4,7 @@ import { href } from '../../dashboard/ui/lib/router.js'
 import type { Lesson } from '../../study/lesson-file.js'
 import type { Site } from '../protocol.js'
 import { readDraft } from './drafts.js'
-import { Markdown } from './markdown.js'
+import { Markdown, splitLead } from './markdown.js'
 
 export function LessonList({ site: { own, lessons } }: { site: Site }) {
   return (
@@ -41,7 +41,7 @@ function Lessons({ title, lessons }: { title: string; lessons: readonly Lesson[]
               <strong>
                 {title} {isEdited && <Badge tone="accent">Edited</Badge>}
               </strong>
-              <Markdown text={question} />
+              <Markdown text={splitLead(question)[0]} />
             </a>
           )
         })}

@@ -7,7 +7,7 @@ import type { Params } from '../../dashboard/ui/lib/router.js'
 import { useStore } from '../../dashboard/ui/lib/store.js'
 import type { Lesson } from '../../study/lesson-file.js'
 import { CodeCard } from './code-card.js'
-import { Markdown } from './markdown.js'
+import { Markdown, splitLead } from './markdown.js'
 import { Player } from './player.js'
 import { Session } from './session.js'
 
@@ -28,7 +28,7 @@ export function LessonPage({ lesson, params }: { lesson: Lesson; params: Params 
       <div class="lesson-head">
         <div>
           <h2>{lesson.title === lesson.name ? (header?.title ?? lesson.name) : lesson.title}</h2>
-          <Markdown text={lesson.question || (header?.question ?? '')} />
+          <Markdown text={splitLead(lesson.question || (header?.question ?? ''))[0]} />
         </div>
         <fieldset class="segments" aria-label="Layout">
           {Object.entries(layouts).map(([name, label]) => (
@@ -49,8 +49,12 @@ export function LessonPage({ lesson, params }: { lesson: Lesson; params: Params 
   )
 }
 
+/** "Show the fix" has them, with context. */
+const withoutDiffs = (answer: string): string => answer.replace(/^```diff\n.*?^```$/gms, '')
+
 function Story({ session }: { session: Session }) {
-  const { story, answer, fixedCode, schedule } = session.lesson
+  const { question, answer, fixedCode, schedule } = session.lesson
+  const story = `${session.lesson.story}\n\n${splitLead(question)[1]}`.trim()
   const { showsAnswer } = session.state.value
   const hasAnswer = Boolean(answer || fixedCode || schedule)
   if (!story && !hasAnswer) return null
@@ -63,7 +67,7 @@ function Story({ session }: { session: Session }) {
     <Card title={showsAnswer ? 'Answer' : 'Story'} class="story" tools={toggle}>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
       <div key={showsAnswer} class="scroll pad" tabIndex={0}>
-        <Markdown text={showsAnswer ? answer : story} />
+        <Markdown text={showsAnswer ? withoutDiffs(answer) : story} />
       </div>
       {showsAnswer && <AnswerButtons session={session} />}
     </Card>

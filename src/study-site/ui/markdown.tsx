@@ -7,6 +7,12 @@ export function Markdown({ text }: { text: string }) {
   return useMemo(() => <div class="prose">{elements(lexer(text))}</div>, [text])
 }
 
+/** The first paragraph, and the rest. */
+export function splitLead(text: string): readonly [string, string] {
+  const lead = lexer(text)[0]?.raw ?? ''
+  return [lead, text.slice(lead.length)]
+}
+
 const elements = (tokens: readonly Token[]): ComponentChildren => tokens.map((token) => element(token as MarkedToken))
 
 const withEntities = (text: string): string =>

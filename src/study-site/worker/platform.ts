@@ -12,7 +12,11 @@ function nextTask(callback: () => void): void {
 }
 
 /** Runs a callback after the pending promise callbacks, and after the task that reports their unhandled rejections. */
-export const turn = (callback: () => void): void => nextTask(() => nextTask(callback))
+export function turn(callback: () => void): void {
+  // This takes half the time of two messages.
+  if ('scheduler' in globalThis) void scheduler.postTask(callback, { priority: 'background' })
+  else nextTask(() => nextTask(callback))
+}
 
 const scopes = new Set<{ readonly handle: (error: unknown) => void; readonly onTimer: (() => void) | undefined }>()
 
