@@ -25,6 +25,7 @@ const benchmarks = [
   'sim',
   'hunt',
   'dashboard',
+  'study-site',
   'images',
   'oci',
   'ingress',

@@ -1,0 +1,190 @@
+/** The lessons of an exported site, in Chromium. */
+import { readFileSync } from 'node:fs'
+import { pathToFileURL } from 'node:url'
+import t from 'tap'
+import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { readLessons, studyFile } from '../../src/study/drivers/lesson-files.js'
+import { playModel } from '../../src/user-actors/model/play.js'
+import { until } from '../support/cluster.js'
+import { withoutChromium } from '../support/dashboard.js'
+import { openSite, writeLesson } from '../support/study-site.js'
+
+const timeout = 300_000
+t.setTimeout(timeout)
+
+t.test('the study site', { skip: withoutChromium, timeout }, async (t) => {
+  const file = writeLesson(t.testdir())
+  const source = readFileSync(file, 'utf8')
+  const { page, url, visit, requests, problems, screenshot } = await openSite(t, { files: [file] })
+  const idle = () => page.locator('.lesson[aria-busy=false]').waitFor()
+  const button = (name, within = page) => within.getByRole('button', { name, exact: true })
+  const click = async (name, within = page) => {
+    await button(name, within).first().click()
+    await idle()
+  }
+  const open = async (route) => {
+    await visit('')
+    await page.locator('.home').waitFor()
+    await visit(route)
+    await page.getByLabel('Hash').waitFor()
+  }
+  const part = (label) => page.getByLabel(label, { exact: true })
+  const text = (label) => part(label).textContent()
+  const type = async (code) => {
+    await part('Source code').press('ControlOrMeta+a')
+    await page.keyboard.insertText(code)
+  }
+  const share = async () => {
+    await click('Share')
+    const link = await part('Link').inputValue()
+    await page.keyboard.press('Escape')
+    return link
+  }
+  const workerCount = (count) => until(`${count} workers`, () => page.workers().length === count)
+
+  await t.test("a lecturer's lesson is listed, and its text stays text", async (t) => {
+    await page.goto(url)
+    await part('Course lessons').getByRole('link', { name: 'The till' }).click()
+    await part('Hash').waitFor()
+    t.match(await text('Story'), `A customer pays once. <img src="/tracker.png"`)
+    t.equal(await part('Story').locator('img, a').count(), 0)
+    t.notMatch(await page.locator('body').textContent(), 'idempotent', 'the answer is hidden')
+    t.equal(await button('Fixed').count(), 0)
+    await click('Show the answer')
+    t.match(await text('Answer'), 'A retry is not idempotent.')
+    await click('Hide the answer')
+  })
+
+  await t.test('the student causes the bug in several ways', async (t) => {
+    const message = (method) => part('Messages in flight').getByRole('listitem').filter({ hasText: method })
+    await click('Deliver', message('start'))
+    await click('Duplicate', message('pay'))
+    await click('Deliver', message('pay'))
+    t.equal(await part('till').locator('mark').textContent(), '10', 'marks the change')
+    t.match(await message('receipt').textContent(), '"<b>thanks</b>"')
+    await click('Deliver', message('pay'))
+    t.match(await text('Verdict'), /^This run failed.*paidOnce/)
+    const hash = await text('Hash')
+    await page.keyboard.press('b')
+    await idle()
+    t.same([await part('Verdict').count(), await text('Position')], [0, 'Step 3'])
+    await page.keyboard.press('s')
+    await idle()
+    t.equal(await text('Hash'), hash, 'Step redoes what Back undid')
+
+    await click('Reset')
+    await click('Deliver', message('start'))
+    await click('Cut')
+    await click('Heal')
+    await click('Drop', message('pay'))
+    await click('Deliver', message('start'))
+    await click('Fire')
+    await click('Deliver', message('pay'))
+    await click('Crash', part('During the last step'))
+    t.match(await text('till'), /down.*total 10/)
+    t.equal(await message('receipt').count(), 0, 'it crashed between the store and the send')
+    await click('Restart')
+    await click('Run to end')
+    t.match(await text('Verdict'), 'paidOnce')
+  })
+
+  await t.test('Check finds the bug, and passes the fix, which survives a reload', async (t) => {
+    await click('Reset')
+    await click('Check')
+    t.match(await text('Check result'), 'Found a bug')
+    t.match(await text('Verdict'), 'paidOnce')
+    await type(source.replace("(storage.get('total') ?? 0) + amount", 'amount'))
+    t.equal(await part('Check result').count(), 0, 'the result of other code is not shown')
+    await click('Check')
+    t.match(await text('Check result'), /^No bug found.*\d+ runs/)
+    t.match(await text('Verdict'), 'passed')
+    const hash = await text('Hash')
+    await page.reload()
+    t.equal(await text('Hash'), hash)
+    t.match(await text('Source code'), "storage.set('total', amount)")
+  })
+
+  await t.test('the code of a link runs only when asked', async (t) => {
+    const [link, hash] = [await share(), await text('Hash')]
+    await type('// My later work')
+    await page.goto(link)
+    await button('Run this code').waitFor()
+    await part('Source code').press('ControlOrMeta+Enter')
+    await page.keyboard.type('x')
+    await click('From the link')
+    await workerCount(0)
+    t.equal(await page.locator('iframe').count(), 0)
+    await click('Run this code')
+    t.equal(await text('Hash'), hash)
+    await page.reload()
+    await click('Your edit')
+    t.equal(await text('Source code'), '// My later work')
+    await page.goto(link.slice(0, -9))
+    t.match(await page.getByRole('alert').textContent(), 'damaged')
+  })
+
+  await t.test('bad code is explained, and an endless loop can be stopped', async (t) => {
+    await open('lesson?name=till')
+    await click('Your edit')
+    const cases = [
+      [`${source.split('\n')[0]}\nimport fs from 'node:fs'`, `Line 2: cannot import 'node:fs'`],
+      ["import { simulate } from 'troupe/actors'", 'has no "simulate"'],
+      ['// One\n// Two\nlet = = 1', 'Line 3: SyntaxError'],
+      ['// One\nnull.x', 'Line 2: TypeError'],
+    ]
+    for (const [code, error] of cases) {
+      await type(code)
+      await click('Check')
+      t.match(await page.getByRole('alert').textContent(), error)
+    }
+    await type(source.replace('async scenario({ actor, sleep, random }) {', '$& void (async () => assert.fail("not awaited"))()\n return;'))
+    await click('Check')
+    t.match(await text('Verdict'), 'not awaited', 'an unhandled rejection fails the run')
+    await type('console.log("looping"); for (;;);')
+    await Promise.all([page.waitForEvent('console', (line) => line.text() === 'looping'), button('Check').click()])
+    await click('Stop the check')
+    await workerCount(0)
+    t.match(await text('Run'), 'stopped, so it has no result')
+    t.same(problems, [])
+  })
+
+  await t.test('edited code reaches neither the server nor the storage', async (t) => {
+    await type(`const url = '${url}icon.svg?from-worker'
+const attempts = [() => fetch(url, { mode: 'no-cors' }), () => importScripts(url), () => eval('import(url)'), () => indexedDB.open('a')]
+throw new Error((await Promise.allSettled(attempts.map(async (attempt) => attempt()))).map(({ status }) => status))`)
+    await click('Check')
+    t.match(await page.getByRole('alert').textContent(), 'rejected,rejected,rejected,rejected')
+    t.same(
+      requests.filter(({ bytes }) => bytes === undefined),
+      [],
+      'nothing asked for a file that the site lacks',
+    )
+    t.notOk(
+      requests.some(({ path }) => path.includes('cluster')),
+      'a lesson does not load the cluster',
+    )
+    problems.length = 0
+  })
+
+  await t.test('the built-in lessons replay with the same hash as on Node', async (t) => {
+    const lessons = readLessons()
+    t.ok(lessons.length > 0)
+    for (const { name, schedule } of lessons) {
+      const { default: system } = await import(pathToFileURL(studyFile(`${name}.mjs`)).href)
+      const onNode = await playModel(system, { seed: '7', schedule, complete: true, lenient: true, turn: nextTurn })
+      await open(`lesson?${new URLSearchParams({ name, seed: '7', schedule: onNode.schedule, hash: onNode.hash })}`)
+      t.equal(await text('Hash'), onNode.hash, name)
+      t.notMatch(await text('Run'), 'differs')
+    }
+    await open('lesson?name=lost-update&hash=0123')
+    t.match(await text('Run'), 'This run differs from the linked one')
+    await screenshot('study-site-lesson')
+    await click('Show the answer')
+    await click('Replay the bug')
+    t.match(await text('Verdict'), 'This run failed')
+    await click('Show the fix')
+    await click('Run the fixed code')
+    t.match(await text('Verdict'), 'This run passed')
+    t.same(problems, [])
+  })
+})
