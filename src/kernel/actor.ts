@@ -260,7 +260,9 @@ class Actor implements RunningActor, SessionHost {
 
   #withFaults(link: Link): Link {
     const { clock, random } = this.#platform
-    return createFaultyLink(link, { faults: this.#faults, clock, random: random.fork(`faults/${link.peer.name}/${++this.#links}`) })
+    const { name } = link.peer
+    const late = { send: (frame: Uint8Array<ArrayBuffer>) => this.#sessionWith(name)?.forward(frame), signal: this.#stopping.signal }
+    return createFaultyLink(link, { faults: this.#faults, clock, random: random.fork(`faults/${name}/${++this.#links}`), late })
   }
 
   // Outgoing messages.

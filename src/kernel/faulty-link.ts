@@ -6,7 +6,7 @@
  * Invariants:
  * 1. Frames other than casts are delivered in the order in which they were sent.
  * 2. A held frame is delivered once every fault that holds it is healed.
- * 3. Nothing is delivered after close().
+ * 3. Nothing is sent on a closed link. A cast that was still delayed or held goes to `late`, and so can reach the peer's next incarnation.
  */
 import type { Clock, Timer } from '../base/clock.js'
 import type { Random } from '../base/random.js'
@@ -21,12 +21,18 @@ interface HeldFrame {
   readonly frame: Uint8Array<ArrayBuffer>
   readonly dueAt: number
   readonly heldBy: Set<string>
+  readonly isCast: boolean
 }
+
+/** Casts that outlived their first link. They have had their delay, so on the next link only a partition affects them. */
+const lateFrames = new WeakSet<Uint8Array>()
 
 export interface FaultyLinkOptions {
   readonly faults: Faults
   readonly clock: Clock
   readonly random: Random
+  /** Sends a cast on a new link to the peer. `signal` aborts when the sender stops. Without this, such a cast is lost. */
+  readonly late?: { send(frame: Uint8Array<ArrayBuffer>): void; readonly signal: AbortSignal }
 }
 
 /** The combined effect of the active faults on one frame. */
@@ -40,16 +46,32 @@ interface FrameEffects {
 }
 
 /** Wraps `link` so that outgoing frames are subject to the 'message' faults that match its peer. */
-export function createFaultyLink(link: Link, { faults, clock, random }: FaultyLinkOptions): Link {
-  const queue: HeldFrame[] = []
+export function createFaultyLink(link: Link, { faults, clock, random, late }: FaultyLinkOptions): Link {
+  let queue: HeldFrame[] = []
   let timer: Timer | undefined
   let closed = false
   const watching = faults.onChange(() => release())
-  const end = (): void => {
-    closed = true
+  const dispose = (): void => {
     watching.cancel()
     timer?.cancel()
-    queue.length = 0
+    late?.signal.removeEventListener('abort', dispose)
+    queue = []
+  }
+  const end = (): void => {
+    if (closed) return
+    closed = true
+    queue = late && !late.signal.aborted ? queue.filter(({ isCast }) => isCast) : []
+    if (queue.length === 0) return dispose()
+    late?.signal.addEventListener('abort', dispose)
+    // Not at once, because the session is still closing.
+    timer?.cancel()
+    timer = clock.after(0, release)
+  }
+
+  function deliver(frame: Uint8Array<ArrayBuffer>): void {
+    if (!closed) return link.send(frame)
+    lateFrames.add(frame)
+    late?.send(frame)
   }
 
   function release(): void {
@@ -62,10 +84,11 @@ export function createFaultyLink(link: Link, { faults, clock, random }: FaultyLi
     let head = queue[0]
     while (head && head.heldBy.size === 0 && head.dueAt <= now) {
       queue.shift()
-      link.send(head.frame)
+      deliver(head.frame)
       head = queue[0]
     }
     if (head && head.heldBy.size === 0) timer = clock.after(head.dueAt - now, release)
+    if (!head && closed) dispose()
   }
 
   function sendWithFaults(frame: Uint8Array<ArrayBuffer>, active: readonly FaultOf<'message'>[]): void {
@@ -76,11 +99,9 @@ export function createFaultyLink(link: Link, { faults, clock, random }: FaultyLi
     for (let copy = 1; copy <= effects.copies; copy++) {
       const bytes = copy < effects.copies ? frame.slice() : frame
       if (effects.reorderWindowMs > 0 && effects.heldBy.size === 0)
-        clock.after(effects.delayMs + random.float() * effects.reorderWindowMs, () => {
-          if (!closed) link.send(bytes)
-        })
+        clock.after(effects.delayMs + random.float() * effects.reorderWindowMs, () => deliver(bytes))
       else if (queue.length === 0 && effects.heldBy.size === 0 && effects.delayMs === 0) link.send(bytes)
-      else queue.push({ frame: bytes, dueAt: clock.monotonic() + effects.delayMs, heldBy: new Set(effects.heldBy) })
+      else queue.push({ frame: bytes, dueAt: clock.monotonic() + effects.delayMs, heldBy: new Set(effects.heldBy), isCast })
     }
     release()
   }
@@ -93,7 +114,7 @@ export function createFaultyLink(link: Link, { faults, clock, random }: FaultyLi
       if (all.length === 0 && queue.length === 0) return link.send(frame)
       sendWithFaults(
         frame,
-        all.filter(({ peers }) => matchesActor(peers, link.peer)),
+        all.filter(({ peers, type }) => matchesActor(peers, link.peer) && (type === 'cut' || type === 'clog' || !lateFrames.has(frame))),
       )
     },
     listen: (onFrame, onClose) =>

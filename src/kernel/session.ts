@@ -195,6 +195,12 @@ export class Session {
     this.#post({ type: 'cast', method, params, trace: this.#host.tracer.send() })
   }
 
+  /** Sends a cast that was encoded and traced on an earlier session. */
+  forward(frame: Uint8Array<ArrayBuffer>): void {
+    if (this.#link) this.#link.send(frame)
+    else this.#outbox.push({ frame, envelope: decodeEnvelope(frame) })
+  }
+
   /** Opens a stream to the peer. */
   stream(method: string, params: unknown, { credit = limits.streamCreditItemsDefault, signal }: StreamOptions): Stream<unknown, unknown> {
     const id = this.#nextId++
