@@ -66,7 +66,7 @@ export interface SweepOptions extends Pick<SimulateOptions, 'strategy' | 'signal
 }
 
 export interface CheckOptions extends Pick<RunOptions, 'signal'> {
-  /** The number of random runs. Default 2000. */
+  /** The number of random runs. Default 3000. */
   readonly seeds?: number
   /** Visits every state instead. */
   readonly exhaustive?: boolean

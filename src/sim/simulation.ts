@@ -154,7 +154,7 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
       if (!over) trace?.mark('violation', timeline.clock.monotonic(), actor, message)
       fail(message)
     },
-    recordState: trace && ((actor, json) => (over ? undefined : trace.state?.(timeline.clock.monotonic(), actor, json))),
+    recordState: trace && ((actor, json) => (over ? undefined : trace.state(timeline.clock.monotonic(), actor, json))),
   })
   if (afterEvent) timeline.onSettled = () => (over ? undefined : afterEvent())
   start({ timeline, host, ports, warn: (text) => void warnings.add(text) }, options, (own) => scenario((sim = own))).then(

@@ -23,6 +23,7 @@ const benchmarks = [
   'recovery',
   'recovery-targets',
   'sim',
+  'model',
   'hunt',
   'dashboard',
   'study-site',

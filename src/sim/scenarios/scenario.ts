@@ -49,7 +49,7 @@ export interface Scenario {
   readonly nodes?: number
   readonly replicas?: number
   /** Cluster settings, which may depend on the seed. */
-  readonly settings?: (seed: string) => Pick<SimulateOptions, 'nodes' | 'replicas' | 'store' | 'components'>
+  readonly settings?: (seed: string) => Pick<SimulateOptions, 'nodes' | 'replicas' | 'store' | 'components' | 'kubernetesVersion'>
   /** Creates the scenario's own actors. It is called for each run. */
   readonly own?: (onUnchecked?: ScenarioOptions['onUnchecked']) => readonly OwnActor[]
   /** Creates a copy of the scenario for one run, if its parts share state. */

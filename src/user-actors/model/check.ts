@@ -4,11 +4,12 @@ import { type ExploreOptions, explore } from './explore.js'
 import { choicesTo, idsTo, type ModelOptions, type Position, withModel } from './model.js'
 import { confirm } from './play.js'
 import { type Budget, type CheckResult, type Covered, faultKinds } from './protocol.js'
-import { complete, follow, parseSchedule, runAtRandom } from './runs.js'
+import { runAtRandom } from './random.js'
+import { complete, follow, parseSchedule } from './runs.js'
 import { faultCount, shrinkRun } from './shrink.js'
 
 export interface CheckOptions extends Pick<ModelOptions, 'turn' | 'signal' | 'rejectionScope'> {
-  /** The number of random runs. Default 2000. */
+  /** The number of random runs. Default 3000. */
   readonly seeds?: number | undefined
   /** Schedules to try first. Their steps that the system does not offer are skipped. */
   readonly schedules?: readonly string[] | undefined
@@ -16,7 +17,7 @@ export interface CheckOptions extends Pick<ModelOptions, 'turn' | 'signal' | 're
   readonly onProgress?: ((runs: number) => void) | undefined
 }
 
-const seedsDefault = 2_000
+const seedsDefault = 3_000
 
 export const counted = (count: number, one: string, many = `${one}s`): string => `${count} ${count === 1 ? one : many}`
 
@@ -55,7 +56,7 @@ export async function checkModel(definition: SystemDefinition, options: CheckOpt
     // Each of these takes as long as hundreds of ordinary runs.
     if (++inconclusive === runs && runs >= 10) break
   }
-  const sample = `${counted(runs, 'run')} with ${describeBudget(definition.faults)}; ${withFaults} had a fault`
+  const sample = `${counted(runs, 'run')} with ${describeBudget(definition.faults)}${faultKinds.some((kind) => definition.faults?.[kind]) ? `; ${withFaults} had a fault` : ''}`
   if (inconclusive > 0)
     return { outcome: 'inconclusive', summary: `No failure in ${sample}. ${inconclusive} were inconclusive: ${reason}`, runs }
   return { outcome: 'passed', summary: `No failure in ${sample}. Random runs are a sample, not a proof.`, runs }

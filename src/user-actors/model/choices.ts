@@ -66,11 +66,12 @@ function queuesOf(world: World): Queued[] {
   const ahead = new Map<string, Queued['place']>()
   const counts = new Map<string, number>()
   return world.network.map((flight) => {
-    const { link, label, type } = flight.message
+    const { link, type, from } = flight.message
+    const label = flight.loose ? `${flight.message.label}.late` : flight.message.label
     const count = (counts.get(label) ?? 0) + 1
     counts.set(label, count)
     const place = flight.loose ? 'first' : (ahead.get(link) ?? 'first')
-    if (!flight.loose) ahead.set(link, type === 'cast' && place !== 'behind' ? 'behind-casts' : 'behind')
+    if (!flight.loose) ahead.set(link, type === 'cast' && from !== scenarioName && place !== 'behind' ? 'behind-casts' : 'behind')
     return { flight, label: count > 1 ? `${label}#${count}` : label, place: isHeld(world, flight) ? 'behind' : place }
   })
 }

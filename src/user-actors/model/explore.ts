@@ -32,6 +32,7 @@ const progressStates = 2_000
 /** A position without its past, which would keep every visited state in memory. */
 interface Node {
   readonly position: Position
+  readonly key: string
   readonly trail: Trail | undefined
   /** Deliveries that another branch has taken, and that commute with every step since. */
   readonly asleep: readonly Choice[]
@@ -54,6 +55,8 @@ class Search {
   readonly #options: ExploreOptions
   /** For each state, the ids of the choices that have been asleep in every visit. */
   readonly #visited = new Map<string, readonly string[]>()
+  /** The state that each state's default choice leads to. Only merged states can form a cycle. */
+  readonly #defaults = new Map<string, string>()
   readonly #texts = new Map<string, number>()
   readonly #covered = { states: 0, transitions: 0, skipped: 0, runs: 0, depth: 0 }
   #next: Node[] = []
@@ -88,13 +91,16 @@ class Search {
   }
 
   #result(limit?: Covered['limit']): Explored {
-    const [failed, inconclusive] = [this.#failed, this.#inconclusive]
+    const endless: Verdict = { outcome: 'inconclusive', property: '', message: 'Messages can circle for ever without time passing' }
+    const [failed, inconclusive] = [this.#failed, this.#inconclusive ?? (hasCycle(this.#defaults) ? endless : undefined)]
     return { ...this.#covered, ...(limit && { limit }), ...(failed && { failed }), ...(inconclusive && { inconclusive }) }
   }
 
-  async #expand({ position, trail, asleep, only }: Node): Promise<void> {
+  async #expand({ position, key, trail, asleep, only }: Node): Promise<void> {
     const model = this.#model
     const taken = [...asleep]
+    if (model.options.merge && !only)
+      this.#defaults.set(key, keyOf((await model.take(position, position.choices[0] as Choice)).world, this.#intern))
     for (const choice of position.choices) {
       if (choice.redundant || (only && !only.includes(choice.id))) continue
       const isAsleep = asleep.some(({ id }) => id === choice.id)
@@ -126,7 +132,7 @@ class Search {
     if (!known) this.#covered.states++
     if (!known && verdict) this.#covered.runs++
     const position = { ...reached, previous: undefined, events: none, visible: none }
-    if (!verdict) this.#next.push({ position, trail, asleep: asleep.filter(({ id }) => still.includes(id)), ...(only && { only }) })
+    if (!verdict) this.#next.push({ position, key, trail, asleep: asleep.filter(({ id }) => still.includes(id)), ...(only && { only }) })
   }
 
   readonly #intern = (text: string): number => {
@@ -137,6 +143,16 @@ class Search {
 }
 
 const none: readonly never[] = []
+
+function hasCycle(next: ReadonlyMap<string, string>): boolean {
+  const walks = new Map<string, string>()
+  for (const start of next.keys()) {
+    let key: string | undefined = start
+    for (; key !== undefined && !walks.has(key); key = next.get(key)) walks.set(key, start)
+    if (key !== undefined && walks.get(key) === start) return true
+  }
+  return false
+}
 
 function idsOf(last: Trail | undefined): string[] {
   const ids: string[] = []

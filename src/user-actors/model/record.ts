@@ -74,7 +74,7 @@ export function createPathRecorder(recorder: TraceRecorder): (position: Position
     at = Math.max(world.now, at + 0.001)
     events.forEach(record)
     for (const { name, snapshot } of world.slots.slice(0, -1)) {
-      if (laneOf(name).state !== snapshot.text) recorder.state?.(at, name, encodeValue(snapshot.values, stateCharsMax))
+      if (laneOf(name).state !== snapshot.text) recorder.state(at, name, encodeValue(snapshot.values, stateCharsMax))
       laneOf(name).state = snapshot.text
     }
     if (verdict?.outcome === 'failed') recorder.mark('violation', at, choice?.actor ?? scenarioName, verdict.message)

@@ -3,7 +3,8 @@ import { shrink } from '../../base/shrink.js'
 import { faultsIn } from './choices.js'
 import { choicesTo, idsTo, type Model, type Position } from './model.js'
 import { type Budget, faultKinds } from './protocol.js'
-import { complete, follow, runAtRandom } from './runs.js'
+import { runAtRandom } from './random.js'
+import { complete, follow } from './runs.js'
 
 const trialsMax = 2_000
 /** The number of random runs that look for the failure with one fault less, for each kind of fault that it has. */
@@ -48,6 +49,8 @@ export async function shrinkRun(model: Model, failed: Position): Promise<{ reado
   for (let before: Position | undefined; !before || compare(best, before) < 0; ) {
     before = best
     await shrink(idsTo(best), replay, { trialsMax })
+    // The default order puts back what ddmin removed from the end, which can hide a needless step in the middle.
+    for (let i = Math.min(best.steps, trialsMax) - 1; i >= 0; i--) await replay(idsTo(best).toSpliced(i, 1))
     for (const { id, cut } of choicesTo(best)) if (cut) await replay(idsTo(best).map((one) => (one === id ? id.replace(/!.*/, '') : one)))
     if (compare(best, before) === 0) await retry()
   }

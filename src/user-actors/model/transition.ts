@@ -68,7 +68,8 @@ export class Transition {
     switch (type) {
       case 'deliver':
         await this.#deliver(index, choice)
-        this.isLocal &&= isInstant
+        // A loose message's id depends on an order that equal states need not share.
+        this.isLocal &&= isInstant && !flight.loose
         return
       case 'drop':
         world.network.splice(index, 1)
