@@ -44,9 +44,9 @@ export default defineSystem({
     system.actor('ben').cast('deposit', 5)
   },
   invariants: {
-    'no deposit is lost': ({ ann, bank, ben }) => bank.balance >= (ann.done ? 10 : 0) + (ben.done ? 5 : 0),
+    NoLostUpdate: ({ ann, bank, ben }) => bank.balance >= (ann.done ? 10 : 0) + (ben.done ? 5 : 0),
   },
   eventually: {
-    'both deposits finish': ({ ann, bank, ben }) => ann.done && ben.done && bank.balance === 15,
+    BothDepositsFinish: ({ ann, bank, ben }) => ann.done && ben.done && bank.balance === 15,
   },
 })

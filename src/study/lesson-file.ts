@@ -45,6 +45,9 @@ export function parseLesson(name: string, source: string, page = ''): Lesson {
   }
 }
 
+/** The first paragraph of the answer, which states the fix. */
+export const repairOf = ({ answer }: Lesson): string => (answer.split('\n\n')[0] ?? '').replaceAll('\n', ' ').replaceAll('`', '')
+
 /** A hunk has no line numbers, so its old lines must occur exactly once. */
 function applyHunk(name: string, code: string, hunk: string): string {
   const lines = hunk.replace(/\n$/, '').split('\n')

@@ -3,35 +3,43 @@ import { CodedError } from '../base/errors.js'
 import { replayLine } from '../sim/replay-line.js'
 import { scenarios } from '../sim/scenarios/catalog.js'
 import { steppableRun } from '../sim/stepper/run-spec.js'
-import type { Steppable } from '../sim/stepper/session.js'
 import { createStepper, type Stepper } from '../sim/stepper/stepper.js'
 import type { Turn } from '../sim/timeline.js'
 import type { TraceRecord } from '../trace/event.js'
 import { isIncident, isVisible, type Visibility } from '../trace/focus.js'
 import { packTrace } from '../trace/pack.js'
-import { lessonOf, lessons } from './catalog.js'
+import { lessonOf } from './catalog.js'
+import { type Lesson, repairOf } from './lesson-file.js'
 import type { Catalog, Position, RunChoice, StudyCommand } from './protocol.js'
-import { steppableLesson } from './run-lesson.js'
+import { type LoadedLesson, stepLesson } from './run-lesson.js'
 
 const recordsMax = 200_000
 const branchesMax = 32
 
-export const catalogue: Catalog = {
-  lessons: lessons.map(({ name, title, bug, repair }) => ({ name, title, bug: bug.about, repair })),
+export const catalogOf = (lessons: readonly Lesson[]): Catalog => ({
+  lessons: lessons.map((lesson) => ({
+    name: lesson.name,
+    title: lesson.title,
+    bug: lessonOf(lesson.name).bug.about,
+    repair: repairOf(lesson),
+  })),
   scenarios: scenarios.map(({ name, description }) => ({ name, description })),
-}
+})
+
+type LoadLesson = (name: string, fixed: boolean) => Promise<LoadedLesson>
 
 const badRequest = (message: string) => new CodedError('BadRequest', message)
 
-function steppable({ lesson, fixed = false, scenario, seed }: RunChoice, turn: Turn): Steppable {
+async function open({ lesson, fixed = false, scenario, seed }: RunChoice, turn: Turn, load: LoadLesson): Promise<Stepper> {
   if (seed !== undefined && !(typeof seed === 'string' && /^[\w./-]{1,64}$/.test(seed)))
     throw badRequest('A seed must be 1 to 64 letters, digits or characters of "_./-"')
   if (lesson === undefined ? fixed : scenario !== undefined) throw badRequest('Choose either a lesson, which can be fixed, or a scenario')
-  if (lesson !== undefined) return steppableLesson(lessonOf(lesson), { seed, fixed }, turn)
-  return steppableRun(
+  if (lesson !== undefined) return stepLesson(await load(lesson, fixed), { seed }, turn)
+  const run = steppableRun(
     { seed: seed ?? '1', scenario },
     { turn, replay: (spec) => replayLine({ ...spec, schedule: spec.schedule || undefined }) },
   )
+  return createStepper(run)
 }
 
 function visibleTo(visibility: Visibility): (record: TraceRecord) => boolean {
@@ -81,13 +89,13 @@ async function move(stepper: Stepper, command: StudyCommand): Promise<unknown> {
   }
 }
 
-export function createStudySession(turn: Turn): (command: StudyCommand) => Promise<Position> {
+export function createStudySession(turn: Turn, load: LoadLesson): (command: StudyCommand) => Promise<Position> {
   let stepper: Stepper | undefined
   let run = 0
   let sentRecords = 0
   return async (command) => {
     if (command.type === 'open') {
-      const opened = await createStepper(steppable(command, turn))
+      const opened = await open(command, turn, load)
       await stepper?.close()
       stepper = opened
       run++

@@ -24,8 +24,8 @@ t.test('the Study view', { skip: withoutChromium, timeout }, async (t) => {
   await screenshot('study')
 
   await page.keyboard.press('/')
-  await page.keyboard.type('PUT')
-  t.equal(await page.getByLabel('Search events').inputValue(), 'PUT', "the viewer's keys work before it has the focus")
+  await page.keyboard.type('get')
+  t.equal(await page.getByLabel('Search events').inputValue(), 'get', "the viewer's keys work before it has the focus")
   await page.getByLabel('Search events').clear()
   await page.keyboard.press('Escape')
   await page.keyboard.press('?')
@@ -48,7 +48,7 @@ t.test('the Study view', { skip: withoutChromium, timeout }, async (t) => {
 
   await click('Fork')
   // Holding back Ben until Ann has written avoids the lost update.
-  for (let i = 0; i < 40 && (await choices.filter({ hasText: /ann → cluster/ }).count()) === 0; i++) {
+  for (let i = 0; i < 40 && (await choices.filter({ hasText: /updated from bank to ann/ }).count()) === 0; i++) {
     if (i === 6) await screenshot('study-choose')
     await choices.filter({ hasNotText: 'ben' }).first().click()
     await idle()

@@ -2,20 +2,20 @@
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { executeRun } from '../../src/sim/run.js'
 import { type CommandResult, parseCommand, perform } from '../../src/sim/stepper/commands.js'
 import { formatResult } from '../../src/sim/stepper/format.js'
 import { steppableRun } from '../../src/sim/stepper/run-spec.js'
 import type { Steppable } from '../../src/sim/stepper/session.js'
 import { createStepper, type Stepper } from '../../src/sim/stepper/stepper.js'
-import { lessonOf } from '../../src/study/catalog.js'
-import { runLesson, steppableLesson } from '../../src/study/run-lesson.js'
 import { formatTrace } from '../../src/trace/file.js'
+import { lostUpdate } from '../support/lost-update.js'
 
 setMaxListeners(0)
 const seed = process.env['SEED'] ?? '3'
 /** A small run with a store, an API server and two tellers. `cluster` below is a whole cluster. */
-const small = lessonOf('lost-update')
-const run = steppableLesson(small, { seed }, nextTurn)
+const small = { turn: nextTurn, scenario: lostUpdate }
+const run = steppableRun({ seed }, { ...small, replay: ({ schedule }) => `--schedule '${schedule}'` })
 const cluster = steppableRun(
   { seed, scenario: 'crashes' },
   { turn: nextTurn, replay: (one) => `seed ${one.seed} schedule ${one.schedule}` },
@@ -38,7 +38,7 @@ t.test('a stepped run equals the same run without the stepper', async (t) => {
   t.equal(happened.length, 100)
   t.ok(happened.some(({ type }) => type === 'message') && happened.some(({ type }) => type === 'turn'))
   const { place: end, found } = await stepper.runTo({ type: 'end' })
-  const result = await runLesson(small, { seed }, { turn: nextTurn })
+  const result = await executeRun({ seed, schedule: '' }, small)
   t.same([found, end.over?.ok, end.events, Math.round(end.at)], [true, result.ok, result.events, result.virtualMs], `seed ${seed}`)
   t.same(stepper.list(), [], 'no event is left')
   t.same((await stepper.step()).happened, [])
@@ -63,7 +63,7 @@ t.test('a choice changes the run, back undoes it, and the schedule replays it', 
   await stepper.step(50)
   const { schedule, replay } = stepper.where()
   t.match(schedule, /^\d+\.2$/)
-  t.equal(replay, `troupe study run lost-update --seed ${seed} --schedule '${schedule}'`)
+  t.equal(replay, `--schedule '${schedule}'`)
   const chosen = formatTrace(stepper.trace())
   const at = stepper.where()
 
@@ -80,7 +80,7 @@ t.test('a choice changes the run, back undoes it, and the schedule replays it', 
   await other.runTo({ type: 'event', number: at.events })
   t.equal(formatTrace(other.trace()), chosen, 'the same schedule gives the same run')
   await stepper.runTo({ type: 'end' })
-  const result = await runLesson(small, { seed, schedule }, { turn: nextTurn })
+  const result = await executeRun({ seed, schedule }, small)
   t.equal(result.events, stepper.where().events, 'it also matches the run without the stepper')
 })
 

@@ -34,7 +34,7 @@ t.test('lessons can be listed and run, and the exit code is the verdict', { time
   t.equal(buggy.code, 1)
   t.match(
     buggy.stdout,
-    /verdict: FAILED\nNoDeadlock[\s\S]*question: There is no explicit lock[\s\S]*debug: troupe step --lesson mutual-call\n/,
+    /verdict: FAILED\nInvariant "NoDeadlock"[\s\S]*question: There is no explicit lock[\s\S]*debug: troupe step --lesson mutual-call\n/,
   )
   t.equal(fixed.code, 0)
   t.match(JSON.parse(fixed.stdout), { ok: true, fixed: true, lesson: 'mutual-call' })
@@ -50,7 +50,7 @@ t.test("a lesson's trace is written, and its diagram printed", { timeout: 120_00
     troupe(['study', 'run', 'mutual-call', '--trace', file]),
     troupe(['study', 'run', 'mutual-call', '--trace', join(folder, 'lesson.doc')]),
   ])
-  t.match(drawn.stdout, /^sequenceDiagram\n[\s\S]*violation: NoDeadlock/)
+  t.match(drawn.stdout, /^sequenceDiagram\n[\s\S]*violation: Invariant .*NoDeadlock/)
   t.match(repaired.stdout, /^sequenceDiagram\n/)
   t.notMatch(repaired.stdout, /violation/)
   t.equal(traced.code, 1)
@@ -62,7 +62,7 @@ t.test("a lesson's trace is written, and its diagram printed", { timeout: 120_00
 t.test('troupe step reads commands from a pipe', { timeout: 120_000 }, async (t) => {
   const file = join(folder, 'run.ndjson')
   const script = ['list', 'step 3', 'run-to violation', 'fork other', 'back 5', 'where', `trace ${file}`, 'quit'].join('\n')
-  const { code, stdout } = await troupe(['step', '--lesson', 'mutual-call', '--json'], `${script}\n`)
+  const { code, stdout } = await troupe(['step', '--lesson', 'aba', '--json'], `${script}\n`)
   t.equal(code, 0)
   const answers = stdout
     .trim()

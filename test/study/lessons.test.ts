@@ -1,76 +1,57 @@
-/** Every lesson's checker fails with the bug, both in the trace and in the result, and passes without it. Every lesson has a page. */
-import { setMaxListeners } from 'node:events'
-import { readFile, writeFile } from 'node:fs/promises'
+/** Each lesson's bug is found without help, its recorded steps reproduce it, and its fix holds in every state. */
+import { readFile } from 'node:fs/promises'
 import t from 'tap'
+import { check } from '../../src/entry/actors.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { createStepper } from '../../src/sim/stepper/stepper.js'
 import { lessonOf, lessons } from '../../src/study/catalog.js'
-import { diagramOf, lessonLine, recordLesson, runLesson, steppableLesson } from '../../src/study/run-lesson.js'
+import { loadLesson, studyFile } from '../../src/study/drivers/lesson-files.js'
+import { parseLesson } from '../../src/study/lesson-file.js'
+import { runLesson, stepLesson } from '../../src/study/run-lesson.js'
 
-setMaxListeners(0)
-/** Other seeds with which a lesson must also fail with its bug and pass without it. SEEDS sets their number. */
-const seeds = Array.from({ length: Number(process.env['SEEDS'] ?? 3) }, (_, i) => String(i + 2))
+t.setTimeout(240_000)
 
-const pageOf = (name: string) => new URL(`../../../docs/study/${name}.md`, import.meta.url)
-
-for (const lesson of lessons)
-  t.test(lesson.name, { timeout: 240_000 }, async (t) => {
-    const { result, file } = await recordLesson(lesson, {}, { turn: nextTurn })
-    const { records } = file
-    t.equal(result.ok, false, 'with the bug the checker fails')
-    t.match(result.message, /^[A-Z][A-Za-z]+: /, "the message starts with the invariant's name")
-    const violations = records.filter(({ kind }) => kind === 'violation')
-    const [first] = violations
-    t.ok(
-      first && violations.length > 1 && first.at <= (violations.at(-1)?.at ?? 0),
-      'the violation is recorded when it happens, and again at the end',
-    )
-    t.ok(result.message.startsWith(first?.detail?.split(' (at ')[0] ?? '-'), 'the result reports the first violation')
-    for (const seed of [lesson.seed, ...seeds]) {
-      const fixed = await runLesson(lesson, { seed, fixed: true }, { turn: nextTurn })
-      t.equal(fixed.message, '', `repaired, under seed ${seed}`)
-      if (seed === lesson.seed) continue
-      const buggy = await runLesson(lesson, { seed }, { turn: nextTurn })
-      t.equal(buggy.ok, false, `with the bug, under seed ${seed}`)
-    }
-
-    let page = await readFile(pageOf(lesson.name), 'utf8')
-    for (const text of [
-      `# ${lesson.title}`,
-      lesson.question,
-      lesson.bug.name,
-      `troupe study run ${lesson.name}`,
-      `troupe step --lesson ${lesson.name}`,
-    ])
-      t.ok(page.includes(text), `its page has: ${text}`)
-    const diagram = diagramOf(lesson, file)
-    if (process.env['UPDATE']) {
-      page = page.replace(/```mermaid\n[^`]*```/, `\`\`\`mermaid\n${diagram}\`\`\``)
-      await writeFile(pageOf(lesson.name), page)
-    }
-    const drawn = /```mermaid\n([^`]*)```/.exec(page)?.[1] ?? ''
-    const participants = (text: string) => text.split('\n').filter((line) => /^ {2}participant /.test(line))
-    t.same(participants(drawn), participants(diagram), "its diagram has the lesson's actors; regenerate it with UPDATE=1")
-    t.match(drawn, 'violation', 'the diagram shows the violation')
-    // A diagram of only the lesson's own actors does not depend on the components, so it must match exactly.
-    if (lesson.topology === 'none') t.equal(drawn, diagram)
+for (const { name } of lessons)
+  t.test(name, { timeout: 120_000 }, async (t) => {
+    const [buggy, fixed] = [await loadLesson(name), await loadLesson(name, true)]
+    const { story, question, schedule, title } = buggy.lesson
+    const { result, file } = await runLesson(buggy, { schedule }, nextTurn)
+    t.equal(result.ok, false, 'the recorded steps cause the bug')
+    t.equal(result.events, schedule.split(',').length)
+    t.match(file.records.at(-1), { kind: 'violation', detail: result.message })
+    t.has(file.header, { title, question })
+    const { verdict } = (await check(buggy.system, { seeds: 500 })).counterexample
+    t.match(story, verdict.property, 'a search finds the failure that the story names')
+    t.notMatch(`${story} ${question}`, /```|## Answer/, 'the answer is separate')
+    t.equal((await runLesson(fixed, {}, nextTurn)).result.ok, true)
+    const { outcome, covered } = await check(fixed.system, { exhaustive: true })
+    t.same([outcome, covered.limit], ['passed', undefined], 'the fix holds in every state')
   })
 
 t.test('a lesson can be stepped to its violation, and replayed with the printed command', async (t) => {
-  const lesson = lessonOf('mutual-call')
-  const stepper = await createStepper(steppableLesson(lesson, {}, nextTurn))
+  const stepper = await stepLesson(await loadLesson('mutual-call'), { seed: '9' }, nextTurn)
   const { found, place } = await stepper.runTo({ type: 'violation' })
   t.ok(found)
-  t.equal(place.over, undefined, 'the violation is recorded before the run ends')
-  t.equal(place.replay, 'troupe study run mutual-call')
-  t.match(await stepper.state('ann'), { waitingFor: { ben: 1 }, longWaits: [{ callee: 'ben', method: 'credit' }] })
+  t.equal(place.replay, "troupe study run mutual-call --seed 9 --schedule 'scenario>ann:pay,scenario>ben:pay'")
+  t.match(await stepper.state('ann'), { waitingFor: { ben: 1 }, shows: { balance: 70, busyWith: 'pay' } })
   await stepper.close()
-  t.equal(lessonLine(lesson, { seed: '9', fixed: true, schedule: '3.1' }), "troupe study run mutual-call --fixed --seed 9 --schedule '3.1'")
+})
+
+t.test('the stepper offers a crash between a store and a send', async (t) => {
+  const stepper = await stepLesson(await loadLesson('dual-write'), { schedule: '' }, nextTurn)
+  await stepper.choose(stepper.list().find(({ text }) => text.includes('crash shop after storing, before sending ship')).number)
+  t.match((await stepper.runTo({ type: 'end' })).place.over, { ok: false, message: /EveryOrderShips/ })
+})
+
+t.test("a lecturer's page is split, and its diff must fit the code exactly once", async (t) => {
+  const page =
+    '\uFEFF# Title\r\nStory\r\n## Question\r\nWhy?\r\n## Answer\r\nSo.\r\n```diff\r\n-b\r\n+$&\r\n```\r\n```schedule\r\nx y\r\nz\r\n```\r\n'
+  t.has(parseLesson('n', 'a\r\nb\r\n', page), { title: 'Title', story: 'Story', question: 'Why?', fixedCode: 'a\n$&\n', schedule: 'x,y,z' })
+  t.has(parseLesson('n', 'a'), { title: 'n', story: '', answer: '', fixedCode: undefined })
+  for (const code of ['a\n', 'b\na\nb\n']) t.throws(() => parseLesson('n', code, page), { code: 'InvalidScenario' })
 })
 
 t.test('the index lists every lesson in order', async (t) => {
-  const readme = await readFile(pageOf('README'), 'utf8')
-  const linked = [...readme.matchAll(/\]\(([a-z0-9-]+)\.md\)/g)].map(([, name]) => name)
+  const linked = [...(await readFile(studyFile('README.md'), 'utf8')).matchAll(/\]\(([a-z0-9-]+)\.md\)/g)].map(([, name]) => name)
   t.same(
     linked,
     lessons.map(({ name }) => name),

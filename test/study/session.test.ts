@@ -3,8 +3,9 @@ import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { studyRoutes } from '../../src/dashboard/drivers/study.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { lessonOf, lessons } from '../../src/study/catalog.js'
-import { recordLesson } from '../../src/study/run-lesson.js'
+import { lessons } from '../../src/study/catalog.js'
+import { loadLesson } from '../../src/study/drivers/lesson-files.js'
+import { runLesson } from '../../src/study/run-lesson.js'
 import { createStudySession } from '../../src/study/session.js'
 import { formatRecord } from '../../src/trace/file.js'
 import { unpackTrace } from '../../src/trace/pack.js'
@@ -13,7 +14,7 @@ setMaxListeners(0)
 t.setTimeout(180_000)
 
 t.test('after any commands, the trace assembled from the replies is that of the replay command', async (t) => {
-  const perform = createStudySession(nextTurn)
+  const perform = createStudySession(nextTurn, loadLesson)
   const random = createRandom('session')
   let records = []
   let position = {}
@@ -21,7 +22,7 @@ t.test('after any commands, the trace assembled from the replies is that of the 
     position = await perform(command)
     records = [...records.slice(0, position.kept), ...unpackTrace(JSON.parse(position.added)).records]
   }
-  for (const lesson of ['aba', 'mutual-call', 'figure-8']) {
+  for (const lesson of ['aba', 'dual-write', 'figure-8']) {
     await send({ type: 'open', lesson })
     await send({ type: 'restart' })
     for (let i = 0; i < 60; i++) {
@@ -31,13 +32,13 @@ t.test('after any commands, the trace assembled from the replies is that of the 
     await send({ type: 'switch', branch: 'main' })
     await send({ type: 'end' })
     const schedule = /--schedule '(.*)'/.exec(position.replay)?.[1]
-    const { file } = await recordLesson(lessonOf(lesson), { schedule }, { turn: nextTurn })
+    const { file } = await runLesson(await loadLesson(lesson), { schedule }, nextTurn)
     t.same(records.map(formatRecord), file.records.map(formatRecord), position.replay)
   }
 })
 
 t.test('a bad command is refused and changes nothing', async (t) => {
-  const perform = createStudySession(nextTurn)
+  const perform = createStudySession(nextTurn, loadLesson)
   await t.rejects(perform({ type: 'step' }), /No run is open/)
   const { events } = await perform({ type: 'open', lesson: 'mutual-call' })
   for (const [command, code] of [

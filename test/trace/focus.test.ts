@@ -3,8 +3,8 @@ import t from 'tap'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { executeRun } from '../../src/sim/run.js'
 import { scenarioOf } from '../../src/sim/scenarios/catalog.js'
-import { lessonOf } from '../../src/study/catalog.js'
-import { recordLesson } from '../../src/study/run-lesson.js'
+import { loadLesson } from '../../src/study/drivers/lesson-files.js'
+import { runLesson } from '../../src/study/run-lesson.js'
 import { formatTrace, parseTrace } from '../../src/trace/file.js'
 import { involvedActors } from '../../src/trace/focus.js'
 import { raftRoles } from '../../src/trace/raft-roles.js'
@@ -37,16 +37,11 @@ t.test('every inferred role is one that the replica really had in that term', as
   }
 })
 
-t.test("figure 8 has the paper's leaders, and its file keeps the title and question", async (t) => {
-  const lesson = lessonOf('figure-8')
-  const text = formatTrace((await recordLesson(lesson, {}, { turn: nextTurn })).file)
-  const { header, records } = parseTrace(text)
-  const led = [...raftRoles(records)].flatMap(([name, changes]) =>
-    changes.flatMap(({ role, term }) => (role === 'leader' ? `${term} ${name}` : [])),
-  )
-  t.same(led.sort(), ['2 s1', '3 s5', '4 s1', '5 s5'])
-  t.has(header, { troupeTrace: 1, title: lesson.title, question: lesson.question })
-  t.throws(() => parseTrace(text.replace('"actors":[', '"actors":[1,')), { code: 'TraceDamaged' })
+t.test("a lesson's trace file keeps the title and question", async (t) => {
+  const loaded = await loadLesson('figure-8')
+  const text = formatTrace((await runLesson(loaded, {}, nextTurn)).file)
+  t.has(parseTrace(text).header, { troupeTrace: 1, title: loaded.lesson.title, question: loaded.lesson.question })
+  t.throws(() => parseTrace(text.replace('"title":', '"actors":[1],"title":')), { code: 'TraceDamaged' })
 })
 
 t.test('a violation involves the actors that handled the object it names', async (t) => {

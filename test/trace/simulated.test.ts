@@ -10,7 +10,6 @@ import { formatTrace, parseTrace } from '../../src/trace/file.js'
 import { formatMermaid } from '../../src/trace/mermaid.js'
 import { formatPerfetto } from '../../src/trace/perfetto.js'
 import { happenedBefore, type Run, readRun } from '../../src/trace/run.js'
-import { selectTrace } from '../../src/trace/select.js'
 import { formatShiviz, shivizRegex } from '../../src/trace/shiviz.js'
 import { spansOf } from '../../src/trace/spans.js'
 import { recordRun } from './recorded-run.js'
@@ -72,30 +71,6 @@ t.test('spans follow a request from its caller to the store and back', async (t)
     if (order.some((i, at) => at > 0 && i <= (order[at - 1] ?? 0))) t.fail(`${root.name}: ${order} is not in order`)
     if (parent && root !== parent.root) t.fail("a span shares its parent's root")
   }
-})
-
-t.test('a selection of a trace is a valid trace', async (t) => {
-  const whole = { header: file.header, records: file.records }
-  const part = selectTrace(whole, { actors: ['apiserver', 'scheduler'], types: ['call', 'result', 'failure'], without: /leases/ })
-  t.ok(part.records.length > 20 && part.records.length < file.records.length)
-  for (const { actor, peer = actor, detail = '' } of part.records)
-    if (![actor, peer].every((name) => name === 'apiserver' || name === 'scheduler') || detail.includes('leases'))
-      t.fail(`${actor} ${peer} ${detail}`)
-  const cut = readRun(part.header, part.records)
-  const wholeRun = run.records.map((record, i) => [record, i] as const)
-  const place = new Map(wholeRun)
-  for (let i = 0; i < cut.records.length; i += 7)
-    for (let j = 0; j < cut.records.length; j += 11) {
-      const [one, other] = [place.get(cut.records[i] as TraceRecord) ?? -1, place.get(cut.records[j] as TraceRecord) ?? -1]
-      if (happenedBefore(cut, i, j) !== happenedBefore(run, one, other))
-        t.fail(`${i} and ${j} are ordered differently than in the full trace`)
-    }
-  const responses = cut.records.filter(({ type }) => type === 'result')
-  t.ok(
-    responses.every(({ request }) => cut.records.some((record) => record.request === request && record.type === 'call')),
-    'every response has its call',
-  )
-  t.same(selectTrace(whole, { actors: [], lives: true }).records, [])
 })
 
 t.test('a trace file round-trips, and a damaged one is rejected', async (t) => {

@@ -5,14 +5,14 @@ import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { nextTurn } from '../../kernel/thread/platform.js'
 import { replayLine } from '../../sim/replay-line.js'
 import type { RunSpec } from '../../sim/run.js'
-import type { Steppable } from '../../sim/stepper/session.js'
+import type { Stepper } from '../../sim/stepper/stepper.js'
 import { ignoreAbandonedCalls } from '../../study/drivers/abandoned-calls.js'
 import { saveTrace } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { planOf } from './sim.js'
 
 export interface StepOptions {
-  /** Default '1', or the lesson's own. */
+  /** Default '1'. */
   readonly seed?: string
   readonly scenario?: string
   /** Path of a user's scenario module. */
@@ -32,15 +32,13 @@ export interface StepOptions {
 
 /** Reads commands from stdin until its end or "quit". A script exits with 1 if any of its commands was refused. */
 export async function step(options: StepOptions): Promise<number> {
-  const { createStepper } = await import('../../sim/stepper/stepper.js')
   const { parseCommand, perform } = await import('../../sim/stepper/commands.js')
   const { formatResult } = await import('../../sim/stepper/format.js')
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
   ignoreAbandonedCalls()
-  const { run, schedule } = options.lesson === undefined ? await simulation(options) : await lesson(options.lesson, options)
+  const stepper = options.lesson === undefined ? await simulation(options) : await lesson(options.lesson, options)
   const { json = false } = options
-  const stepper = await createStepper(run, { schedule })
   const show = (value: object, text: string) =>
     void process.stdout.write(json ? `${JSON.stringify(value)}\n` : text === '' ? '' : `${text}\n`)
   const interactive = process.stdin.isTTY === true
@@ -70,12 +68,8 @@ export async function step(options: StepOptions): Promise<number> {
   return refused > 0 && !interactive ? exitCodes.failed : exitCodes.ok
 }
 
-interface Opened {
-  readonly run: Steppable
-  readonly schedule: string
-}
-
-async function simulation(options: StepOptions): Promise<Opened> {
+async function simulation(options: StepOptions): Promise<Stepper> {
+  const { createStepper } = await import('../../sim/stepper/stepper.js')
   const { seed = '1', scenario, scenarioFile, strategy, schedule, plan, mutant, skipFaults: skip } = options
   const { checkerOf, executeRun } = await import('../../sim/run.js')
   const { steppableRun } = await import('../../sim/stepper/run-spec.js')
@@ -89,15 +83,15 @@ async function simulation(options: StepOptions): Promise<Opened> {
   const run = steppableRun(spec, { turn: nextTurn, scenario: own, replay: replayLine })
   // The model checker's seed decides the order, where the timeline's only varies latencies.
   if (schedule !== undefined || (strategy === undefined && !(options.seed !== undefined && checkerOf(own))))
-    return { run, schedule: schedule ?? '' }
+    return createStepper(run, { schedule: schedule ?? '' })
   // A strategy's decisions are known only afterwards. Run it once, and use its decisions as the schedule.
-  return { run, schedule: (await executeRun(spec, { turn: nextTurn, scenario: own })).deviations }
+  return createStepper(run, { schedule: (await executeRun(spec, { turn: nextTurn, scenario: own })).deviations })
 }
 
 async function lesson(
   name: string,
   { seed, schedule, fixed, scenario, scenarioFile, strategy, plan, mutant, skipFaults }: StepOptions,
-): Promise<Opened> {
+): Promise<Stepper> {
   for (const [option, value] of Object.entries({
     scenario,
     'scenario-file': scenarioFile,
@@ -108,8 +102,7 @@ async function lesson(
   }))
     if (value !== undefined)
       throw new CodedError('InvalidOption', `Cannot use --${option} with --lesson: a lesson defines its own actors and bug`)
-  const { steppableLesson } = await import('../../study/run-lesson.js')
-  const { lessonOf } = await import('../../study/catalog.js')
-  const found = lessonOf(name)
-  return { run: steppableLesson(found, { seed, fixed: fixed ?? false }, nextTurn), schedule: schedule ?? '' }
+  const { stepLesson } = await import('../../study/run-lesson.js')
+  const { loadLesson } = await import('../../study/drivers/lesson-files.js')
+  return stepLesson(await loadLesson(name, fixed), { seed, schedule }, nextTurn)
 }

@@ -1,45 +1,52 @@
-/** `troupe study`: lists the lessons, runs one, or prints its sequence diagram. */
-import { setMaxListeners } from 'node:events'
+/** `troupe study`: lists the lessons, runs or copies one, checks a student's copy, or grades a lab. */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { CodedError, messageOf } from '../../base/errors.js'
 import { nextTurn } from '../../kernel/thread/platform.js'
-import type { LessonOptions } from '../../study/run-lesson.js'
+import { lessonOf, lessons } from '../../study/catalog.js'
+import { checkFile, gradeFile } from '../../study/drivers/grader.js'
+import { loadLesson, readLessons, studyFile } from '../../study/drivers/lesson-files.js'
+import { labs } from '../../study/labs/catalog.js'
+import type { Counterexample, Grade } from '../../study/labs/grade.js'
+import { repairOf } from '../../study/lesson-file.js'
+import { diagramOf, type LessonOptions, runLesson } from '../../study/run-lesson.js'
 import { saveTrace, traceFormatOf } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
+import { numbered } from './sim-show.js'
 
-export async function list({ json = false }: { readonly json?: boolean }): Promise<number> {
-  const { lessons } = await import('../../study/catalog.js')
-  print(
-    lessons.map(({ name, title, bug, question }) => ({ name, title, bug, question })),
-    json,
-    (all) =>
-      table(
-        ['LESSON', 'TITLE', 'BUG'],
-        all.map(({ name, title, bug }) => [name, title, bug.name]),
-      ),
-  )
-  return exitCodes.ok
-}
-
-export interface StudyRunOptions extends LessonOptions {
+interface OutputOptions {
   /** A file for the whole trace. */
   readonly trace?: string
   readonly json?: boolean
 }
 
-/** Exits with 0 if the lesson's invariant held, and with 1 otherwise. */
-export async function run(name: string, { trace, json = false, ...options }: StudyRunOptions): Promise<number> {
-  const { lessonOf } = await import('../../study/catalog.js')
-  const { runLesson, recordLesson } = await import('../../study/run-lesson.js')
-  // An actor's stop signal has many listeners, and here all actors are in one thread.
-  setMaxListeners(0)
-  const lesson = lessonOf(name)
+export async function list({ json = false }: OutputOptions): Promise<number> {
+  const all = readLessons().map(({ name, title, question }) => ({ name, title, bug: lessonOf(name).bug, question }))
+  print(all, json, () =>
+    [
+      table(
+        ['LESSON', 'TITLE', 'BUG'],
+        all.map(({ name, title, bug }) => [name, title, bug.name]),
+      ),
+      table(
+        ['LAB', 'TITLE'],
+        labs.map(({ name, title }) => [name, title]),
+      ),
+    ].join('\n\n'),
+  )
+  return exitCodes.ok
+}
+
+type RunOptions = LessonOptions & { readonly fixed?: boolean }
+
+/** Exits with 0 if the lesson's properties held, and with 1 otherwise. */
+export async function run(name: string, { trace, json = false, fixed = false, ...options }: RunOptions & OutputOptions): Promise<number> {
+  const loaded = await loadLesson(name, fixed)
   if (trace !== undefined) traceFormatOf(trace)
-  const environment = { turn: nextTurn }
-  const recorded = trace === undefined ? undefined : await recordLesson(lesson, options, environment)
-  const result = recorded?.result ?? (await runLesson(lesson, options, environment))
-  if (trace !== undefined && recorded) await saveTrace(trace, recorded.file)
-  const { title, bug, question, hints, repair } = lesson
-  const { fixed = false, seed } = options
+  const { result, file } = await runLesson(loaded, options, nextTurn)
+  if (trace !== undefined) await saveTrace(trace, file)
+  const [{ title, question }, { bug }, { seed }] = [loaded.lesson, lessonOf(name), options]
   const step = ['troupe step', `--lesson ${name}`, ...(fixed ? ['--fixed'] : []), ...(seed === undefined ? [] : [`--seed ${seed}`])].join(
     ' ',
   )
@@ -51,22 +58,72 @@ export async function run(name: string, { trace, json = false, ...options }: Stu
         `${title}, ${fixed ? 'fixed' : `with the bug "${bug.name}": ${bug.about}`}`,
         `verdict: ${ok ? 'passed' : `FAILED\n${message}`}`,
         `         ${events} events in ${(virtualMs / 1000).toFixed(3)} s of virtual time, hash ${hash}`,
-        ...(fixed ? [`fix: ${repair}`] : [`question: ${question}`]),
+        fixed ? `fix: ${repairOf(loaded.lesson)}` : `question: ${question}`,
         `debug: ${step}`,
-        ...hints.map((hint) => `         step> ${hint}`),
-        `read: docs/study/${name}.md`,
+        `edit: troupe study copy ${name}`,
       ].join('\n'),
   )
   return result.ok ? exitCodes.ok : exitCodes.failed
 }
 
-/** Prints the run as a Mermaid diagram, as on the lesson's page. */
-export async function diagram(name: string, options: LessonOptions): Promise<number> {
-  const { lessonOf } = await import('../../study/catalog.js')
-  const { diagramOf, recordLesson } = await import('../../study/run-lesson.js')
-  setMaxListeners(0)
-  const lesson = lessonOf(name)
-  const { file } = await recordLesson(lesson, options, { turn: nextTurn })
-  process.stdout.write(diagramOf(lesson, file))
+/** Prints the run as a Mermaid diagram. */
+export async function diagram(name: string, { fixed, ...options }: RunOptions): Promise<number> {
+  process.stdout.write(diagramOf((await runLesson(await loadLesson(name, fixed), options, nextTurn)).file))
   return exitCodes.ok
+}
+
+/** Copies the code and the page of a lesson or a lab. It never replaces a file. */
+export async function copy(name: string, directory = '.', { json = false }: OutputOptions = {}): Promise<number> {
+  const isLab = labs.some((lab) => lab.name === name)
+  if (!isLab && !lessons.some((lesson) => lesson.name === name))
+    throw new CodedError(
+      'InvalidOption',
+      `Unknown lesson or lab "${name}"; available: ${[...lessons, ...labs].map((one) => one.name).join(', ')}`,
+    )
+  const copies = ['mjs', 'md'].map((type) => ({
+    from: studyFile(`${isLab ? 'labs/' : ''}${name}.${type}`),
+    to: join(directory, `${name}.${type}`),
+  }))
+  const files = copies.map(({ to }) => to)
+  const taken = files.find((file) => existsSync(file))
+  if (taken) throw new CodedError('FileUnusable', `Cannot copy "${name}": ${taken} already exists. Name another directory.`)
+  try {
+    mkdirSync(directory, { recursive: true })
+    // Not copyFile(), which would keep the mode of a read-only installation.
+    for (const { from, to } of copies) writeFileSync(to, readFileSync(from), { flag: 'wx' })
+  } catch (error) {
+    throw new CodedError('FileUnusable', `Cannot copy "${name}" to ${directory}: ${messageOf(error)}`, { cause: error })
+  }
+  print({ files }, json, () => files.join('\n'))
+  process.stderr.write(`Edit it, then run: troupe study ${isLab ? 'grade' : 'check'} ${files[0]}\n`)
+  return exitCodes.ok
+}
+
+const explained = ({ message, steps }: Counterexample): string[] => [message, ...numbered(steps)]
+
+/** Model-checks a lesson file, or any other system. */
+export async function check(file: string, { trace, json = false }: OutputOptions): Promise<number> {
+  if (trace !== undefined) traceFormatOf(trace)
+  const { trace: recorded, ...result } = await checkFile(file)
+  if (trace !== undefined && recorded) await saveTrace(trace, recorded)
+  print(result, json, ({ outcome, summary, counterexample }) =>
+    [`${outcome}: ${summary}`, ...(counterexample ? explained(counterexample) : [])].join('\n'),
+  )
+  return { passed: exitCodes.ok, failed: exitCodes.failed, inconclusive: exitCodes.inconclusive }[result.outcome]
+}
+
+/** Exits with 0 only for the full score. */
+export async function grade(file: string, { trace, json = false }: OutputOptions): Promise<number> {
+  if (trace !== undefined) traceFormatOf(trace)
+  const { trace: recorded, ...result } = await gradeFile(file, (name) => process.stderr.write(`Checking: ${name}\n`))
+  if (trace !== undefined && recorded) await saveTrace(trace, recorded)
+  print(result, json, describeGrade)
+  return result.score === result.maxScore ? exitCodes.ok : exitCodes.failed
+}
+
+function describeGrade({ lab, score, maxScore, tests }: Grade): string {
+  const rows = tests.map((test) => [test.name, test.outcome, `${test.score}/${test.maxScore}`])
+  const first = tests.find(({ outcome }) => outcome !== 'passed')
+  const details = first ? ['', `${first.name}: ${first.summary}`, ...(first.counterexample ? explained(first.counterexample) : [])] : []
+  return [table(['TEST', 'RESULT', 'SCORE'], rows), ...details, '', `${lab}: ${score}/${maxScore}`].join('\n')
 }

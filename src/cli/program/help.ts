@@ -4,7 +4,7 @@ import type { Command } from 'commander'
 /** Groups and their commands are printed in the order in which the commands are defined. */
 const groups: Readonly<Record<string, readonly string[]>> = {
   'Run a cluster:': ['up', 'down', 'list', 'delete', 'status', 'kubeconfig', 'image', 'doctor', 'help'],
-  'Inspect a cluster:': ['ps', 'logs', 'events', 'dashboard', 'search'],
+  'Inspect a cluster:': ['ps', 'logs', 'events', 'why', 'dashboard', 'search'],
   'Inject faults and find bugs:': ['kill', 'chaos', 'hunt'],
   'Use a cluster in tests:': ['checkpoint', 'reset', 'clock', 'envtest'],
   'Manage nodes, hosts and the store:': ['node', 'instance', 'token', 'join', 'leave', 'federation', 'store'],
@@ -28,6 +28,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   kubeconfig: ['troupe kubeconfig > admin.conf'],
   logs: ['troupe logs scheduler', "troupe logs 'store-*' --follow --tail 20"],
   events: ['troupe events --follow'],
+  why: ['troupe why pod/web-abc', 'troupe why deploy web -n shop --field spec.replicas'],
   kill: ['troupe kill store-1'],
   dashboard: ['troupe dashboard', 'troupe dashboard --port 8080 --no-open'],
   search: ['troupe search timeout --since 10m', "troupe search --regex 'status=5..' --selector app=web"],
@@ -75,6 +76,10 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'study run': ['troupe study run split-brain', 'troupe study run split-brain --fixed'],
   'study open': ['troupe study open', 'troupe study open bank.mjs'],
   'study export': ['troupe study export site', 'troupe study export site bank.mjs'],
+  'study copy': ['troupe study copy lost-update', 'troupe study copy paxos lab3'],
+  'study check': ['troupe study check lost-update.mjs --trace bug.html'],
+  'study grade': ['troupe study grade paxos.mjs', 'troupe study grade paxos.mjs --json'],
+  'study replay': ["troupe study replay 'http://127.0.0.1:7439/#/cluster?seed=1&at=5000'"],
   'study diagram': ['troupe study diagram lost-update'],
   'store status': ['troupe store status'],
   'store serve': ['troupe store serve --etcd-port 2379 --data-dir store'],

@@ -2,9 +2,12 @@
 import { existsSync } from 'node:fs'
 import { basename, extname } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { defined } from '../../base/assert.js'
 import { readTextFile } from '../../client/drivers/user-file.js'
-import { lessons } from '../catalog.js'
+import { exportedSystem } from '../../user-actors/definition.js'
+import { lessonOf, lessons } from '../catalog.js'
 import { type Lesson, parseLesson } from '../lesson-file.js'
+import type { LoadedLesson } from '../run-lesson.js'
 
 /** The path of a file in the package's docs/study folder. */
 export const studyFile = (name: string): string => fileURLToPath(new URL(`../../../../docs/study/${name}`, import.meta.url))
@@ -17,5 +20,14 @@ export function readLesson(file: string): Lesson {
 }
 
 /** The package's lessons, in the recommended order. */
-export const readLessons = (): Lesson[] =>
-  lessons.flatMap(({ name }) => (existsSync(studyFile(`${name}.mjs`)) ? [readLesson(studyFile(`${name}.mjs`))] : []))
+export const readLessons = (): Lesson[] => lessons.map(({ name }) => readLesson(studyFile(`${name}.mjs`)))
+
+/** Loads one of the package's lessons. Throws 'InvalidOption' for an unknown name. */
+export async function loadLesson(name: string, fixed = false): Promise<LoadedLesson> {
+  const lesson = readLesson(studyFile(`${lessonOf(name).name}.mjs`))
+  // The fixed code is in no file, and a data: URL cannot resolve a package's name.
+  const actors = JSON.stringify(new URL('../../entry/actors.js', import.meta.url).href)
+  const code = defined(fixed ? lesson.fixedCode : lesson.code, 'every lesson has a fix').replace("'troupe/actors'", () => actors)
+  const system = defined(exportedSystem(await import(`data:text/javascript,${encodeURIComponent(code)}`)), 'a lesson exports a system')
+  return { lesson, fixed, system: { ...system, title: fixed ? `${lesson.title} (fixed)` : lesson.title, question: lesson.question } }
+}

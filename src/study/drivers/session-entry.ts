@@ -5,17 +5,18 @@ import { defined } from '../../base/assert.js'
 import { codeOf, toWire } from '../../base/errors.js'
 import { nextTurn } from '../../kernel/thread/platform.js'
 import type { StudyReply } from '../protocol.js'
-import { catalogue, createStudySession } from '../session.js'
+import { catalogOf, createStudySession } from '../session.js'
 import { ignoreAbandonedCalls } from './abandoned-calls.js'
+import { loadLesson, readLessons } from './lesson-files.js'
 
 // An actor's stop signal has many listeners, and here all actors are in one thread.
 setMaxListeners(0)
 ignoreAbandonedCalls()
 const port = defined(parentPort ?? undefined, 'a session runs in a worker thread')
 const reply = (message: StudyReply) => port.postMessage(message)
-const perform = createStudySession(nextTurn)
+const perform = createStudySession(nextTurn, loadLesson)
 
-reply({ catalogue })
+reply({ catalogue: catalogOf(readLessons()) })
 for await (const [command] of on(port, 'message')) {
   try {
     reply({ position: await perform(command) })

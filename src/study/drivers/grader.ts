@@ -1,0 +1,73 @@
+/** Runs a student's code in a worker thread, so that an endless loop, process.exit() or printed text cannot spoil the result. */
+import { Worker } from 'node:worker_threads'
+import { CodedError, fromWire, messageOf, type WireError } from '../../base/errors.js'
+import { pnpFlags } from '../../base/node-flags.js'
+import { labs } from '../labs/catalog.js'
+import { type Checked, type Grade, gradeOf, type Traced } from '../labs/grade.js'
+
+export interface Job {
+  readonly type: 'check' | 'name' | 'test'
+  readonly file: string
+  /** The index of a lab's test. */
+  readonly test?: number
+}
+
+export interface JobResult {
+  readonly checked?: Traced<Checked>
+  readonly lab?: string
+  readonly error?: WireError
+}
+
+export interface ThreadData {
+  readonly job: Job
+  /** Counts the steps that the thread has begun. */
+  readonly turns: Int32Array
+}
+
+/** How long one step, or loading the module, may take. */
+const blockedSecondsMax = 20
+const heapMiBMax = 1_024
+
+function inThread(job: Job): Promise<JobResult> {
+  const turns = new Int32Array(new SharedArrayBuffer(4))
+  const worker = new Worker(new URL('./grader-entry.js', import.meta.url), {
+    workerData: { job, turns } satisfies ThreadData,
+    resourceLimits: { maxOldGenerationSizeMb: heapMiBMax },
+    stdout: true,
+    execArgv: pnpFlags(process),
+  })
+  worker.stdout.pipe(process.stderr, { end: false })
+  let watchdog: NodeJS.Timeout
+  return new Promise<JobResult>((resolve, reject) => {
+    const fail = (summary: string): void => resolve({ checked: { outcome: 'failed', summary } })
+    let [seen, blocked] = [0, 0]
+    watchdog = setInterval(() => {
+      blocked = Atomics.load(turns, 0) === seen ? blocked + 1 : 0
+      seen = Atomics.load(turns, 0)
+      if (blocked >= blockedSecondsMax) fail(`The code blocked for ${blockedSecondsMax} s. Does it have an endless loop?`)
+    }, 1_000)
+    worker.on('message', (result: JobResult) => (result.error ? reject(fromWire(result.error)) : resolve(result)))
+    worker.on('error', (error) => fail(`The code ended its thread: ${messageOf(error)}`))
+    worker.on('exit', () => fail('The code ended its thread. Does it call process.exit()?'))
+  }).finally(() => {
+    clearInterval(watchdog)
+    return worker.terminate()
+  })
+}
+
+/** Throws 'FileUnusable', 'InvalidScenario' or 'NotDeterministic'. */
+export const checkFile = async (file: string): Promise<Traced<Checked>> =>
+  (await inThread({ type: 'check', file })).checked as Traced<Checked>
+
+/** Each test gets a thread of its own. Throws 'FileUnusable' or 'InvalidScenario'. */
+export async function gradeFile(file: string, onTest: (name: string) => void): Promise<Traced<Grade>> {
+  const named = await inThread({ type: 'name', file })
+  const lab = labs.find(({ name }) => name === named.lab)
+  if (!lab) throw new CodedError('FileUnusable', `Cannot load ${file}: ${named.checked?.summary}`)
+  const results: Traced<Checked>[] = []
+  for (const [test, { name }] of lab.tests.entries()) {
+    onTest(name)
+    results.push((await inThread({ type: 'test', file, test })).checked as Traced<Checked>)
+  }
+  return gradeOf(lab, results)
+}

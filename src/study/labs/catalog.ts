@@ -1,0 +1,7 @@
+/** The labs, from the easiest. Their skeletons and pages are in docs/study/labs. */
+import { exactlyOnce } from './exactly-once.js'
+import type { Lab } from './lab.js'
+import { paxos } from './paxos.js'
+import { primaryBackup } from './primary-backup.js'
+
+export const labs: readonly Lab[] = [exactlyOnce, primaryBackup, paxos]

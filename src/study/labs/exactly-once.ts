@@ -1,0 +1,33 @@
+/** The grader of docs/study/labs/exactly-once.md. */
+import { supervisor } from '../../user-actors/definition.js'
+import type { FaultBudget } from '../../user-actors/types.js'
+import { appendOnlyText, castOnly, type Lab, type LabTest, requests } from './lab.js'
+
+/** `work` has each client's letters. A letter repeats, so that equal operations cannot be taken for one. */
+const test = (name: string, seeds: number, faults: FaultBudget, work: Readonly<Record<string, string>>): LabTest => ({
+  name,
+  points: 20,
+  seeds,
+  system: ({ client, server }) => ({
+    root: supervisor({ server: castOnly(server), ...Object.fromEntries(Object.keys(work).map((one) => [one, castOnly(client)])) }),
+    faults: { ...faults, crashable: ['server'] },
+    linearizable: appendOnlyText,
+    async scenario(system) {
+      await Promise.all(Object.entries(work).map(([one, letters]) => requests(system, one, letters)))
+      await requests(system, 'c1', '?')
+    },
+  }),
+})
+
+export const exactlyOnce: Lab = {
+  name: 'exactly-once',
+  title: 'Exactly-once RPC',
+  exports: ['client', 'server'],
+  tests: [
+    test('two clients on a reliable network', 20, {}, { c1: 'aa', c2: 'xy' }),
+    test('lost messages', 100, { drops: 4 }, { c1: 'aab' }),
+    test('late and repeated messages', 200, { duplicates: 2, reorders: 2, delays: 2 }, { c1: 'aab' }),
+    test('server crashes', 200, { crashes: 2 }, { c1: 'aab' }),
+    test('all faults', 300, { drops: 2, duplicates: 2, reorders: 2, delays: 1, partitions: 1, crashes: 1 }, { c1: 'aab', c2: 'x?y' }),
+  ],
+}
