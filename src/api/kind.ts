@@ -2,7 +2,9 @@
  * Defines Kind, the description that the API server needs to serve one resource. Names, scope, verbs and schema come from the generated
  * tables. The Strategy, written by hand under kinds/, adds the behaviour that a schema cannot express.
  */
+
 import type { CustomVersions } from './custom/versions.js'
+import type { Gates } from './gates/history.js'
 import type { KubeObject } from './meta/object.js'
 import type { ObjectSchema } from './schema/types.js'
 import type { FieldError } from './validation/field-path.js'
@@ -56,18 +58,17 @@ export interface TableColumn {
 }
 
 /** A strategy's inputs other than the object. They are passed in so that strategies do no I/O. */
-export interface StrategyContext {
+export interface StrategyContext extends Gates {
   /** Milliseconds since the epoch. */
   readonly now: number
   readonly uid: () => string
   /** Absent where no cryptography is available. Signatures are then not verified. */
   readonly verify?: VerifySignature | undefined
-  /** Enabled feature gates that are off by default. */
-  readonly gatesOn?: readonly string[] | undefined
 }
 
 /** The user who writes an object, with access to further authorization checks. */
 export interface WriteAuthorizer {
+  readonly gates: Gates
   readonly user: { readonly name: string; readonly extra?: Readonly<Record<string, readonly string[]>> }
   /** 'create', 'update' or 'patch'. */
   readonly verb: string
@@ -129,14 +130,14 @@ export interface Strategy<T = KubeObject> {
    */
   readonly authorizeWrite?: (object: T, old: T | undefined, authorizer: WriteAuthorizer) => FieldError[]
   /** Returns the warnings for a create or, with `old`, an update. */
-  readonly warnings?: (object: T, old?: T) => string[]
+  readonly warnings?: (object: T, old?: T, gates?: Gates) => string[]
   /** Validates the name. `prefix` is true for a generateName. Default: 'dns-subdomain'. */
   readonly nameRule?:
     | 'dns-subdomain'
     | 'dns-label'
     | 'dns-1035-label'
     | 'path-segment'
-    | ((name: string, prefix: boolean, object: T) => string[])
+    | ((name: string, prefix: boolean, object: T, gates: Gates) => string[])
   /** On create, validates the metadata (name, labels and so on) only if there are no other errors. */
   readonly validatesMetadataLast?: boolean
   /** Whether a PUT creates an object that does not exist. */

@@ -4,8 +4,10 @@
  */
 
 import { defined } from '../base/assert.js'
-import { defaultKubernetesVersion, type KubernetesVersion, type Versioned } from '../base/kubernetes-version.js'
+import { defaultKubernetesVersion, type KubernetesVersion } from '../base/kubernetes-version.js'
 import type { CustomVersions } from './custom/versions.js'
+import { withoutGatedResources } from './gates/apis.js'
+import { type Gates, gatesOf } from './gates/history.js'
 import { disabledResources, disabledTables, order } from './generated/disabled.js'
 import { groupVersions } from './generated/group-versions.js'
 import { resources } from './generated/resources.js'
@@ -36,6 +38,8 @@ export class Registry {
   /** The schemas of all built-in types. Kinds added at run time are not included. */
   readonly schemas: SchemaTable
   readonly kubernetesVersion: KubernetesVersion
+  /** The API server's feature gates. */
+  readonly gates: Gates
   /** The versions of each custom resource, keyed by Kind.storage. Includes resources whose storage version is not served. */
   readonly customVersions = new Map<string, CustomVersions>()
   readonly #byKind = new Map<string, Kind>()
@@ -43,9 +47,10 @@ export class Registry {
   readonly #groups = new Map<string, { versions: string[] }>()
 
   /** Group-versions keep the order in which they first appear in `kinds`. */
-  constructor(schemas: SchemaTable, kinds: Iterable<Kind> = [], kubernetesVersion = defaultKubernetesVersion) {
+  constructor(schemas: SchemaTable, kinds: Iterable<Kind> = [], gates: Gates = {}) {
     this.schemas = schemas
-    this.kubernetesVersion = kubernetesVersion
+    this.kubernetesVersion = gates.kubernetesVersion ?? defaultKubernetesVersion
+    this.gates = gatesOf(gates)
     for (const kind of kinds) this.#put(kind, undefined)
   }
 
@@ -149,18 +154,19 @@ function rankOf(version: string): readonly number[] {
 }
 
 /** Group-versions to enable (such as 'resource.k8s.io/v1beta1') or disable (such as 'policy/v1') relative to the default. */
-export interface ServedApis extends Versioned {
+export interface ServedApis extends Gates {
   readonly apisOn?: readonly string[] | undefined
   readonly apisOff?: readonly string[] | undefined
 }
 
-/** Creates a registry of the APIs that the release serves by default, adjusted by `apisOn` and `apisOff`. */
-export function builtinRegistry({ apisOn = [], apisOff = [], kubernetesVersion = defaultKubernetesVersion }: ServedApis = {}): Registry {
+/** Creates a registry of the APIs that the release serves by default, adjusted by `apisOn`, `apisOff` and the feature gates. */
+export function builtinRegistry(served: ServedApis = {}): Registry {
+  const { apisOn = [], apisOff = [], kubernetesVersion = defaultKubernetesVersion } = served
   const older = olderRelease(kubernetesVersion)
   const types = [...tables, ...tablesFor(apisOn)].map((table) => withChanges(table, older?.types))
   const schemas = new SchemaTable(types, older?.groupVersions ?? groupVersions)
   const lines = withChanges(apisOn.length === 0 ? resources : resourcesWith(apisOn), older?.resources)
-  const registry = new Registry(schemas, builtinKinds(schemas, lines, kubernetesVersion), kubernetesVersion)
+  const registry = new Registry(schemas, withoutGatedResources(builtinKinds(schemas, lines, kubernetesVersion), served), served)
   for (const name of apisOff) {
     const [group = '', version = ''] = name.split('/')
     for (const kind of registry.kindsOf(group, version)) registry.remove(kind)

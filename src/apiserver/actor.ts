@@ -5,6 +5,7 @@
  */
 
 import { CauseHistory } from '../api/causes/history.js'
+import { isGateOn } from '../api/gates/history.js'
 import { type CompiledOpenApi, compileOpenApi } from '../api/openapi/compile.js'
 import { builtinRegistry, type ServedApis } from '../api/registry.js'
 import { messageOf } from '../base/errors.js'
@@ -67,6 +68,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const goawayRandom = context.random.fork('goaway')
     const listening = await ports.listener?.listen({
       ...config,
+      isUncompressed: !isGateOn('APIResponseCompression', config),
       serve: withBrowserHeaders(serve, config, context.ids),
       onUnsent: (error) => context.log.error('Cannot send a response', { error: messageOf(error) }),
       ...(goawayChance > 0 ? { shouldGoAway: () => goawayRandom.chance(goawayChance) } : {}),
@@ -184,18 +186,17 @@ function resourceSettings(
     advertise: { ip: advertiseAddress ?? address.host, port: address.port },
     ...(proxyClient ? { proxyClient: { certificate: proxyClient.certificate, key: proxyClient.key } } : {}),
     ...(config.nameServer ? { nameServer: config.nameServer } : {}),
-    authenticationConfig: authenticationConfig(clientCa, frontProxy ?? frontProxyOf(proxyClient)),
+    authenticationConfig: authenticationConfig(clientCa, frontProxy ?? frontProxyOf(proxyClient), config),
     ...(config.eventTtlMs === undefined ? {} : { eventTtlMs: config.eventTtlMs }),
     ...(config.compactionMs === undefined ? {} : { compactionMs: config.compactionMs }),
     ...(config.tokenSecondsMax === undefined ? {} : { tokenSecondsMax: config.tokenSecondsMax }),
-    ...(config.gatesOn ? { gatesOn: config.gatesOn } : {}),
     ...(config.watchSecondsMin === undefined ? {} : { watchSecondsMin: config.watchSecondsMin }),
     ...(config.admissionPluginsOff ? { admissionPluginsOff: config.admissionPluginsOff } : {}),
     ...(config.admissionPluginsOn ? { admissionPluginsOn: config.admissionPluginsOn } : {}),
     ...(config.podSecurity ? { podSecurity: config.podSecurity } : {}),
     ...(config.tolerationSeconds ? { tolerationSeconds: config.tolerationSeconds } : {}),
     bootstrapObjects: [
-      ...bootstrapPolicy([...(config.apisOn ?? []), ...(config.gatesOn ?? [])], config.controllers, config.kubernetesVersion),
+      ...bootstrapPolicy([...(config.apisOn ?? []), ...(config.gatesOn ?? [])], config.controllers, config),
       ...(config.nameServer ? [...dnsPolicy(), dnsConfigMap(config.clusterDomain)] : []),
       ...(config.podNetwork && 'socket' in config.podNetwork ? podNetworkPolicy() : []),
       ...flowControlObjects,

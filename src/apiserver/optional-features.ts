@@ -78,6 +78,7 @@ export function shownSettings(settings: ApiServerSettings): Readonly<Record<stri
     apisOn,
     apisOff,
     gatesOn,
+    gatesOff: settings.gatesOff,
     admissionPluginsOff,
     admissionPluginsOn: settings.admissionPluginsOn ?? [],
     flowControl,

@@ -114,6 +114,7 @@ export class Lifecycle {
     if (options.dataDir) chooseVersion(kubernetesVersion, storedVersion(await dataDir.readState(), await dataDir.hasStore()), dataDir.path)
     this.#progress({ step: 'directory', done: 1, of: 1 })
     const warn = (message: string): void => this.#warn(message)
+    for (const message of this.#settings.components?.warnings ?? []) warn(message)
     let settings = await withRestoredReplicas(this.#settings, options, dataDir)
     settings = await planAddresses(settings, dataDir, (share) => (this.#loopback = share), warn)
     if (settings.externalEtcd)

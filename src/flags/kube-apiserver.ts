@@ -157,7 +157,7 @@ const serving = {
   ),
   'emulated-version': emulatedVersion,
   'event-ttl': flag('duration', '1h0m0s', 'How long to keep Events.'),
-  'feature-gates': flag('map', '', 'See Feature gates below.'),
+  'feature-gates': flag('map', '', '[Feature gates](feature-gates.md), as name=true|false pairs.'),
   'goaway-chance': flag('number', '0', 'Probability that an HTTP/2 request is followed by GOAWAY.', { max: 0.02 }),
   'http2-max-streams-per-connection': flag('integer', '100', 'Maximum concurrent streams per HTTP/2 connection.', { min: 1 }),
   'kubelet-certificate-authority': flag(

@@ -108,7 +108,7 @@ export const kubeControllerManager = component(
     'mirroring-concurrent-service-endpoint-syncs': syncs('5', workersOf['mirroring-concurrent-service-endpoint-syncs']),
     controllers: flag('list', '*', "Controllers to run: '*' for the defaults, 'NAME' to enable one, '-NAME' to disable one."),
     'emulated-version': emulatedVersion,
-    'feature-gates': flag('map', '', 'See Feature gates below.'),
+    'feature-gates': flag('map', '', '[Feature gates](feature-gates.md), as name=true|false pairs.'),
     'legacy-service-account-token-clean-up-period': flag(
       'duration',
       '8760h0m0s',

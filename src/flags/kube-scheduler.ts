@@ -16,7 +16,7 @@ export const kubeScheduler = component(
   {
     config: flag('file', '', 'Path to a KubeSchedulerConfiguration (v1) with profiles, plugin arguments and extenders.'),
     'emulated-version': emulatedVersion,
-    'feature-gates': flag('map', '', 'Feature gates, as name=true|false pairs. See the list below.'),
+    'feature-gates': flag('map', '', '[Feature gates](feature-gates.md), as name=true|false pairs.'),
     ...leaderElectionFlags('kube-scheduler'),
   },
   leaseLock,

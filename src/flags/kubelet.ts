@@ -12,7 +12,7 @@ export const kubelet = component(
     'cluster-domain': flag('text', 'cluster.local', 'DNS domain of the cluster.'),
     config: flag('file', '', 'KubeletConfiguration file (kubelet.config.k8s.io/v1beta1). Flags override it.'),
     'eviction-hard': flag('list', '', 'Node-pressure eviction thresholds, such as memory.available<100Mi,nodefs.available<5%.'),
-    'feature-gates': flag('map', '', 'Feature gates. Most can only be set to their default; see the list below.'),
+    'feature-gates': flag('map', '', '[Feature gates](feature-gates.md), as name=true|false pairs.'),
     'max-pods': flag('integer', '110', 'Maximum number of pods per node.', { max: 245 }),
     'node-labels': flag('map', '', 'Labels to add when registering each node.'),
     'pod-manifest-path': flag('file', '', 'A pod manifest, or a directory of them, to run as static pods on every node.'),

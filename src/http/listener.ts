@@ -125,6 +125,8 @@ export interface ListenOptions {
   /** The CA bundle (PEM) that verifies client certificates. */
   readonly clientCa: string
   readonly frontProxy?: { readonly ca: string }
+  /** Never gzip a response. */
+  readonly isUncompressed?: boolean
   /** The maximum number of concurrent HTTP/2 streams per connection. Default: 100. */
   readonly streamsMax?: number
   /** An idle connection is closed after this long. Default: 90 seconds. */

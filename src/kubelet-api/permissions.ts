@@ -1,4 +1,5 @@
 /** The permission on a Node that a request to its kubelet needs (upstream's pkg/kubelet/server/auth.go). */
+import { type Gates, isGateOn } from '../api/gates/history.js'
 
 const subresources = new Map<string, readonly string[]>([
   ['pods', ['pods', 'proxy']],
@@ -21,7 +22,8 @@ export interface Permission {
   readonly subresources: readonly string[]
 }
 
-export function permissionFor({ method, url }: { readonly method: string; readonly url: string }): Permission {
+export function permissionFor({ method, url }: { readonly method: string; readonly url: string }, gates: Gates = {}): Permission {
   const route = url.split('?', 1)[0]?.split('/')[1] ?? ''
-  return { verb: verbs.get(method) ?? '', subresources: subresources.get(route) ?? ['proxy'] }
+  const all = subresources.get(route) ?? ['proxy']
+  return { verb: verbs.get(method) ?? '', subresources: isGateOn('KubeletFineGrainedAuthz', gates) ? all : all.slice(-1) }
 }

@@ -1,5 +1,6 @@
 /** Builds the scheduler's profiles. Each has a scheduler name that pods can select, and its own set of plugins. */
 
+import { type Gates, isGateOn } from '../api/gates/history.js'
 import { CodedError } from '../base/errors.js'
 import type { Plugin } from './framework/plugin.js'
 import type { PluginArgs } from './framework/plugin-args.js'
@@ -36,6 +37,14 @@ export interface SchedulerProfile {
   readonly percentageOfNodesToScore?: number
   /** Overrides the default score weights. */
   readonly weights?: Readonly<Partial<Record<PluginName, number>>>
+}
+
+/** Disables the plugins whose feature gate is off. */
+export function withoutGatedPlugins(profiles: readonly SchedulerProfile[], gates: Gates): SchedulerProfile[] {
+  const off: PluginName[] = []
+  if (!isGateOn('DynamicResourceAllocation', gates)) off.push('DynamicResources')
+  if (!isGateOn('NodeDeclaredFeatures', gates)) off.push('NodeDeclaredFeatures')
+  return profiles.map((profile) => ({ ...profile, disabled: [...(profile.disabled ?? []), ...off] }))
 }
 
 /** Throws CodedError for an unknown plugin or a duplicate profile name. */

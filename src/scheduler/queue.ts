@@ -89,6 +89,8 @@ export interface QueueOptions {
   readonly clock: Clock
   /** Returns the framework of the pod's profile. */
   readonly framework: (pod: PodInfo) => Framework
+  /** Never pop a pod before its backoff ends, even if no other pod is ready. */
+  readonly waitsOutBackoff?: boolean
   readonly initialBackoffMs: number
   readonly maxBackoffMs: number
   /** Called when a PreEnqueue plugin starts to gate a pod. */
@@ -346,6 +348,7 @@ class PriorityQueue implements SchedulingQueue {
 
   /** Returns the first pod in backoff, to be popped early, unless its last attempt ended in an error. */
   #peekEarly(): HeapItem | undefined {
+    if (this.#options.waitsOutBackoff) return undefined
     const item = this.#peek(this.#backoff, 'backoff')
     return item && item.entry.failures === 0 ? item : undefined
   }

@@ -7,6 +7,7 @@
  * cycle.
  */
 
+import { type Gates, isGateOn } from '../api/gates/history.js'
 import { InvariantError } from '../base/assert.js'
 import { sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
@@ -29,7 +30,7 @@ import type { Framework, PluginChoice, Services } from './framework/runtime.js'
 import { createGangs, type Gangs, hasGangs } from './gangs.js'
 import { createNominator } from './nominator.js'
 import { groupPlugins } from './plugins/catalog.js'
-import { createProfiles } from './profiles.js'
+import { createProfiles, withoutGatedPlugins } from './profiles.js'
 import type { Explanation } from './protocol.js'
 import { createSchedulingQueue, type QueuedPod } from './queue.js'
 import { watchSources } from './sources.js'
@@ -105,14 +106,15 @@ class SchedulerLoop {
     this.#extenders = createExtenders(config, ports)
     this.#statuses = createStatusWriter({ context, client, pod: (key) => this.#sources.pod(key) })
     this.#frameworks = createProfiles(
-      config.profiles ?? [{ schedulerName: 'default-scheduler' }],
-      (name) => this.#services(name, gatesOn),
+      withoutGatedPlugins(config.profiles ?? [{ schedulerName: 'default-scheduler' }], config),
+      (name) => this.#services(name, config),
       [...plugins, ...groupPlugins(gatesOn)],
       this.#extenders.length > 0 ? [{ factory: () => extenderPlugin(this.#extenders) }] : [],
     )
     this.#queue = createSchedulingQueue({
       clock: context.clock,
       framework: ({ pod }) => this.#frameworkOf(pod.spec?.schedulerName),
+      waitsOutBackoff: !isGateOn('SchedulerPopFromBackoffQ', config),
       initialBackoffMs: (config.podInitialBackoffSeconds ?? 1) * 1000,
       maxBackoffMs: (config.podMaxBackoffSeconds ?? 10) * 1000,
       gated: (pod, plugin) => {
@@ -134,6 +136,7 @@ class SchedulerLoop {
       queue: this.#queue,
       nominator: this.#nominator,
       gatesOn,
+      gates: config,
       isOurs: (pod) => this.#frameworks.has(pod.spec?.schedulerName ?? 'default-scheduler') && pod.metadata.deletionTimestamp === undefined,
       gone: ({ uid }) => {
         for (const framework of this.#frameworks.values()) framework.waitingPod(uid)?.reject('', 'removed')
@@ -142,6 +145,7 @@ class SchedulerLoop {
     const { podGroups } = this.#sources
     this.#devices = createDeviceLedger({
       ...this.#sources,
+      gates: config,
       podGroups: gatesOn.includes('DRAWorkloadResourceClaims') ? podGroups : undefined,
     })
     if (hasGangs(gatesOn))
@@ -178,7 +182,7 @@ class SchedulerLoop {
   }
 
   /** Builds the services for a profile's plugins. The closures read their fields lazily, because some are initialized later. */
-  #services(schedulerName: string, gatesOn: readonly string[]): Services {
+  #services(schedulerName: string, gates: Gates): Services {
     const { clock, random, metrics, signal, log } = this.#context
     const background = (label: string, run: () => Promise<void>) =>
       this.#context.spawn(label, async () => {
@@ -194,7 +198,8 @@ class SchedulerLoop {
       random,
       metrics,
       signal,
-      gatesOn,
+      gates,
+      gatesOn: gates.gatesOn ?? [],
       log,
       background,
       client: this.#client,

@@ -3,6 +3,8 @@
  * terminal pods.
  */
 
+import { podFieldRemover } from '../api/gates/drop.js'
+import { type Gates, isGateOn } from '../api/gates/history.js'
 import { semanticallyEqual } from '../api/meta/equality.js'
 import type { ReplicaSet, StatefulSet } from '../api/types/apps-v1.js'
 import type { Namespace, Node, PersistentVolume, PersistentVolumeClaim, Pod, ReplicationController, Service } from '../api/types/core-v1.js'
@@ -85,17 +87,28 @@ export interface SourcesOptions {
   readonly nominator: Nominator
   /** Enabled feature gates that are disabled by default. */
   readonly gatesOn: readonly string[]
+  readonly gates: Gates
   /** Reports whether the pod's schedulerName is one of this scheduler's profiles. */
   readonly isOurs: (pod: Pod) => boolean
   /** Called when an unscheduled pod is deleted. */
   readonly gone: (pod: PodInfo) => void
 }
 
+/** The gates whose pod fields the scheduler ignores while they are off. */
+const podGates = [
+  'InPlacePodLevelResourcesVerticalScaling',
+  'InPlacePodVerticalScaling',
+  'MatchLabelKeysInPodTopologySpread',
+  'PodLevelResources',
+] as const
+
 export function watchSources(options: SourcesOptions): Sources {
   const { context, client } = options
   const informers: Informer<ApiObject>[] = []
   const watch = <T extends ApiObject>(resource: ResourceType<T>, more: InformerOptions<T> = {}): Informer<T> => {
     const informer = createInformer(context, client, resource, more)
+    // Without the feature, the scheduler may not read these resources. Their caches stay empty.
+    if (resource.group === 'resource.k8s.io' && !isGateOn('DynamicResourceAllocation', options.gates)) return informer
     informers.push(informer)
     context.spawn(`watch ${resource.resource}`, () => informer.run())
     return informer
@@ -106,7 +119,9 @@ export function watchSources(options: SourcesOptions): Sources {
     if (object.spec) object.spec = { selector: object.spec.selector }
   }
   const withGangs = hasGangs(options.gatesOn)
+  const removeFields = podFieldRemover(options.gates, podGates)
   const pending = watch<Pod>(pods, {
+    ...(removeFields ? { trim: removeFields } : {}),
     select: { fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed' },
     ...(withGangs ? { indexes: { group: (pod) => [groupKeyOf(pod) ?? []].flat() } } : {}),
   })

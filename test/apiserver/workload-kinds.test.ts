@@ -6,7 +6,7 @@ import { refusals } from '../support/refusals.js'
 import { createResourceWorld, patchHeaders } from '../support/resource-world.js'
 
 const createWorld = (gatesOn: readonly string[] = [], after: Parameters<typeof createResourceWorld>[0] = {}) =>
-  createResourceWorld({ ...after, registry: builtinRegistry({ apisOn: Object.keys(disabledTables) }), settings: { gatesOn } })
+  createResourceWorld({ ...after, registry: builtinRegistry({ apisOn: Object.keys(disabledTables), gatesOn }) })
 const [workloads, groups] = ['workloads', 'podgroups'].map((name) => `/apis/scheduling.k8s.io/v1alpha2/namespaces/default/${name}`)
 const condition = { status: 'True', reason: 'R', message: 'm', lastTransitionTime: '2026-01-01T00:00:00Z' }
 

@@ -156,9 +156,9 @@ t.test('invalid flags are rejected with a helpful message', async (t) => {
     [{ kubeApiServer: { 'request-timeout': '30' } }, /it must be a duration such as/],
     [
       { kubeApiServer: { 'feature-gates': 'CBORServingAndStorage=true' } },
-      /sets CBORServingAndStorage to true, but it is fixed at false and cannot be changed/,
+      /sets CBORServingAndStorage to true, which Troupe does not implement/,
     ],
-    [{ kubeApiServer: { 'feature-gates': 'WatchLst=true' } }, /names WatchLst, which is not a feature gate; did you mean WatchList\?/],
+    [{ kubeApiServer: { 'feature-gates': 'WatchLst=true' } }, /unrecognized feature gate: WatchLst; did you mean WatchList\?/],
     [
       { kubeApiServer: { 'feature-gates': 'DRADeviceTaintRules=true' } },
       /sets DRADeviceTaintRules to true, which requires --runtime-config to enable resource.k8s.io\/v1beta2/,
@@ -169,7 +169,7 @@ t.test('invalid flags are rejected with a helpful message', async (t) => {
     ],
     [
       { kubeApiServer: { 'runtime-config': 'api/all=true', 'feature-gates': 'WorkloadAwarePreemption=true' } },
-      /sets WorkloadAwarePreemption to true, which requires GangScheduling=true/,
+      /WorkloadAwarePreemption is enabled, but depends on features that are disabled: \[GangScheduling\]/,
     ],
     [{ kubeApiServer: { 'runtime-config': 'v1=false' } }, /turns v1 off, which the cluster requires/],
     [{ kubeApiServer: { 'runtime-config': 'nonsense/v1=true' } }, /names nonsense\/v1, which is not an API version/],

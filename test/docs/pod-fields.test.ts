@@ -4,7 +4,6 @@ import t from 'tap'
 import { groupVersions } from '../../src/api/generated/group-versions.js'
 import { tables } from '../../src/api/generated/tables.js'
 import { SchemaTable } from '../../src/api/schema/table.js'
-import { gatesOn, gatesWithoutEffect } from '../../src/cluster/config/feature-gates.js'
 import { fieldSupport, type Support } from '../../src/node/kubelet/pod-fields.js'
 import { featuresOf as ociFeatures } from '../../src/node/runtime/drivers/oci/info.js'
 import { featuresOf as processFeatures } from '../../src/node/runtime/drivers/process/features.js'
@@ -65,24 +64,12 @@ for (const [type, fields] of Object.entries(fieldSupport)) {
   const inSchema = new Set(types.flatMap((each) => [...schemas.object(`io.k8s.api.core.v1.${each}`).fields.keys()]))
   t.same(Object.keys(fields).sort(), [...inSchema].sort(), `every field of ${type} is classified`)
 }
-t.same(
-  Object.values(gatesWithoutEffect).flatMap((gates) => [...gates].filter((gate) => !gatesOn.has(gate))),
-  [],
-  'every listed gate is on',
-)
 
 checkPage('pod-fields.md', [
   ...Object.entries(fieldSupport).map(([type, fields]) => [
     type,
     table(['Field', '`oci`', '`process`', '`sim`'], Object.entries(fields).flatMap(rowsOf).sort()),
   ]),
-  [
-    'Feature gates',
-    table(
-      ['Gates', 'Why they have no effect'],
-      Object.entries(gatesWithoutEffect).map(([why, gates]) => [[...gates].join(', '), why]),
-    ),
-  ],
 ])
 checkPage('process-and-sim.md', [
   [

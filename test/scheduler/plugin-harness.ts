@@ -42,6 +42,7 @@ export function harnessFor(
     clock: { now: () => 0, monotonic: () => 0, after: () => ({ cancel() {} }), every: () => ({ cancel() {} }) },
     metrics: createMetrics(),
     gatesOn: [],
+    gates: {},
     snapshot: () => cache.snapshot(),
     namespaceLabels: () => ({}),
     services: () => [],

@@ -3,6 +3,7 @@
  * handler results. Shared objects are frozen, so code that mutates them throws.
  */
 
+import type { Gates } from '../../src/api/gates/history.js'
 import type { KubeObject } from '../../src/api/meta/object.js'
 import { ApiError, type Status } from '../../src/api/meta/status.js'
 import { builtinRegistry } from '../../src/api/registry.js'
@@ -83,11 +84,13 @@ export async function createResourceWorld(
     readonly timeline?: Timeline
     /** The other running actors. Defaults to none. */
     readonly running?: readonly Address[]
+    /** The version and feature gates of the default registry. */
+    readonly gates?: Gates
   } = {},
 ): Promise<ResourceWorld> {
   const timeline = options.timeline ?? createTimeline({ seed: options.seed ?? 1, turn: (run) => void setImmediate(run) })
   const store = options.memory ?? createMemoryStore()
-  const registry = options.registry ?? builtinRegistry()
+  const registry = options.registry ?? builtinRegistry(options.gates)
   const stopping = new AbortController()
   const crashes: unknown[] = []
   const crash = (error): void => {

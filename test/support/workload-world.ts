@@ -49,7 +49,7 @@ const scriptMsMax = 4 * 3_600_000
 
 /** Runs `script` in a new fixture. Rejects if the script or a controller throws. */
 export async function playWorkload(options: WorkloadOptions, script: (hand: Hand) => Promise<void>): Promise<void> {
-  const world = await createResourceWorld({ settings: options.gatesOn ? { gatesOn: options.gatesOn } : {} })
+  const world = await createResourceWorld({ gates: { gatesOn: options.gatesOn } })
   const stopping = new AbortController()
   setMaxListeners(0, stopping.signal)
   const transport = transportTo(world, options.elsewhere)

@@ -2,6 +2,7 @@
  * Builds the discovery documents, which tell clients what resources exist: /api, /apis, /apis/<group>, /api/v1, /apis/<group>/<version>,
  * and the aggregated form of /api and /apis (apidiscovery.k8s.io/v2).
  */
+import { type Gates, isGateOn } from '../gates/history.js'
 import type { Kind, Subresource } from '../kind.js'
 import { apiVersionOf } from '../meta/object.js'
 import type { GroupVersions, Registry } from '../registry.js'
@@ -86,7 +87,7 @@ export function apiResourceList(registry: Registry, group: string, version: stri
   if (!registry.serves({ group, version })) return undefined
   const resources = registry
     .kindsOf(group, version)
-    .flatMap((kind) => [resourceOf(kind), ...kind.subresources.map((subresource) => subresourceOf(kind, subresource))])
+    .flatMap((kind) => [resourceOf(kind, registry.gates), ...kind.subresources.map((subresource) => subresourceOf(kind, subresource))])
   return {
     kind: 'APIResourceList',
     ...(group === '' ? {} : { apiVersion: 'v1' }),
@@ -129,7 +130,7 @@ function groupOf({ group, versions }: GroupVersions): ApiGroup {
   return { name: group, versions: versions.map(forDiscovery), preferredVersion: forDiscovery(versions[0] ?? '') }
 }
 
-function resourceOf(kind: Kind): ApiResource {
+function resourceOf(kind: Kind, gates: Gates): ApiResource {
   return {
     name: kind.plural,
     singularName: kind.singular,
@@ -138,7 +139,7 @@ function resourceOf(kind: Kind): ApiResource {
     verbs: kind.verbs,
     ...(kind.shortNames.length ? { shortNames: kind.shortNames } : {}),
     ...(kind.categories.length ? { categories: kind.categories } : {}),
-    ...(kind.storageVersionHash ? { storageVersionHash: kind.storageVersionHash } : {}),
+    ...(kind.storageVersionHash && isGateOn('StorageVersionHash', gates) ? { storageVersionHash: kind.storageVersionHash } : {}),
   }
 }
 

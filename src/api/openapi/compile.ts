@@ -36,7 +36,7 @@ export function compileOpenApi(all: Registry, descriptions: string): CompiledOpe
   const registry = new Registry(
     all.schemas,
     [...all.kinds()].filter(({ versions }) => versions === undefined),
-    all.kubernetesVersion,
+    all.gates,
   )
   const options = { descriptions: parseDescriptions(descriptions) }
   const v2 = openApiV2(registry, options)

@@ -8,7 +8,7 @@ import type { OpenApiOptions } from './v3.js'
 
 export function customOpenApiV2(all: Registry, options: OpenApiOptions): { readonly paths: Json; readonly definitions: Json } {
   const kinds = [...all.kinds()].filter(({ versions }) => versions !== undefined)
-  const registry = new Registry(all.schemas, kinds, all.kubernetesVersion)
+  const registry = new Registry(all.schemas, kinds, all.gates)
   const operations = registry.groupVersions().flatMap(({ group, version }) => operationsOf(registry, group, version))
   const definitions = customDefinitions(kinds, { ...options, version: 2 })
   return {

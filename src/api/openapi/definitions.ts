@@ -1,7 +1,8 @@
 /** Converts ObjectSchemas to OpenAPI v2 or v3 definitions, with Kubernetes' extensions. */
 
 import { unreachable } from '../../base/assert.js'
-import type { KubernetesVersion, Versioned } from '../../base/kubernetes-version.js'
+import type { KubernetesVersion } from '../../base/kubernetes-version.js'
+import { type Gates, isGateOn } from '../gates/history.js'
 import type { FieldSchema, ObjectSchema, OpaqueForm, TypeSchema } from '../schema/types.js'
 import { enumValuesOf } from './enumerations.js'
 
@@ -13,7 +14,7 @@ export const infoOf = (version: KubernetesVersion): Json => ({ title: 'Kubernete
 /** Descriptions by definition and field; the field '' is the definition itself. */
 export type Descriptions = ReadonlyMap<string, ReadonlyMap<string, string>>
 
-export interface Dialect extends Versioned {
+export interface Dialect extends Gates {
   readonly version: 2 | 3
   readonly descriptions: Descriptions
 }
@@ -169,7 +170,8 @@ function typeDefinition(type: TypeSchema, context: DefinitionContext): Json {
     case 'string': {
       const name = formatNames[type.format ?? '']
       if (name) return reference(name, version)
-      const values = type.goName ? enumValuesOf(type.goName, context.of, context.dialect.kubernetesVersion) : undefined
+      const hasEnum = type.goName && isGateOn('OpenAPIEnums', context.dialect)
+      const values = hasEnum ? enumValuesOf(type.goName, context.of, context.dialect.kubernetesVersion) : undefined
       return {
         type: 'string',
         ...(values ? { enum: values } : {}),

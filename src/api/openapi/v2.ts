@@ -8,7 +8,7 @@ import { byPath, namesIn, type OpenApiOptions, ownParameters, statusTexts } from
 
 /** GET /openapi/v2. Parameters are inlined, whereas upstream references a shared list. */
 export function openApiV2(registry: Registry, options: OpenApiOptions): Json {
-  const dialect: Dialect = { ...options, kubernetesVersion: registry.kubernetesVersion, version: 2 }
+  const dialect: Dialect = { ...options, ...registry.gates, version: 2 }
   const operations = [
     ...plainOperations,
     ...registry

@@ -51,7 +51,7 @@ function document(
   options: OpenApiOptions,
   own?: { group: string; version: string },
 ): Json {
-  const dialect: Dialect = { ...options, kubernetesVersion: registry.kubernetesVersion, version: 3 }
+  const dialect: Dialect = { ...options, ...registry.gates, version: 3 }
   const custom = customDefinitions(registry.kinds(), dialect)
   const find = (name: string) => registry.schemas.find(name)
   const refersTo = (name: string) => custom.get(name)?.refersTo ?? []

@@ -119,10 +119,11 @@ export function formatCidr({ base, prefixBits }: Cidr): string {
 const leadingZeros = (text: string): boolean => /(^|[.:])0[0-9]+(\.|$)/.test(text.includes('.') ? text : '')
 
 /** Validates an address in a legacy field. The values in `validOld`, from the old object, are always accepted. */
-export function validateLegacyIp(path: FieldPath, value: string, validOld: readonly string[] = []): FieldError[] {
+export function validateLegacyIp(path: FieldPath, value: string, validOld: readonly string[] = [], isStrict = true): FieldError[] {
   if (validOld.includes(value)) return []
   const address = parseIp(value)
   if (address === undefined) return [invalid(path, value, 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)')]
+  if (!isStrict) return []
   if (leadingZeros(value)) return [invalid(path, value, 'must not have leading 0s')]
   return address.mapped ? [invalid(path, value, 'must not be an IPv4-mapped IPv6 address')] : []
 }
@@ -137,10 +138,11 @@ export function validateIp(path: FieldPath, value: string): FieldError[] {
 }
 
 /** Validates a CIDR in a legacy field. */
-export function validateLegacyCidr(path: FieldPath, value: string, validOld: readonly string[] = []): FieldError[] {
+export function validateLegacyCidr(path: FieldPath, value: string, validOld: readonly string[] = [], isStrict = true): FieldError[] {
   if (validOld.includes(value)) return []
   const cidr = parseCidr(value)
   if (cidr === undefined) return [invalid(path, value, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)')]
+  if (!isStrict) return []
   const [address = '', prefix = ''] = value.split('/')
   if (leadingZeros(address) || /^0[0-9]/.test(prefix)) return [invalid(path, value, 'must not have leading 0s in IP or prefix length')]
   if (cidr.address.mapped) return [invalid(path, value, 'must not have an IPv4-mapped IPv6 address')]

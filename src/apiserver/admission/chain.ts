@@ -3,6 +3,7 @@
  * upstream's (kubeapiserver/options/plugins.go).
  */
 
+import { isGateOn } from '../../api/gates/history.js'
 import type { Kind } from '../../api/kind.js'
 import type { PodSecurityConfiguration } from '../../api/pod-security/policy.js'
 import { retryWhenResolved } from '../authz/pending-decision.js'
@@ -116,8 +117,10 @@ export function createAdmissionChain(
   dynamic: readonly AdmissionPlugin[] = [],
   options: AdmissionOptions = {},
 ): AdmissionChain {
-  const plugins = [...early(options), ...dynamic, ...late].filter((one) =>
-    offByDefault.has(one) ? options.on?.includes(one.name) : !options.off?.includes(one.name),
+  const plugins = [...early(options), ...dynamic, ...late].filter(
+    (one) =>
+      (!one.gate || isGateOn(one.gate, context.gates)) &&
+      (offByDefault.has(one) ? options.on?.includes(one.name) : !options.off?.includes(one.name)),
   )
   const mutating = timePlugins(
     'admit',

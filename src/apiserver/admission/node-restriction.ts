@@ -3,6 +3,7 @@
  * (plugin/pkg/admission/noderestriction). authz/node-authorizer.ts limits its reads.
  */
 
+import { isGateOn } from '../../api/gates/history.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { notFound } from '../../api/meta/status.js'
 import type { TokenRequest } from '../../api/types/authentication-v1.js'
@@ -192,6 +193,7 @@ function admitToken(attributes: Attributes, node: string, context: AdmissionCont
   if (pod.metadata.uid !== reference.uid)
     return `the UID in the bound object reference (${reference.uid}) does not match the UID in record. The object might have been deleted and then recreated`
   if (pod.spec?.nodeName !== node) return 'node requested token bound to a pod scheduled on a different node'
+  if (!isGateOn('ServiceAccountNodeAudienceRestriction', context.gates)) return undefined
   return refusedAudience(attributes, audiences ?? [], pod, context)
 }
 

@@ -1,5 +1,6 @@
 /** The admission plugin interface, and the dependencies that plugins receive. */
 
+import type { GateName, Gates } from '../../api/gates/history.js'
 import type { Kind } from '../../api/kind.js'
 import type { GroupVersionKind, KubeObject } from '../../api/meta/object.js'
 import type { GroupResource } from '../../api/meta/status.js'
@@ -15,8 +16,7 @@ export interface AdmissionContext {
   readonly now: () => number
   readonly authorize: (check: AccessCheck) => boolean
   readonly findKind: (kind: GroupVersionKind) => Kind | undefined
-  /** Feature gates enabled beyond the defaults. */
-  readonly gatesOn: readonly string[]
+  readonly gates: Gates
   /**
    * Prepares a cached object for a write within another write's transaction. Returns its key, its encoded value and the revision to
    * compare.
@@ -43,6 +43,8 @@ export interface Round {
 /** admit() and validate() reject a request by throwing an ApiError. */
 export interface AdmissionPlugin {
   readonly name: string
+  /** The plugin runs only while this feature gate is on. */
+  readonly gate?: GateName
   /** The mutating phase. It runs before the strategy prepares and validates the object. */
   readonly admit?: (attributes: Attributes, context: AdmissionContext, round: Round) => Promise<void> | void
   /** Whether the plugin may call a webhook for this kind. See AdmissionChain. */

@@ -1,4 +1,5 @@
 /** Priority: sets the priority of a Pod or PodGroup from its PriorityClass, and rejects any other value (plugin/pkg/admission/priority). */
+import { isGateOn } from '../../api/gates/history.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Pod, PodSpec } from '../../api/types/core-v1.js'
 import type { PriorityClass } from '../../api/types/scheduling-v1.js'
@@ -53,7 +54,7 @@ async function admitPod(attributes: Attributes, spec: PodSpec, context: Admissio
 
 async function admitPodGroup(attributes: Attributes, context: AdmissionContext): Promise<void> {
   const { spec } = (attributes.object as (PodGroup & KubeObject) | undefined) ?? {}
-  if (!spec || attributes.operation !== 'CREATE' || !context.gatesOn.includes('WorkloadAwarePreemption')) return
+  if (!spec || attributes.operation !== 'CREATE' || !isGateOn('WorkloadAwarePreemption', context.gates)) return
   const { value } = await resolveClass(attributes, spec, context)
   if (spec.priority !== undefined && spec.priority !== value)
     throw forbiddenBy(

@@ -2,6 +2,7 @@
  * Three storage plugins. DefaultStorageClass assigns the default class to a claim. StorageObjectInUseProtection adds the finalizers that
  * protect objects in use. PersistentVolumeClaimResize allows expansion only if the class supports it.
  */
+import { isGateOn } from '../../api/gates/history.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import type { PersistentVolumeClaim } from '../../api/types/core-v1.js'
@@ -42,7 +43,8 @@ const protection: Readonly<Record<string, string>> = {
 
 export const storageObjectInUseProtection: AdmissionPlugin = {
   name: 'StorageObjectInUseProtection',
-  admit({ operation, kind, subresource, object }) {
+  admit({ operation, kind, subresource, object }, { gates }) {
+    if (kind.plural === 'volumeattributesclasses' && !isGateOn('VolumeAttributesClass', gates)) return
     const finalizer = protection[`${kind.group}/${kind.plural}`]
     if (operation !== 'CREATE' || subresource !== '' || !finalizer || !object) return
     if (!object.metadata.finalizers?.includes(finalizer)) object.metadata.finalizers = [...(object.metadata.finalizers ?? []), finalizer]

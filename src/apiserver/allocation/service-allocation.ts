@@ -3,6 +3,7 @@
  * /registry/ranges/servicenodeports/. Both are created in the Service's transaction, on condition that they do not exist, and are deleted
  * with the Service. The store thus enforces uniqueness, and no repair loop is needed after a crash.
  */
+import type { Gates } from '../../api/gates/history.js'
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { needsNodePorts } from '../../api/meta/service-ports.js'
@@ -36,6 +37,7 @@ const nodePortStorage: StorageOf = { storage: 'ranges/servicenodeports', namespa
 export interface ServiceAllocationOptions {
   readonly context: Pick<Context, 'random' | 'ids' | 'clock'>
   readonly watchCache: WatchCache
+  readonly gates: Gates
   /** The IPAddress kind. */
   readonly addresses: Kind
   /** The ServiceCIDR kind, whose objects add to the configured ranges. */
@@ -119,7 +121,7 @@ class ServiceClaim {
     const old = this.#old
     if (old) carryOver(service, old)
     alignAddresses(service, old)
-    const errors = chooseFamilies(service, old, this.#familiesOfCluster())
+    const errors = chooseFamilies(service, old, this.#familiesOfCluster(), this.#options.gates)
     if (errors.length > 0) throw invalidObject(this.#kind, object.metadata.name ?? '', errors)
     if (this.#needsAddresses(service)) this.#addresses(service, held.addresses)
     if (mayHaveNodePorts(service)) this.#nodePorts(service, held.ports)

@@ -1,4 +1,5 @@
 /** Determines a Service's IP families from its spec, its previous spec and the cluster's families (initIPFamilyFields). */
+import type { Gates } from '../../api/gates/history.js'
 import type { ServiceSpec } from '../../api/types/core-v1.js'
 import { validateClusterIpFields } from '../../api/validation/core/service-addresses.js'
 import { type FieldError, field, invalid } from '../../api/validation/field-path.js'
@@ -18,11 +19,16 @@ export function keepsFamilies(service: ServiceSpec, old: ServiceSpec | undefined
 }
 
 /** Fills in ipFamilyPolicy and ipFamilies, and returns any errors. `available` lists the cluster's families, primary first. */
-export function chooseFamilies(service: ServiceSpec, old: ServiceSpec | undefined, available: readonly Family[]): FieldError[] {
+export function chooseFamilies(
+  service: ServiceSpec,
+  old: ServiceSpec | undefined,
+  available: readonly Family[],
+  gates: Gates,
+): FieldError[] {
   if (isExternalName(service) || keepsFamilies(service, old)) return []
   const bare = service.clusterIP === 'None' && Object.keys(service.selector ?? {}).length === 0
   service.ipFamilyPolicy ??= old?.ipFamilyPolicy ?? (bare ? 'RequireDualStack' : 'SingleStack')
-  const invalidIps = validateClusterIpFields(service, old)
+  const invalidIps = validateClusterIpFields(service, old, gates)
   if (invalidIps.length > 0) return invalidIps
   const errors = [...(old ? downgrade(service, old) : []), ...tooMany(service), ...inferFamilies(service, available)]
   if (errors.length > 0) return errors

@@ -1,5 +1,6 @@
 /** Handles the Impersonate-* request headers (apiserver/pkg/endpoints/filters/impersonation). */
 
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { ApiError, badRequest } from '../../api/meta/status.js'
 import { getOwn, put } from '../../base/records.js'
 import type { HttpRequest } from '../../http/listener.js'
@@ -16,7 +17,9 @@ const maxCachedModes = 10_000
  */
 export type Impersonate = (incoming: Pick<HttpRequest, 'headers' | 'values'>, attributes: () => Attributes) => Impersonated | undefined
 
-export function createImpersonation(authorizer: Authorizer): Impersonate {
+export function createImpersonation(authorizer: Authorizer, gates: Gates = {}): Impersonate {
+  // The last mode is the unconstrained one.
+  const modes = isGateOn('ConstrainedImpersonation', gates) ? impersonationModes : impersonationModes.slice(-1)
   /** Each requester's last successful mode. It is tried first, because a requester usually keeps to one mode. */
   const lastModes = new Map<string, ImpersonationMode>()
   return (incoming, attributes) => {
@@ -25,7 +28,7 @@ export function createImpersonation(authorizer: Authorizer): Impersonate {
     const request = attributes()
     const last = lastModes.get(request.user.name)
     let firstError: ApiError | undefined
-    for (const mode of last ? [last, ...impersonationModes.filter((one) => one !== last)] : impersonationModes) {
+    for (const mode of last ? [last, ...modes.filter((one) => one !== last)] : modes) {
       try {
         const impersonated = mode(wanted, request, authorizer)
         if (!impersonated) continue

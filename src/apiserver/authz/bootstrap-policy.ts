@@ -2,7 +2,9 @@
  * Builds the default RBAC roles and bindings from bootstrap-cluster-roles.ts and its siblings. The server creates them and keeps them up to
  * date, as the annotation rbac.authorization.kubernetes.io/autoupdate permits.
  */
-import { defaultKubernetesVersion, type KubernetesVersion } from '../../base/kubernetes-version.js'
+
+import type { Gates } from '../../api/gates/history.js'
+import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
 import type { ControllerAccount } from '../protocol.js'
 import type { BootstrapObject } from '../resource/resources.js'
 import { clusterRoleBindings, roleBindings } from './bootstrap-bindings.js'
@@ -21,6 +23,7 @@ import {
   networkPolicyBinding,
   networkPolicyRole,
 } from './component-rbac.js'
+import { isRoleEnabled, withGatedRules } from './gated-policy.js'
 import { optionalPolicy, type PolicyPart } from './optional-policy.js'
 import { rbacGroup } from './policy.js'
 
@@ -32,9 +35,9 @@ const bootstrapLabels = { 'kubernetes.io/bootstrapping': 'rbac-defaults' }
 export function bootstrapPolicy(
   enabled: readonly string[] = [],
   controllers: readonly ControllerAccount[] = [],
-  version = defaultKubernetesVersion,
+  gates: Gates = {},
 ): BootstrapObject[] {
-  const upstream = upstreamPolicy(version)
+  const upstream = upstreamPolicy(gates)
   const parts = [
     ...new Set(enabled.flatMap((name) => optionalPolicy[name] ?? [])),
     ...controllers.map((one) => controllerPolicy(one, enabled)),
@@ -51,13 +54,13 @@ export function bootstrapPolicy(
 }
 
 /** A release's default policy. A role that the release lacks takes the binding of the same name with it. */
-function upstreamPolicy(version: KubernetesVersion) {
-  const { missing = [], roles: older = [] } = olderPolicies[version] ?? {}
-  const exists = ({ name }: { readonly name: string }): boolean => !missing.includes(name)
+function upstreamPolicy(gates: Gates) {
+  const { missing = [], roles: older = [] } = olderPolicies[gates.kubernetesVersion ?? defaultKubernetesVersion] ?? {}
+  const exists = ({ name }: { readonly name: string }): boolean => isRoleEnabled(name, gates) ?? !missing.includes(name)
   const asReleased = (role: RoleSpec): RoleSpec =>
     older.find(({ name, namespace }) => name === role.name && namespace === role.namespace) ?? role
   return {
-    clusterRoles: [...clusterRoles, ...controllerRoles].filter(exists).map(asReleased),
+    clusterRoles: [...clusterRoles, ...controllerRoles].filter(exists).map((role) => withGatedRules(asReleased(role), gates)),
     roles: namespaceRoles.filter(exists).map(asReleased),
     clusterRoleBindings: clusterRoleBindings.filter(exists),
   }

@@ -2,6 +2,7 @@
  * The Node authorizer (plugin/pkg/auth/authorizer/node, with AuthorizeNodeWithSelectors). A kubelet may read its own Node, its own Pods,
  * and the Secrets, ConfigMaps, claims and other objects that those Pods reference. The NodeRestriction admission plugin limits its writes.
  */
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { parseFieldSelector, requiredFieldValue } from '../../api/meta/fields.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { User } from '../pipeline/request.js'
@@ -31,12 +32,13 @@ interface NodeRequest {
   readonly name: string
   readonly graph: NodeGraph
   readonly lookup: Lookup
+  readonly gates: Gates
 }
 
 /** Returns true to allow the request, or else the reason, which may be empty. */
 type Check = (request: NodeRequest) => true | string
 
-export function createNodeAuthorizer(lookup: Lookup): NodeAuthorizer {
+export function createNodeAuthorizer(lookup: Lookup, gates: Gates = {}): NodeAuthorizer {
   const graph = createNodeGraph(lookup)
   return (attributes, rules) => {
     const node = nodeOf(attributes.user)
@@ -46,7 +48,7 @@ export function createNodeAuthorizer(lookup: Lookup): NodeAuthorizer {
     const check = resource && checks[`${resource.group}/${resource.resource}`]
     if (!check || !resource) return { allowed: rules.some((rule) => ruleAllows(rule, attributes)), reason: '' }
     const { subresource, namespace, name } = resource
-    const verdict = check({ node, attributes, verb, subresource, namespace, name, graph, lookup })
+    const verdict = check({ node, attributes, verb, subresource, namespace, name, graph, lookup, gates })
     return verdict === true ? { allowed: true, reason: '' } : { allowed: false, reason: verdict }
   }
 }
@@ -118,7 +120,8 @@ const checkVolume: Check = (request) => {
 
 const checkServiceAccount: Check = (request) => {
   const { verb, name, subresource } = request
-  if (verb === 'get' && subresource === '') return readOnly(referenced('serviceaccounts'))(request)
+  const mayRead = isGateOn('KubeletServiceAccountTokenForCredentialProviders', request.gates)
+  if (mayRead && verb === 'get' && subresource === '') return readOnly(referenced('serviceaccounts'))(request)
   if (verb !== 'create' || name === '') return 'can only create tokens for individual service accounts'
   if (subresource !== 'token') return 'can only create token subresource of serviceaccount'
   return referenced('serviceaccounts')(request)

@@ -3,6 +3,7 @@
  * then the user's role bindings. It reads the RBAC objects from the watch cache.
  */
 
+import type { Gates } from '../../api/gates/history.js'
 import { mastersGroup } from '../authn/user.js'
 import type { User } from '../pipeline/request.js'
 import type { Lookup } from '../watch-cache/lookup.js'
@@ -19,10 +20,10 @@ const rbacResources = ['roles', 'clusterroles', 'rolebindings', 'clusterrolebind
 /** The size of the grant cache, which is cleared whenever a role or binding changes. */
 const maxCachedUsers = 4096
 
-export function createAuthorizer(lookup: Lookup): Authorizer {
+export function createAuthorizer(lookup: Lookup, gates: Gates = {}): Authorizer {
   let policy: Policy | undefined
   let nodeRules: readonly PolicyRule[] = []
-  const authorizeNode = createNodeAuthorizer(lookup)
+  const authorizeNode = createNodeAuthorizer(lookup, gates)
   const grantCache = new Map<string, readonly Grant[]>()
   const invalidate = (): void => {
     policy = undefined

@@ -155,18 +155,19 @@ export function dnsConfigMap(domain = 'cluster.local'): BootstrapObject {
 const dnsServiceLabels = { 'k8s-app': 'kube-dns', 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' }
 
 /** The label on API servers' Leases. */
-export const identityLabel = 'apiserver.kubernetes.io/identity'
+/** The servers find each other by these Leases, so without upstream's identity feature they keep them under a label of their own. */
+export const serverLabel = (hasIdentity: boolean): string => (hasIdentity ? 'apiserver.kubernetes.io/identity' : 'troupe.dev/endpoint')
 export const serviceNameLabel = 'kubernetes.io/service-name'
 
 /** The Lease through which an API server advertises its address and liveness. */
-export function serverLease({ ip, port }: ServerAddress, renewTime: string): BootstrapObject {
+export function serverLease({ ip, port }: ServerAddress, renewTime: string, label = serverLabel(true)): BootstrapObject {
   return {
     apiVersion: 'coordination.k8s.io/v1',
     kind: 'Lease',
     metadata: {
       name: `apiserver-${ip.replaceAll(':', '-')}-${port}`.replaceAll(/-+/g, '-'),
       namespace: 'kube-system',
-      labels: { [identityLabel]: 'kube-apiserver' },
+      labels: { [label]: 'kube-apiserver' },
     },
     spec: { holderIdentity: `${ip}:${port}`, leaseDurationSeconds: 15, renewTime },
   }

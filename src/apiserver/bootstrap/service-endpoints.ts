@@ -4,6 +4,7 @@
  * all servers write the same result.
  */
 
+import { isGateOn } from '../../api/gates/history.js'
 import { formatMicroTime, parseTime } from '../../api/meta/time.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
@@ -11,7 +12,7 @@ import { changeObject, type ObjectRef, removeObject } from '../resource/internal
 import { ignoreNoSpace } from '../resource/no-space.js'
 import type { RequestScope } from '../resource/request-scope.js'
 import { createAbsent, planned, reconcileExisting } from './bootstrap.js'
-import { identityLabel, type ServerAddress, serverLease, serviceEndpoints, serviceNameLabel } from './objects.js'
+import { type ServerAddress, serverLabel, serverLease, serviceEndpoints, serviceNameLabel } from './objects.js'
 import { startReconciler } from './reconcile-queue.js'
 
 const leases = { group: 'coordination.k8s.io', resource: 'leases' }
@@ -24,6 +25,7 @@ export class ServiceEndpoints {
   readonly #scope: RequestScope
   readonly #own: ServerAddress
   readonly #ownName: string
+  readonly #label: string
   /** When each Lease last changed, by this server's clock, because the other servers' clocks may be skewed. */
   readonly #changedAt = new Map<string, number>()
   #isWithdrawn = false
@@ -32,6 +34,7 @@ export class ServiceEndpoints {
   constructor(scope: RequestScope, own: ServerAddress) {
     this.#scope = scope
     this.#own = own
+    this.#label = serverLabel(isGateOn('APIServerIdentity', scope.registry.gates))
     this.#ownName = serverLease(own, '').metadata.name
   }
 
@@ -51,7 +54,7 @@ export class ServiceEndpoints {
     })
     clock.after(next, () => queue.add('kubernetes'))
     lookup.subscribe(leases, ({ type, object: { metadata } }) => {
-      if (metadata.labels?.[identityLabel] === undefined) return
+      if (!isServerLease({ metadata })) return
       if (type === 'DELETED') this.#changedAt.delete(metadata.name)
       else this.#changedAt.set(metadata.name, clock.monotonic())
       if (type !== 'MODIFIED') queue.add('kubernetes')
@@ -67,7 +70,7 @@ export class ServiceEndpoints {
 
   #leases(): Lease[] {
     const all = this.#scope.lookup.list<Lease>(leases, 'kube-system')
-    return all.filter(({ metadata }) => metadata.labels?.[identityLabel] !== undefined)
+    return all.filter(isServerLease)
   }
 
   /** Returns the milliseconds until the next renewal or expiry. */
@@ -106,11 +109,16 @@ export class ServiceEndpoints {
     if (lease)
       await changeObject(scope, leaseNamed(this.#ownName), (object) => {
         object.spec = { ...(object as Lease).spec, renewTime }
+        object.metadata.labels = { [this.#label]: 'kube-apiserver' }
       })
-    else await createAbsent(scope, planned(scope, serverLease(this.#own, renewTime)))
+    else await createAbsent(scope, planned(scope, serverLease(this.#own, renewTime, this.#label)))
     return renewMs
   }
 }
+
+/** It may have been written before the gate was changed. */
+const isServerLease = ({ metadata }: Pick<Lease, 'metadata'>): boolean =>
+  [true, false].some((hasIdentity) => metadata.labels?.[serverLabel(hasIdentity)] !== undefined)
 
 const leaseNamed = (name: string): ObjectRef => ({ ...leases, namespace: 'kube-system', name })
 

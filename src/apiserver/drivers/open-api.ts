@@ -11,7 +11,7 @@ export function openApiFromPool({
   readonly jobs: URL
   readonly descriptions: URL
 }): (apis: ServedApis) => Promise<CompiledOpenApi> {
-  return async ({ apisOn, apisOff, kubernetesVersion }) => {
+  return async ({ apisOn, apisOff, kubernetesVersion, gatesOff }) => {
     // Imported lazily, because most clusters never need it and it would slow down every start.
     const { createJobPool } = await import('../../kernel/thread/pool.js')
     const pool = createJobPool({ entry: jobs, threadsMax: 1 })
@@ -21,6 +21,7 @@ export function openApiFromPool({
         apisOn,
         apisOff,
         kubernetesVersion,
+        gatesOff,
       })
     } finally {
       await pool.close()

@@ -12,11 +12,11 @@ export class RepeatableRequest implements HttpRequest {
   readonly local: string
   #body: Promise<Uint8Array> | undefined
 
-  constructor(incoming: HttpRequest) {
+  constructor(incoming: HttpRequest, headers = incoming.headers) {
     this.#incoming = incoming
     this.method = incoming.method
     this.url = incoming.url
-    this.headers = incoming.headers
+    this.headers = headers
     this.remote = incoming.remote
     this.local = incoming.local
     if (incoming.actor) this.actor = incoming.actor

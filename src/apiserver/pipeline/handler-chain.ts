@@ -4,6 +4,7 @@
  */
 
 import { whyPath } from '../../api/causes/explanation.js'
+import { isGateOn } from '../../api/gates/history.js'
 import { removedIn } from '../../api/kinds/deprecations.js'
 import type { Registry } from '../../api/registry.js'
 import { effectiveFlags } from '../../flags/effective-flags.js'
@@ -14,7 +15,7 @@ import type { AdmissionChain } from '../admission/chain.js'
 import { unstoredAdmission } from '../admission/unstored.js'
 import { AddonApis, type AddonApisOptions } from '../aggregation/addon-apis.js'
 import type { ExtensionServers } from '../aggregation/extension-servers.js'
-import { forwardTo } from '../aggregation/proxy.js'
+import { type ForwardedCall, forwardTo } from '../aggregation/proxy.js'
 import type { Audit } from '../audit/audit.js'
 import { type Authenticator, createAuthenticator, type TokenAuthenticator } from '../authn/chain.js'
 import type { SecretTokens } from '../authn/secret-tokens.js'
@@ -105,7 +106,7 @@ export interface HandlerChainOptions extends AddonApisOptions, Pick<KubeletsOpti
 export function createIdentity(context: Context, crypto: Crypto, lookup: Lookup, options: IdentityOptions): Identity {
   const { issuer = 'https://kubernetes.default.svc.cluster.local', staticTokens = [], anonymous = true } = options
   const audiences = options.audiences ?? [issuer]
-  const authorizer = createAuthorizerChain(createAuthorizer(lookup), options.authorizers, options.accessWebhook)
+  const authorizer = createAuthorizerChain(createAuthorizer(lookup, options), options.authorizers, options.accessWebhook)
   const { clock, ids, metrics } = context
   return {
     issuer,
@@ -132,7 +133,7 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
     return kind?.deprecation === undefined ? undefined : removedIn(kind)
   })
   const { stored, storedBytes, usage } = options
-  const { kubernetesVersion } = registry
+  const { kubernetesVersion, gates } = registry
   const gauge = createGauges({ kubernetesVersion, metrics: context.metrics, stored, storedBytes, usage, lookup })
   const protobuf = createProtobufEncoder(registry)
   const random = context.random.fork('forwarding')
@@ -143,6 +144,7 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
   const addons = new AddonApis(options)
   const paths = createPaths({
     kubernetesVersion,
+    gates,
     configuration: options.configuration ?? {},
     flags: () => effectiveFlags(kubeApiServer, options.flags ?? {}),
     clock: context.clock,
@@ -177,18 +179,28 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
     paths: (call) => ((call.path === whyPath && options.why) || paths)(call),
     resources: options.handler,
     reviews: createReviews({ clock: context.clock, registry, ...identity, admission }),
-    streams: createStreams({ kubelets: createKubelets(options), lookup, admission, forwarding: options.forwarding }),
+    streams: createStreams({ kubelets: createKubelets(options), gates, lookup, admission, forwarding: options.forwarding }),
     localKubelet: (node) => messageKubelet(context, options.compression, node),
     kubeletPort: (incoming) => kubeletPortInfo(incoming, lookup),
     ready: () => readiness.wait(),
     extensions: options.extensions,
     addons,
-    forward: (server, call) => forwardTo(server, call, { lookup, random, forwarding: options.forwarding }),
+    forward: (server, call) =>
+      forwardTo(server, isGateOn('RemoteRequestHeaderUID', gates) ? call : withoutUid(call), {
+        lookup,
+        random,
+        forwarding: options.forwarding,
+      }),
     faults: createApiFaults(context, () => lookup.revision),
     requestTimeoutMs,
     audit: options.audit,
     flow,
   })
+}
+
+function withoutUid(call: ForwardedCall): ForwardedCall {
+  const { uid: _uid, ...user } = call.user
+  return { ...call, user }
 }
 
 function createFlowControl(options: FairnessOptions): FlowControl {

@@ -9,6 +9,7 @@
  */
 
 import { toYaml } from '../../api/codec/yaml-text.js'
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { omitManagedFieldsHeader } from '../../api/meta/headers.js'
 import { ApiError, internalError, timeout } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
@@ -99,7 +100,7 @@ const healthPaths = /^\/(healthz|livez|readyz)(\/|$)/
 export function createPipeline(options: PipelineOptions): Pipeline {
   const { context, authenticator, metrics } = options
   const auditIds = createAuditIds(context.ids.uid())
-  const impersonate = createImpersonation(options.authorizer)
+  const impersonate = createImpersonation(options.authorizer, options.registry.gates)
 
   async function serve(incoming: HttpRequest, authenticate: () => User | Promise<User>): Promise<HttpResponse> {
     const started = context.clock.monotonic()
@@ -122,7 +123,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
       const authenticated = authenticate()
       const user = authenticated instanceof Promise ? await authenticated : authenticated
       trace?.received(user, info)
-      if (incoming.isHttp2 && user.name === 'system:anonymous') headers['connection'] = 'close'
+      if (user.name === 'system:anonymous' && closesConnection(options.registry, incoming)) headers['connection'] = 'close'
       auditContext = options.audit?.begin({ incoming, info, auditId: headers['audit-id'] as string, user })
       if (auditContext) await auditContext.received()
       const parsed = info
@@ -192,7 +193,7 @@ async function auditFailure(
 async function handle(options: PipelineOptions, request: RequestContext): Promise<HttpResponse> {
   const { info, incoming, query, user, headers, path } = request
   const authorizer = request.auditContext ? request.auditContext.recordDecisions(options.authorizer) : options.authorizer
-  const pendingAuthorization = retryWhenResolved(() => authorize(authorizer, request))
+  const pendingAuthorization = retryWhenResolved(() => authorize(authorizer, request, options.registry.gates))
   if (pendingAuthorization) await pendingAuthorization
   const fromAddon = options.addons.serve(info, query, incoming)
   if (fromAddon) return withHeaders(await fromAddon, headers)
@@ -298,17 +299,21 @@ async function callOf({ incoming, path, query, user, auditContext, waits }: Requ
   return call
 }
 
-function authorize(authorizer: Authorizer, { info, incoming, user, query }: RequestContext): void {
+/** An unauthenticated client gets one request per HTTP/2 connection. */
+const closesConnection = ({ gates }: Registry, { isHttp2 }: HttpRequest): boolean =>
+  isHttp2 === true && isGateOn('UnauthenticatedHTTP2DOSMitigation', gates)
+
+function authorize(authorizer: Authorizer, { info, incoming, user, query }: RequestContext, gates: Gates): void {
   if (info.type === 'path' && healthPaths.test(info.path)) return
   const attributes = attributesOf(info, user, query)
   authorizeOrForbid(authorizer, attributes)
-  // A WebSocket GET of exec, attach or portforward also needs `create` (feature gate AuthorizePodWebsocketUpgradeCreatePermission, on since
-  // 1.35).
+  // A WebSocket GET of exec, attach or portforward also needs `create`.
   const isPodStream =
     info.verb === 'get' &&
     info.resource === 'pods' &&
     (info.subresource === 'exec' || info.subresource === 'attach' || info.subresource === 'portforward')
-  if (isPodStream && incoming.upgrade === 'websocket') authorizeOrForbid(authorizer, { ...attributes, verb: 'create' })
+  if (isPodStream && incoming.upgrade === 'websocket' && isGateOn('AuthorizePodWebsocketUpgradeCreatePermission', gates))
+    authorizeOrForbid(authorizer, { ...attributes, verb: 'create' })
 }
 
 function attributesOf(info: RequestInfo, user: User, query: URLSearchParams): Attributes {
@@ -390,7 +395,7 @@ function withHeaders(response: HttpResponse, headers: Headers): HttpResponse {
 }
 
 function errorResponse(
-  { context, protobuf }: PipelineOptions,
+  { registry, context, protobuf }: PipelineOptions,
   error: unknown,
   { incoming, query, headers }: Pick<RequestContext, 'incoming' | 'query' | 'headers'>,
 ): HttpResponse {
@@ -405,7 +410,7 @@ function errorResponse(
   if (!known && incoming.signal.aborted) return { type: 'whole', status: 499, headers, body: '' }
   if (!known) logBug(context, incoming, error)
   const { status } = known ? error : internalError(messageOf(error))
-  if (incoming.isHttp2 && status.code === 401) headers['connection'] = 'close'
+  if (status.code === 401 && closesConnection(registry, incoming)) headers['connection'] = 'close'
   const wait = status.details?.retryAfterSeconds
   if (wait) headers['retry-after'] = String(wait)
   if (error instanceof ForbiddenRequest) headers['x-content-type-options'] = 'nosniff'

@@ -1,4 +1,5 @@
 /** Authorizes writes to individual fields, for kinds where permission to write the object is not enough. */
+import { dropGatedFields } from '../../api/gates/drop.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { FieldError } from '../../api/validation/field-path.js'
 import { forbiddenRequest } from '../authz/forbidden.js'
@@ -21,10 +22,13 @@ export function authorizeFields(
   const { kind, namespace, verb } = target
   const { authorizeWrite } = kind.strategy
   if (!authorizeWrite) return []
+  // A field that will be dropped needs no permission.
+  dropGatedFields(scope.registry, kind, object, old)
   const { user } = call
   const { group, version, plural: resource } = kind
   return retryWhenResolved(() =>
     authorizeWrite(object, old, {
+      gates: scope.registry.gates,
       namespace,
       verb,
       user,

@@ -21,7 +21,7 @@ export interface ListOptions {
 }
 
 /** Throws ApiError 400 or 422 for invalid options. */
-export function parseListOptions(query: URLSearchParams, watch: boolean): ListOptions {
+export function parseListOptions(query: URLSearchParams, watch: boolean, hasWatchList = true): ListOptions {
   const given: ListOptions = {
     labelSelector: query.get('labelSelector') ?? '',
     fieldSelector: query.get('fieldSelector') ?? '',
@@ -35,7 +35,7 @@ export function parseListOptions(query: URLSearchParams, watch: boolean): ListOp
     timeoutSeconds: integerParameter(query, 'timeoutSeconds'),
   }
   const options = watch ? withInitialEvents(given) : given
-  const errors = watch ? watchErrors(options) : listErrors(options)
+  const errors = watch ? watchErrors(hasWatchList ? options : given, hasWatchList) : listErrors(options)
   if (errors.length > 0) throw invalidObject({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', errors)
   if (watch) parseResourceVersion(options.resourceVersion)
   else if (options.continue === '') checkListedVersion(options.resourceVersion)
@@ -99,10 +99,14 @@ function listErrors({ resourceVersion, resourceVersionMatch, continue: token, se
   return errors
 }
 
-function watchErrors({ resourceVersionMatch, continue: token, sendInitialEvents }: ListOptions): FieldError[] {
+function watchErrors({ resourceVersionMatch, continue: token, sendInitialEvents }: ListOptions, hasWatchList: boolean): FieldError[] {
   const errors: FieldError[] = []
   if (sendInitialEvents !== undefined && resourceVersionMatch !== 'NotOlderThan')
     errors.push(forbiddenField(match, 'sendInitialEvents requires setting resourceVersionMatch to NotOlderThan'))
+  if (sendInitialEvents !== undefined && !hasWatchList)
+    errors.push(
+      forbiddenField(field('sendInitialEvents'), 'sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled'),
+    )
   if (resourceVersionMatch !== '') {
     if (sendInitialEvents === undefined)
       errors.push(forbiddenField(match, 'resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided'))

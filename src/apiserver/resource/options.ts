@@ -49,8 +49,6 @@ export interface ResourceSettings {
   readonly watchSecondsMin?: number
   /** The maximum lifetime of a service account token. */
   readonly tokenSecondsMax?: number
-  /** Feature gates enabled beyond the defaults. */
-  readonly gatesOn?: readonly string[]
   /** Disabled admission plugins. */
   readonly admissionPluginsOff?: readonly string[]
   /** Enabled admission plugins that are off by default. */

@@ -2,7 +2,10 @@
  * Prepares and validates an object before it is stored: system fields, generated name, generation and the kind's strategy
  * (apiserver/pkg/registry/rest create.go and update.go).
  */
+
 import { omitEmpty } from '../../api/codec/omit-empty.js'
+import { dropGatedFields } from '../../api/gates/drop.js'
+import type { Gates } from '../../api/gates/history.js'
 import type { Kind, Strategy, StrategyContext, VerifySignature } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { dedupOwners } from '../../api/meta/owner-references.js'
@@ -11,16 +14,16 @@ import { formatTime } from '../../api/meta/time.js'
 import type { Registry } from '../../api/registry.js'
 import { type FieldError, invalidObject } from '../../api/validation/field-path.js'
 import { validateObjectMeta, validateObjectMetaUpdate } from '../../api/validation/object-meta.js'
+import { validateAs, warningAs } from '../../api/validation/older-releases.js'
 import type { Context } from '../../kernel/context.js'
 import type { ResourceTarget } from '../pipeline/request.js'
 import { sameSpec } from './equal.js'
-import { dropOptionalPodFields } from './optional-pod-fields.js'
 
 /** generateName is truncated to this length, so that the name with its suffix fits a DNS label (apiserver/pkg/storage/names). */
 const generatedBaseMax = 58
 
-export function strategyContext({ context: { clock, ids }, verify, gatesOn }: Omit<StrategyScope, 'registry'>): StrategyContext {
-  return { now: clock.now(), uid: () => ids.uid(), verify, gatesOn }
+export function strategyContext({ context: { clock, ids }, verify, registry }: StrategyScope): StrategyContext {
+  return { now: clock.now(), uid: () => ids.uid(), verify, ...registry.gates }
 }
 
 /** The part of RequestScope that strategies need. */
@@ -28,7 +31,6 @@ export interface StrategyScope {
   readonly context: Context
   readonly registry: Registry
   readonly verify?: VerifySignature | undefined
-  readonly gatesOn?: readonly string[] | undefined
 }
 
 /** Sets the object's namespace from the request. Throws 400 if the object names a different one. */
@@ -79,21 +81,23 @@ export function prepareForCreate(
 ): void {
   const { strategy } = kind
   const context = strategyContext(scope)
+  dropGatedFields(scope.registry, kind, object)
   if (strategy.prepareForCreate) strategy.prepareForCreate(object, context)
   else if (hasStatus(kind) && object.status !== undefined) object.status = {}
-  dropOptionalPodFields(scope.registry, kind, object)
   if (strategy.hasGeneration) object.metadata.generation = 1
   else delete object.metadata.generation
-  const own = strategy.validate?.(object, context) ?? []
-  const metadata = strategy.validatesMetadataLast && own.length > 0 ? [] : validateMetadata(kind, object)
-  throwIfInvalid(kind, object.metadata.name, [...denied, ...metadata, ...own])
-  for (const text of strategy.warnings?.(object) ?? []) warn(text)
+  throwIfInvalid(kind, object.metadata.name, scope, () => {
+    const own = strategy.validate?.(object, context) ?? []
+    const metadata = strategy.validatesMetadataLast && own.length > 0 ? [] : validateMetadata(kind, object, context)
+    return [...denied, ...metadata, ...own]
+  })
+  for (const text of strategy.warnings?.(object, undefined, context) ?? []) warn(warningAs(scope.registry.kubernetesVersion, text))
 }
 
-function validateMetadata({ namespaced, strategy: { nameRule: rule } }: Kind, object: KubeObject): FieldError[] {
+function validateMetadata({ namespaced, strategy: { nameRule: rule } }: Kind, object: KubeObject, gates: Gates): FieldError[] {
   return validateObjectMeta(object.metadata, {
     namespaced,
-    nameRule: typeof rule === 'function' ? (name, prefix) => rule(name, prefix, object) : rule,
+    nameRule: typeof rule === 'function' ? (name, prefix) => rule(name, prefix, object, gates) : rule,
   })
 }
 
@@ -158,8 +162,8 @@ export function prepareForUpdate(
   const before = old.metadata
   restore(object.metadata, before, 'generation')
   const context = strategyContext(scope)
+  dropGatedFields(scope.registry, kind, object, old)
   rules.prepare(object, old, context)
-  dropOptionalPodFields(scope.registry, kind, object, old)
   const { metadata } = object
   metadata.uid ||= before.uid
   restore(metadata, before, 'creationTimestamp')
@@ -174,18 +178,19 @@ export function prepareForUpdate(
     metadata.generation = (before.generation ?? 0) + 1
   const change = validateObjectMetaUpdate(metadata, before)
   const again = rules.revalidatesMetadata ?? 'change'
-  throwIfInvalid(kind, metadata.name, [
+  throwIfInvalid(kind, metadata.name, scope, () => [
     ...validateObjectMeta(metadata, { namespaced: kind.namespaced, nameRule: 'path-segment' }),
     ...change,
     ...denied,
     ...(again === 'change' || again === 'both' ? change : []),
-    ...(again === 'all' || again === 'both' ? validateMetadata(kind, object) : []),
+    ...(again === 'all' || again === 'both' ? validateMetadata(kind, object, context) : []),
     ...rules.validate(object, old, warn, context),
   ])
-  for (const text of rules.warnings?.(object, old) ?? []) warn(text)
+  for (const text of rules.warnings?.(object, old, context) ?? []) warn(warningAs(scope.registry.kubernetesVersion, text))
 }
 
-function throwIfInvalid(kind: Kind, name: string, errors: readonly FieldError[]): void {
+function throwIfInvalid(kind: Kind, name: string, { registry }: StrategyScope, validate: () => readonly FieldError[]): void {
+  const errors = validateAs(registry.kubernetesVersion, kind.kind, validate)
   if (errors.length > 0) throw invalidObject(kind, name ?? '', errors)
 }
 

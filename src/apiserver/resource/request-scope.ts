@@ -37,6 +37,4 @@ export interface RequestScope {
   readonly tokenSecondsMax?: number | undefined
   /** The minimum duration of a watch without timeoutSeconds. Default: 1800. */
   readonly watchSecondsMin?: number | undefined
-  /** Feature gates enabled beyond the defaults. */
-  readonly gatesOn?: readonly string[] | undefined
 }

@@ -183,7 +183,6 @@ function createRequestScope(options: ResourcesOptions): RequestScope {
     allocation: allocationOf(options, watchCache, serviceCidrsOf(settings)),
     signToken: options.signToken,
     verify: options.verify,
-    gatesOn: settings.gatesOn,
   }
 }
 
@@ -225,7 +224,7 @@ function createAdmission(
       now: () => context.clock.now(),
       authorize,
       findKind: (kind) => registry.findKind(kind),
-      gatesOn: settings.gatesOn ?? [],
+      gates: registry.gates,
       rewrite: (resource, object) => rewritten(registry, resource, object),
     },
     createAdmissionTimer(context),
@@ -296,6 +295,7 @@ function allocationOf(
   const ranges = registry.findKind({ group: 'networking.k8s.io', version: 'v1', kind: 'ServiceCIDR' })
   if (!addresses || !ranges) return { claim: () => undefined }
   return createServiceAllocation({
+    gates: registry.gates,
     context,
     watchCache,
     addresses,

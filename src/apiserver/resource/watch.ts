@@ -8,10 +8,12 @@
  *   ended       By timeoutSeconds, a client disconnect, server shutdown, a change of the CRD, or a 410.
  */
 
+import { isGateOn } from '../../api/gates/history.js'
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { apiVersionOf } from '../../api/meta/object.js'
 import { expired } from '../../api/meta/status.js'
+import type { Registry } from '../../api/registry.js'
 import type { Timer } from '../../base/clock.js'
 import { Feed, later, over } from '../../base/feed.js'
 import type { Context } from '../../kernel/context.js'
@@ -37,6 +39,7 @@ const bookmarkBeforeEndMs = 2_000
 const batchEventsMax = 500
 
 export interface WatchScope {
+  readonly registry: Registry
   readonly context: Context
   readonly watchCache: WatchCache
   readonly reader: Reader
@@ -53,10 +56,13 @@ export async function watch(
   signal: AbortSignal,
 ): Promise<HandlerResult> {
   const { kind, namespace, name } = target
-  const options = parseListOptions(query, true)
+  const hasWatchList = isGateOn('WatchList', scope.registry.gates)
+  const parsed = parseListOptions(query, true, hasWatchList)
+  // Without the feature, a watch still begins with the existing objects, but no bookmark marks their end.
+  const options = hasWatchList ? parsed : { ...parsed, sendInitialEvents: undefined }
   const fieldSelector = name === '' ? options.fieldSelector : [options.fieldSelector, `metadata.name=${name}`].filter(Boolean).join(',')
   const selection = selectionOf(kind, options.labelSelector, fieldSelector)
-  const { resourceVersion, sendInitialEvents: initial = false } = options
+  const { resourceVersion, sendInitialEvents: initial = false } = parsed
   // A watch from the most recent state, or with initial events at a given revision, waits for the cache to catch up.
   if (resourceVersion === '' || (initial && resourceVersion !== '0')) await scope.reader.fresh(resourceVersion, { signal })
   if (initial && kind.versions?.webhook) {

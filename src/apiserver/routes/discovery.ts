@@ -13,6 +13,7 @@ import {
   apiResourceList,
   apiVersions,
 } from '../../api/discovery/documents.js'
+import { isGateOn } from '../../api/gates/history.js'
 import { apiVersionOf } from '../../api/meta/object.js'
 import type { Registry } from '../../api/registry.js'
 import { unreachable } from '../../base/assert.js'
@@ -30,8 +31,10 @@ export interface Discovery {
   paths(): readonly string[]
 }
 
+type AggregatedVersion = 'v2' | 'v2beta1'
+
 /** The media type parameters of aggregated discovery. */
-const aggregatedParams = ';g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
+const aggregatedParams = (version: AggregatedVersion): string => `;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`
 const encoder = new TextEncoder()
 
 export interface DiscoveryOptions {
@@ -46,6 +49,7 @@ export interface DiscoveryOptions {
 
 /** Requests for an unsupported media type fail with ApiError 406. */
 export function createDiscovery({ registry, extensions, protobuf, serverAddress, hash }: DiscoveryOptions): Discovery {
+  const versions: readonly AggregatedVersion[] = isGateOn('AggregatedDiscoveryRemoveBetaType', registry.gates) ? ['v2'] : ['v2', 'v2beta1']
   /** Caches each path's last aggregated document and its ETag, because controllers poll it and it rarely changes. */
   const hashed = new Map<string, { readonly text: string; readonly etag: string }>()
   const etagOf = (path: string, text: string): string => {
@@ -57,12 +61,12 @@ export function createDiscovery({ registry, extensions, protobuf, serverAddress,
   }
   return {
     serve(path, query, headers) {
-      const format = path === '/api' || path === '/apis' ? aggregatedFormat(headers.accept) : undefined
-      if (format) {
-        const own = aggregatedDiscovery(registry, path === '/api' ? 'api' : 'apis')
+      const form = path === '/api' || path === '/apis' ? aggregatedForm(headers.accept, versions) : undefined
+      if (form) {
+        const own = aggregatedDiscovery(registry, path === '/api' ? 'api' : 'apis', form.version)
         const list = path === '/api' ? own : { ...own, items: withDiscovery(own.items, extensions.all()) }
         const text = JSON.stringify(list)
-        return withEtag(() => inFormat(format, list, text), etagOf(path, text), headers['if-none-match'])
+        return withEtag(() => inFormat(form.format, list, text), etagOf(path, text), headers['if-none-match'], form.version)
       }
       const [root = '', ...parts] = path.split('/').slice(1)
       const document = documentAt({ registry, others: extensions.all() }, [root, ...parts], serverAddress())
@@ -71,8 +75,8 @@ export function createDiscovery({ registry, extensions, protobuf, serverAddress,
         throw noSuchResource()
       if (!document) return undefined
       const routed = root === 'api' || (parts.length > 1 && registry.hasBuiltIn(parts[0] as string))
-      const form = negotiate(headers, query.get('pretty'), { table: false, watch: false, builtIn: true, document: true, routed })
-      const { contentType, body } = encodeDocument(200, document, { ...form, toYaml, protobuf })
+      const negotiated = negotiate(headers, query.get('pretty'), { table: false, watch: false, builtIn: true, document: true, routed })
+      const { contentType, body } = encodeDocument(200, document, { ...negotiated, toYaml, protobuf })
       return {
         type: 'bytes',
         code: 200,
@@ -111,13 +115,14 @@ function documentAt(
   return group && { kind: 'APIGroup', apiVersion: 'v1', ...group }
 }
 
-/** Returns the format if the first supported Accept clause requests aggregated discovery. v2beta1 was removed in 1.33. */
-function aggregatedFormat(accept: string | undefined): Format | undefined {
+/** Returns the format and version if the first supported Accept clause requests aggregated discovery. */
+function aggregatedForm(accept: string | undefined, versions: readonly AggregatedVersion[]) {
   for (const { type, params } of parseAccept(accept ?? '')) {
     const format = formatOf(type)
     if (!format) continue
     if (!params.has('as') && !params.has('g')) return undefined
-    if (params.get('as') === 'APIGroupDiscoveryList' && params.get('g') === 'apidiscovery.k8s.io' && params.get('v') === 'v2') return format
+    const version = versions.find((one) => one === params.get('v'))
+    if (version && params.get('as') === 'APIGroupDiscoveryList' && params.get('g') === 'apidiscovery.k8s.io') return { format, version }
   }
   return undefined
 }
@@ -135,9 +140,14 @@ function inFormat(format: Format, list: ApiGroupDiscoveryList, text: string): { 
   }
 }
 
-function withEtag(make: () => ReturnType<typeof inFormat>, hash: string, known: string | undefined): HandlerResult {
+function withEtag(
+  make: () => ReturnType<typeof inFormat>,
+  hash: string,
+  known: string | undefined,
+  version: AggregatedVersion,
+): HandlerResult {
   const headers = { etag: `"${hash}"`, vary: 'Accept', 'cache-control': 'public' }
   if (known === headers.etag) return { type: 'bytes', code: 304, headers, body: new Uint8Array(0) }
   const { contentType, body } = make()
-  return { type: 'bytes', code: 200, headers: { 'content-type': `${contentType}${aggregatedParams}`, ...headers }, body }
+  return { type: 'bytes', code: 200, headers: { 'content-type': `${contentType}${aggregatedParams(version)}`, ...headers }, body }
 }

@@ -4,6 +4,7 @@
  */
 
 import { serviceUnavailable } from '../../api/meta/status.js'
+import type { Registry } from '../../api/registry.js'
 import type { Node } from '../../api/types/core-v1.js'
 import { kubeletPortNodeIp } from '../../base/pod-route.js'
 import type { HttpRequest, HttpResponse } from '../../http/listener.js'
@@ -28,10 +29,14 @@ export function kubeletPortInfo({ remote, method }: HttpRequest, lookup: Lookup)
 }
 
 export async function serveKubeletPort(
-  { localKubelet, authorizer }: { readonly localKubelet: (node: string) => Kubelet; readonly authorizer: Authorizer },
+  {
+    localKubelet,
+    authorizer,
+    registry,
+  }: { readonly localKubelet: (node: string) => Kubelet; readonly authorizer: Authorizer; readonly registry: Registry },
   { incoming, info, user }: { readonly incoming: HttpRequest; readonly info: RequestInfo; readonly user: User },
 ): Promise<HttpResponse> {
-  const [broad = '', ...narrow] = permissionFor(incoming).subresources.toReversed()
+  const [broad = '', ...narrow] = permissionFor(incoming, registry.gates).subresources.toReversed()
   const attributes = (subresource: string) => ({ user, verb: info.verb, resource: { ...info, subresource } })
   await retryWhenResolved(() => {
     if (!narrow.some((each) => authorizer.authorize(attributes(each)).allowed)) authorizeOrForbid(authorizer, attributes(broad))

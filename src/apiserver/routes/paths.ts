@@ -1,5 +1,6 @@
 /** Serves the non-resource paths: the index, health, version, metrics, discovery, OpenAPI and the token issuer's keys. */
 
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import type { Clock } from '../../base/clock.js'
 import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import { metricsContentType } from '../../base/metrics.js'
@@ -15,6 +16,7 @@ import { flagz, statusz } from './zpages.js'
 
 export interface PathsOptions {
   readonly kubernetesVersion: KubernetesVersion
+  readonly gates: Gates
   readonly discovery: Discovery
   readonly openApi: OpenApi
   readonly checks: readonly HealthCheck[]
@@ -39,6 +41,11 @@ const dumpPrefix = '/debug/api_priority_and_fairness/'
 export function createPaths(options: PathsOptions): Handler {
   const { discovery, openApi, checks, clock, kubernetesVersion } = options
   const since = clock.now()
+  const hidden = [
+    ...(isGateOn('ComponentFlagz', options.gates) ? [] : ['/flagz']),
+    ...(isGateOn('ComponentStatusz', options.gates) ? [] : ['/statusz']),
+  ]
+  const index = (): string[] => indexOf(discovery, checks).filter((path) => !hidden.includes(path))
   const at = async (call: ApiCall): Promise<HandlerResult | undefined> => {
     if (isHealthPath(call.path)) return serveHealth(call.path, call.query, checks)
     if (isDiscoveryPath(call.path)) {
@@ -50,16 +57,17 @@ export function createPaths(options: PathsOptions): Handler {
     if (call.path === '/openapi/v2' || call.path === '/openapi/v3' || /^\/openapi\/v3\/./.test(call.path))
       return openApi.serve(call.path, call.query, call.headers)
     if (call.path.startsWith(dumpPrefix)) return options.dump(call.path.slice(dumpPrefix.length))
+    if (hidden.includes(call.path)) return undefined
     switch (call.path) {
       case '/configz':
         return json(200, options.configuration)
       case '/flagz':
         return flagz(call.headers.accept, options.flags())
       case '/statusz':
-        return statusz(call.headers.accept, { kubernetesVersion, since, now: clock.now(), paths: indexOf(discovery, checks) })
+        return statusz(call.headers.accept, { kubernetesVersion, since, now: clock.now(), paths: index() })
       case '/':
       case '/index.html':
-        return json(200, { paths: indexOf(discovery, checks) })
+        return json(200, { paths: index() })
       case '/version':
       case '/version/':
         return readOnly(call, () => {

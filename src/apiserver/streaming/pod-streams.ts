@@ -1,12 +1,15 @@
 /** pods/log, exec, attach and portforward: checks the request against the pod, and passes it to the pod's kubelet. */
 
-import { badRequest } from '../../api/meta/status.js'
+import { type Gates, isGateOn } from '../../api/gates/history.js'
+import { ApiError, badRequest } from '../../api/meta/status.js'
 import { toBase64 } from '../../base/bytes.js'
 import type { HttpRequest, HttpResponse, MessageSocket } from '../../http/listener.js'
 import { offeredProtocols } from '../../http/negotiate.js'
 import { ignoreInput } from '../../http/upgrade.js'
 import { validExecParams } from '../../kubelet-api/exec.js'
 import { logOptionsOf } from '../../kubelet-api/logs.js'
+import { tunnelProtocol } from '../../kubelet-api/port-forward.js'
+import { RepeatableRequest } from '../faults/repeatable-request.js'
 import type { Kubelets } from '../kubelets/kubelet.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import type { Lookup } from '../watch-cache/lookup.js'
@@ -15,6 +18,7 @@ import { containerOf, locate, nodeOf, podOf } from './pod.js'
 interface Options {
   readonly kubelets: Kubelets
   readonly lookup: Lookup
+  readonly gates: Gates
 }
 
 export async function podLog(call: ApiCall, incoming: HttpRequest, { kubelets, lookup }: Options): Promise<HandlerResult | HttpResponse> {
@@ -43,7 +47,7 @@ function overWebSocket(bytes: AsyncIterable<Uint8Array>, incoming: HttpRequest):
   return { type: 'websocket', protocol, headers: {}, run }
 }
 
-export async function podExec(call: ApiCall, incoming: HttpRequest, { kubelets, lookup }: Options): Promise<HttpResponse> {
+export async function podExec(call: ApiCall, incoming: HttpRequest, { kubelets, lookup, gates }: Options): Promise<HttpResponse> {
   const target = call.target as ResourceTarget
   const method = target.subresource?.name === 'attach' ? 'attach' : 'exec'
   const { namespace, pod, node, object } = locate(await podOf(target, lookup))
@@ -60,12 +64,23 @@ export async function podExec(call: ApiCall, incoming: HttpRequest, { kubelets, 
   const { phase } = (object.status ?? {}) as { phase?: string }
   if (phase === 'Succeeded' || phase === 'Failed')
     throw badRequest(`cannot exec into a container in a completed pod; current phase is ${phase}`)
-  return kubelets(node).exec(method, params, incoming)
+  const request = isGateOn('TranslateStreamCloseWebsocketRequests', gates) ? incoming : withoutProtocol(incoming, 'v5.channel.k8s.io')
+  return kubelets(node).exec(method, params, request)
 }
 
-export async function podPortForward(call: ApiCall, incoming: HttpRequest, { kubelets, lookup }: Options): Promise<HttpResponse> {
+export async function podPortForward(call: ApiCall, incoming: HttpRequest, { kubelets, lookup, gates }: Options): Promise<HttpResponse> {
   const { namespace, pod, node } = locate(await podOf(call.target as ResourceTarget, lookup))
-  return kubelets(node).portForward({ namespace, pod }, call.query.getAll('ports'), incoming)
+  const request = isGateOn('PortForwardWebsockets', gates) ? incoming : withoutProtocol(incoming, tunnelProtocol)
+  return kubelets(node).portForward({ namespace, pod }, call.query.getAll('ports'), request)
+}
+
+/** Withdraws one of the WebSocket subprotocols that the client offers. Throws 403 if it was the only one; kubectl then uses SPDY. */
+function withoutProtocol(incoming: HttpRequest, protocol: string): HttpRequest {
+  const offered = offeredProtocols(incoming.headers)
+  if (!offered.includes(protocol)) return incoming
+  const others = offered.filter((one) => one !== protocol)
+  if (others.length === 0) throw new ApiError(403, 'Forbidden', `unable to negotiate a subprotocol: client offers [${protocol}]`)
+  return new RepeatableRequest(incoming, { ...incoming.headers, 'sec-websocket-protocol': others.join(', ') })
 }
 
 function flag({ query }: ApiCall, name: string, otherwise: boolean): boolean {

@@ -1,5 +1,6 @@
 /** Dispatches the streaming subresources: log, exec, attach, portforward and proxy. */
 
+import type { Gates } from '../../api/gates/history.js'
 import type { UnstoredAdmission } from '../admission/unstored.js'
 import type { Kubelets } from '../kubelets/kubelet.js'
 import type { StreamHandler } from '../pipeline/pipeline.js'
@@ -13,6 +14,7 @@ export interface StreamsOptions {
   readonly kubelets: Kubelets
   readonly lookup: Lookup
   readonly forwarding: Forwarding | undefined
+  readonly gates: Gates
   readonly admission: Pick<UnstoredAdmission, 'connect'>
 }
 

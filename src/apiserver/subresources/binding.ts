@@ -2,6 +2,7 @@
  * pods/binding: assigns a Pod to a node and sets its PodScheduled condition in one write (registry/core/pod/storage BindingREST). A POST to
  * the `bindings` resource does the same.
  */
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { setCondition } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, badRequest, conflict, type Status } from '../../api/meta/status.js'
@@ -41,7 +42,7 @@ export async function binding(scope: RequestScope, call: ApiCall, requested: Res
     isInternal: true,
     rules: { prepare: () => {}, validate: () => [], createsWhenAbsent: false, unconditional: true, uncounted: true },
     admitted: () => object,
-    make: (old) => bound(target, old as Pod, { binding: object, now }),
+    make: (old) => bound(target, old as Pod, { binding: object, now, gates: scope.registry.gates }),
   })
   const status: Status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 }
   return { type: 'status', status }
@@ -58,7 +59,7 @@ function bindingErrors({ kind, name }: Binding['target']): FieldError[] {
 function bound(
   target: ResourceTarget,
   old: Pod,
-  { binding: { metadata, target: node }, now }: { binding: Binding; now: string },
+  { binding: { metadata, target: node }, now, gates }: { binding: Binding; now: string; gates: Gates },
 ): KubeObject {
   const refuse = (why: string): ApiError => conflict({ ...resourceOf(target.kind), resource: 'pods/binding' }, target.name, why)
   for (const [name, member] of [
@@ -81,10 +82,10 @@ function bound(
   const pod = structuredClone(old) as Pod & KubeObject
   if (pod.spec) pod.spec.nodeName = node.name
   if (metadata.annotations) pod.metadata.annotations = { ...pod.metadata.annotations, ...metadata.annotations }
-  if (metadata.labels) pod.metadata.labels = { ...pod.metadata.labels, ...metadata.labels }
+  if (metadata.labels && isGateOn('PodTopologyLabelsAdmission', gates)) pod.metadata.labels = { ...pod.metadata.labels, ...metadata.labels }
   const condition: PodCondition = { type: 'PodScheduled', status: 'True' }
   const conditions = setCondition(pod.status?.conditions, condition, now) as PodCondition[]
-  const { nominatedNodeName: _hint, ...status } = pod.status ?? {}
-  pod.status = { ...status, conditions }
+  pod.status = { ...pod.status, conditions }
+  if (isGateOn('ClearingNominatedNodeNameAfterBinding', gates)) delete pod.status.nominatedNodeName
   return pod
 }

@@ -3,6 +3,7 @@
  * certificatesigningrequests/approval, pods/ephemeralcontainers and pods/resize.
  */
 
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { keepMetadata } from '../../api/kinds/carry-over.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { methodNotAllowed } from '../../api/meta/status.js'
@@ -39,16 +40,18 @@ export function wholeObject(rulesOf: () => UpdateRules) {
   }
 }
 
+type WritePart = (object: KubeObject, sent: KubeObject, gates: Gates) => void
+
 const updateOnly = { createsWhenAbsent: false, unconditional: true }
 
 /** Resets everything but metadata to the old object. `write` then copies the subresource's part from the object that was sent. */
-function onlyPart(write: (object: KubeObject, sent: KubeObject) => void): UpdateRules['prepare'] {
-  return (object, old) => {
+function onlyPart(write: WritePart): UpdateRules['prepare'] {
+  return (object, old, context) => {
     const sent = { ...object }
     for (const name of Object.keys(object)) if (name !== 'metadata') delete object[name]
     const { metadata: _kept, ...rest } = structuredClone(old)
     putAll(object, rest)
-    write(object, sent)
+    write(object, sent, context)
   }
 }
 
@@ -100,7 +103,7 @@ function withTimestamps(condition: Condition, before: readonly Condition[], now:
 }
 
 /** Like onlyPart(), but also keeps the Pod's old metadata, such as its labels. */
-function onlyPodPart(write: (object: KubeObject, sent: KubeObject) => void): UpdateRules['prepare'] {
+function onlyPodPart(write: WritePart): UpdateRules['prepare'] {
   const prepare = onlyPart(write)
   return (object, old, context) => {
     prepare(object, old, context)
@@ -122,12 +125,13 @@ export const ephemeralContainersRules = (): UpdateRules => ({
 /** pods/resize updates the resources of the Pod and its containers, and the containers' resizePolicy. */
 export const resizeRules = (): UpdateRules => ({
   ...updateOnly,
-  prepare: onlyPodPart((object, sent) => {
-    const { resources: _before, ...spec } = (object as Pod).spec ?? { containers: [] }
+  prepare: onlyPodPart((object, sent, gates) => {
+    const { resources: before, ...spec } = (object as Pod).spec ?? { containers: [] }
     const wanted: PodSpec = structuredClone((sent as Pod).spec) ?? { containers: [] }
+    const resources = isGateOn('InPlacePodLevelResourcesVerticalScaling', gates) ? wanted.resources : before
     object.spec = {
       ...spec,
-      ...(wanted.resources ? { resources: wanted.resources } : {}),
+      ...(resources ? { resources } : {}),
       containers: resized(spec.containers, wanted.containers),
       ...(spec.initContainers || wanted.initContainers
         ? { initContainers: resized(spec.initContainers ?? [], wanted.initContainers ?? []) }

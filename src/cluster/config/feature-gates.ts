@@ -1,161 +1,151 @@
-/**
- * The feature gates of Kubernetes 1.36 with their defaults. A gate may be set to its default. Only a few can be changed; changing any
- * other is an error.
- */
+/** Resolves the components' --feature-gates against the generated table, by upstream's rules (component-base/featuregate). */
+import { apiGates } from '../../api/gates/apis.js'
+import { type GateName, gateAt, gateTable, isGateName } from '../../api/gates/history.js'
+import { defaultKubernetesVersion, type KubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
 import { nearest } from '../../base/nearest.js'
 import { refuse } from '../../flags/parse.js'
+import { componentsOf, type GateComponent, gateComponents, notImplemented, reasonIn, requiredApis, withoutEffect } from './gate-effects.js'
 
-export const gatesOn: ReadonlySet<string> = words(`
-  APIResponseCompression APIServerIdentity APIServerTracing AggregatedDiscoveryRemoveBetaType AllowParsingUserUIDFromCertAuth
-  AllowServiceExternalIPs AnonymousAuthConfigurableEndpoints AnyVolumeDataSource AtomicFIFO AuthorizeNodeWithSelectors
-  AuthorizePodWebsocketUpgradeCreatePermission AuthorizeWithSelectors BtreeWatchCache CPUManagerPolicyBetaOptions
-  CPUManagerPolicyOptions CRDObservedGenerationTracking CRDValidationRatcheting CSIServiceAccountTokenSecrets
-  ClearingNominatedNodeNameAfterBinding ClientsAllowCARotation ClientsAllowTLSCacheGC ComponentFlagz ComponentStatusz
-  ConsistentListFromCache ConstrainedImpersonation ContainerCheckpoint ContainerRestartRules ContextualLogging
-  CustomCPUCFSQuotaPeriod CustomResourceFieldSelectors DRAAdminAccess DRAConsumableCapacity DRADeviceBindingConditions
-  DRADeviceTaints DRAExtendedResource DRAPartitionableDevices DRAPrioritizedList DRAResourceClaimDeviceStatus
-  DRAResourceClaimGranularStatusAuthorization DRASchedulerFilterTimeout DeclarativeValidation DeclarativeValidationBeta
-  DeploymentReplicaSetTerminatingReplicas DetectCacheInconsistency DisableAllocatorDualWrite DisableCPUQuotaWithExclusiveCPUs
-  DisableNodeKubeProxyVersion DynamicResourceAllocation EnvFiles ExecProbeTimeout ExtendWebSocketsToKubelet
-  ExternalServiceAccountTokenSigner GracefulNodeShutdown GracefulNodeShutdownBasedOnPodPriority HPAConfigurableTolerance
-  HostnameOverride ImageMaximumGCAge ImageVolume InOrderInformers InOrderInformersBatchProcess
-  InPlacePodLevelResourcesVerticalScaling InPlacePodVerticalScaling InPlacePodVerticalScalingInitContainers
-  InformerResourceVersion JobBackoffLimitPerIndex JobManagedBy JobPodReplacementPolicy JobSuccessPolicy
-  KubeletCgroupDriverFromCRI KubeletCrashLoopBackOffMax KubeletEnsureSecretPulledImages KubeletFineGrainedAuthz KubeletPSI
-  KubeletPodResourcesDynamicResources KubeletPodResourcesGet KubeletPodResourcesListUseActivePods KubeletSeparateDiskGC
-  KubeletServiceAccountTokenForCredentialProviders KubeletTracing ListFromCacheSnapshot LogarithmicScaleDown LoggingBetaOptions
-  MatchLabelKeysInPodAffinity MatchLabelKeysInPodTopologySpread MatchLabelKeysInPodTopologySpreadSelectorMerge
-  MultiCIDRServiceAllocator MutableCSINodeAllocatableCount MutablePodResourcesForSuspendedJobs
-  MutableSchedulingDirectivesForSuspendedJobs MutatingAdmissionPolicy NFTablesProxyMode NodeDeclaredFeatures
-  NodeInclusionPolicyInPodTopologySpread NodeLogQuery NodeSwap NominatedNodeNameForExpectation OpenAPIEnums
-  OpportunisticBatching OrderedNamespaceDeletion PLEGOnDemandRelist PodDeletionCost PodLevelResources PodLifecycleSleepAction
-  PodLifecycleSleepActionAllowZero PodObservedGenerationTracking PodReadyToStartContainersCondition PodSchedulingReadiness
-  PodTopologyLabelsAdmission PortForwardWebsockets PreferSameTrafficDistribution PreventStaticPodAPIReferences ProcMountType
-  RecoverVolumeExpansionFailure RecursiveReadOnlyMounts RelaxedDNSSearchValidation RelaxedEnvironmentVariableValidation
-  RelaxedServiceNameValidation ReloadKubeletClientCAFile ReloadKubeletServerCertificateFile RemoteRequestHeaderUID
-  ResilientWatchCacheInitialization ResourceHealthStatus ResourceHealthStatusMessage RestartAllContainersOnContainerExits
-  RetryGenerateName RotateKubeletServerCertificate SELinuxChangePolicy SELinuxMountReadWriteOncePod SchedulerAsyncPreemption
-  SchedulerPopFromBackoffQ SchedulerQueueingHints SeparateTaintEvictionController ServiceAccountNodeAudienceRestriction
-  ServiceAccountTokenJTI ServiceAccountTokenNodeBinding ServiceAccountTokenNodeBindingValidation ServiceAccountTokenPodNodeInfo
-  ServiceCIDRStatusFieldWiping SidecarContainers SizeBasedListCostEstimate StaleControllerConsistencyDaemonSet
-  StaleControllerConsistencyJob StaleControllerConsistencyReplicaSet StaleControllerConsistencyStatefulSet
-  StatefulSetSemanticRevisionComparison StorageNamespaceIndex StorageVersionHash StreamingCollectionEncodingToJSON
-  StreamingCollectionEncodingToProtobuf StrictIPCIDRValidation StructuredAuthenticationConfiguration
-  StructuredAuthenticationConfigurationEgressSelector StructuredAuthenticationConfigurationJWKSMetrics SupplementalGroupsPolicy
-  SystemdWatchdog TokenRequestServiceAccountUIDValidation TopologyManagerPolicyBetaOptions TopologyManagerPolicyOptions
-  TranslateStreamCloseWebsocketRequests UnauthenticatedHTTP2DOSMitigation UnknownVersionInteroperabilityProxy
-  UnlockWhileProcessingFIFO UserNamespacesSupport VolumeAttributesClass WatchCacheInitializationPostStartHook WatchList
-  WatchListClient WinDSR WinOverlay WindowsGracefulNodeShutdown
-`)
-
-/** The gates of gatesOn whose feature Troupe does not have, by reason. docs/reference/pod-fields.md lists them. */
-export const gatesWithoutEffect: Readonly<Record<string, ReadonlySet<string>>> = {
-  'No CPU manager, topology manager, swap or cgroup driver settings': words(`CPUManagerPolicyBetaOptions CPUManagerPolicyOptions
-    CustomCPUCFSQuotaPeriod DisableCPUQuotaWithExclusiveCPUs KubeletCgroupDriverFromCRI NodeSwap TopologyManagerPolicyBetaOptions
-    TopologyManagerPolicyOptions`),
-  'Not configurable: a joined kubelet always accepts WebSockets and rotates its certificates, and a local one has no certificates':
-    words(`ExtendWebSocketsToKubelet ReloadKubeletClientCAFile
-    ReloadKubeletServerCertificateFile RotateKubeletServerCertificate`),
-  'No checkpoint, node log query, pressure stall or pod resources API': words(`ContainerCheckpoint KubeletPSI NodeLogQuery
-    KubeletPodResourcesDynamicResources KubeletPodResourcesGet KubeletPodResourcesListUseActivePods`),
-  'Images are removed only by `troupe image rm` and `prune`': words('ImageMaximumGCAge KubeletSeparateDiskGC'),
-  'Any pod may use an image that is already in the store': words('KubeletEnsureSecretPulledImages'),
-  'No credential provider or device plugins': words(`KubeletServiceAccountTokenForCredentialProviders
-    ResourceHealthStatus ResourceHealthStatusMessage`),
-  'Client certificates do not carry a user uid': words('AllowParsingUserUIDFromCertAuth'),
-  'No systemd integration': words('GracefulNodeShutdown GracefulNodeShutdownBasedOnPodPriority SystemdWatchdog'),
-  'No SELinux labelling': words('SELinuxChangePolicy SELinuxMountReadWriteOncePod'),
-  'No Windows nodes': words('WinDSR WinOverlay WindowsGracefulNodeShutdown'),
-  'No OpenTelemetry export': words('APIServerTracing KubeletTracing'),
-  'No external token signer, egress selector, JWKS metrics or mixed-version proxy': words(`ExternalServiceAccountTokenSigner
-    StructuredAuthenticationConfigurationEgressSelector StructuredAuthenticationConfigurationJWKSMetrics UnknownVersionInteroperabilityProxy`),
-  "Selects between code paths of upstream's Go implementation":
-    words(`AtomicFIFO BtreeWatchCache ClientsAllowCARotation ClientsAllowTLSCacheGC
-    ContextualLogging DeclarativeValidation DeclarativeValidationBeta DetectCacheInconsistency InOrderInformers InOrderInformersBatchProcess
-    InformerResourceVersion LoggingBetaOptions OpportunisticBatching PLEGOnDemandRelist StorageNamespaceIndex UnlockWhileProcessingFIFO
-    WatchCacheInitializationPostStartHook WatchListClient`),
+/** The gates that differ from their defaults. An empty list is left out. */
+export interface ChangedGates {
+  readonly gatesOn?: readonly string[]
+  readonly gatesOff?: readonly string[]
 }
 
-export const gatesOff: ReadonlySet<string> = words(`
-  APIServingWithRoutine AllowDNSOnlyNodeCSR AllowInsecureKubeletCertificateSigningRequests
-  AllowOverwriteTerminationGracePeriodSeconds AllowUnsafeMalformedObjectDeletion CBORServingAndStorage
-  CPUManagerPolicyAlphaOptions CRIListStreaming CSIVolumeHealth ChangeContainerStatusOnKubeletRestart ClientsAllowCBOR
-  ClientsPreferCBOR CloudControllerManagerWatchBasedRoutesReconciliation CloudControllerManagerWebhook ClusterTrustBundle
-  ClusterTrustBundleProjection ConcurrentWatchObjectDecode ContainerStopSignals ControllerManagerReleaseLeaderElectionLockOnExit
-  CoordinatedLeaderElection CrossNamespaceVolumeDataSource DRAListTypeAttributes DRANodeAllocatableResources
-  DRAResourcePoolStatus DeclarativeValidationTakeover EventedPLEG GenericWorkload
-  GitRepoVolumeDriver HPAScaleToZero ImageVolumeWithDigest InPlacePodVerticalScalingExclusiveCPUs
-  InPlacePodVerticalScalingExclusiveMemory KMSv1 KubeletInUserNamespace KubeletRegistrationGetOnExistsOnly
-  LocalStorageCapacityIsolationFSQuotaMonitoring LoggingAlphaOptions ManifestBasedAdmissionControlConfig
-  MemoryQoS MutablePVNodeAffinity NativeHistograms PersistentVolumeClaimUnusedSinceTime
-  PodAndContainerStatsFromCRI PodCertificateRequest PodLevelResourceManagers PodLogsQuerySplitStreams PodsAPI QOSReserved
-  ReduceDefaultCrashLoopBackOffDecay RuntimeClassInImageCriApi SELinuxMount SchedulerAsyncAPICalls SeparateCacheWatchRPC
-  ShardedListAndWatch StorageCapacityScoring StorageVersionAPI StorageVersionMigrator TaintTolerationComparisonOperators
-  TopologyManagerPolicyAlphaOptions UserNamespacesHostNetworkSupport VolumeLimitScaling WindowsCPUAndMemoryAffinity
-  WindowsHostNetwork WorkloadWithJob
-`)
+const names = Object.keys(gateTable) as GateName[]
+const groups = { AllAlpha: 'Alpha', AllBeta: 'Beta' } as const
 
-/** Gates that upstream requires for an API version. Troupe enables each of them when --runtime-config enables one of its versions. */
-export const apiGates: Readonly<Record<string, readonly string[]>> = {
-  ClusterTrustBundle: ['certificates.k8s.io/v1alpha1', 'certificates.k8s.io/v1beta1'],
-  ClusterTrustBundleProjection: ['certificates.k8s.io/v1alpha1', 'certificates.k8s.io/v1beta1'],
-  GenericWorkload: ['scheduling.k8s.io/v1alpha2'],
-  PodCertificateRequest: ['certificates.k8s.io/v1beta1'],
-  StorageVersionMigrator: ['storagemigration.k8s.io/v1beta1'],
-}
+/** Without these, the API server withholds an API or a permission. The other components therefore turn them off with it. */
+export const followsApiServer = ['DRADeviceTaints', 'DRAExtendedResource', 'DynamicResourceAllocation', 'VolumeAttributesClass'] as const
 
-/** Gates that are off by default and can be enabled per component, each with the API version that it requires, or '' for none. */
-export const optionalGates: Readonly<Record<string, string>> = {
-  DRADeviceTaintRules: 'resource.k8s.io/v1beta2',
-  DRAWorkloadResourceClaims: 'scheduling.k8s.io/v1alpha2',
-  GangScheduling: 'scheduling.k8s.io/v1alpha2',
-  MaxUnavailableStatefulSet: '',
-  TopologyAwareWorkloadScheduling: 'scheduling.k8s.io/v1alpha2',
-  WorkloadAwarePreemption: 'scheduling.k8s.io/v1alpha2',
-}
+/** Reads the gates of one cluster. Read the API server's first, because the others are checked against them. */
+export class GateReader {
+  readonly #version: KubernetesVersion
+  readonly #apisOn: readonly string[]
+  #apiServer: ReadonlyMap<GateName, boolean> | undefined
+  /** The components that were given each gate by name, unless the value was a default that Troupe implements. */
+  readonly #named = new Map<GateName, GateComponent[]>()
 
-/** Optional gates that require another gate on the same component. */
-const gateDependencies: Readonly<Record<string, string>> = { WorkloadAwarePreemption: 'GangScheduling' }
-
-/** Optional gates that the scheduler may enable without the API server enabling them. */
-export const schedulerOnlyGates: ReadonlySet<string> = new Set(['GangScheduling'])
-
-const names = [...gatesOn, ...gatesOff, ...Object.keys(optionalGates)]
-
-/**
- * Returns the optional gates that are enabled. `apisOn` lists the versions that --runtime-config enables. Throws 'InvalidOption' for an
- * unknown gate, and for a change to a fixed one.
- */
-export function readFeatureGates(component: string, gates: Readonly<Record<string, string>>, apisOn: readonly string[]): string[] {
-  const flag = `${component}'s --feature-gates`
-  const turnedOn: string[] = []
-  for (const [name, value] of Object.entries(gates)) {
-    if (value !== 'true' && value !== 'false') refuse(flag, `${flag} sets ${name} to ${JSON.stringify(value)}, it must be true or false`)
-    if (!names.includes(name)) {
-      const near = nearest(name, names)
-      refuse(flag, `${flag} names ${name}, which is not a feature gate${near ? `; did you mean ${near}?` : ''}`)
-    }
-    const needed = optionalGates[name]
-    if (needed !== undefined) {
-      if (value === 'false') continue
-      if (needed && !apisOn.includes(needed))
-        refuse(flag, `${flag} sets ${name} to true, which requires --runtime-config to enable ${needed}`)
-      const other = gateDependencies[name]
-      if (other && gates[other] !== 'true') refuse(flag, `${flag} sets ${name} to true, which requires ${other}=true`)
-      turnedOn.push(name)
-      continue
-    }
-    const apis = apiGates[name]
-    const isOn = gatesOn.has(name) || apis?.some((api) => apisOn.includes(api)) === true
-    if ((value === 'true') === isOn) continue
-    const how = apis
-      ? `it is on when --runtime-config turns ${apis.join(' or ')} on, and off otherwise`
-      : `but it is fixed at ${isOn} and cannot be changed`
-    refuse(flag, `${flag} sets ${name} to ${value}, ${how}`)
+  /** `apisOn` lists the versions that --runtime-config enables. */
+  constructor(version = defaultKubernetesVersion, apisOn: readonly string[] = []) {
+    this.#version = version
+    this.#apisOn = apisOn
   }
-  return turnedOn
+
+  /** Throws 'InvalidOption'. */
+  read(component: GateComponent, given: Readonly<Record<string, string>> = {}): ChangedGates {
+    const flag = `${gateComponents[component]}'s --feature-gates`
+    const wanted = parseGates(flag, given, component !== 'kubelet' && component !== 'proxy')
+    const values = this.#valuesOf(flag, wanted)
+    const turned = (on: boolean): GateName[] => [...values.keys()].filter((name) => values.get(name) === on && this.#defaultOf(name) !== on)
+    this.#checkImplemented(flag, turned(true), wanted)
+    if (component === 'apiServer') this.#apiServer = values
+    else this.#followApiServer(component, values, wanted)
+    this.#checkDependencies(flag, values, wanted)
+    for (const [name, on] of wanted)
+      if (isGateName(name) && (on !== this.#defaultOf(name) || (on && reasonIn(notImplemented, name))))
+        this.#named.set(name, [...(this.#named.get(name) ?? []), component])
+    const [gatesOn, gatesOff] = [turned(true), turned(false)]
+    return { ...(gatesOn.length > 0 ? { gatesOn } : {}), ...(gatesOff.length > 0 ? { gatesOff } : {}) }
+  }
+
+  /** Names each gate that changes nothing in any of the components that it was given to. */
+  warnings(): string[] {
+    return [...this.#named].flatMap(([name, given]) => {
+      const affected = componentsOf(name)
+      if (given.some((component) => affected.includes(component))) return []
+      if (affected.length === 0)
+        return `Feature gate ${name} has no effect in Troupe: ${reasonIn(withoutEffect, name) ?? reasonIn(notImplemented, name)}`
+      const list = (components: readonly GateComponent[]): string => components.map((one) => gateComponents[one]).join(', ')
+      return `Feature gate ${name} has no effect in Troupe's ${list(given)}, only in its ${list(affected)}`
+    })
+  }
+
+  #defaultOf(name: GateName): boolean {
+    return gateAt(name, this.#version)?.isOn === true || apiGates[name]?.some((api) => this.#apisOn.includes(api)) === true
+  }
+
+  /** Returns the value of every gate of the release. A gate's own value overrides AllAlpha and AllBeta. */
+  #valuesOf(flag: string, wanted: ReadonlyMap<string, boolean>): Map<GateName, boolean> {
+    for (const [name, on] of wanted) if (!Object.hasOwn(groups, name)) this.#checkSettable(flag, name, on)
+    const values = new Map<GateName, boolean>()
+    for (const name of names) {
+      const stage = gateAt(name, this.#version)?.stage
+      if (stage) values.set(name, wanted.get(name) ?? wanted.get(`All${stage}`) ?? this.#defaultOf(name))
+    }
+    return values
+  }
+
+  #checkSettable(flag: string, name: string, on: boolean): void {
+    if (!isGateName(name)) {
+      const near = nearest(name, names)
+      refuse(flag, `${flag}: unrecognized feature gate: ${name}${near ? `; did you mean ${near}?` : ''}`)
+    }
+    const state = gateAt(name, this.#version)
+    if (!state) {
+      const { added, removed } = gateTable[name]
+      const history = added && minorOf(added) > minorOf(this.#version) ? `added in ${added}` : `removed in ${removed}`
+      refuse(flag, `${flag}: unrecognized feature gate: ${name} (${history}, and this cluster is Kubernetes ${this.#version})`)
+    }
+    if (state.isLocked && on !== state.isOn)
+      refuse(flag, `${flag}: cannot set feature gate ${name} to ${on}, feature is locked to ${state.isOn}`)
+  }
+
+  #checkImplemented(flag: string, turnedOn: readonly GateName[], wanted: ReadonlyMap<string, boolean>): void {
+    const missing = turnedOn.filter((name) => componentsOf(name).length === 0 && !reasonIn(withoutEffect, name))
+    if (missing.length > 0) {
+      const group = missing.some((name) => !wanted.has(name)) ? ' (AllAlpha and AllBeta set every gate that is not set by name)' : ''
+      refuse(flag, `${flag} sets ${missing.join(', ')} to true, which Troupe does not implement${group}`)
+    }
+    for (const name of turnedOn) {
+      const api = requiredApis[name]
+      if (api && this.#version !== defaultKubernetesVersion)
+        refuse(flag, `${flag} sets ${name} to true, which Troupe implements only for Kubernetes ${defaultKubernetesVersion}`)
+      const apis = api ? [api] : apiGates[name]
+      if (apis && !apis.some((one) => this.#apisOn.includes(one)))
+        refuse(flag, `${flag} sets ${name} to true, which requires --runtime-config to enable ${apis.join(' or ')}`)
+    }
+  }
+
+  #followApiServer(component: GateComponent, values: Map<GateName, boolean>, wanted: ReadonlyMap<string, boolean>): void {
+    const followed = [...followsApiServer, ...Object.keys(apiGates)] as GateName[]
+    // The API server drops the fields of these. Gang scheduling has none of its own, and a joined kubelet cannot know the server's gates.
+    const checked = component === 'kubelet' || component === 'proxy' ? [] : [...Object.keys(requiredApis), 'MaxUnavailableStatefulSet']
+    for (const name of [...followed, ...checked] as GateName[]) {
+      if (!values.get(name) || this.#apiServer?.get(name) !== false || name === 'GangScheduling') continue
+      if (!wanted.has(name)) values.set(name, false)
+      else if (component !== 'kubelet')
+        refuse('feature-gates', `--feature-gates sets ${name} to true, so kube-apiserver's --feature-gates must set it too`)
+    }
+  }
+
+  #checkDependencies(flag: string, values: Map<GateName, boolean>, wanted: ReadonlyMap<string, boolean>): void {
+    const errors: string[] = []
+    for (const [name, on] of values) {
+      const off = (gateTable[name].needs?.[this.#version]?.split(' ') ?? []).filter((need) => !values.get(need as GateName))
+      if (!on || off.length === 0) continue
+      // The user did not ask for a gate that came with its API version.
+      if (apiGates[name] && !wanted.has(name)) values.set(name, false)
+      else errors.push(`${name} is enabled, but depends on features that are disabled: [${off.join(' ')}]`)
+    }
+    if (errors.length > 0) refuse(flag, `${flag}: ${errors.join(', ')}`)
+  }
 }
 
-function words(text: string): ReadonlySet<string> {
-  return new Set(text.split(/\s+/).filter((word) => word !== ''))
+/** Values are those of Go's strconv.ParseBool. The control plane's components also take names with the prefix `kube:`. */
+function parseGates(flag: string, given: Readonly<Record<string, string>>, takesPrefix: boolean): Map<string, boolean> {
+  const gates = new Map<string, boolean>()
+  const prefixes = new Set<string>()
+  for (const [key, text] of Object.entries(given)) {
+    const colon = takesPrefix ? key.indexOf(':') : -1
+    const [prefix, name] = [key.slice(0, Math.max(0, colon)).trim(), key.slice(colon + 1).trim()]
+    if (prefix !== '' && prefix !== 'kube') refuse(flag, `${flag}: component not registered: ${prefix}`)
+    if (prefixes.add(prefix).size > 1)
+      refuse(flag, `${flag}: set kube feature gates with default empty prefix or kube: prefix consistently, do not mix use`)
+    const on = /^(1|t|T|TRUE|true|True)$/.test(text)
+    if (!on && !/^(0|f|F|FALSE|false|False)$/.test(text))
+      refuse(flag, `${flag} sets ${name} to ${JSON.stringify(text)}, it must be true or false`)
+    gates.set(name, on)
+  }
+  return gates
 }

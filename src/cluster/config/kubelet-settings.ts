@@ -4,7 +4,7 @@ import { anyObject, anything, convert, list, object, oneOf, required, string, wh
 import { nullable, type ReadFile, readConfiguration } from '../../flags/document.js'
 import { type KubeletValues, maxPids } from '../../flags/kubelet.js'
 import { refuse } from '../../flags/parse.js'
-import { readFeatureGates } from './feature-gates.js'
+import { GateReader } from './feature-gates.js'
 
 interface TaintSettings {
   readonly key: string
@@ -53,10 +53,9 @@ const fileSchema = object({
 })
 
 /** Flags override the file. Throws 'InvalidOption' or 'FileUnusable'. */
-export function kubeletSettings(values: KubeletValues, read: ReadFile, apisOn: readonly string[] = []): KubeletSettings {
+export function kubeletSettings(values: KubeletValues, read: ReadFile, reader = new GateReader()): KubeletSettings {
   const { gates, ...file } =
     values.config === undefined ? {} : readKubeletConfiguration(values.config, read("kubelet's --config", values.config))
-  const gatesOn = readFeatureGates('kubelet', { ...gates, ...values['feature-gates'] }, apisOn)
   const dns = values['cluster-dns']
   if (dns && dns.length > 1) refuse('cluster-dns', `kubelet's --cluster-dns has ${dns.length} addresses, it must have one`)
   return {
@@ -73,7 +72,7 @@ export function kubeletSettings(values: KubeletValues, read: ReadFile, apisOn: r
     ...(values['allowed-unsafe-sysctls']
       ? { allowedUnsafeSysctls: checkSysctls("kubelet's --allowed-unsafe-sysctls", values['allowed-unsafe-sysctls']) }
       : {}),
-    ...(gatesOn.length > 0 ? { gatesOn } : {}),
+    ...reader.read('kubelet', { ...gates, ...values['feature-gates'] }),
   }
 }
 

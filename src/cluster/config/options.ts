@@ -72,6 +72,9 @@ export interface ComponentSettings {
   readonly serving?: { readonly certificate: string; readonly key: string }
   /** --shutdown-delay-duration: how long an API server keeps serving after it starts to report that it is not ready. */
   readonly leaveMs?: number
+  readonly proxy?: { readonly gatesOff?: readonly string[] }
+  /** Settings that were accepted but have no effect. */
+  readonly warnings?: readonly string[]
   readonly hasScheduler: boolean
   readonly hasKubelets: boolean
   readonly hasProxies: boolean

@@ -1,7 +1,6 @@
 /** Generates docs/reference/flags.md from the flag tables in src/flags. */
 import { flagCatalog } from '../../flags/catalog.js'
 import type { Component, SupportedFlag } from '../../flags/flag.js'
-import { apiGates, gatesOff, gatesOn, optionalGates } from './feature-gates.js'
 
 const commandLine = {
   kubeApiServer: '--kube-apiserver-arg',
@@ -21,21 +20,7 @@ Each upstream flag is supported, accepted with one fixed value, or rejected with
 suggestion. A duration uses Go's syntax (\`1m30s\`), a list is \`a,b\`, a map \`a=1,b=2\`, a
 file is a path.
 
-${parts.join('\n')}
-## Feature gates
-
-Setting a gate to its fixed value is accepted. Always on: ${[...gatesOn].join(', ')}.
-
-Always off: ${[...gatesOff].join(', ')}.
-
-Enabled together with their API version by \`runtime-config\`: ${Object.keys(apiGates).join(', ')}.
-
-Off by default. Enable them on each component, and enable the API version in brackets with \`runtime-config\`: ${Object.entries(
-    optionalGates,
-  )
-    .map(([gate, version]) => (version ? `${gate} (${version})` : gate))
-    .join(', ')}.
-`
+${parts.join('\n')}`
 }
 
 function section(option: keyof typeof flagCatalog, { name, acts, agrees, refused }: Component): string {

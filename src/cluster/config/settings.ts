@@ -11,7 +11,8 @@ import { readValues, refuse } from '../../flags/parse.js'
 import { apiServerSettings } from './api-server-settings.js'
 import { controllerSettings, signingSettings } from './controller-settings.js'
 import { type EnabledComponents, enabledComponents } from './enabled-components.js'
-import { readFeatureGates, schedulerOnlyGates } from './feature-gates.js'
+import { GateReader } from './feature-gates.js'
+import { checkGatedSettings, withKubeletAuthorization } from './gated-settings.js'
 import { kubeletSettings } from './kubelet-settings.js'
 import { electionSettings } from './leader-election.js'
 import { podRangeSettings } from './node-ipam.js'
@@ -57,17 +58,14 @@ export function componentSettings(
     kubelet: readValues(kubelet, given.kubelet ?? {}, all),
     proxy: readValues(kubeProxy, given.kubeProxy ?? {}, all),
   }
-  const { apisOn } = servedApis(values.apiServer['runtime-config'] ?? {})
+  const { kubernetesVersion } = environment
+  const reader = new GateReader(kubernetesVersion, servedApis(values.apiServer['runtime-config'] ?? {}, kubernetesVersion).apisOn)
   const gates = {
-    apiServer: readFeatureGates('kube-apiserver', values.apiServer['feature-gates'] ?? {}, apisOn),
-    controllers: readFeatureGates('kube-controller-manager', values.controllers['feature-gates'] ?? {}, apisOn),
-    scheduler: readFeatureGates('kube-scheduler', values.scheduler['feature-gates'] ?? {}, apisOn),
-    proxy: readFeatureGates('kube-proxy', values.proxy['feature-gates'] ?? {}, apisOn),
+    apiServer: reader.read('apiServer', values.apiServer['feature-gates']),
+    controllers: reader.read('controllers', values.controllers['feature-gates']),
+    scheduler: reader.read('scheduler', values.scheduler['feature-gates']),
+    proxy: reader.read('proxy', values.proxy['feature-gates']),
   }
-  // The API server drops the fields of a gated feature unless it has the same gate enabled.
-  for (const name of [...gates.controllers, ...gates.scheduler])
-    if (!gates.apiServer.includes(name) && !schedulerOnlyGates.has(name))
-      refuse('feature-gates', `--feature-gates sets ${name} to true, so kube-apiserver's --feature-gates must set it too`)
   const enabled: EnabledComponents = enabledComponents(given.disable ?? [], values.controllers.controllers, environment.controllers)
   const signing = signingSettings(values.controllers, environment.read)
   const path = values.scheduler.config
@@ -79,28 +77,35 @@ export function componentSettings(
           environment.read("kube-scheduler's --config", path),
           schedulerPlugins,
           environment.read,
-          gates.scheduler,
+          gates.scheduler.gatesOn,
         )
-  const { apiServer, ...serving } = apiServerSettings(values.apiServer, environment.read, environment.simulated)
-  return {
+  const { apiServer, ...serving } = apiServerSettings(values.apiServer, environment.read, environment.simulated, kubernetesVersion)
+  const kubeletPart = kubeletSettings(values.kubelet, environment.read, reader)
+  const warnings = reader.warnings()
+  const settings: ComponentSettings = {
     ...serving,
-    apiServer: withGates({ ...apiServer, ...(given.kubeApiServer ? { flags: given.kubeApiServer } : {}) }, gates.apiServer),
+    apiServer: {
+      ...apiServer,
+      ...(given.kubeApiServer ? { flags: given.kubeApiServer } : {}),
+      ...withKubeletAuthorization(gates.apiServer, kubeletPart),
+    },
     ...enabled,
     ...podRangeSettings(values.controllers),
-    controllerSettings: withGates(controllerSettings(values.controllers, environment.read), gates.controllers),
+    controllerSettings: { ...controllerSettings(values.controllers, environment.read), ...gates.controllers },
     ...(signing ? { signing } : {}),
     workers: workers(values.controllers, environment.controllers),
-    scheduler: withGates(scheduler, gates.scheduler),
+    scheduler: { ...scheduler, ...gates.scheduler },
     elections: {
       'kube-scheduler': electionSettings('kube-scheduler', values.scheduler, leaderElection),
       'kube-controller-manager': electionSettings('kube-controller-manager', values.controllers),
     },
-    kubelet: kubeletSettings(values.kubelet, environment.read, apisOn),
+    kubelet: kubeletPart,
+    ...(gates.proxy.gatesOff ? { proxy: { gatesOff: gates.proxy.gatesOff } } : {}),
+    ...(warnings.length > 0 ? { warnings } : {}),
   }
+  checkGatedSettings(settings, kubernetesVersion)
+  return settings
 }
-
-const withGates = <T extends object>(settings: T, gatesOn: readonly string[]): T & { readonly gatesOn?: readonly string[] } =>
-  gatesOn.length > 0 ? { ...settings, gatesOn } : settings
 
 /** Converts the --concurrent-*-syncs flags to worker counts by controller name. */
 function workers(values: KubeControllerManagerValues, controllers: readonly string[]): Readonly<Record<string, number>> {

@@ -231,6 +231,7 @@ function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environme
       nodeIp: node.ip,
       runtime: settings.runtime,
       ...proxyNetwork(node, settings, environment),
+      ...components?.proxy,
     })
   return supervisor(`${node.name}-actors`, [...kubelets, ...(components?.hasProxies === false ? [] : [proxy()])])
 }

@@ -4,6 +4,7 @@ export const trustBundlePublisherDefinition = {
   name: 'kube-apiserver-serving-clustertrustbundle-publisher-controller',
   serviceAccount: 'kube-apiserver-serving-clustertrustbundle-publisher',
   requiresApi: ['certificates.k8s.io/v1alpha1', 'certificates.k8s.io/v1beta1'],
+  requiresGate: 'ClusterTrustBundle',
   rules: [
     {
       apiGroups: ['certificates.k8s.io'],

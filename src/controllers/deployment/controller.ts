@@ -3,6 +3,7 @@
  * reconcile.ts, applies it and updates the status. The resulting watch events trigger the next step.
  */
 
+import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../api/types/apps-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
@@ -186,6 +187,7 @@ async function resolveCollision(kit: ControllerKit, caches: Caches, deployment: 
 
 /** Writes the status and the revision annotation in one request. A Deployment's status subresource accepts annotation changes. */
 async function updateStatus(kit: ControllerKit, caches: Caches, deployment: Deployment, { status, revision }: Plan): Promise<void> {
+  if (!isGateOn('DeploymentReplicaSetTerminatingReplicas', kit.settings)) delete status.terminatingReplicas
   if (revision === undefined && semanticallyEqual(withoutZeroes(deployment.status), withoutZeroes(status))) return
   const annotations =
     revision === undefined ? deployment.metadata.annotations : { ...deployment.metadata.annotations, [revisionAnnotation]: revision }

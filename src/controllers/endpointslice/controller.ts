@@ -3,6 +3,7 @@
  * computes the changes.
  */
 
+import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Node, Pod, Service } from '../../api/types/core-v1.js'
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.js'
@@ -106,8 +107,9 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   if (!selector || Object.keys(selector).length === 0) return undefined
   const matches = matcherOfPairs(selector)
   const pods = state.pods.cache.byIndex('namespace', service.metadata.namespace ?? '').filter(({ metadata }) => matches(metadata.labels))
+  const isKnown = !service.spec?.trafficDistribution?.startsWith('PreferSame') || isGateOn('PreferSameTrafficDistribution', kit.settings)
   const plan = planSlices({
-    service,
+    service: isKnown ? service : { ...service, spec: { ...service.spec, trafficDistribution: undefined } },
     pods,
     nodeOf: (name) => state.nodes.cache.get(name),
     slices: state.slices.cache.byIndex('service', key),

@@ -28,7 +28,7 @@ export interface ControllerDefinition<Name extends string = string> {
   readonly requiresApi?: readonly string[]
   /** The first release in which it runs by default, unless it runs in all. */
   readonly since?: KubernetesVersion
-  /** A feature gate of kube-controller-manager that is on by default from `since` on. The controller runs only while it is on. */
+  /** A feature gate of kube-controller-manager that is on by default from `since` on, or with `requiresApi`. The controller runs only while it is on. */
   readonly requiresGate?: GateName
   /**
    * The objects that give the controller work. It must have nothing to do in any state that they do not cover, so they include what it

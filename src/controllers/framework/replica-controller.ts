@@ -4,6 +4,7 @@
  * (client/consistency.ts), where upstream uses expectations.
  */
 
+import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { ReplicaSetStatus } from '../../api/types/apps-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
@@ -91,7 +92,7 @@ async function reconcile<T extends Replicated>(kit: ControllerKit, caches: Cache
       counted,
       caches.pods,
       replicaSet,
-      planReplicas(replicaSet, pods, relatedPods(caches, replicaSet), kit.now()),
+      planReplicas(replicaSet, pods, relatedPods(caches, replicaSet), kit.now(), kit.settings),
     )
   // Read before the status write: a pod that becomes available during the write still needs another reconcile.
   const observedAt = kit.now()
@@ -130,6 +131,7 @@ async function updateStatus<T extends Replicated>(
   failure: unknown,
 ): Promise<T> {
   const observed = replicaSetStatus(replicaSet, pods, failure === undefined ? undefined : { message: messageOf(failure) }, kit.now())
+  if (!isGateOn('DeploymentReplicaSetTerminatingReplicas', kit.settings)) delete observed.terminatingReplicas
   const status = caches.kind.statusOf(observed)
   if (semanticallyEqual(withoutZeroes(replicaSet.status), withoutZeroes(status))) return replicaSet
   try {

@@ -3,6 +3,7 @@
  * (pkg/controller/replicaset and pkg/controller/controller_utils.go ActivePodsWithRanks).
  */
 
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import type { ReplicaSetCondition, ReplicaSetStatus } from '../../api/types/apps-v1.js'
 import type { ContainerStatus, Pod, PodTemplateSpec } from '../../api/types/core-v1.js'
 import type { ApiObject } from '../../client/resources.js'
@@ -29,16 +30,23 @@ export interface ReplicaPlan {
  * Plans the pods to create or delete to reach spec.replicas. `pods` are the ReplicaSet's own. `related` are those of all ReplicaSets with
  * the same owner; nodes with more of them lose pods first.
  */
-export function planReplicas(replicaSet: Replicated, pods: readonly Pod[], related: readonly Pod[], now: number): ReplicaPlan {
+export function planReplicas(
+  replicaSet: Replicated,
+  pods: readonly Pod[],
+  related: readonly Pod[],
+  now: number,
+  gates: Gates = {},
+): ReplicaPlan {
   const active = pods.filter(isPodActive)
   const surplus = active.length - (replicaSet.spec?.replicas ?? 1)
   if (surplus <= 0) return { create: Math.min(Math.abs(surplus), burstReplicas), remove: [] }
   const count = Math.min(surplus, burstReplicas)
-  return { create: 0, remove: count < active.length ? rankForDeletion(active, related, now).slice(0, count) : active }
+  return { create: 0, remove: count < active.length ? rankForDeletion(active, related, now, gates).slice(0, count) : active }
 }
 
 /** Sorts `pods` in deletion order, least valuable first. */
-export function rankForDeletion(pods: readonly Pod[], related: readonly Pod[], now: number): Pod[] {
+export function rankForDeletion(pods: readonly Pod[], related: readonly Pod[], now: number, gates: Gates = {}): Pod[] {
+  const costOf = isGateOn('PodDeletionCost', gates) ? deletionCost : () => 0
   const onNode = new Map<string, number>()
   for (const pod of related) {
     const node = pod.spec?.nodeName ?? ''
@@ -52,7 +60,7 @@ export function rankForDeletion(pods: readonly Pod[], related: readonly Pod[], n
       // Pending < unknown < running.
       phaseOrdinal(a) - phaseOrdinal(b) ||
       Number(isPodReady(a)) - Number(isPodReady(b)) ||
-      deletionCost(a) - deletionCost(b) ||
+      costOf(a) - costOf(b) ||
       // Doubled up < not doubled up.
       rank(b) - rank(a) ||
       (isPodReady(a) && isPodReady(b) ? compareAges(readySince(a), readySince(b), a, b, now) : 0) ||

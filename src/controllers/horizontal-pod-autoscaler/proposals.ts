@@ -1,4 +1,5 @@
 /** Computes a replica count for each metric of an autoscaler and takes the highest (horizontal.go computeReplicasForMetrics). */
+import { isGateOn } from '../../api/gates/history.js'
 import { matchesLabels, parseLabelSelector } from '../../api/meta/labels.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import type { Scale } from '../../api/types/autoscaling-v1.js'
@@ -118,6 +119,7 @@ function nameOf({ type, resource, containerResource, external }: MetricSpec): st
 
 function toleranceOf({ kit, autoscaler: { spec } }: MetricsRequest): Tolerance {
   const fallback = kit.settings.autoscaling?.tolerance ?? toleranceDefault
+  if (!isGateOn('HPAConfigurableTolerance', kit.settings)) return { down: fallback, up: fallback }
   const of = (text: string | undefined) => (text === undefined ? fallback : Quantity.parse(text).toNumber())
   return { down: of(spec.behavior?.scaleDown?.tolerance), up: of(spec.behavior?.scaleUp?.tolerance) }
 }

@@ -3,6 +3,7 @@
  * and then removes the finalizers of the pods that the status records. This order keeps the counts exact across crashes; see tally.ts.
  */
 
+import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Job, JobStatus } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
@@ -90,7 +91,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     kit.writes.forget(key)
     return undefined
   }
-  if (job.spec?.managedBy !== undefined && job.spec.managedBy !== ownManager) return undefined
+  if ((job.spec?.managedBy ?? ownManager) !== ownManager && isGateOn('JobManagedBy', kit.settings)) return undefined
   if (isFinished(job)) {
     for (const pod of state.pods.cache.byIndex('claim', job.metadata.uid ?? '').filter(isTracked))
       await releasePod(kit, key, state.pods, pod)
@@ -107,7 +108,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     matches: matcherOf(job.spec?.selector),
     finalizer: trackingFinalizer,
   })
-  const plan = planJob({ job, pods, record: state.records.get(job.metadata.uid ?? ''), now: kit.now() })
+  const plan = planJob({ job, pods, record: state.records.get(job.metadata.uid ?? ''), now: kit.now(), gates: kit.settings })
   const failure = await scale(plan.create.length > 0 ? because(kit, progressOf(job)) : kit, state, job, plan)
   await updateStatus(kit, state, job, plan)
   await Promise.all(plan.release.map((pod) => releasePod(kit, key, state.pods, pod)))

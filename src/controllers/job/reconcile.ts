@@ -5,6 +5,7 @@
  * A Job first gets the condition FailureTarget or SuccessCriteriaMet. It gets Failed or Complete once all its pods are terminal and
  * counted.
  */
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import type { Job, JobCondition, JobStatus } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { formatTime, parseTime } from '../../client/time.js'
@@ -49,6 +50,7 @@ export interface ObservedJob {
   readonly pods: readonly Pod[]
   readonly record: FailureRecord | undefined
   readonly now: number
+  readonly gates?: Gates
 }
 
 export interface JobPlan {
@@ -66,7 +68,7 @@ export interface JobPlan {
 
 export function planJob(observed: ObservedJob): JobPlan {
   const { now } = observed
-  const job = withStartTime(observed.job, now)
+  const job = withStartTime(observed.job, now, observed.gates)
   const tally = tallyPods(job, observed.pods)
   const failedIndexes = failedIndexesOf(job, tally)
   const isDeleting = job.metadata.deletionTimestamp !== undefined
@@ -108,10 +110,10 @@ export function planJob(observed: ObservedJob): JobPlan {
 }
 
 /** Returns the Job with startTime updated: cleared on suspension, and set on start and on resume. */
-function withStartTime(job: Job, now: number): Job {
+function withStartTime(job: Job, now: number, gates: Gates = {}): Job {
   const status: JobStatus = { ...job.status }
   const suspended = findCondition(job, 'Suspended') !== undefined
-  if (job.spec?.suspend && !suspended) delete status.startTime
+  if (job.spec?.suspend && !suspended && isGateOn('MutableSchedulingDirectivesForSuspendedJobs', gates)) delete status.startTime
   else if (!job.spec?.suspend && (status.startTime === undefined || suspended)) status.startTime = formatTime(now)
   return { ...job, status }
 }

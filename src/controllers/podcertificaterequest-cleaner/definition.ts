@@ -5,6 +5,7 @@ export const podCertificateCleanerDefinition = {
   name: 'podcertificaterequest-cleaner-controller',
   serviceAccount: 'podcertificaterequestcleaner',
   since: '1.35',
+  requiresGate: 'PodCertificateRequest',
   requiresApi: ['certificates.k8s.io/v1beta1'],
   rules: [{ apiGroups: ['certificates.k8s.io'], resources: ['podcertificaterequests'], verbs: ['delete', 'get', 'list', 'watch'] }],
   triggers: [{ resource: podCertificateRequests }],

@@ -4,5 +4,6 @@ import type { ControllerDefinition } from '../framework/definition.js'
 export const resourceClaimDefinition = {
   name: 'resourceclaim-controller',
   serviceAccount: 'resource-claim-controller',
+  requiresGate: 'DynamicResourceAllocation',
   triggers: [{ resource: resourceClaims }, { resource: resourceClaimTemplates }, { resource: pods, has: 'spec.resourceClaims' }],
 } as const satisfies ControllerDefinition

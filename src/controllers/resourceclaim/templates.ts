@@ -2,6 +2,7 @@
  * Creates ResourceClaims from templates for a pod or PodGroup, which owns them. An annotation links each claim to its entry in the owner's
  * spec.resourceClaims.
  */
+import { isGateOn } from '../../api/gates/history.js'
 import type { Pod, PodResourceClaim, PodResourceClaimStatus } from '../../api/types/core-v1.js'
 import type { ResourceClaim, ResourceClaimTemplate } from '../../api/types/resource-v1.js'
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
@@ -65,6 +66,11 @@ export async function createClaim(
     const missing = `resourceclaimtemplate.resource.k8s.io "${templateName}" not found`
     throw new CodedError('NotFound', `resource claim template "${templateName}": ${missing}`)
   }
+  const requests = template.spec.spec.devices?.requests ?? []
+  if (requests.some(({ exactly }) => exactly?.adminAccess) && !isGateOn('DRAAdminAccess', kit.settings))
+    throw new CodedError('Unsupported', 'admin access is requested, but the feature is disabled')
+  if (requests.some(({ firstAvailable }) => firstAvailable?.length) && !isGateOn('DRAPrioritizedList', kit.settings))
+    throw new CodedError('Unsupported', 'template includes a prioritized list of subrequests, but the feature is disabled')
   return (await createDependent(kit, key, claims, claimOf(owner, name, template))).metadata.name
 }
 

@@ -3,6 +3,7 @@ import type { ControllerDefinition } from '../framework/definition.js'
 
 export const storageVersionMigratorDefinition = {
   name: 'storage-version-migrator-controller',
+  requiresGate: 'StorageVersionMigrator',
   requiresApi: ['storagemigration.k8s.io/v1beta1'],
   rules: [
     { apiGroups: ['*'], resources: ['*'], verbs: ['create', 'list', 'patch'] },

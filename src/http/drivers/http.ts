@@ -17,7 +17,7 @@ import { type Certificates, toHttpRequest } from './http1-request.js'
 import { createHttp2Server, type Http2Server, type Respond } from './http2.js'
 import { ownTurn } from './own-turn.js'
 import { http1Writer } from './response-writer.js'
-import { discard, sendResponse } from './send-response.js'
+import { discard, sendResponse, sendWhole } from './send-response.js'
 import { tlsOptions } from './tls.js'
 import { createUpgrader } from './upgrade.js'
 
@@ -35,7 +35,8 @@ export const httpListener: Listener = {
       const result = await options.serve(incoming)
       if (writer.isGone) return discard(result)
       try {
-        await sendResponse(incoming, writer, result, closing.signal)
+        if (options.isUncompressed && result.type === 'whole') sendWhole(writer, result)
+        else await sendResponse(incoming, writer, result, closing.signal)
       } catch (error) {
         options.onUnsent?.(error)
         incoming.abort()

@@ -21,9 +21,7 @@ export async function sendResponse(
 ): Promise<void> {
   switch (response.type) {
     case 'whole':
-      return shouldCompress(incoming, response)
-        ? sendCompressed(writer, response)
-        : end(writer, response.status, response.headers, response.body)
+      return shouldCompress(incoming, response) ? sendCompressed(writer, response) : sendWhole(writer, response)
     case 'stream':
       return response.chunks instanceof Feed
         ? sendFeed(incoming, writer, { ...response, chunks: response.chunks }, closing)
@@ -36,6 +34,9 @@ export async function sendResponse(
 }
 
 type Whole = Extract<HttpResponse, { type: 'whole' }>
+
+/** Writes a buffered response as it is. */
+export const sendWhole = (writer: ResponseWriter, { status, headers, body }: Whole): void => end(writer, status, headers, body)
 
 const shouldCompress = ({ headers: requestHeaders }: HttpRequest, { headers, body }: Whole): boolean =>
   Buffer.byteLength(body) > gzipFromBytes &&

@@ -41,9 +41,20 @@ export function createHttpApi(parts: KubeletParts, workers: () => readonly PodWo
       case '/runningpods':
         return json(listOf(running()))
       case '/configz': {
-        const { node, runtime, podCidr, maxPods = 110, clusterDomain = 'cluster.local', gatesOn = [] } = config
+        const { node, runtime, podCidr, maxPods = 110, clusterDomain = 'cluster.local', gatesOn = [], gatesOff } = config
         const podPidsLimit = pidsLimitOf(config) ?? -1
-        return json({ kubeletconfig: { node, runtime, podCIDR: podCidr, maxPods, podPidsLimit, clusterDomain, featureGates: gatesOn } })
+        return json({
+          kubeletconfig: {
+            node,
+            runtime,
+            podCIDR: podCidr,
+            maxPods,
+            podPidsLimit,
+            clusterDomain,
+            featureGates: gatesOn,
+            featureGatesOff: gatesOff,
+          },
+        })
       }
       case '/metrics':
         return ok(metricsContentType, context.metrics.text() + (await podMetrics(parts, workers())))

@@ -1,5 +1,6 @@
 /** Pure functions that build the kubelet's Node object: labels, addresses, capacity and conditions. */
 
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { transportAnnotation } from '../../api/meta/joined-nodes.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import { formatTime } from '../../api/meta/time.js'
@@ -13,11 +14,11 @@ import { hasFeature } from './pod-fields.js'
 /**
  * The node's status.declaredFeatures, sorted. The scheduler and admission check them before they send a pod or a resize here (KEP-5328).
  */
-const declaredFeatures = [
+const declarable = [
   'InPlacePodLevelResourcesVerticalScaling',
   'InPlacePodVerticalScalingInitContainers',
   'RestartAllContainersOnContainerExits',
-]
+] as const
 
 /** The kubelet's latest observations of its node. */
 export interface NodeHealth {
@@ -92,6 +93,8 @@ export function nodeStatus(
     }
   }
   const capacity = capacityOf(config, info)
+  const declaredFeatures = isGateOn('NodeDeclaredFeatures', config) ? declarable.filter((name) => isGateOn(name, config)) : []
+  const kubeletVersion = `v${config.kubernetesVersion ?? defaultKubernetesVersion}.0`
   return {
     addresses: [
       { type: 'InternalIP', address: nodeIp },
@@ -100,8 +103,8 @@ export function nodeStatus(
     capacity,
     // Extended resources that someone has added to the capacity become allocatable.
     allocatable: { ...previous?.capacity, ...capacity },
-    declaredFeatures,
-    ...(info ? runtimeFeatures(info) : {}),
+    ...(declaredFeatures.length > 0 ? { declaredFeatures } : {}),
+    ...(info ? runtimeFeatures(info, config) : {}),
     ...(images ? { images } : {}),
     conditions: [
       pressure.includes('MemoryPressure')
@@ -121,8 +124,8 @@ export function nodeStatus(
       bootID: info?.bootId ?? '',
       containerRuntimeVersion: `${info?.name ?? 'unknown'}://${info?.version ?? ''}`,
       kernelVersion: info?.kernelVersion ?? '',
-      kubeProxyVersion: '',
-      kubeletVersion: `v${config.kubernetesVersion ?? defaultKubernetesVersion}.0`,
+      kubeProxyVersion: isGateOn('DisableNodeKubeProxyVersion', config) ? '' : kubeletVersion,
+      kubeletVersion,
       machineID: info?.machineId ?? '',
       operatingSystem: info?.operatingSystem ?? 'linux',
       osImage: info?.osImage ?? '',
@@ -131,13 +134,15 @@ export function nodeStatus(
   }
 }
 
-function runtimeFeatures(info: RuntimeInfo): Pick<NodeStatus, 'features' | 'runtimeHandlers'> {
+function runtimeFeatures(info: RuntimeInfo, gates: Gates): Pick<NodeStatus, 'features' | 'runtimeHandlers'> {
   const features = {
     recursiveReadOnlyMounts: hasFeature(info, 'recursiveReadOnlyMounts'),
     userNamespaces: hasFeature(info, 'userNamespaces'),
   }
   return {
-    features: { supplementalGroupsPolicy: info.strictGroups ?? hasFeature(info, 'users') },
+    ...(isGateOn('SupplementalGroupsPolicy', gates)
+      ? { features: { supplementalGroupsPolicy: info.strictGroups ?? hasFeature(info, 'users') } }
+      : {}),
     runtimeHandlers: ['', ...(info.handlers ?? [])].map((name) => ({ name, features })),
   }
 }

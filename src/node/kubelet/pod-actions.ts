@@ -1,5 +1,6 @@
 /** Implements the actions of the pod state machine: setting up volumes, starting and stopping containers, and cleaning up. */
 
+import { isGateOn } from '../../api/gates/history.js'
 import type { Container, PersistentVolume, Pod, Service, Volume } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
@@ -105,6 +106,8 @@ export async function setUpVolumes(
     let persistent: PersistentVolume | undefined
     try {
       persistent = await boundVolume(parts, state, volume, setup.arrivedAt)
+      if (volume.image && !isGateOn('ImageVolume', parts.config))
+        throw new Error('no volume plugin matched: the ImageVolume feature gate is off')
       const content = await (persistent ? persistentContent(persistent, sources) : volumeContent(volume, sources))
       const byDriver = content.type === 'csi' ? await parts.csi?.setUp(state, volume, content.persistent) : undefined
       const mounted = byDriver ?? (await mountVolume(parts, state, setup, volume, content))

@@ -1,8 +1,10 @@
 /** The pods of one node: admits new pods and resizes, and keeps a worker for each pod. */
+
 import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
 import { admitPod, checkResizeFits, type Rejection } from './admission.js'
+import { gatedRejection, gatedResize, visiblePod } from './gated-features.js'
 import type { KubeletParts } from './parts.js'
 import type { PodState, ResizeRefusal } from './pod-state.js'
 import { PodWorker } from './pod-worker.js'
@@ -34,7 +36,8 @@ export class PodManager {
   }
 
   /** Handles a pod that was added or changed. */
-  update(pod: Pod): void {
+  update(stored: Pod): void {
+    const pod = visiblePod(stored, this.#options.parts.config)
     const uid = pod.metadata.uid ?? ''
     const worker = this.workers.get(uid)
     if (worker) worker.dispatch({ type: 'spec', pod })
@@ -82,6 +85,8 @@ export class PodManager {
   /** Deferred resizes that rank higher and now fit get the room first, even if their own retry is not due yet. */
   admitResize(state: PodState): ResizeRefusal | undefined {
     if (!this.#options.info.resizes) return { reason: 'Infeasible', message: 'In-place pod resize is not supported on this node' }
+    const refusal = gatedResize(state, this.#options.parts.config)
+    if (refusal) return refusal
     const counted = new Map(this.#active().map((each) => [each, allocatedPod(each)]))
     const check = (one: PodState) =>
       checkResizeFits(
@@ -106,7 +111,11 @@ export class PodManager {
     const hasStarted =
       (pod.status?.phase ?? 'Pending') !== 'Pending' || this.#found.sandboxes.some(({ config, ready }) => ready && config.uid === uid)
     if (hasStarted || deletionTimestamp) return undefined
-    return admit(pod) ?? admitPod(pod, this.#active().map(allocatedPod), parts.node(), parts.config.allowedUnsafeSysctls)
+    return (
+      admit(pod) ??
+      gatedRejection(pod, parts.config) ??
+      admitPod(pod, this.#active().map(allocatedPod), parts.node(), parts.config.allowedUnsafeSysctls)
+    )
   }
 
   #startWorker(pod: Pod, rejection: Rejection | undefined): void {

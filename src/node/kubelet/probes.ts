@@ -3,6 +3,7 @@
  * pkg/probe and pkg/kubelet/prober.
  */
 
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import type { Container, LifecycleHandler, Probe } from '../../api/types/core-v1.js'
 import type { Clock, Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
@@ -13,6 +14,8 @@ export interface ProbeResult {
   readonly ok: boolean
   /** The error, or the probe's output. */
   readonly message: string
+  /** The result counts neither as a success nor as a failure. */
+  readonly isUnknown?: boolean
 }
 
 export interface HttpRequest {
@@ -44,6 +47,7 @@ export interface ProbeTarget {
 export interface ProbePorts {
   readonly prober: Prober
   readonly runtime: Runtime
+  readonly config?: Gates
 }
 
 /** Runs a probe once. */
@@ -87,12 +91,19 @@ export async function runHandler(
   return { ok: true, message: '' }
 }
 
-async function runExec(command: readonly string[], timeoutMs: number, target: ProbeTarget, { runtime }: ProbePorts): Promise<ProbeResult> {
+async function runExec(
+  command: readonly string[],
+  timeoutMs: number,
+  target: ProbeTarget,
+  { runtime, config = {} }: ProbePorts,
+): Promise<ProbeResult> {
   try {
     const { code, stdout, stderr, timedOut } = await runtime.execSync(target.containerId, command, timeoutMs)
     const text = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr)
-    if (timedOut)
-      return { ok: false, message: `command timed out: ${JSON.stringify(command.join(' '))} timed out after ${timeoutMs / 1000}s` }
+    if (timedOut) {
+      const message = `command timed out: ${JSON.stringify(command.join(' '))} timed out after ${timeoutMs / 1000}s`
+      return { ok: false, message, ...(isGateOn('ExecProbeTimeout', config) ? {} : { isUnknown: true }) }
+    }
     return { ok: code === 0, message: text.slice(0, 10 * 1024) }
   } catch (error) {
     return { ok: false, message: messageOf(error) }
@@ -143,10 +154,10 @@ export function startProbeLoop(options: {
   let successes = 0
   let failures = 0
   const tick = async (isEarly = false): Promise<void> => {
-    const { ok, message } = await options.run()
+    const { ok, message, isUnknown } = await options.run()
     if (cancelled) return
     timer = clock.after(isEarly && !ok ? earlyRetryMs : periodMs, () => void tick())
-    if (isEarly && !ok) return
+    if (isUnknown || (isEarly && !ok)) return
     if (ok) {
       failures = 0
       if (++successes >= (probe.successThreshold ?? 1)) options.onResult(true)

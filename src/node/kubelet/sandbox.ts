@@ -1,4 +1,5 @@
 /** Creates a pod's sandbox: its address, hostname, DNS files, namespaces and pod-level limits. */
+import { isGateOn } from '../../api/gates/history.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { RuntimeClass } from '../../api/types/node-v1.js'
 import { hostEntries } from '../../base/cluster-names.js'
@@ -26,6 +27,8 @@ export async function runSandbox(parts: KubeletParts, state: PodState, attempt: 
   const info = await parts.runtimeInfo()
   const hostNetwork = pod.spec?.hostNetwork ?? false
   if (info.networkProblem && !hostNetwork) throw new Error(`network is not ready: ${info.networkProblem}`)
+  if (pod.spec?.hostUsers !== undefined && !isGateOn('UserNamespacesSupport', config))
+    throw new Error(`the feature gate "UserNamespacesSupport" is disabled: can't set spec.HostUsers`)
   const usesPool = !hostNetwork && !parts.runtime.sandboxAddress
   const ip = usesPool ? (state.ip ?? parts.addresses.allocate()) : hostNetwork ? parts.nodeIp : ''
   if (ip === undefined) throw new Error(`no IP addresses available in range set: ${config.podCidr}`)

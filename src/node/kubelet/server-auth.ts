@@ -1,4 +1,5 @@
 /** Authentication and authorization for the kubelet API: a client certificate or a TokenReview, then SubjectAccessReviews. */
+import type { Gates } from '../../api/gates/history.js'
 import { ApiError, tooManyRequests, unauthorized } from '../../api/meta/status.js'
 import type { TokenReview, UserInfo } from '../../api/types/authentication-v1.js'
 import type { SubjectAccessReview } from '../../api/types/authorization-v1.js'
@@ -15,6 +16,7 @@ interface AccessParts {
   readonly clock: Clock
   readonly log: Logger
   readonly node: string
+  readonly gates?: Gates
 }
 
 const tokenReviews = resourceType<TokenReview>('authentication.k8s.io/v1', 'tokenreviews', 'TokenReview', false)
@@ -58,7 +60,7 @@ export function createAccessCheck(parts: AccessParts): (incoming: HttpRequest) =
     const user = certificateUser(incoming, clock.now()) ?? (token ? await reviewToken(token) : undefined)
     if (!user?.username) throw unauthorized()
     const subject = { user: user.username, uid: user.uid, groups: user.groups, extra: user.extra }
-    const { verb, subresources } = permissionFor(incoming)
+    const { verb, subresources } = permissionFor(incoming, parts.gates)
     const request = `user=${user.username}, verb=${verb}, resource=nodes`
     for (const subresource of subresources) {
       const allowed = await reviewAccess({

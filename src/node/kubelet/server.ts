@@ -54,7 +54,13 @@ export async function withServer(
   if (!listen) throw new CodedError('NoSuchPort', 'Cannot serve the kubelet API without a network')
   const { serveKubeletApi, textResponse } = await import('../../kubelet-api/routes.js')
   const { clock, log } = context
-  const checkAccess = createAccessCheck({ client: createClient({ transport, clock, userAgent: 'kubelet' }), clock, log, node: config.node })
+  const checkAccess = createAccessCheck({
+    client: createClient({ transport, clock, userAgent: 'kubelet' }),
+    clock,
+    log,
+    node: config.node,
+    gates: config,
+  })
   const get = (path: string): Promise<KubeletResponse> => instance.calls.http({ path })
   const listening = await listen(config.server, context, async (incoming, { compression, upgrade }) => {
     try {

@@ -11,6 +11,7 @@ import { messageOf } from '../../base/errors.js'
 import { versionOf, withCause } from '../../client/causes.js'
 import { compareResourceVersions, pods } from '../../client/resources.js'
 import { isConflict, isNotFound, reasonOf } from '../../client/status-error.js'
+import { reportedStatus } from './gated-features.js'
 import type { KubeletParts } from './parts.js'
 
 export interface StatusSync {
@@ -24,7 +25,10 @@ export interface StatusSync {
 /** A new pod's ContainerCreating status is held back this long, so that a quick start costs one write instead of three. */
 const creatingDelayMs = 500
 
-export function createStatusSync({ context, client }: Pick<KubeletParts, 'context' | 'client'>, pod: () => Pod): StatusSync {
+export function createStatusSync(
+  { context, client, config }: Pick<KubeletParts, 'context' | 'client' | 'config'>,
+  pod: () => Pod,
+): StatusSync {
   let pending: PodStatus | undefined
   let sentText = ''
   let sent: PodStatus | undefined = pod().status
@@ -95,7 +99,8 @@ export function createStatusSync({ context, client }: Pick<KubeletParts, 'contex
     if (pending) running ??= send()
   }
   return {
-    push(status) {
+    push(full) {
+      const status = reportedStatus(full, config)
       const text = exactJson(status)
       if (text === sentText && (running || !isOverwritten(status))) return
       sentText = text

@@ -7,6 +7,7 @@
  * name. If it dies the next one takes over, and gives the addresses back when it returns. Existing connections are not moved.
  */
 
+import { isGateOn } from '../../api/gates/history.js'
 import type { Node, Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import type { Timer } from '../../base/clock.js'
@@ -65,8 +66,16 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
     const forwarder = ports.forwarder(config, context)
     const balancer = createBalancer(context.random.fork('balancer'))
     const recorder = createEventRecorder({ context, client, component: 'kube-proxy', host: config.node })
-    const serviceInformer = createInformer<Service>(context, client, services)
-    const sliceInformer = createInformer<EndpointSlice>(context, client, endpointSlices)
+    const serviceInformer = createInformer<Service>(context, client, services, {
+      trim({ spec }) {
+        if (!isGateOn('AllowServiceExternalIPs', config)) delete spec?.externalIPs
+      },
+    })
+    const sliceInformer = createInformer<EndpointSlice>(context, client, endpointSlices, {
+      trim({ endpoints }) {
+        if (!isGateOn('PreferSameTrafficDistribution', config)) for (const { hints } of endpoints ?? []) delete hints?.forNodes
+      },
+    })
     const nodeInformer = createInformer<Node>(context, client, nodes)
     const informers = [serviceInformer, sliceInformer, nodeInformer]
     // A joined node leaves the shared addresses to the proxies of the control plane's process.

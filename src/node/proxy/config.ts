@@ -1,7 +1,8 @@
 /** The configuration of a node's proxy. */
+import type { Gates } from '../../api/gates/history.js'
 import type { HostNetworkConfig } from '../network/protocol.js'
 
-export interface ProxyConfig {
+export interface ProxyConfig extends Gates {
   readonly node: string
   /** The node's own address, where its NodePorts are. */
   readonly nodeIp: string

@@ -3,15 +3,18 @@
  * plugins/dynamicresources/dra_manager.go). It combines the informer caches, the claims that the scheduler wrote and the caches do not have
  * yet, and in-flight allocations. Devices in any of these count as in use.
  */
+
 import { type DevicesInUse, devicesInUse } from '../../api/devices/in-use.js'
 import type { DeviceSelectors } from '../../api/devices/selectors.js'
 import { withTaintRules } from '../../api/devices/taint-rules.js'
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import type { AllocationResult, DeviceClass, ResourceClaim, ResourceSlice } from '../../api/types/resource-v1.js'
 import type { DeviceTaintRule } from '../../api/types/resource-v1alpha3.js'
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
 import type { Lister } from '../../client/indexer.js'
 import type { Informer } from '../../client/informer.js'
 import { compareResourceVersions, keyOf } from '../../client/resources.js'
+import { usableSlices } from './gated-features.js'
 import { loadDeviceSelectors, loadedDeviceSelectors } from './selectors.js'
 
 export interface DeviceLedger {
@@ -24,6 +27,7 @@ export interface DeviceLedger {
   /** Returns the slices, with the taints of DeviceTaintRules applied. */
   slices(): readonly ResourceSlice[]
   deviceClass(name: string): DeviceClass | undefined
+  /** The classes that can stand for extended resources. */
   deviceClasses(): readonly DeviceClass[]
   /** Undefined unless the DRAWorkloadResourceClaims feature gate is on. */
   readonly podGroups: Lister<PodGroup> | undefined
@@ -41,6 +45,7 @@ export interface DeviceLedger {
 }
 
 export interface DeviceSources {
+  readonly gates: Gates
   readonly deviceClaims: Informer<ResourceClaim>
   readonly resourceSlices: Informer<ResourceSlice>
   readonly deviceClasses: Informer<DeviceClass>
@@ -50,7 +55,7 @@ export interface DeviceSources {
 }
 
 export function createDeviceLedger(sources: DeviceSources): DeviceLedger {
-  const { deviceClaims, resourceSlices, deviceClasses, taintRules, podGroups } = sources
+  const { deviceClaims, resourceSlices, deviceClasses, taintRules, podGroups, gates } = sources
   /** Written claims that are newer than the cache, by key. */
   const written = new Map<string, ResourceClaim>()
   const inFlight = new Map<string, ResourceClaim>()
@@ -84,9 +89,9 @@ export function createDeviceLedger(sources: DeviceSources): DeviceLedger {
     selectors: () => loadedDeviceSelectors() ?? withoutDevices,
     claim: (key) => written.get(key) ?? deviceClaims.cache.get(key),
     claims,
-    slices: () => (tainted ??= withTaintRules(resourceSlices.cache.list(), taintRules?.cache.list() ?? [])),
+    slices: () => (tainted ??= usableSlices(withTaintRules(resourceSlices.cache.list(), taintRules?.cache.list() ?? []), gates)),
     deviceClass: (name) => deviceClasses.cache.get(name),
-    deviceClasses: () => deviceClasses.cache.list(),
+    deviceClasses: () => (isGateOn('DRAExtendedResource', gates) ? deviceClasses.cache.list() : []),
     podGroups: podGroups?.cache,
     inUse: () => (known ??= devicesInUse([...claims(), ...inFlight.values()])),
     inFlight: (uid) => inFlight.get(uid),

@@ -9,6 +9,7 @@
  * - Binding cycle: PreBind, Bind and PostBind run concurrently with other pods' cycles.
  */
 
+import type { Gates } from '../../api/gates/history.js'
 import type { Labels } from '../../api/meta/labels.js'
 import type { ReplicaSet, StatefulSet } from '../../api/types/apps-v1.js'
 import type { PersistentVolume, PersistentVolumeClaim, ReplicationController, Service } from '../../api/types/core-v1.js'
@@ -168,6 +169,7 @@ export interface Handle {
   readonly signal: AbortSignal
   /** Enabled feature gates that are disabled by default. */
   readonly gatesOn: readonly string[]
+  readonly gates: Gates
   readonly log: { warn(message: string, fields?: Record<string, unknown>): void }
   snapshot(): Snapshot
   /** Returns the latest version of a pod, or undefined if it was deleted. */

@@ -2,9 +2,11 @@
  * DynamicResources schedules a pod to a node on which its ResourceClaims are, or can be, allocated, and writes the allocations before
  * binding (plugins/dynamicresources). api/devices/allocator.ts searches for the devices.
  */
+
 import { type Allocator, createAllocator } from '../../api/devices/allocator.js'
 import { isReservedFor } from '../../api/devices/pod-claims.js'
 import { subrequestsOf } from '../../api/devices/requests.js'
+import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import { matchesNodeSelector } from '../../api/meta/node-selector.js'
 import type { Pod } from '../../api/types/core-v1.js'
@@ -22,6 +24,7 @@ import {
   extendedNeed,
   patchPodClaimStatus,
 } from '../devices/extended.js'
+import { gatedRequest } from '../devices/gated-features.js'
 import { consumerOfClaim, groupOf, unreserveOne, withInFlightAllocations } from '../devices/group-claims.js'
 import { claimsOfPod } from '../devices/pod-claims.js'
 import { bindingTimeoutMs, hasBindingConditions, isOverdue, readinessOf } from '../devices/readiness.js'
@@ -169,7 +172,10 @@ function filter(handle: Handle, state: CycleState, pod: PodInfo, view: NodeView)
   })
   if (data.allocator) {
     const { clock } = handle
-    const deadline = clock.monotonic() + ((handle.args?.DynamicResources?.filterTimeout ?? filterTimeoutMs) || Number.POSITIVE_INFINITY)
+    const timeoutMs = isGateOn('DRASchedulerFilterTimeout', handle.gates)
+      ? (handle.args?.DynamicResources?.filterTimeout ?? filterTimeoutMs)
+      : 0
+    const deadline = clock.monotonic() + (timeoutMs || Number.POSITIVE_INFINITY)
     const result = data.allocator.allocate(
       node,
       [...unallocated(claims), ...(extended ? [extended.claim] : [])],
@@ -287,7 +293,7 @@ function whyNotAllocatable(handle: Handle, claim: ResourceClaim): string | undef
   if (devices.inFlight(uidOf(claim))) return `resource claim ${keyOf(claim)} is in the process of being allocated`
   for (const { reference, deviceClassName } of subrequestsOf(claim).flat())
     if (!devices.deviceClass(deviceClassName)) return `request ${reference}: device class ${deviceClassName} does not exist`
-  return undefined
+  return gatedRequest(claim, handle.gates)
 }
 
 /** Reports whether the claim's binding conditions have failed or timed out. */

@@ -4,6 +4,7 @@
  * and PreBind waits until all claims are bound.
  */
 
+import { isGateOn } from '../../api/gates/history.js'
 import { matchesLabels } from '../../api/meta/labels.js'
 import { matchesNodeSelector } from '../../api/meta/node-selector.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
@@ -97,13 +98,14 @@ export const volumeBinding: PluginFactory = (handle) => {
       const choices = state.read(choicesKey) ?? []
       if (choices.length === 0) return success
       // Provisioning can take minutes. The nomination shows autoscalers, and a restarted scheduler, which node the pod will use.
-      await handle.client.patch(
-        pods,
-        name,
-        'merge',
-        { metadata: { uid }, status: { nominatedNodeName: node } },
-        { namespace, subresource: 'status' },
-      )
+      if (isGateOn('NominatedNodeNameForExpectation', handle.gates))
+        await handle.client.patch(
+          pods,
+          name,
+          'merge',
+          { metadata: { uid }, status: { nominatedNodeName: node } },
+          { namespace, subresource: 'status' },
+        )
       for (const choice of choices) await startBinding(handle, choice, node)
       return untilBound(handle, pod, choices, node)
     },

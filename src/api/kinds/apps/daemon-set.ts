@@ -28,7 +28,7 @@ export const daemonSetStrategy: Strategy<DaemonSet> = {
     const [template, oldTemplate] = [object, old].map((item) => item.spec?.template)
     setTemplateGeneration(object, same(template, oldTemplate) ? before : before + 1)
   },
-  warnings: templateWarnings,
+  warnings: (object, old) => templateWarnings(object, old),
   hasGeneration: true,
   ...tablePrinter('DaemonSet', daemonSetRow),
 }

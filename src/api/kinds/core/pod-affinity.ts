@@ -2,18 +2,24 @@
  * Expands matchLabelKeys and mismatchLabelKeys into selector requirements when a Pod is created, using the Pod's labels. The scheduler then
  * needs only the selectors (mutatePodAffinity, mutateTopologySpreadConstraints).
  */
+
 import { getOwn } from '../../../base/records.js'
+import { type Gates, isGateOn } from '../../gates/history.js'
 import type { LabelSelector } from '../../meta/object.js'
 import type { Pod, PodAffinityTerm } from '../../types/core-v1.js'
 
+export const mergesSpreadKeys = (gates: Gates): boolean =>
+  isGateOn('MatchLabelKeysInPodTopologySpread', gates) && isGateOn('MatchLabelKeysInPodTopologySpreadSelectorMerge', gates)
+
 /** Expands the keys in the affinity terms and topology spread constraints of a new Pod. */
-export function mergeLabelKeys({ metadata, spec }: Pod): void {
+export function mergeLabelKeys({ metadata, spec }: Pod, gates: Gates): void {
   const labels = metadata.labels ?? {}
   const { podAffinity, podAntiAffinity } = spec?.affinity ?? {}
   for (const affinity of [podAffinity, podAntiAffinity]) {
     for (const { podAffinityTerm } of affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []) mergeTerm(podAffinityTerm, labels)
     for (const term of affinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []) mergeTerm(term, labels)
   }
+  if (!mergesSpreadKeys(gates)) return
   for (const { labelSelector, matchLabelKeys } of spec?.topologySpreadConstraints ?? [])
     addRequirements(labelSelector, matchLabelKeys, 'In', labels)
 }

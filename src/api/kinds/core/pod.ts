@@ -75,12 +75,12 @@ function normalizeAddresses(status: PodStatus | undefined): void {
   else if (!status.podIP && status.podIPs?.[0]?.ip) status.podIP = status.podIPs[0].ip
 }
 
-function prepareForCreate(pod: Pod, { now }: StrategyContext): void {
+function prepareForCreate(pod: Pod, context: StrategyContext): void {
   const spec = specOf(pod)
   mirrorServiceAccount(spec)
   pod.status = { phase: 'Pending', qosClass: qosClassOf(spec) }
-  if (spec.schedulingGates?.length) pod.status.conditions = [{ ...schedulingGatedCondition, lastTransitionTime: formatTime(now) }]
-  mergeLabelKeys(pod)
+  if (spec.schedulingGates?.length) pod.status.conditions = [{ ...schedulingGatedCondition, lastTransitionTime: formatTime(context.now) }]
+  mergeLabelKeys(pod, context)
   adoptAppArmorAnnotations(pod)
 }
 

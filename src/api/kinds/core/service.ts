@@ -2,12 +2,14 @@
  * Service: pkg/registry/core/service/strategy.go and SetDefaults_Service. Cluster IPs and node ports are allocated in
  * apiserver/allocation/.
  */
+import { isGateOn } from '../../gates/history.js'
 import type { Strategy } from '../../kind.js'
 import { tablePrinter } from '../../printers/cells.js'
 import { serviceRow } from '../../printers/networking.js'
 import type { Service, ServiceSpec, ServiceStatus } from '../../types/core-v1.js'
 import { same } from '../../validation/checks.js'
 import { validateService, validateServiceStatusUpdate, validateServiceUpdate } from '../../validation/core/service.js'
+import { nameRules } from '../../validation/names.js'
 import { keepStatus } from '../carry-over.js'
 import { serviceWarnings } from './service-warnings.js'
 
@@ -24,7 +26,8 @@ export const serviceStrategy: Strategy<Service> = {
   validateUpdate: validateServiceUpdate,
   validateStatusUpdate: validateServiceStatusUpdate,
   warnings: serviceWarnings,
-  nameRule: 'dns-label',
+  nameRule: (name, prefix, _service, gates) =>
+    nameRules[isGateOn('RelaxedServiceNameValidation', gates) ? 'dns-label' : 'dns-1035-label'](name, prefix),
   allowCreateOnUpdate: true,
   selectableFields: {
     'spec.clusterIP': (object) => object.spec?.clusterIP ?? '',

@@ -1,4 +1,5 @@
 /** CSIDriver: pkg/registry/storage/csidriver/strategy.go and SetDefaults_CSIDriver. */
+import { isGateOn } from '../../gates/history.js'
 import type { Strategy } from '../../kind.js'
 import { tablePrinterWithColumns } from '../../printers/cells.js'
 import { csiDriverRow } from '../../printers/storage.js'
@@ -19,7 +20,8 @@ export const csiDriverStrategy: Strategy<CSIDriver> = {
     if (old.spec.preventPodSchedulingIfMissing === undefined) dropScalingField(object)
     if (!same(object.spec, old.spec)) object.metadata.generation = (old.metadata.generation ?? 0) + 1
   },
-  warnings: (object, old) => {
+  warnings: (object, old, gates = {}) => {
+    if (!isGateOn('CSIServiceAccountTokenSecrets', gates)) return []
     const [current, previous] = [object, old].map((item) => item?.spec)
     const tokenRequestsChanged = current?.tokenRequests?.length && !(previous && same(current.tokenRequests, previous.tokenRequests))
     return tokenRequestsChanged && current.serviceAccountTokenInSecrets === undefined ? [tokensInSecrets] : []

@@ -1,4 +1,5 @@
 /** Validates DaemonSets. */
+import type { Gates } from '../../gates/history.js'
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { DaemonSet, DaemonSetSpec, DaemonSetUpdateStrategy, RollingUpdateDaemonSet } from '../../types/apps-v1.js'
 import { nonNegative, selectorValue, validateKubeFinalizers } from '../checks.js'
@@ -8,18 +9,18 @@ import { intOrPercentValue, validateAtMost100Percent, validateIntOrPercent } fro
 import { isEmptySelector, queryOf, validateTemplateMatches } from '../selectors.js'
 import { validateCollisionCount, validateImmutableSelector, validateLongRunningTemplate } from './replica-set.js'
 
-export const validateDaemonSet = (object: DaemonSet): FieldError[] => [
+export const validateDaemonSet = (object: DaemonSet, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateSpec(object.spec, undefined, field('spec')),
+  ...validateSpec(object.spec, undefined, field('spec'), gates),
 ]
 
-export const validateDaemonSetUpdate = (object: DaemonSet, old: DaemonSet): FieldError[] => [
+export const validateDaemonSetUpdate = (object: DaemonSet, old: DaemonSet, _warn: unknown, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
   ...validateImmutableSelector(object, old),
-  ...validateSpec(object.spec, old.spec, field('spec')),
+  ...validateSpec(object.spec, old.spec, field('spec'), gates),
 ]
 
-function validateSpec(spec: DaemonSetSpec | undefined, old: DaemonSetSpec | undefined, path: FieldPath): FieldError[] {
+function validateSpec(spec: DaemonSetSpec | undefined, old: DaemonSetSpec | undefined, path: FieldPath, gates: Gates): FieldError[] {
   const { selector, template, minReadySeconds, updateStrategy, revisionHistoryLimit } = spec ?? { selector: undefined }
   const at = path.child('template')
   const query = queryOf(selector)
@@ -29,7 +30,7 @@ function validateSpec(spec: DaemonSetSpec | undefined, old: DaemonSetSpec | unde
     ...(selector && isEmptySelector(selector)
       ? [invalid(path.child('selector'), selectorValue(selector), 'empty selector is invalid for daemonset')]
       : []),
-    ...validatePodTemplateSpec(template, at, old?.template),
+    ...validatePodTemplateSpec(template, at, old?.template, gates),
     ...validateLongRunningTemplate(template, at, 'DaemonSet'),
     ...nonNegative(minReadySeconds, path.child('minReadySeconds')),
     ...validateStrategy(updateStrategy ?? {}, path.child('updateStrategy')),

@@ -1,4 +1,5 @@
 /** Validates Deployments. */
+import type { Gates } from '../../gates/history.js'
 import type { Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment } from '../../types/apps-v1.js'
 import { nonNegative, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from '../field-path.js'
@@ -6,18 +7,18 @@ import { intOrPercentValue, validateAtMost100Percent, validateIntOrPercent } fro
 import { validateWorkloadSelector } from '../selectors.js'
 import { validateCollisionCount, validateImmutableSelector, validateSelectedTemplate } from './replica-set.js'
 
-export const validateDeployment = (object: Deployment): FieldError[] => [
+export const validateDeployment = (object: Deployment, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateSpec(object.spec, undefined, field('spec')),
+  ...validateSpec(object.spec, undefined, field('spec'), gates),
 ]
 
-export const validateDeploymentUpdate = (object: Deployment, old: Deployment): FieldError[] => [
+export const validateDeploymentUpdate = (object: Deployment, old: Deployment, _warn: unknown, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateSpec(object.spec, old.spec, field('spec')),
+  ...validateSpec(object.spec, old.spec, field('spec'), gates),
   ...validateImmutableSelector(object, old),
 ]
 
-function validateSpec(spec: DeploymentSpec | undefined, old: DeploymentSpec | undefined, path: FieldPath): FieldError[] {
+function validateSpec(spec: DeploymentSpec | undefined, old: DeploymentSpec | undefined, path: FieldPath, gates: Gates): FieldError[] {
   const {
     replicas,
     selector,
@@ -30,7 +31,7 @@ function validateSpec(spec: DeploymentSpec | undefined, old: DeploymentSpec | un
   return [
     ...nonNegative(replicas, path.child('replicas')),
     ...validateWorkloadSelector(selector, path.child('selector'), 'empty selector is invalid for deployment'),
-    ...validateSelectedTemplate(selector, template, path, old?.template),
+    ...validateSelectedTemplate(selector, template, path, old?.template, gates),
     ...validateDeploymentStrategy(strategy ?? {}, path.child('strategy')),
     ...nonNegative(minReadySeconds, path.child('minReadySeconds')),
     ...nonNegative(revisionHistoryLimit, path.child('revisionHistoryLimit')),

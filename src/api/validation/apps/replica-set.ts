@@ -1,5 +1,5 @@
 /** Validates ReplicaSets. Other workload kinds reuse its selector and template checks. */
-import type { LabelQuery } from '../../meta/labels.js'
+import type { Gates } from '../../gates/history.js'
 import type { DaemonSet, Deployment, ReplicaSet, ReplicaSetSpec, StatefulSet } from '../../types/apps-v1.js'
 import type { PodTemplateSpec } from '../../types/core-v1.js'
 import { immutable, nonNegative, same, selectorValue, validateKubeFinalizers } from '../checks.js'
@@ -10,14 +10,14 @@ import { queryOf, validateTemplateMatches, validateWorkloadSelector } from '../s
 
 type Workload = DaemonSet | Deployment | ReplicaSet
 
-export const validateReplicaSet = (object: ReplicaSet): FieldError[] => [
+export const validateReplicaSet = (object: ReplicaSet, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateSpec(object.spec, undefined, field('spec')),
+  ...validateSpec(object.spec, undefined, field('spec'), gates),
 ]
 
-export const validateReplicaSetUpdate = (object: ReplicaSet, old: ReplicaSet): FieldError[] => [
+export const validateReplicaSetUpdate = (object: ReplicaSet, old: ReplicaSet, _warn: unknown, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateSpec(object.spec, old.spec, field('spec')),
+  ...validateSpec(object.spec, old.spec, field('spec'), gates),
   ...validateImmutableSelector(object, old),
 ]
 
@@ -33,14 +33,14 @@ export function validateImmutableSelector(object: Workload, old: Workload): Fiel
     : immutable(selectorValue(current) ?? null, selectorValue(previous) ?? null, field('spec', 'selector'))
 }
 
-function validateSpec(spec: ReplicaSetSpec | undefined, old: ReplicaSetSpec | undefined, path: FieldPath): FieldError[] {
+function validateSpec(spec: ReplicaSetSpec | undefined, old: ReplicaSetSpec | undefined, path: FieldPath, gates: Gates): FieldError[] {
   const { replicas, minReadySeconds, selector, template } = spec ?? { selector: undefined }
   return [
     ...nonNegative(replicas, path.child('replicas')),
     ...nonNegative(minReadySeconds, path.child('minReadySeconds')),
     // Upstream's message says "deployment" here too.
     ...validateWorkloadSelector(selector, path.child('selector'), 'empty selector is invalid for deployment'),
-    ...validateSelectedTemplate(selector, template, path, old?.template),
+    ...validateSelectedTemplate(selector, template, path, old?.template, gates),
   ]
 }
 
@@ -50,22 +50,15 @@ export function validateSelectedTemplate(
   template: PodTemplateSpec | undefined,
   path: FieldPath,
   old: PodTemplateSpec | undefined,
+  gates: Gates,
 ): FieldError[] {
   const query = queryOf(selector)
   if (query === undefined) return [invalid(path.child('selector'), selectorValue(selector), 'invalid label selector')]
-  return validateReplicaSetTemplate(template, query, path.child('template'), old)
-}
-
-function validateReplicaSetTemplate(
-  template: PodTemplateSpec | undefined,
-  query: LabelQuery,
-  path: FieldPath,
-  old: PodTemplateSpec | undefined,
-): FieldError[] {
+  const at = path.child('template')
   return [
-    ...validateTemplateMatches(query, template, path),
-    ...validatePodTemplateSpec(template, path, old),
-    ...validateLongRunningTemplate(template, path, 'ReplicaSet'),
+    ...validateTemplateMatches(query, template, at),
+    ...validatePodTemplateSpec(template, at, old, gates),
+    ...validateLongRunningTemplate(template, at, 'ReplicaSet'),
   ]
 }
 

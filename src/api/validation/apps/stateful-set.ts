@@ -1,4 +1,5 @@
 /** Validates StatefulSets. Only a few spec fields are mutable. */
+import type { Gates } from '../../gates/history.js'
 import type { StatefulSet, StatefulSetSpec, StatefulSetUpdateStrategy } from '../../types/apps-v1.js'
 import type { PodTemplateSpec } from '../../types/core-v1.js'
 import { dnsLabel, each, nonNegative, oneOf, same, selectorValue, validateKubeFinalizers } from '../checks.js'
@@ -11,9 +12,9 @@ import { validateCollisionCount, validateLongRunningTemplate } from './replica-s
 
 const specOf = (object: StatefulSet): Partial<StatefulSetSpec> => object.spec ?? {}
 
-export const validateStatefulSet = (object: StatefulSet): FieldError[] => [
+export const validateStatefulSet = (object: StatefulSet, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateSpec(specOf(object), undefined, field('spec')),
+  ...validateSpec(specOf(object), undefined, field('spec'), gates),
 ]
 
 const mutable = [
@@ -26,20 +27,25 @@ const mutable = [
   'persistentVolumeClaimRetentionPolicy',
 ] as const
 
-export function validateStatefulSetUpdate(object: StatefulSet, old: StatefulSet): FieldError[] {
+export function validateStatefulSetUpdate(object: StatefulSet, old: StatefulSet, _warn: unknown, gates: Gates): FieldError[] {
   const [current, previous] = [specOf(object), specOf(old)]
   const kept = { ...current, ...Object.fromEntries(mutable.map((name) => [name, previous[name]])) }
   const text =
     "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden"
   return [
     ...validateKubeFinalizers(object.metadata),
-    ...validateSpec(current, previous, field('spec')),
+    ...validateSpec(current, previous, field('spec'), gates),
     ...(same(kept, previous) ? [] : [forbiddenField(field('spec'), text)]),
   ]
 }
 
 /** An update does not validate the claims, the service name or an unchanged template again. */
-function validateSpec(spec: Partial<StatefulSetSpec>, old: Partial<StatefulSetSpec> | undefined, path: FieldPath): FieldError[] {
+function validateSpec(
+  spec: Partial<StatefulSetSpec>,
+  old: Partial<StatefulSetSpec> | undefined,
+  path: FieldPath,
+  gates: Gates,
+): FieldError[] {
   const {
     podManagementPolicy: policy,
     persistentVolumeClaimRetentionPolicy: retention,
@@ -70,9 +76,9 @@ function validateSpec(spec: Partial<StatefulSetSpec>, old: Partial<StatefulSetSp
   else {
     errors.push(...validateTemplateMatches(query, template, path.child('template')))
     if (!old || !same(template, old.template))
-      errors.push(...validatePodTemplateSpec(withClaims(spec), path.child('template'), old?.template))
+      errors.push(...validatePodTemplateSpec(withClaims(spec), path.child('template'), old?.template, gates))
     // Upstream validates the template's metadata a second time.
-    errors.push(...validatePodTemplateMeta(template, path.child('template'), old?.template))
+    errors.push(...validatePodTemplateMeta(template, path.child('template'), old?.template, gates))
   }
   return [...errors, ...validateLongRunningTemplate(template, path.child('template'), 'StatefulSet')]
 }

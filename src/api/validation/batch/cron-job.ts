@@ -1,4 +1,5 @@
 /** Validates CronJobs. */
+import type { Gates } from '../../gates/history.js'
 import type { CronJob, CronJobSpec, JobSpec, JobTemplateSpec } from '../../types/batch-v1.js'
 import { nonNegative, requiredOneOf, selectorValue, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, invalid, notSupported, required } from '../field-path.js'
@@ -10,29 +11,29 @@ import { validateJobSpec } from './job-spec.js'
 const nameBytesMax = 52
 const specOf = (object: CronJob): Partial<CronJobSpec> => object.spec ?? {}
 
-export function validateCronJob(object: CronJob): FieldError[] {
+export function validateCronJob(object: CronJob, gates: Gates): FieldError[] {
   const name = object.metadata.name ?? ''
   return [
     ...validateKubeFinalizers(object.metadata),
-    ...validateSpec(specOf(object), undefined, field('spec')),
+    ...validateSpec(specOf(object), undefined, field('spec'), gates),
     ...(byteLength(name) > nameBytesMax
       ? [invalid(field('metadata', 'name'), name, `must be no more than ${nameBytesMax} characters`)]
       : []),
   ]
 }
 
-export const validateCronJobUpdate = (object: CronJob, old: CronJob): FieldError[] => [
+export const validateCronJobUpdate = (object: CronJob, old: CronJob, _warn: unknown, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateSpec(specOf(object), specOf(old), field('spec')),
+  ...validateSpec(specOf(object), specOf(old), field('spec'), gates),
 ]
 
-function validateSpec(spec: Partial<CronJobSpec>, old: Partial<CronJobSpec> | undefined, path: FieldPath): FieldError[] {
+function validateSpec(spec: Partial<CronJobSpec>, old: Partial<CronJobSpec> | undefined, path: FieldPath, gates: Gates): FieldError[] {
   return [
     ...validateSchedule(spec, old, path.child('schedule')),
     ...nonNegative(spec.startingDeadlineSeconds, path.child('startingDeadlineSeconds')),
     ...(old && old.timeZone === spec.timeZone ? [] : validateTimeZone(spec.timeZone, path.child('timeZone'))),
     ...requiredOneOf(spec.concurrencyPolicy, path.child('concurrencyPolicy'), ['Allow', 'Forbid', 'Replace']),
-    ...validateTemplate(spec.jobTemplate, old?.jobTemplate, path.child('jobTemplate', 'spec')),
+    ...validateTemplate(spec.jobTemplate, old?.jobTemplate, path.child('jobTemplate', 'spec'), gates),
     ...nonNegative(spec.successfulJobsHistoryLimit, path.child('successfulJobsHistoryLimit')),
     ...nonNegative(spec.failedJobsHistoryLimit, path.child('failedJobsHistoryLimit')),
   ]
@@ -68,10 +69,15 @@ function validateTimeZone(name: string | undefined, path: FieldPath): FieldError
 
 const emptyJob: JobSpec = { template: {} }
 
-function validateTemplate(spec: JobTemplateSpec | undefined, old: JobTemplateSpec | undefined, path: FieldPath): FieldError[] {
+function validateTemplate(
+  spec: JobTemplateSpec | undefined,
+  old: JobTemplateSpec | undefined,
+  path: FieldPath,
+  gates: Gates,
+): FieldError[] {
   const job = spec?.spec ?? emptyJob
   return [
-    ...validateJobSpec(job, path, old?.spec?.template),
+    ...validateJobSpec(job, path, old?.spec?.template, gates),
     ...(job.selector ? [invalid(path.child('selector'), selectorValue(job.selector), '`selector` will be auto-generated')] : []),
     ...(job.manualSelector ? [notSupported(path.child('manualSelector'), true, ['nil', 'false'])] : []),
   ]

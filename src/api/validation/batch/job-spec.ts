@@ -1,4 +1,5 @@
 /** Validates the JobSpec of a Job or a CronJob's template: counts, completion mode, and the failure and success policies. */
+import type { Gates } from '../../gates/history.js'
 import type { JobSpec, PodFailurePolicyOnExitCodesRequirement, PodFailurePolicyRule, SuccessPolicyRule } from '../../types/batch-v1.js'
 import type { PodTemplateSpec } from '../../types/core-v1.js'
 import { each, nonNegative, oneOf, qualifiedName } from '../checks.js'
@@ -38,7 +39,7 @@ const counts = [
   'maxFailedIndexes',
 ] as const
 
-export function validateJobSpec(spec: JobSpec, path: FieldPath, old: PodTemplateSpec | undefined): FieldError[] {
+export function validateJobSpec(spec: JobSpec, path: FieldPath, old: PodTemplateSpec | undefined, gates: Gates): FieldError[] {
   const at = (name: string): FieldPath => path.child(name)
   const { completionMode: mode, managedBy, podFailurePolicy, podReplacementPolicy: replacement, successPolicy } = spec
   const errors = counts.flatMap((name) => nonNegative(spec[name], at(name)))
@@ -61,7 +62,7 @@ export function validateJobSpec(spec: JobSpec, path: FieldPath, old: PodTemplate
     errors.push(...oneOf(replacement, at('podReplacementPolicy'), podFailurePolicy ? ['Failed'] : ['Failed', 'TerminatingOrFailed']))
   return [
     ...errors,
-    ...validatePodTemplateSpec(spec.template, at('template'), old),
+    ...validatePodTemplateSpec(spec.template, at('template'), old, gates),
     ...validateRestartPolicy(spec, path.child('template', 'spec', 'restartPolicy')),
   ]
 }

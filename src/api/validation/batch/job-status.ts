@@ -1,4 +1,5 @@
 /** Validates a Job's status: the states allowed for running and finished Jobs, and the transitions that cannot be undone. */
+import { type Gates, isGateOn } from '../../gates/history.js'
 import { parseTime } from '../../meta/time.js'
 import type { Job, JobStatus } from '../../types/batch-v1.js'
 import { each, nonNegative, same, validateKubeFinalizers } from '../checks.js'
@@ -10,15 +11,17 @@ const isTrue = ({ conditions }: JobStatus, type: string): boolean =>
   (conditions ?? []).some((item) => item.type === type && item.status === 'True')
 const statusError = (name: string, message: string): FieldError => invalidWithoutValue(path.child(name), message)
 
-export function validateJobStatusUpdate(job: Job, old: Job): FieldError[] {
+export function validateJobStatusUpdate(job: Job, old: Job, _warn: unknown, gates: Gates): FieldError[] {
   const [status, previous] = [job.status ?? {}, old.status ?? {}]
+  // Most rules came with external controllers, whose writes the built-in controller must be able to rely on.
+  const isStrict = isGateOn('JobManagedBy', gates)
   return [
     ...validateKubeFinalizers(job.metadata),
     ...validateCounts(status),
-    ...validateCompletion(status, previous),
-    ...validateIndexes(job, old),
+    ...(isStrict ? [...validateCompletion(status, previous), ...validateIndexes(job, old)] : []),
     ...validateSuccessCriteria(job),
-    ...validateTransitions(job, previous),
+    ...(isStrict ? validateTransitions(job, previous) : []),
+    ...validateCriteriaTransition(status, previous),
   ]
 }
 
@@ -148,6 +151,11 @@ function validateTransitions({ spec, status = {} }: Job, previous: JobStatus): F
     errors.push(invalid(path.child('completionTime'), ended, 'completionTime cannot be mutated'))
   if (previous.startTime !== undefined && previous.startTime !== started && !spec?.suspend)
     errors.push(required(path.child('startTime'), 'startTime cannot be removed for unsuspended job'))
+  return errors
+}
+
+function validateCriteriaTransition(status: JobStatus, previous: JobStatus): FieldError[] {
+  const errors: FieldError[] = []
   const [met, had] = [isTrue(status, 'SuccessCriteriaMet'), isTrue(previous, 'SuccessCriteriaMet')]
   if (had && !met) errors.push(statusError('conditions', 'cannot disable the SuccessCriteriaMet=True condition'))
   if (isTrue(previous, 'Complete') && !had && met)

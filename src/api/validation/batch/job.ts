@@ -1,4 +1,5 @@
 /** Validates Jobs, including their selector and immutable fields. The status is validated in job-status.ts. */
+import { type Gates, isGateOn } from '../../gates/history.js'
 import { matchesLabels, validateLabelSelector } from '../../meta/labels.js'
 import { internalForm } from '../../schema/internal.js'
 import type { Job, JobSpec } from '../../types/batch-v1.js'
@@ -15,26 +16,26 @@ const path = field('spec')
 const uidLabels = ['controller-uid', 'batch.kubernetes.io/controller-uid'] as const
 const nameLabels = ['job-name', 'batch.kubernetes.io/job-name'] as const
 
-export const validateJob = (object: Job): FieldError[] => [
+export const validateJob = (object: Job, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateJobFields(object, undefined),
+  ...validateJobFields(object, undefined, gates),
 ]
 
-function validateJobFields(object: Job, old: Job | undefined): FieldError[] {
+function validateJobFields(object: Job, old: Job | undefined, gates: Gates): FieldError[] {
   const spec = specOf(object)
   const name = object.metadata.name ?? ''
-  const errors = [...validateGeneratedSelector(object, old), ...validateSelectedSpec(spec, old && specOf(old))]
+  const errors = [...validateGeneratedSelector(object, old), ...validateSelectedSpec(spec, old && specOf(old), gates)]
   if (spec.completionMode !== 'Indexed' || !spec.completions || spec.completions <= 0) return errors
   const hostname = `${name}-${spec.completions - 1}`
   if (isDns1123Label(hostname).length === 0) return errors
   return [...errors, invalid(field('metadata', 'name'), name, `will not able to create pod with invalid DNS label: ${hostname}`)]
 }
 
-function validateSelectedSpec(spec: JobSpec, old: JobSpec | undefined): FieldError[] {
+function validateSelectedSpec(spec: JobSpec, old: JobSpec | undefined, gates: Gates): FieldError[] {
   const at = path.child('selector')
   const query = queryOf(spec.selector)
   return [
-    ...validateJobSpec(spec, path, old?.template),
+    ...validateJobSpec(spec, path, old?.template, gates),
     ...(spec.selector ? validateLabelSelector(spec.selector, at) : [required(at)]),
     ...(query === undefined ? [] : validateTemplateMatches(query, spec.template, path.child('template'))),
   ]
@@ -73,21 +74,21 @@ function validateLabelValue(template: PodTemplateSpec | undefined, label: string
   return actual === value ? [] : [invalid(at, mapValue(template?.metadata?.labels), `must be '${value}'`)]
 }
 
-export function validateJobUpdate(object: Job, before: Job): FieldError[] {
+export function validateJobUpdate(object: Job, before: Job, _warn: unknown, gates: Gates): FieldError[] {
   const [spec, old] = [specOf(object), specOf(before)]
   const kept = (['completionMode', 'podFailurePolicy', 'backoffLimitPerIndex', 'managedBy', 'successPolicy'] as const).flatMap((name) =>
     same(spec[name], old[name]) ? [] : [invalid(path.child(name), internalValue(name, spec[name]), fieldImmutable)],
   )
   return [
     ...validateFullMetadata(object.metadata, { namespaced: true }),
-    ...validateJobFields(object, before),
+    ...validateJobFields(object, before, gates),
     ...validateKubeFinalizers(object.metadata),
-    ...validateSelectedSpec(spec, old),
+    ...validateSelectedSpec(spec, old, gates),
     ...validateCompletions(spec, old),
     ...(same(spec.selector, old.selector)
       ? []
       : immutable(selectorValue(spec.selector) ?? null, selectorValue(old.selector) ?? null, path.child('selector'))),
-    ...validateTemplateUpdate(object, before),
+    ...validateTemplateUpdate(object, before, gates),
     ...kept,
   ]
 }
@@ -111,13 +112,17 @@ function validateCompletions(spec: JobSpec, old: JobSpec): FieldError[] {
  * The template is immutable, except that a suspended Job without Pods may change its metadata, scheduling directives and resources
  * (validatePodTemplateUpdate).
  */
-function validateTemplateUpdate({ spec }: Job, old: Job): FieldError[] {
+function validateTemplateUpdate({ spec }: Job, old: Job, gates: Gates): FieldError[] {
   const [template, previous] = [spec?.template ?? {}, old.spec?.template ?? {}]
   const at = path.child('template')
-  if (!isSuspendedWithoutPods(old))
-    return same(template, previous) ? [] : [invalid(at, internalForm('PodTemplateSpec', template), fieldImmutable)]
+  const mayRedirect = isGateOn('MutableSchedulingDirectivesForSuspendedJobs', gates)
+    ? isSuspendedWithoutPods(old)
+    : old.spec?.suspend === true && old.status?.startTime === undefined
+  const allowed = mayRedirect ? withSchedulingDirectives(previous, template) : previous
+  if (!isSuspendedWithoutPods(old) || !isGateOn('MutablePodResourcesForSuspendedJobs', gates))
+    return same(template, allowed) ? [] : [invalid(at, internalForm('PodTemplateSpec', template), fieldImmutable)]
   const current = template.spec ?? { containers: [] }
-  const kept = withResources(withSchedulingDirectives(previous, template).spec ?? current, current)
+  const kept = withResources(allowed.spec ?? current, current)
   return same(current, kept) ? [] : [invalid(at.child('spec'), internalForm('PodSpec', current), fieldImmutable)]
 }
 

@@ -40,7 +40,7 @@ export function validateMainContainers(path: FieldPath, context: PodContext): Fi
       ...found,
       ...validateLifecycle(container.lifecycle, at.child('lifecycle'), grace, os),
       ...validateProbes(container, at, grace),
-      ...validateRestartPolicy(container, at),
+      ...validateRestartPolicy(container, at, context.rules),
     ]
   })
   return [...errors, ...validateHostPorts(containers, path)]
@@ -52,8 +52,7 @@ export function validateInitContainers(path: FieldPath, context: PodContext): Fi
   return each(list, path, (container, at) => {
     const errors = validateContainerCommon(container, at, context)
     const sidecar = container.restartPolicy === 'Always'
-    // Without a restartPolicy, an init container's restart rules are not validated further.
-    errors.push(...validateRestartPolicy(container, at).slice(0, container.restartPolicy === undefined ? 1 : undefined))
+    errors.push(...validateInitRestartPolicy(container, at, context.rules))
     if (names.has(container.name ?? '')) errors.push(duplicate(at.child('name'), container.name ?? ''))
     else if (container.name) names.add(container.name)
     // Upstream's error path always has index 0 here.
@@ -117,7 +116,7 @@ function validateContainerCommon(
     ...requiredString(container.image, path.child('image')),
     ...requiredOneOf(container.terminationMessagePolicy, path.child('terminationMessagePolicy'), ['File', 'FallbackToLogsOnError']),
     ...validatePorts(container.ports, path.child('ports')),
-    ...validateEnvVars(container.env, path.child('env')),
+    ...validateEnvVars(container.env, path.child('env'), rules.gates),
     ...validateEnvFrom(container.envFrom, path.child('envFrom')),
     ...validateVolumeMounts(container, path.child('volumeMounts'), volumes),
     ...validateVolumeDevices(container, path.child('volumeDevices'), volumes),
@@ -185,19 +184,33 @@ function validateResizePolicy(
 const rulesMax = 20
 const exitCodesMax = 255
 
+function validateInitRestartPolicy(container: Container, path: FieldPath, options: PodValidationOptions): FieldError[] {
+  if (container.restartPolicy === 'Always' && container.restartPolicyRules?.length && !options.allowRestartAllContainers)
+    return [
+      forbiddenField(path.child('restartPolicyRules'), 'restartPolicyRules are not allowed for init containers with restart policy Always'),
+    ]
+  // Without a restartPolicy, an init container's restart rules are not validated further.
+  return validateRestartPolicy(container, path, options).slice(0, container.restartPolicy === undefined ? 1 : undefined)
+}
+
 /** Validates a container's restartPolicy and restartPolicyRules (KEP-5307). */
-function validateRestartPolicy({ restartPolicy: policy, restartPolicyRules: rules = [] }: Container, path: FieldPath): FieldError[] {
+function validateRestartPolicy(
+  { restartPolicy: policy, restartPolicyRules: rules = [] }: Container,
+  path: FieldPath,
+  options: PodValidationOptions,
+): FieldError[] {
   const at = path.child('restartPolicy')
   const errors: FieldError[] = []
   if (policy === undefined && rules.length === 0) return []
   if (policy === undefined) errors.push(required(at, 'must specify restartPolicy when restart rules are used'))
   else errors.push(...oneOf(policy, at, ['Always', 'Never', 'OnFailure']))
   if (rules.length > rulesMax) errors.push(tooLong(path.child('restartPolicyRules'), rulesMax))
-  return [...errors, ...each(rules, path.child('restartPolicyRules'), validateRestartRule)]
+  const actions = options.allowRestartAllContainers ? ['Restart', 'RestartAllContainers'] : ['Restart']
+  return [...errors, ...each(rules, path.child('restartPolicyRules'), (rule, rulePath) => validateRestartRule(rule, rulePath, actions))]
 }
 
-function validateRestartRule({ action, exitCodes }: ContainerRestartRule, path: FieldPath): FieldError[] {
-  const errors = oneOf(action, path.child('action'), ['Restart', 'RestartAllContainers'])
+function validateRestartRule({ action, exitCodes }: ContainerRestartRule, path: FieldPath, actions: readonly string[]): FieldError[] {
+  const errors = oneOf(action, path.child('action'), actions)
   if (!exitCodes) return [...errors, required(path.child('exitCodes'), 'must be specified')]
   const at = path.child('exitCodes')
   errors.push(...oneOf(exitCodes.operator, at.child('operator'), ['In', 'NotIn']))

@@ -1,4 +1,6 @@
 /** Validates Endpoints and endpoint IP addresses. */
+
+import type { Gates } from '../../gates/history.js'
 import type { EndpointAddress, EndpointPort, EndpointSubset, Endpoints } from '../../types/core-v1.js'
 import {
   dnsLabel,
@@ -13,33 +15,37 @@ import {
 } from '../checks.js'
 import { type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
 import { parseIp, validateLegacyIp } from '../ip.js'
+import { hasStrictIps } from '../strict-ips.js'
 import { protocols } from './container.js'
 
 const path = field('subsets')
 
-export const validateEndpoints = (object: Endpoints): FieldError[] => [
+export const validateEndpoints = (object: Endpoints, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...each(object.subsets, path, validateSubset),
+  ...validateSubsets(object, gates),
 ]
 
 /** Unchanged subsets are not validated again. */
-export function validateEndpointsUpdate(object: Endpoints, old: Endpoints): FieldError[] {
-  const { subsets } = object
+export function validateEndpointsUpdate(object: Endpoints, old: Endpoints, _warn: unknown, gates: Gates): FieldError[] {
   const meta = [...validateKubeFinalizers(object.metadata), ...validateFullMetadata(object.metadata, { namespaced: true })]
-  return same(subsets, old.subsets) ? meta : [...meta, ...each(subsets, path, validateSubset)]
+  return same(object.subsets, old.subsets) ? meta : [...meta, ...validateSubsets(object, gates)]
 }
 
-function validateSubset({ addresses, notReadyAddresses, ports }: EndpointSubset, at: FieldPath): FieldError[] {
+const validateSubsets = ({ subsets }: Endpoints, gates: Gates): FieldError[] =>
+  each(subsets, path, (subset, at) => validateSubset(subset, at, gates))
+
+function validateSubset({ addresses, notReadyAddresses, ports }: EndpointSubset, at: FieldPath, gates: Gates): FieldError[] {
+  const address = (item: EndpointAddress, itemPath: FieldPath): FieldError[] => validateAddress(item, itemPath, gates)
   return [
     ...(addresses?.length || notReadyAddresses?.length ? [] : [required(at, 'must specify `addresses` or `notReadyAddresses`')]),
-    ...each(addresses, at.child('addresses'), validateAddress),
-    ...each(notReadyAddresses, at.child('notReadyAddresses'), validateAddress),
+    ...each(addresses, at.child('addresses'), address),
+    ...each(notReadyAddresses, at.child('notReadyAddresses'), address),
     ...each(ports, at.child('ports'), (item, itemPath) => validatePort(item, itemPath, (ports?.length ?? 0) > 1)),
   ]
 }
 
-const validateAddress = ({ ip = '', hostname, nodeName }: EndpointAddress, at: FieldPath): FieldError[] => [
-  ...validateLegacyIp(at.child('ip'), ip),
+const validateAddress = ({ ip = '', hostname, nodeName }: EndpointAddress, at: FieldPath, gates: Gates): FieldError[] => [
+  ...validateLegacyIp(at.child('ip'), ip, [], hasStrictIps(gates)),
   ...(hostname ? dnsLabel(hostname, at.child('hostname')) : []),
   ...(nodeName === undefined ? [] : dnsSubdomain(nodeName, at.child('nodeName'))),
   ...validateEndpointIp(ip, at.child('ip')),

@@ -1,4 +1,5 @@
 /** Validates a container's env and envFrom. */
+import { type Gates, isGateOn } from '../../gates/history.js'
 import type { EnvFromSource, EnvVar, FileKeySelector } from '../../types/core-v1.js'
 import { dnsLabel, dnsSubdomain, each, requiredString, validateString } from '../checks.js'
 import { type FieldError, type FieldPath, invalid, required } from '../field-path.js'
@@ -6,13 +7,13 @@ import { isConfigMapKey, isRelaxedEnvVarName, nameRules } from '../names.js'
 import { validateNoBacksteps } from '../paths.js'
 import { envFields, validateFieldSelector, validateResourceSelector } from './downward-api.js'
 
-export const validateEnvVars = (vars: readonly EnvVar[] | undefined, path: FieldPath): FieldError[] =>
+export const validateEnvVars = (vars: readonly EnvVar[] | undefined, path: FieldPath, gates: Gates): FieldError[] =>
   each(vars, path, (variable, at) => [
     ...requiredString(variable.name, at.child('name'), isRelaxedEnvVarName),
-    ...validateValueFrom(variable, at.child('valueFrom')),
+    ...validateValueFrom(variable, at.child('valueFrom'), gates),
   ])
 
-function validateValueFrom({ value, valueFrom: from }: EnvVar, path: FieldPath): FieldError[] {
+function validateValueFrom({ value, valueFrom: from }: EnvVar, path: FieldPath, gates: Gates): FieldError[] {
   if (!from) return []
   const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef } = from
   const errors: FieldError[] = []
@@ -22,9 +23,10 @@ function validateValueFrom({ value, valueFrom: from }: EnvVar, path: FieldPath):
   if (secretKeyRef) errors.push(...validateKeySelector(secretKeyRef, path.child('secretKeyRef')))
   if (fileKeyRef) errors.push(...validateFileKeySelector(fileKeyRef, path.child('fileKeyRef')))
   const given = [fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef].filter(Boolean).length
-  if (given === 0)
-    errors.push(invalid(path, '', 'must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, `secretKeyRef` or `fileKeyRef`'))
-  else if (value) errors.push(invalid(path, '', 'may not be specified when `value` is not empty'))
+  if (given === 0) {
+    const last = isGateOn('EnvFiles', gates) ? ', `secretKeyRef` or `fileKeyRef`' : ' or `secretKeyRef`'
+    errors.push(invalid(path, '', `must specify one of: \`fieldRef\`, \`resourceFieldRef\`, \`configMapKeyRef\`${last}`))
+  } else if (value) errors.push(invalid(path, '', 'may not be specified when `value` is not empty'))
   else if (given > 1) errors.push(invalid(path, '', 'may not have more than one field specified at a time'))
   return errors
 }

@@ -1,16 +1,19 @@
 /** Validates Nodes. */
+
+import type { Gates } from '../../gates/history.js'
 import type { Node, NodeConfigSource } from '../../types/core-v1.js'
 import { each, entriesOf, positive, requiredString, same, validateKubeFinalizers } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, field, forbiddenField, internalError, invalid, required } from '../field-path.js'
 import { parseCidr, validateLegacyCidr } from '../ip.js'
 import { byteLength, isConfigMapKey, isDns1123Label, isDns1123Subdomain } from '../names.js'
 import { validateObjectMeta } from '../object-meta.js'
+import { hasStrictIps } from '../strict-ips.js'
 import { validateResourceQuantity } from './resources.js'
 import { validateTaints } from './scheduling.js'
 
 const podCidrsPath = field('spec', 'podCIDRs')
 
-export function validateNode(object: Node): FieldError[] {
+export function validateNode(object: Node, gates: Gates): FieldError[] {
   const { metadata, spec, status } = object
   const cidrs = spec?.podCIDRs ?? []
   const swap = status?.nodeInfo?.swap?.capacity
@@ -20,7 +23,7 @@ export function validateNode(object: Node): FieldError[] {
     ...validateResources(object),
     ...(swap === undefined ? [] : positive(swap, field('metadata', 'nodeSwapStatus', 'capacity'))),
     ...validateDeclaredFeatures(status?.declaredFeatures ?? []),
-    ...each(cidrs, podCidrsPath, (cidr, at) => validateLegacyCidr(at, cidr)),
+    ...each(cidrs, podCidrsPath, (cidr, at) => validateLegacyCidr(at, cidr, [], hasStrictIps(gates))),
     ...validateFamilies(cidrs),
   ]
 }
@@ -70,9 +73,9 @@ function validateResources({ status }: Node): FieldError[] {
 }
 
 /** Upstream's strategy runs the create validation and then the update validation. */
-export const validateNodeUpdate = (object: Node, old: Node): FieldError[] => [
+export const validateNodeUpdate = (object: Node, old: Node, _warn: unknown, gates: Gates): FieldError[] => [
   ...validateObjectMeta(object.metadata, { namespaced: false }),
-  ...validateNode(object),
+  ...validateNode(object, gates),
   ...validateNodeStatusUpdate(object, old),
 ]
 

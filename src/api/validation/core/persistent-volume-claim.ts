@@ -1,5 +1,6 @@
 /** Validates PersistentVolumeClaims, and the claim templates in Pods and StatefulSets. */
 
+import { type Gates, isGateOn } from '../../gates/history.js'
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { PersistentVolumeClaim, PersistentVolumeClaimSpec, PersistentVolumeClaimTemplate } from '../../types/core-v1.js'
 import {
@@ -92,7 +93,12 @@ export const validateClaimTemplate = ({ metadata, spec }: PersistentVolumeClaimT
 
 const betaClass = 'volume.beta.kubernetes.io/storage-class'
 
-export function validatePersistentVolumeClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): FieldError[] {
+export function validatePersistentVolumeClaimUpdate(
+  claim: PersistentVolumeClaim,
+  old: PersistentVolumeClaim,
+  _warn: unknown,
+  gates: Gates,
+): FieldError[] {
   const [spec, oldSpec] = [claim.spec ?? {}, old.spec ?? {}]
   const allowInvalidApiGroup = oldSpec.dataSource?.apiGroup !== undefined || oldSpec.dataSourceRef?.apiGroup !== undefined
   const errors = [
@@ -109,7 +115,12 @@ export function validatePersistentVolumeClaimUpdate(claim: PersistentVolumeClaim
   const size = quantityOf(spec.resources?.requests?.['storage'])
   if (size.cmp(quantityOf(oldSpec.resources?.requests?.['storage'])) < 0 && size.cmp(quantityOf(old.status?.capacity?.['storage'])) <= 0)
     errors.push(forbiddenField(field('spec', 'resources', 'requests', 'storage'), 'field can not be less than status.capacity'))
-  return [...errors, ...immutable(spec.volumeMode, oldSpec.volumeMode, field('volumeMode')), ...validateAttributesClassUpdate(claim, old)]
+  return [
+    ...errors,
+    ...immutable(spec.volumeMode, oldSpec.volumeMode, field('volumeMode')),
+    ...validateAttributesClassGate(spec, oldSpec, gates),
+    ...validateAttributesClassUpdate(claim, old),
+  ]
 }
 
 /** Whether the update moves the storage class from the beta annotation to spec.storageClassName. */
@@ -151,6 +162,19 @@ function withoutMutableFields(
     current.volumeAttributesClassName = previous.volumeAttributesClassName
   }
   return [previous, current]
+}
+
+type HasAttributesClass = Pick<PersistentVolumeClaimSpec, 'volumeAttributesClassName'>
+
+/** While the feature is off, a claim or volume keeps the class that it has. */
+export function validateAttributesClassGate(spec: HasAttributesClass, old: HasAttributesClass, gates: Gates): FieldError[] {
+  if (spec.volumeAttributesClassName === old.volumeAttributesClassName || isGateOn('VolumeAttributesClass', gates)) return []
+  return [
+    forbiddenField(
+      field('spec', 'volumeAttributesClassName'),
+      'update is forbidden when the VolumeAttributesClass feature gate is disabled',
+    ),
+  ]
 }
 
 function validateAttributesClassUpdate({ spec }: PersistentVolumeClaim, old: PersistentVolumeClaim): FieldError[] {

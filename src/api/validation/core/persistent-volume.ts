@@ -1,5 +1,7 @@
 /** Validates PersistentVolumes. */
+
 import { getOwn } from '../../../base/records.js'
+import type { Gates } from '../../gates/history.js'
 import type { ApiObject } from '../../meta/object.js'
 import type {
   CSIPersistentVolumeSource,
@@ -27,7 +29,7 @@ import { isDns1123Subdomain } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
 import { cleanPath, validateNoBacksteps } from '../paths.js'
 import { hasInvalidLabelValues, validateNodeSelector } from './node-selector.js'
-import { validateAccessModes, volumeModes } from './persistent-volume-claim.js'
+import { validateAccessModes, validateAttributesClassGate, volumeModes } from './persistent-volume-claim.js'
 import { validateBasicQuantity } from './resources.js'
 import { volumeSourceDiff } from './spec-diff.js'
 import {
@@ -186,7 +188,12 @@ const validateCsi = (source: CSIPersistentVolumeSource, path: FieldPath): FieldE
 const sourceFields = Object.keys(sources('')) as (keyof PersistentVolumeSpec)[]
 const sourceOf = (spec: PersistentVolumeSpec): PersistentVolumeSpec => Object.fromEntries(sourceFields.map((name) => [name, spec[name]]))
 
-export function validatePersistentVolumeUpdate(object: PersistentVolume, before: PersistentVolume): FieldError[] {
+export function validatePersistentVolumeUpdate(
+  object: PersistentVolume,
+  before: PersistentVolume,
+  _warn: unknown,
+  gates: Gates,
+): FieldError[] {
   const [spec, old] = [specOf(object), specOf(before)]
   // Upstream validates the volume twice in an update, so each error appears twice.
   const whole = [
@@ -212,6 +219,7 @@ export function validatePersistentVolumeUpdate(object: PersistentVolume, before:
     errors.push(
       invalid(field('nodeAffinity'), goAffinity(spec.nodeAffinity), `${fieldImmutable}, except for updating from beta label to GA`),
     )
+  errors.push(...validateAttributesClassGate(spec, old, gates))
   if (old.volumeAttributesClassName !== undefined && spec.volumeAttributesClassName === undefined)
     errors.push(forbiddenField(field('spec', 'volumeAttributesClassName'), 'update from non-nil value to nil is forbidden'))
   return errors

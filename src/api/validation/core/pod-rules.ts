@@ -2,6 +2,8 @@
  * Options that relax PodSpec validation. An update may keep a value that the old object had and that newer rules reject
  * (GetValidationOptionsFromPodSpecAndMeta).
  */
+import { type Gates, isGateOn } from '../../gates/history.js'
+import { mergesSpreadKeys } from '../../kinds/core/pod-affinity.js'
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { LabelSelector, ObjectMeta } from '../../meta/object.js'
 import { Quantity } from '../../meta/quantity.js'
@@ -17,6 +19,8 @@ import { validateHostSysctl } from './security-context.js'
 export interface PodValidationOptions {
   /** True for a Pod, false for a template. */
   readonly isPod: boolean
+  readonly gates: Gates
+  readonly allowRestartAllContainers: boolean
   readonly allowInvalidSelectorValues: boolean
   readonly allowInvalidNodeAffinityValues: boolean
   readonly allowInvalidSpreadSelectors: boolean
@@ -29,8 +33,7 @@ export interface PodValidationOptions {
 }
 
 /** The options for a new object. */
-const strictPodOptions: PodValidationOptions = {
-  isPod: false,
+const strictPodOptions = {
   allowInvalidSelectorValues: false,
   allowInvalidNodeAffinityValues: false,
   allowInvalidSpreadSelectors: false,
@@ -38,7 +41,6 @@ const strictPodOptions: PodValidationOptions = {
   allowIndivisibleHugePages: false,
   allowNonLocalTokenPaths: false,
   allowHostNamespaceSysctls: false,
-  allowInvalidDeletionCost: false,
   allowUserNamespaceVolumeDevices: false,
 }
 
@@ -54,18 +56,29 @@ export function containersOf(
 }
 
 /** Returns the options for a spec that replaces `old`, which is undefined for a create. */
-export function podValidationOptions(old: PodSpec | undefined, meta: Partial<ObjectMeta> | undefined, isPod = false): PodValidationOptions {
-  if (!old) return { ...strictPodOptions, isPod }
+export function podValidationOptions(
+  old: PodSpec | undefined,
+  meta: Partial<ObjectMeta> | undefined,
+  gates: Gates,
+  isPod = false,
+): PodValidationOptions {
+  const allowRestartAllContainers = isGateOn('RestartAllContainersOnContainerExits', gates)
+  const allowInvalidDeletionCost = !isGateOn('PodDeletionCost', gates)
+  if (!old) return { ...strictPodOptions, isPod, gates, allowRestartAllContainers, allowInvalidDeletionCost }
   const { affinity, securityContext, topologySpreadConstraints: spread = [] } = old
   const containers = containersOf(old).map(({ container }) => container)
   return {
     isPod,
+    gates,
+    allowRestartAllContainers: allowRestartAllContainers || usesRestartAllContainers(old),
     allowInvalidSelectorValues: affinityTerms(old).some(
       ({ labelSelector, namespaceSelector }) => selectorHasInvalidValues(labelSelector) || selectorHasInvalidValues(namespaceSelector),
     ),
     allowInvalidNodeAffinityValues: hasInvalidLabelValues(affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
     allowInvalidSpreadSelectors: spread.some(({ labelSelector }) => validateLabelSelector(labelSelector, field('')).length > 0),
-    allowOverlappingSpreadKeys: spread.some(({ labelSelector, matchLabelKeys = [] }) => overlaps(labelSelector, matchLabelKeys)),
+    allowOverlappingSpreadKeys: spread.some(({ labelSelector, matchLabelKeys = [] }) =>
+      overlaps(labelSelector, matchLabelKeys, mergesSpreadKeys(gates) ? 1 : 0),
+    ),
     allowIndivisibleHugePages: containers.some(({ resources }) => hasPartialPages({ ...resources?.limits, ...resources?.requests })),
     allowNonLocalTokenPaths: (old.volumes ?? []).some(({ projected }) =>
       (projected?.sources ?? []).some(
@@ -73,14 +86,20 @@ export function podValidationOptions(old: PodSpec | undefined, meta: Partial<Obj
       ),
     ),
     allowHostNamespaceSysctls: (securityContext?.sysctls ?? []).some(({ name }) => validateHostSysctl(name, old, field('')).length > 0),
-    allowInvalidDeletionCost: meta !== undefined && !isDeletionCost(meta.annotations?.[deletionCost]),
+    allowInvalidDeletionCost: allowInvalidDeletionCost || !isDeletionCost(meta?.annotations?.[deletionCost]),
     allowUserNamespaceVolumeDevices: old.hostUsers === false && containers.some(({ volumeDevices }) => volumeDevices?.length),
   }
 }
 
 /** Returns the options for a workload's Pod template. */
-export const templateValidationOptions = (old: PodTemplateSpec | undefined): PodValidationOptions =>
-  podValidationOptions(old?.spec, old ? (old.metadata ?? {}) : undefined)
+export const templateValidationOptions = (old: PodTemplateSpec | undefined, gates: Gates): PodValidationOptions =>
+  podValidationOptions(old?.spec, old ? (old.metadata ?? {}) : undefined, gates)
+
+/** The feature added the action, and rules for sidecars. */
+const usesRestartAllContainers = (spec: PodSpec): boolean =>
+  containersOf(spec).some(({ container: { restartPolicy, restartPolicyRules: rules = [] }, list }) =>
+    rules.some(({ action }) => action === 'RestartAllContainers' || (list === 'initContainers' && restartPolicy === 'Always')),
+  )
 
 export const deletionCost = 'controller.kubernetes.io/pod-deletion-cost'
 
@@ -100,10 +119,11 @@ function affinityTerms({ affinity }: PodSpec): PodAffinityTerm[] {
 const selectorHasInvalidValues = (selector: LabelSelector | undefined): boolean =>
   (selector?.matchExpressions ?? []).some(({ values }) => (values ?? []).some((value) => isLabelValue(value).length > 0))
 
-function overlaps(selector: LabelSelector | undefined, keys: readonly string[]): boolean {
+/** `merged` is the number of requirements that the server itself added for each key. */
+function overlaps(selector: LabelSelector | undefined, keys: readonly string[], merged: number): boolean {
   if (keys.length > 0 && !selector) return true
   const selected = [...Object.keys(selector?.matchLabels ?? {}), ...(selector?.matchExpressions ?? []).map(({ key }) => key)]
-  return keys.some((key) => selected.filter((other) => other === key).length > 1)
+  return keys.some((key) => selected.filter((other) => other === key).length > merged)
 }
 
 const hasPartialPages = (resources: Readonly<Record<string, string>>): boolean =>

@@ -2,6 +2,8 @@
  * Validates the PodSpec of a Pod or a template (ValidatePodSpec), in upstream's order. Its parts are validated in container.ts, volumes.ts,
  * scheduling.ts, security-context.ts, resources.ts and pod-os.ts. pod-rules.ts has the exceptions for updates.
  */
+
+import type { Gates } from '../../gates/history.js'
 import type { ObjectMeta } from '../../meta/object.js'
 import type { PodDNSConfig, PodSpec, PodTemplateSpec } from '../../types/core-v1.js'
 import { dnsLabel, dnsSubdomain, each, inRange, optionalString, qualifiedName, requiredOneOf, validateString } from '../checks.js'
@@ -9,6 +11,7 @@ import { duplicate, type FieldError, type FieldPath, forbiddenField, invalid, no
 import { validateLegacyIp } from '../ip.js'
 import { byteLength, isDns1123Label, isDns1123Subdomain, isDns1123SubdomainWithUnderscore } from '../names.js'
 import { validateAnnotations, validateLabels } from '../object-meta.js'
+import { hasStrictIps } from '../strict-ips.js'
 import { type PodContext, validateEphemeralContainers, validateInitContainers, validateMainContainers } from './container.js'
 import { validatePodAnnotations, validateProfilesMatchAnnotations } from './pod-annotations.js'
 import { validatePodOs, validateWindowsHostProcess } from './pod-os.js'
@@ -41,7 +44,7 @@ export function validatePodSpec(spec: PodSpec, path: FieldPath, meta: ObjectMeta
     ...validateLabels(spec.nodeSelector, at('nodeSelector')),
     ...validatePodSecurityContext(spec, at('securityContext'), options.allowHostNamespaceSysctls),
     ...validateAffinity(spec.affinity, at('affinity'), options),
-    ...validateDnsConfig(spec, at('dnsConfig')),
+    ...validateDnsConfig(spec, at('dnsConfig'), options.gates),
     ...each(spec.readinessGates, at('readinessGates'), ({ conditionType = '' }, gate) =>
       qualifiedName(conditionType, gate.child('conditionType')),
     ),
@@ -50,7 +53,7 @@ export function validatePodSpec(spec: PodSpec, path: FieldPath, meta: ObjectMeta
     ...validateWindowsHostProcess(spec, path),
     ...validateUserNamespace(spec, path, options),
     ...validateHostnameOverride(spec, at('hostnameOverride')),
-    ...validateNames(spec, path),
+    ...validateNames(spec, path, options.gates),
     ...(spec.overhead
       ? validateContainerResources({ limits: spec.overhead }, at('overhead'), {
           claims: new Set(),
@@ -64,7 +67,7 @@ export function validatePodSpec(spec: PodSpec, path: FieldPath, meta: ObjectMeta
 }
 
 /** Validates the names of referenced objects and of the host, and the fields that upstream checks between them. */
-function validateNames(spec: PodSpec, path: FieldPath): FieldError[] {
+function validateNames(spec: PodSpec, path: FieldPath, gates: Gates): FieldError[] {
   const { activeDeadlineSeconds: deadline, runtimeClassName, preemptionPolicy } = spec
   const at = (name: string): FieldPath => path.child(name)
   return [
@@ -75,7 +78,7 @@ function validateNames(spec: PodSpec, path: FieldPath): FieldError[] {
     ...optionalString(spec.subdomain, at('subdomain'), isDns1123Label),
     ...validateTolerations(spec.tolerations, at('tolerations')),
     ...each(spec.hostAliases, at('hostAliases'), ({ ip, hostnames }, itemPath) => [
-      ...validateLegacyIp(itemPath.child('ip'), ip ?? ''),
+      ...validateLegacyIp(itemPath.child('ip'), ip ?? '', [], hasStrictIps(gates)),
       ...each(hostnames, itemPath.child('hostnames'), dnsSubdomain),
     ]),
     ...optionalString(spec.priorityClassName, at('priorityClassName'), isDns1123Subdomain),
@@ -85,21 +88,31 @@ function validateNames(spec: PodSpec, path: FieldPath): FieldError[] {
 }
 
 /** Validates the template's labels and annotations. */
-export function validatePodTemplateMeta(template: PodTemplateSpec | undefined, path: FieldPath, old?: PodTemplateSpec): FieldError[] {
+export function validatePodTemplateMeta(
+  template: PodTemplateSpec | undefined,
+  path: FieldPath,
+  old: PodTemplateSpec | undefined,
+  gates: Gates,
+): FieldError[] {
   const { metadata = {}, spec = { containers: [] } } = template ?? {}
   return [
     ...validateLabels(metadata.labels, path.child('labels')),
     ...validateAnnotations(metadata.annotations, path.child('annotations')),
-    ...validatePodAnnotations(metadata.annotations, spec, path.child('annotations'), templateValidationOptions(old)),
+    ...validatePodAnnotations(metadata.annotations, spec, path.child('annotations'), templateValidationOptions(old, gates)),
   ]
 }
 
 /** Validates a workload's Pod template (ValidatePodTemplateSpec). `old` is the template before an update. */
-export function validatePodTemplateSpec(template: PodTemplateSpec | undefined, path: FieldPath, old?: PodTemplateSpec): FieldError[] {
+export function validatePodTemplateSpec(
+  template: PodTemplateSpec | undefined,
+  path: FieldPath,
+  old: PodTemplateSpec | undefined,
+  gates: Gates,
+): FieldError[] {
   const { metadata = {}, spec = { containers: [] } } = template ?? {}
   return [
-    ...validatePodTemplateMeta(template, path, old),
-    ...validatePodSpec(spec, path.child('spec'), undefined, templateValidationOptions(old)),
+    ...validatePodTemplateMeta(template, path, old, gates),
+    ...validatePodSpec(spec, path.child('spec'), undefined, templateValidationOptions(old, gates)),
     ...validateProfilesMatchAnnotations(metadata.annotations, spec, path.child('spec')),
     ...(spec.ephemeralContainers?.length
       ? [forbiddenField(path.child('spec', 'ephemeralContainers'), 'ephemeral containers not allowed in pod template')]
@@ -152,21 +165,21 @@ const nameserversMax = 3
 const searchPathsMax = 32
 const searchListBytesMax = 2048
 
-function validateDnsConfig({ dnsConfig: config, dnsPolicy }: PodSpec, path: FieldPath): FieldError[] {
+function validateDnsConfig({ dnsConfig: config, dnsPolicy }: PodSpec, path: FieldPath, gates: Gates): FieldError[] {
   if (dnsPolicy === 'None') {
     if (!config) return [required(path, 'must provide `dnsConfig` when `dnsPolicy` is None')]
     if (!config.nameservers?.length)
       return [required(path.child('nameservers'), 'must provide at least one DNS nameserver when `dnsPolicy` is None')]
   }
-  return config ? validateDnsParts(config, path) : []
+  return config ? validateDnsParts(config, path, gates) : []
 }
 
-function validateDnsParts({ nameservers = [], searches = [], options }: PodDNSConfig, path: FieldPath): FieldError[] {
+function validateDnsParts({ nameservers = [], searches = [], options }: PodDNSConfig, path: FieldPath, gates: Gates): FieldError[] {
   const [servers, list] = [path.child('nameservers'), path.child('searches')]
   const errors: FieldError[] = []
   if (nameservers.length > nameserversMax)
     errors.push(invalid(servers, nameservers, `must not have more than ${nameserversMax} nameservers`))
-  errors.push(...each(nameservers, servers, (ip, at) => validateLegacyIp(at, ip)))
+  errors.push(...each(nameservers, servers, (ip, at) => validateLegacyIp(at, ip, [], hasStrictIps(gates))))
   if (searches.length > searchPathsMax) errors.push(invalid(list, searches, `must not have more than ${searchPathsMax} search paths`))
   if (byteLength(searches.join(' ')) > searchListBytesMax)
     errors.push(invalid(list, searches, `must not have more than ${searchListBytesMax} characters (including spaces) in the search list`))

@@ -1,4 +1,6 @@
 /** Validates updates of a Pod's status. */
+
+import { type Gates, isGateOn } from '../../gates/history.js'
 import type {
   Container,
   ContainerStatus,
@@ -24,6 +26,7 @@ import {
 import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
 import { parseIp, validateLegacyIp } from '../ip.js'
 import { isDns1123Subdomain } from '../names.js'
+import { hasStrictIps } from '../strict-ips.js'
 import { validatePodAnnotationsUpdate } from './pod-annotations.js'
 import { podValidationOptions } from './pod-rules.js'
 
@@ -31,26 +34,26 @@ const status = field('status')
 const idMax = 2147483647
 const lists = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const
 
-export function validatePodStatusUpdate(pod: Pod, old: Pod): FieldError[] {
+export function validatePodStatusUpdate(pod: Pod, old: Pod, _warn: unknown, gates: Gates): FieldError[] {
   const [spec, previous] = [pod.spec ?? { containers: [] }, old.spec ?? { containers: [] }]
   const [current, oldStatus] = [pod.status ?? {}, old.status ?? {}]
   const generation = current.observedGeneration ?? 0
   return [
     ...validateKubeFinalizers(pod.metadata),
-    ...validatePodAnnotationsUpdate(pod, old, field('metadata', 'annotations'), podValidationOptions(previous, old.metadata, true)),
+    ...validatePodAnnotationsUpdate(pod, old, field('metadata', 'annotations'), podValidationOptions(previous, old.metadata, gates, true)),
     ...each(current.conditions, status.child('conditions'), validateCondition),
     ...(spec.nodeName === previous.nodeName ? [] : [forbiddenField(status.child('nodeName'), 'may not be changed directly')]),
-    ...validateNominatedNode(current, oldStatus, previous),
+    ...validateNominatedNode(current, oldStatus, previous, gates),
     ...(generation < 0 ? [invalid(status.child('observedGeneration'), generation, 'must be a non-negative integer')] : []),
     ...immutable(current.qosClass ?? '', oldStatus.qosClass ?? '', status.child('qosClass')),
     ...validateStateTransitions(current, oldStatus, previous),
     ...validateClaimStatuses(current.resourceClaimStatuses, spec, status.child('resourceClaimStatuses')),
     ...validateExtendedClaim(current.extendedResourceClaimStatus, spec, status.child('extendedResourceClaimStatus')),
-    ...validateAddresses(current.podIPs, oldStatus.podIPs, status.child('podIPs')),
+    ...validateAddresses(current.podIPs, oldStatus.podIPs, status.child('podIPs'), gates),
     ...(current.hostIPs?.length && current.hostIPs[0]?.ip !== current.hostIP
       ? [invalid(status.child('hostIPs').index(0).child('ip'), current.hostIPs[0]?.ip ?? '', 'must be equal to `hostIP`')]
       : []),
-    ...validateAddresses(current.hostIPs, oldStatus.hostIPs, status.child('hostIPs')),
+    ...validateAddresses(current.hostIPs, oldStatus.hostIPs, status.child('hostIPs'), gates),
     ...lists.flatMap((list) =>
       each(current[list], status.child(list), ({ user }, at) => validateContainerUser(user, at.child('user', 'linux'), spec.os?.name)),
     ),
@@ -75,13 +78,15 @@ function validateCondition({ type = '', observedGeneration = 0 }: PodCondition, 
   ]
 }
 
-function validateNominatedNode(current: PodStatus, oldStatus: PodStatus, previous: PodSpec): FieldError[] {
+function validateNominatedNode(current: PodStatus, oldStatus: PodStatus, previous: PodSpec, gates: Gates): FieldError[] {
   const name = current.nominatedNodeName ?? ''
   if (name === (oldStatus.nominatedNodeName ?? '') || name === '') return []
   const at = status.child('nominatedNodeName')
   return [
     ...optionalString(name, at, isDns1123Subdomain),
-    ...(previous.nodeName ? [forbiddenField(at, 'may not be set on pods that are already bound to a node')] : []),
+    ...(previous.nodeName && isGateOn('ClearingNominatedNodeNameAfterBinding', gates)
+      ? [forbiddenField(at, 'may not be set on pods that are already bound to a node')]
+      : []),
   ]
 }
 
@@ -183,9 +188,9 @@ function validateExtendedClaim(claim: PodExtendedResourceClaimStatus | undefined
 type Addresses = readonly { readonly ip: string }[] | undefined
 
 /** Allows at most one address of each IP family. */
-function validateAddresses(list: Addresses, old: Addresses, path: FieldPath): FieldError[] {
+function validateAddresses(list: Addresses, old: Addresses, path: FieldPath, gates: Gates): FieldError[] {
   const known = (old ?? []).map(({ ip }) => ip)
-  const errors = each(list, path, ({ ip }, at) => validateLegacyIp(at, ip ?? '', known))
+  const errors = each(list, path, ({ ip }, at) => validateLegacyIp(at, ip ?? '', known, hasStrictIps(gates)))
   const families = (list ?? []).map(({ ip }) => parseIp(ip ?? '')?.family)
   if (families.length < 2 || (families.length === 2 && new Set(families).size === 2)) return errors
   return [

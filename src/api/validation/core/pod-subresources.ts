@@ -1,4 +1,5 @@
 /** Validates updates of a Pod's ephemeralcontainers and resize subresources. */
+import { type Gates, isGateOn } from '../../gates/history.js'
 import { qosClassOf } from '../../kinds/core/pod-resources.js'
 import type { Container, EphemeralContainer, Pod, PodSpec, ResourceRequirements } from '../../types/core-v1.js'
 import { each, same } from '../checks.js'
@@ -12,9 +13,9 @@ const specOf = (pod: Pod): PodSpec => pod.spec ?? { containers: [] }
 const isStatic = ({ metadata }: Pod): boolean => metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined
 
 /** Ephemeral containers can be added, but not changed or removed (ValidatePodEphemeralContainersUpdate). */
-export function validateEphemeralContainersUpdate(pod: Pod, old: Pod): FieldError[] {
+export function validateEphemeralContainersUpdate(pod: Pod, old: Pod, _warn: unknown, gates: Gates): FieldError[] {
   if (isStatic(old)) return [forbiddenField(field(''), 'static pods do not support ephemeral containers')]
-  const { errors, rules } = validatePodUpdateCommon(pod, old)
+  const { errors, rules } = validatePodUpdateCommon(pod, old, gates)
   const path = specPath.child('ephemeralContainers')
   const kept = (previous: EphemeralContainer): FieldError[] => {
     const current = specOf(pod).ephemeralContainers?.find(({ name }) => name === previous.name)
@@ -35,28 +36,44 @@ export function validateEphemeralContainersUpdate(pod: Pod, old: Pod): FieldErro
  * A resize may change the cpu and memory of the containers and the Pod. It may not remove a resource or change the QoS class
  * (ValidatePodResize).
  */
-export function validatePodResize(pod: Pod, old: Pod): FieldError[] {
+export function validatePodResize(pod: Pod, old: Pod, _warn: unknown, gates: Gates): FieldError[] {
   const [spec, previous] = [specOf(pod), specOf(old)]
   if (isStatic(old)) return [forbiddenField(field(''), 'static pods cannot be resized')]
   if (previous.os?.name === 'windows') return [forbiddenField(field(''), 'windows pods cannot be resized')]
-  const { errors } = validatePodUpdateCommon(pod, old)
+  const { errors } = validatePodUpdateCommon(pod, old, gates)
   if ((old.status?.qosClass || qosClassOf(previous)) !== qosClassOf(spec))
     errors.push(invalid(specPath, pod.status?.qosClass ?? '', 'Pod QOS Class may not change as a result of resizing'))
   if (!nodeSupportsResize(old)) errors.push(forbiddenField(specPath, 'Pod running on node without support for resize'))
   const rest = structuredClone(spec)
-  if (resourceCount(spec.resources) + resourceCount(previous.resources) > 0) errors.push(...validatePodLevelResize(rest, previous))
+  if (resourceCount(spec.resources) + resourceCount(previous.resources) > 0) {
+    if (!isGateOn('InPlacePodLevelResourcesVerticalScaling', gates)) return refusePodLevelResize(errors, gates)
+    errors.push(...validatePodLevelResize(rest, previous))
+  }
   const moved = [...validateSameOrder(spec, previous, 'containers'), ...validateSameOrder(spec, previous, 'initContainers')]
   if (moved.length > 0) return [...errors, ...moved]
   for (const list of ['initContainers', 'containers'] as const)
     errors.push(
-      ...each(spec[list], specPath.child(list), ({ resources }, at, i) =>
-        validateNoneRemoved(resources, previous[list]?.[i]?.resources, at.child('resources')),
+      ...each(spec[list], specPath.child(list), (container, at, i) =>
+        list === 'initContainers' && !isResizableInit(container, gates)
+          ? []
+          : validateNoneRemoved(container.resources, previous[list]?.[i]?.resources, at.child('resources')),
       ),
     )
-  errors.push(...validateOnlyComputeResources(rest, previous))
+  errors.push(...validateOnlyComputeResources(rest, previous, gates))
   if (errors.length > 0 || same(rest, previous)) return errors
   return [forbiddenField(specPath, 'only cpu and memory resources are mutable')]
 }
+
+/** Kubernetes 1.34 has no gate for it, and reports nothing else. */
+function refusePodLevelResize(errors: readonly FieldError[], gates: Gates): FieldError[] {
+  if (gates.kubernetesVersion === '1.34') return [forbiddenField(field(''), 'pods with pod-level resources cannot be resized')]
+  const text =
+    'resize of pods with pod-level resources is forbidden when InPlacePodLevelResourcesVerticalScalingEnabled feature gate is disabled'
+  return [...errors, forbiddenField(field(''), text)]
+}
+
+const isResizableInit = ({ restartPolicy }: Container, gates: Gates): boolean =>
+  restartPolicy === 'Always' || isGateOn('InPlacePodVerticalScalingInitContainers', gates)
 
 const resourceCount = (resources: ResourceRequirements | undefined): number =>
   Object.keys(resources?.requests ?? {}).length + Object.keys(resources?.limits ?? {}).length
@@ -102,7 +119,7 @@ function validateNoneRemoved(
 }
 
 /** Resets each container's cpu and memory in `rest` to the old values, and rejects any remaining difference. */
-function validateOnlyComputeResources(rest: PodSpec, previous: PodSpec): FieldError[] {
+function validateOnlyComputeResources(rest: PodSpec, previous: PodSpec, gates: Gates): FieldError[] {
   const errors: FieldError[] = []
   for (const [i, container] of rest.containers.entries()) {
     container.resources = withOldCpuAndMemory(container.resources, previous.containers[i]?.resources) ?? {}
@@ -112,6 +129,10 @@ function validateOnlyComputeResources(rest: PodSpec, previous: PodSpec): FieldEr
     const before = previous.initContainers?.[i]
     const at = specPath.child('initContainers').index(i)
     const changed = !same(container, before)
+    if (!isResizableInit(container, gates)) {
+      if (changed) errors.push(forbiddenField(specPath, 'resources for non-sidecar init containers are immutable'))
+      continue
+    }
     container.resources = withOldCpuAndMemory(container.resources, before?.resources) ?? {}
     if (!same(container, before))
       errors.push(forbiddenField(at, 'only cpu and memory resources for init or sidecar containers are mutable'))

@@ -1,4 +1,5 @@
 /** Validates Pod creates and updates. The spec is validated in pod-spec.ts, and the status in pod-status.ts. */
+import type { Gates } from '../../gates/history.js'
 import type { Container, NodeSelectorTerm, Pod, PodSpec } from '../../types/core-v1.js'
 import { each, entriesOf, inRange, mapValue, same, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
@@ -13,11 +14,11 @@ const specPath = field('spec')
 const int32Max = 2147483647
 const specOf = (pod: Pod): PodSpec => pod.spec ?? { containers: [] }
 
-export function validatePod(pod: Pod): FieldError[] {
+export function validatePod(pod: Pod, gates: Gates): FieldError[] {
   const spec = specOf(pod)
   return [
     ...validateKubeFinalizers(pod.metadata),
-    ...validateMetadataAndSpec(pod, podValidationOptions(undefined, undefined, true)),
+    ...validateMetadataAndSpec(pod, podValidationOptions(undefined, undefined, gates, true)),
     ...(spec.ephemeralContainers?.length ? [forbiddenField(specPath.child('ephemeralContainers'), 'cannot be set on create')] : []),
     ...(spec.nodeName && spec.schedulingGates?.length
       ? [forbiddenField(specPath.child('nodeName'), 'cannot be set until all schedulingGates have been cleared')]
@@ -48,8 +49,12 @@ function validateMetadataAndSpec(pod: Pod, options: PodValidationOptions): Field
 }
 
 /** The checks that every spec update runs, on the main resource or a subresource. */
-export function validatePodUpdateCommon(pod: Pod, old: Pod): { readonly errors: FieldError[]; readonly rules: PodValidationOptions } {
-  const rules = podValidationOptions(specOf(old), old.metadata, true)
+export function validatePodUpdateCommon(
+  pod: Pod,
+  old: Pod,
+  gates: Gates,
+): { readonly errors: FieldError[]; readonly rules: PodValidationOptions } {
+  const rules = podValidationOptions(specOf(old), old.metadata, gates, true)
   return {
     rules,
     errors: [
@@ -68,9 +73,9 @@ const updatable = [
   '`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)',
 ]
 
-export function validatePodUpdate(pod: Pod, old: Pod): FieldError[] {
+export function validatePodUpdate(pod: Pod, old: Pod, _warn: unknown, gates: Gates): FieldError[] {
   const [spec, previous] = [specOf(pod), specOf(old)]
-  const { errors, rules } = validatePodUpdateCommon(pod, old)
+  const { errors, rules } = validatePodUpdateCommon(pod, old, gates)
   errors.push(...validatePodAnnotationsUpdate(pod, old, field('metadata', 'annotations'), rules))
   for (const list of ['containers', 'initContainers'] as const) {
     const { found, stop } = containerUpdates(spec[list] ?? [], previous[list] ?? [], specPath.child(list))

@@ -1,5 +1,7 @@
 /** Validates ReplicationControllers and PodTemplates. */
+
 import { getOwn } from '../../../base/records.js'
+import type { Gates } from '../../gates/history.js'
 import type { PodTemplate, PodTemplateSpec, ReplicationController, ReplicationControllerSpec } from '../../types/core-v1.js'
 import { entriesOf, mapValue, nonNegative, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from '../field-path.js'
@@ -7,26 +9,32 @@ import { validatePodTemplateSpec } from './pod-spec.js'
 
 const specOf = (object: ReplicationController): ReplicationControllerSpec => object.spec ?? {}
 
-export const validateReplicationController = (object: ReplicationController): FieldError[] => [
+export const validateReplicationController = (object: ReplicationController, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateControllerSpec(specOf(object), undefined, field('spec')),
+  ...validateControllerSpec(specOf(object), undefined, field('spec'), gates),
 ]
 
-export const validateReplicationControllerUpdate = (object: ReplicationController, old: ReplicationController): FieldError[] => [
+export const validateReplicationControllerUpdate = (
+  object: ReplicationController,
+  old: ReplicationController,
+  _warn: unknown,
+  gates: Gates,
+): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateControllerSpec(specOf(object), specOf(old), field('spec')),
+  ...validateControllerSpec(specOf(object), specOf(old), field('spec'), gates),
 ]
 
 function validateControllerSpec(
   spec: ReplicationControllerSpec,
   old: ReplicationControllerSpec | undefined,
   path: FieldPath,
+  gates: Gates,
 ): FieldError[] {
   return [
     ...nonNegative(spec.minReadySeconds, path.child('minReadySeconds')),
     ...(Object.keys(spec.selector ?? {}).length > 0 ? [] : [required(path.child('selector'))]),
     ...(spec.replicas === undefined ? [required(path.child('replicas'))] : nonNegative(spec.replicas, path.child('replicas'))),
-    ...validateTemplate(spec, old?.template, path.child('template')),
+    ...validateTemplate(spec, old?.template, path.child('template'), gates),
   ]
 }
 
@@ -34,6 +42,7 @@ function validateTemplate(
   { selector, template: given }: ReplicationControllerSpec,
   old: PodTemplateSpec | undefined,
   path: FieldPath,
+  gates: Gates,
 ): FieldError[] {
   if (!given) return [required(path)]
   const labels = given.metadata?.labels
@@ -41,7 +50,7 @@ function validateTemplate(
   const errors = entriesOf(selector).every(([key, value]) => getOwn(labels, key) === value)
     ? []
     : [invalid(path.child('metadata', 'labels'), mapValue(labels) ?? null, '`selector` does not match template `labels`')]
-  errors.push(...validatePodTemplateSpec(given, path, old))
+  errors.push(...validatePodTemplateSpec(given, path, old, gates))
   if (restartPolicy !== 'Always') errors.push(notSupported(path.child('spec', 'restartPolicy'), restartPolicy, ['Always']))
   if (activeDeadlineSeconds !== undefined)
     errors.push(
@@ -76,12 +85,12 @@ export const validateReplicationControllerStatusUpdate = (object: ReplicationCon
   ...validateReplicaCounts({ ...object.status }, field('status')),
 ]
 
-export const validatePodTemplate = (object: PodTemplate): FieldError[] => [
+export const validatePodTemplate = (object: PodTemplate, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validatePodTemplateSpec(object.template, field('template')),
+  ...validatePodTemplateSpec(object.template, field('template'), undefined, gates),
 ]
 
-export const validatePodTemplateUpdate = (object: PodTemplate, old: PodTemplate): FieldError[] => [
+export const validatePodTemplateUpdate = (object: PodTemplate, old: PodTemplate, _warn: unknown, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validatePodTemplateSpec(object.template, field('template'), old.template),
+  ...validatePodTemplateSpec(object.template, field('template'), old.template, gates),
 ]

@@ -1,4 +1,5 @@
 /** Validates the scheduling fields: affinity, tolerations, taints, topology spread constraints and scheduling gates. */
+import { mergesSpreadKeys } from '../../kinds/core/pod-affinity.js'
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { LabelSelector } from '../../meta/object.js'
 import type {
@@ -106,6 +107,8 @@ export function validateTopologySpread(
   path: FieldPath,
   options: PodValidationOptions,
 ): FieldError[] {
+  // An object that the rule in force would reject is held to the other rule.
+  const usesOlderRule = mergesSpreadKeys(options.gates) === options.allowOverlappingSpreadKeys
   return each(constraints, path, (constraint, at, i) => {
     const { topologyKey, whenUnsatisfiable: action, minDomains, nodeAffinityPolicy, nodeTaintsPolicy } = constraint
     const errors = positive(constraint.maxSkew, at.child('maxSkew'))
@@ -124,11 +127,7 @@ export function validateTopologySpread(
     }
     for (const [name, policy] of Object.entries({ nodeAffinityPolicy, nodeTaintsPolicy }))
       if (policy !== undefined) errors.push(...oneOf(policy, at.child(name), ['Honor', 'Ignore']))
-    errors.push(
-      ...(options.allowOverlappingSpreadKeys
-        ? validateSpreadKeys(constraint, at.child('matchLabelKeys'))
-        : validateLabelKeys(constraint, at)),
-    )
+    errors.push(...(usesOlderRule ? validateSpreadKeys(constraint, at.child('matchLabelKeys')) : validateLabelKeys(constraint, at)))
     return options.allowInvalidSpreadSelectors
       ? errors
       : [...errors, ...validateLabelSelector(constraint.labelSelector, at.child('labelSelector'))]

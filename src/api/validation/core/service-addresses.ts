@@ -1,8 +1,11 @@
 /** Validates a Service's clusterIPs and ipFamilies, and updates of them. */
+
+import type { Gates } from '../../gates/history.js'
 import type { ServiceSpec } from '../../types/core-v1.js'
 import { each, oneOf } from '../checks.js'
 import { duplicate, type FieldError, field, invalid, required } from '../field-path.js'
 import { parseIp, validateLegacyIp } from '../ip.js'
+import { hasStrictIps } from '../strict-ips.js'
 
 const clusterIpsPath = field('spec', 'clusterIPs')
 const familiesPath = field('spec', 'ipFamilies')
@@ -10,7 +13,7 @@ const policyPath = field('spec', 'ipFamilyPolicy')
 
 export const isHeadless = ({ clusterIPs }: ServiceSpec): boolean => clusterIPs?.length === 1 && clusterIPs[0] === 'None'
 
-export function validateClusterIpFields(spec: ServiceSpec, old: ServiceSpec | undefined): FieldError[] {
+export function validateClusterIpFields(spec: ServiceSpec, old: ServiceSpec | undefined, gates: Gates): FieldError[] {
   if (spec.type === 'ExternalName') return []
   const { clusterIP = '', clusterIPs: ips = [], ipFamilies: families = [], ipFamilyPolicy: policy } = spec
   const errors: FieldError[] = []
@@ -25,7 +28,7 @@ export function validateClusterIpFields(spec: ServiceSpec, old: ServiceSpec | un
   )
   if (policy !== undefined) errors.push(...oneOf(policy, policyPath, ['PreferDualStack', 'RequireDualStack', 'SingleStack']))
   const fieldErrors = each(ips, clusterIpsPath, (ip, at, i) => {
-    if (i > 0 || ip !== 'None') return validateLegacyIp(at, ip, old?.clusterIPs ?? [])
+    if (i > 0 || ip !== 'None') return validateLegacyIp(at, ip, old?.clusterIPs ?? [], hasStrictIps(gates))
     return ips.length > 1 ? [invalid(clusterIpsPath, ips, "'None' must be the first and only value")] : []
   })
   errors.push(...fieldErrors)

@@ -1,4 +1,6 @@
 /** Validates Services. Cluster IPs and node ports that the server allocates may still be unset. */
+
+import { type Gates, isGateOn } from '../../gates/history.js'
 import type { ApiObject } from '../../meta/object.js'
 import type { Service, ServicePort, ServiceSpec } from '../../types/core-v1.js'
 import {
@@ -16,6 +18,7 @@ import { duplicate, type FieldError, type FieldPath, field, forbiddenField, inva
 import { parseIp, validateLegacyCidr, validateLegacyIp } from '../ip.js'
 import { isDns1123Subdomain } from '../names.js'
 import { validateLabels } from '../object-meta.js'
+import { hasStrictIps } from '../strict-ips.js'
 import { protocols } from './container.js'
 import { validateEndpointIp } from './endpoints.js'
 import { isHeadless, validateClusterIpFields, validateClusterIpsUpdate, validateIpFamiliesUpdate } from './service-addresses.js'
@@ -24,12 +27,12 @@ const specPath = field('spec')
 const specOf = (object: Service): ServiceSpec => object.spec ?? {}
 const annotationsPath = field('metadata', 'annotations')
 
-export const validateService = (object: Service): FieldError[] => [
+export const validateService = (object: Service, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateServiceFields(object, undefined),
+  ...validateServiceFields(object, undefined, gates),
 ]
 
-export function validateServiceUpdate(object: Service, before: Service): FieldError[] {
+export function validateServiceUpdate(object: Service, before: Service, _warn: unknown, gates: Gates): FieldError[] {
   const [spec, old] = [specOf(object), specOf(before)]
   const movesHealthCheck =
     needsHealthCheck(old) && needsHealthCheck(spec) && (spec.healthCheckNodePort ?? 0) !== (old.healthCheckNodePort ?? 0)
@@ -39,11 +42,11 @@ export function validateServiceUpdate(object: Service, before: Service): FieldEr
     ...validateIpFamiliesUpdate(spec, old),
     ...validateLoadBalancerClass(spec, old),
     ...(movesHealthCheck ? [forbiddenField(specPath.child('healthCheckNodePort'), 'field is immutable')] : []),
-    ...validateServiceFields(object, before),
+    ...validateServiceFields(object, before, gates),
   ]
 }
 
-export function validateServiceStatusUpdate(object: Service, old: Service): FieldError[] {
+export function validateServiceStatusUpdate(object: Service, old: Service, _warn: unknown, gates: Gates): FieldError[] {
   const { spec, status } = object
   const path = field('status', 'loadBalancer', 'ingress')
   const ingress = status?.loadBalancer?.ingress ?? []
@@ -51,7 +54,7 @@ export function validateServiceStatusUpdate(object: Service, old: Service): Fiel
     return [...validateKubeFinalizers(object.metadata), forbiddenField(path, "may only be used when `spec.type` is 'LoadBalancer'")]
   const known = (old.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? [])
   const errors = each(ingress, path, ({ ip, ipMode, hostname }, at) => {
-    const found = ip ? validateLegacyIp(at.child('ip'), ip, known) : []
+    const found = ip ? validateLegacyIp(at.child('ip'), ip, known, hasStrictIps(gates)) : []
     if (ip && ipMode === undefined) found.push(required(at.child('ipMode'), 'must be specified when `ip` is set'))
     else if (!ip && ipMode !== undefined) found.push(forbiddenField(at.child('ipMode'), 'may not be specified when `ip` is not set'))
     else if (ipMode !== undefined) found.push(...oneOf(ipMode, at.child('ipMode'), ['Proxy', 'VIP']))
@@ -68,7 +71,7 @@ const isExternal = ({ type, externalIPs }: ServiceSpec): boolean =>
 const needsHealthCheck = ({ type, externalTrafficPolicy }: ServiceSpec): boolean =>
   type === 'LoadBalancer' && externalTrafficPolicy === 'Local'
 
-function validateServiceFields(object: Service, before: Service | undefined): FieldError[] {
+function validateServiceFields(object: Service, before: Service | undefined, gates: Gates): FieldError[] {
   const spec = specOf(object)
   const old = before && specOf(before)
   return [
@@ -77,14 +80,14 @@ function validateServiceFields(object: Service, before: Service | undefined): Fi
     ...validatePorts(spec, specPath.child('ports')),
     ...validateLabels(spec.selector, specPath.child('selector')),
     ...validateSessionAffinity(spec, specPath),
-    ...validateClusterIpFields(spec, old),
+    ...validateClusterIpFields(spec, old, gates),
     ...each(spec.externalIPs, specPath.child('externalIPs'), (ip, at) => {
-      const fieldErrors = validateLegacyIp(at, ip, old?.externalIPs ?? [])
+      const fieldErrors = validateLegacyIp(at, ip, old?.externalIPs ?? [], hasStrictIps(gates))
       return fieldErrors.length > 0 ? fieldErrors : validateEndpointIp(ip, at)
     }),
     ...requiredOneOf(spec.type, specPath.child('type'), ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']),
     ...validateUniquePorts(spec, specPath.child('ports')),
-    ...validateSourceRanges(object, before),
+    ...validateSourceRanges(object, before, gates),
     ...(spec.allocateLoadBalancerNodePorts !== undefined && spec.type !== 'LoadBalancer'
       ? [forbiddenField(specPath.child('allocateLoadBalancerNodePorts'), "may only be used when `type` is 'LoadBalancer'")]
       : []),
@@ -92,7 +95,7 @@ function validateServiceFields(object: Service, before: Service | undefined): Fi
       ? [required(field('allocateLoadBalancerNodePorts'))]
       : []),
     ...validateLoadBalancerClass(spec, undefined),
-    ...validateTrafficPolicies(spec),
+    ...validateTrafficPolicies(spec, gates),
   ]
 }
 
@@ -176,7 +179,7 @@ function validateSessionAffinity({ sessionAffinity: type, sessionAffinityConfig:
 
 const rangesAnnotation = 'service.beta.kubernetes.io/load-balancer-source-ranges'
 
-function validateSourceRanges(object: Service, old: Service | undefined): FieldError[] {
+function validateSourceRanges(object: Service, old: Service | undefined, gates: Gates): FieldError[] {
   const { type, loadBalancerSourceRanges: ranges = [] } = specOf(object)
   const annotation = object.metadata.annotations?.[rangesAnnotation]
   const wrongType = (at: FieldPath): FieldError[] =>
@@ -184,12 +187,15 @@ function validateSourceRanges(object: Service, old: Service | undefined): FieldE
   if (ranges.length > 0) {
     const at = specPath.child('LoadBalancerSourceRanges')
     const known = ((old && specOf(old).loadBalancerSourceRanges) ?? []).map((range) => range.trim())
-    return [...wrongType(at), ...each(ranges, at, (range, itemPath) => validateLegacyCidr(itemPath, range.trim(), known))]
+    return [
+      ...wrongType(at),
+      ...each(ranges, at, (range, itemPath) => validateLegacyCidr(itemPath, range.trim(), known, hasStrictIps(gates))),
+    ]
   }
   if (annotation === undefined) return []
   const at = annotationsPath.key(rangesAnnotation)
   if (annotation.trim() === '' || old?.metadata.annotations?.[rangesAnnotation] === annotation) return wrongType(at)
-  return [...wrongType(at), ...annotation.split(',').flatMap((range) => validateLegacyCidr(at, range.trim()))]
+  return [...wrongType(at), ...annotation.split(',').flatMap((range) => validateLegacyCidr(at, range.trim(), [], hasStrictIps(gates)))]
 }
 
 function validateLoadBalancerClass({ type, loadBalancerClass: name }: ServiceSpec, old: ServiceSpec | undefined): FieldError[] {
@@ -201,7 +207,7 @@ function validateLoadBalancerClass({ type, loadBalancerClass: name }: ServiceSpe
   return [...errors, ...(balanced ? qualifiedName(name, at) : [forbiddenField(at, "may only be used when `type` is 'LoadBalancer'")])]
 }
 
-function validateTrafficPolicies(spec: ServiceSpec): FieldError[] {
+function validateTrafficPolicies(spec: ServiceSpec, gates: Gates): FieldError[] {
   const {
     type = '',
     externalTrafficPolicy: external,
@@ -225,7 +231,7 @@ function validateTrafficPolicies(spec: ServiceSpec): FieldError[] {
     )
   if (internal === undefined && ['NodePort', 'LoadBalancer', 'ClusterIP'].includes(type)) errors.push(required(at('internalTrafficPolicy')))
   if (internal !== undefined) errors.push(...oneOf(internal, at('internalTrafficPolicy'), ['Cluster', 'Local']))
-  if (trafficDistribution !== undefined)
-    errors.push(...oneOf(trafficDistribution, at('trafficDistribution'), ['PreferClose', 'PreferSameZone', 'PreferSameNode']))
+  const distributions = ['PreferClose', ...(isGateOn('PreferSameTrafficDistribution', gates) ? ['PreferSameZone', 'PreferSameNode'] : [])]
+  if (trafficDistribution !== undefined) errors.push(...oneOf(trafficDistribution, at('trafficDistribution'), distributions))
   return errors
 }

@@ -1,4 +1,6 @@
 /** Validates EndpointSlices. */
+
+import type { Gates } from '../../gates/history.js'
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../types/discovery-v1.js'
 import {
   dnsLabel,
@@ -18,6 +20,7 @@ import { duplicate, type FieldError, type FieldPath, field, forbiddenField, inva
 import { parseIp, validateLegacyIp } from '../ip.js'
 import { isDns1123Label, isDns1123Subdomain, isLabelValue } from '../names.js'
 import { validateLabels } from '../object-meta.js'
+import { hasStrictIps } from '../strict-ips.js'
 
 const endpointsMax = 1000
 const addressesMax = 100
@@ -25,15 +28,15 @@ const portsMax = 20_000
 const topologyMax = 16
 const hintsMax = 8
 
-export const validateEndpointSlice = (object: EndpointSlice): FieldError[] => [
+export const validateEndpointSlice = (object: EndpointSlice, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateSlice(object, undefined),
+  ...validateSlice(object, undefined, gates),
 ]
 
-export function validateEndpointSliceUpdate(object: EndpointSlice, old: EndpointSlice): FieldError[] {
+export function validateEndpointSliceUpdate(object: EndpointSlice, old: EndpointSlice, _warn: unknown, gates: Gates): FieldError[] {
   return [
     ...validateFullMetadata(object.metadata, { namespaced: true }),
-    ...validateSlice(object, old.endpoints),
+    ...validateSlice(object, old.endpoints, gates),
     ...immutable(object.addressType ?? '', old.addressType ?? '', field('addressType')),
   ]
 }
@@ -42,6 +45,7 @@ export function validateEndpointSliceUpdate(object: EndpointSlice, old: Endpoint
 function validateSlice(
   { addressType = '', endpoints = [], ports = [] }: EndpointSlice,
   old: readonly Endpoint[] | undefined,
+  gates: Gates,
 ): FieldError[] {
   const errors = requiredOneOf(addressType, field('addressType'), ['FQDN', 'IPv4', 'IPv6'])
   const names = new Set<string>()
@@ -49,16 +53,16 @@ function validateSlice(
   else errors.push(...each(ports, field('ports'), (item, at) => validatePort(item, at, names)))
   if (old && same(endpoints, old)) return errors
   if (endpoints.length > endpointsMax) return [...errors, tooMany(field('endpoints'), endpoints.length, endpointsMax)]
-  return [...errors, ...each(endpoints, field('endpoints'), (item, at) => validateEndpoint(item, at, addressType))]
+  return [...errors, ...each(endpoints, field('endpoints'), (item, at) => validateEndpoint(item, at, addressType, gates))]
 }
 
-function validateEndpoint(endpoint: Endpoint, path: FieldPath, type: string): FieldError[] {
+function validateEndpoint(endpoint: Endpoint, path: FieldPath, type: string, gates: Gates): FieldError[] {
   const { addresses = [], nodeName, deprecatedTopology: topology, hostname, hints } = endpoint
   const at = path.child('addresses')
   const errors: FieldError[] = []
   if (addresses.length === 0) errors.push(required(at, 'must contain at least 1 address'))
   else if (addresses.length > addressesMax) errors.push(tooMany(at, addresses.length, addressesMax))
-  errors.push(...each(addresses, at, (item, itemPath) => validateAddress(item, itemPath, at, type)))
+  errors.push(...each(addresses, at, (item, itemPath) => validateAddress(item, itemPath, at, type, gates)))
   if (nodeName !== undefined) errors.push(...dnsSubdomain(nodeName, path.child('nodeName')))
   const fieldPath = path.child('deprecatedTopology')
   if (Object.keys(topology ?? {}).length > topologyMax) errors.push(tooMany(fieldPath, Object.keys(topology ?? {}).length, topologyMax))
@@ -73,10 +77,10 @@ function validateEndpoint(endpoint: Endpoint, path: FieldPath, type: string): Fi
   ]
 }
 
-function validateAddress(text: string, at: FieldPath, list: FieldPath, type: string): FieldError[] {
+function validateAddress(text: string, at: FieldPath, list: FieldPath, type: string, gates: Gates): FieldError[] {
   if (type === 'FQDN') return validateFqdn(text, at)
   if (type !== 'IPv4' && type !== 'IPv6') return []
-  const fieldErrors = validateLegacyIp(at, text)
+  const fieldErrors = validateLegacyIp(at, text, [], hasStrictIps(gates))
   if (fieldErrors.length > 0) return fieldErrors
   const family = type === 'IPv4' ? 4 : 6
   const errors = parseIp(text)?.family === family ? [] : [invalid(list, text, `must be an ${type} address`)]

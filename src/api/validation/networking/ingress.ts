@@ -1,4 +1,6 @@
 /** Validates Ingresses: hosts, paths, backends and TLS entries. */
+
+import { type Gates, isGateOn } from '../../gates/history.js'
 import type {
   HTTPIngressPath,
   HTTPIngressRuleValue,
@@ -19,7 +21,8 @@ import {
 } from '../checks.js'
 import { type FieldError, type FieldPath, field, invalid, notSupported, required } from '../field-path.js'
 import { parseIp, validateLegacyIp } from '../ip.js'
-import { isDns1123Label, isDns1123Subdomain, isPathSegmentName, isPortName, isWildcardDns1123Subdomain } from '../names.js'
+import { isDns1035Label, isDns1123Label, isDns1123Subdomain, isPathSegmentName, isPortName, isWildcardDns1123Subdomain } from '../names.js'
+import { hasStrictIps } from '../strict-ips.js'
 
 const specOf = (object: Ingress): IngressSpec => object.spec ?? {}
 const path = field('spec')
@@ -29,26 +32,36 @@ const classAnnotation = 'kubernetes.io/ingress.class'
 interface IngressValidationOptions {
   readonly allowInvalidSecretName: boolean
   readonly allowInvalidWildcardRule: boolean
+  /** A Service's name may start with a digit. */
+  readonly allowRelaxedServiceName: boolean
 }
 
-const strict: IngressValidationOptions = { allowInvalidSecretName: false, allowInvalidWildcardRule: false }
+const strict = (gates: Gates): IngressValidationOptions => ({
+  allowInvalidSecretName: false,
+  allowInvalidWildcardRule: false,
+  allowRelaxedServiceName: isGateOn('RelaxedServiceNameValidation', gates),
+})
 
-export function validateIngress(object: Ingress): FieldError[] {
+export function validateIngress(object: Ingress, gates: Gates): FieldError[] {
   const annotation = object.metadata.annotations?.[classAnnotation]
   const { ingressClassName } = specOf(object)
   const clash = annotation !== undefined && ingressClassName !== undefined && annotation !== ingressClassName
   return [
     ...validateKubeFinalizers(object.metadata),
-    ...validateSpec(specOf(object), strict),
+    ...validateSpec(specOf(object), strict(gates)),
     ...(clash ? [invalid(field('annotations', classAnnotation), annotation, 'must match `ingressClassName` when both are specified')] : []),
   ]
 }
 
-export function validateIngressUpdate(object: Ingress, old: Ingress): FieldError[] {
-  const { tls = [], rules = [] } = specOf(old)
+export function validateIngressUpdate(object: Ingress, old: Ingress, _warn: unknown, gates: Gates): FieldError[] {
+  const { tls = [], rules = [], defaultBackend } = specOf(old)
+  const backends = [defaultBackend, ...rules.flatMap(({ http }) => (http?.paths ?? []).map(({ backend }) => backend))]
   const known: IngressValidationOptions = {
     allowInvalidSecretName: tls.some(({ secretName }) => secretName && isDns1123Subdomain(secretName).length > 0),
-    allowInvalidWildcardRule: rules.some(({ host, http }) => host?.includes('*') && http && validateHttpRule(http, path).length > 0),
+    allowInvalidWildcardRule: rules.some(
+      ({ host, http }) => host?.includes('*') && http && validateHttpRule(http, path, strict(gates)).length > 0,
+    ),
+    allowRelaxedServiceName: strict(gates).allowRelaxedServiceName || backends.some((backend) => /^\d/.test(backend?.service?.name ?? '')),
   }
   return [
     ...validateKubeFinalizers(object.metadata),
@@ -57,13 +70,13 @@ export function validateIngressUpdate(object: Ingress, old: Ingress): FieldError
   ]
 }
 
-export function validateIngressStatusUpdate(object: Ingress, old: Ingress): FieldError[] {
+export function validateIngressStatusUpdate(object: Ingress, old: Ingress, _warn: unknown, gates: Gates): FieldError[] {
   const addresses = (item: Ingress) => item.status?.loadBalancer?.ingress
   const known = (addresses(old) ?? []).flatMap(({ ip }) => ip ?? [])
   return [
     ...validateKubeFinalizers(object.metadata),
     ...each(addresses(object), field('status', 'loadBalancer', 'ingress'), ({ ip, hostname }, at) => [
-      ...(ip ? validateLegacyIp(at.child('ip'), ip, known) : []),
+      ...(ip ? validateLegacyIp(at.child('ip'), ip, known, hasStrictIps(gates)) : []),
       ...optionalString(hostname, at.child('hostname'), isDns1123Subdomain),
       ...(hostname && parseIp(hostname) ? [invalid(at.child('hostname'), hostname, 'must be a DNS name, not an IP address')] : []),
     ]),
@@ -73,7 +86,7 @@ export function validateIngressStatusUpdate(object: Ingress, old: Ingress): Fiel
 function validateSpec({ rules, defaultBackend, tls, ingressClassName }: IngressSpec, known: IngressValidationOptions): FieldError[] {
   return [
     ...(!rules?.length && !defaultBackend ? [invalid(path, rules ?? null, 'either `defaultBackend` or `rules` must be specified')] : []),
-    ...(defaultBackend ? validateIngressBackend(defaultBackend, path.child('defaultBackend')) : []),
+    ...(defaultBackend ? validateIngressBackend(defaultBackend, path.child('defaultBackend'), known) : []),
     ...each(rules, path.child('rules'), (rule, at) => validateIngressRule(rule, at, known)),
     ...each(tls, path.child('tls'), (item, at) => validateTlsEntry(item, at, known)),
     ...(ingressClassName === undefined ? [] : validateString(ingressClassName, path.child('ingressClassName'), isDns1123Subdomain)),
@@ -96,18 +109,24 @@ function validateIngressRule({ host = '', http }: IngressRule, at: FieldPath, kn
   const errors: FieldError[] = []
   if (parseIp(host)) errors.push(invalid(at.child('host'), host, 'must be a DNS name, not an IP address'))
   if (host) errors.push(...validateHostName(host, at.child('host')))
-  return !http || (host.includes('*') && known.allowInvalidWildcardRule) ? errors : [...errors, ...validateHttpRule(http, at.child('http'))]
+  return !http || (host.includes('*') && known.allowInvalidWildcardRule)
+    ? errors
+    : [...errors, ...validateHttpRule(http, at.child('http'), known)]
 }
 
-const validateHttpRule = ({ paths }: HTTPIngressRuleValue, at: FieldPath): FieldError[] => [
+const validateHttpRule = ({ paths }: HTTPIngressRuleValue, at: FieldPath, known: IngressValidationOptions): FieldError[] => [
   ...(paths?.length ? [] : [required(at.child('paths'))]),
-  ...each(paths, at.child('paths'), validateHttpPath),
+  ...each(paths, at.child('paths'), (item, itemPath) => validateHttpPath(item, itemPath, known)),
 ]
 
 const sequences = ['//', '/./', '/../', '%2f', '%2F']
 const suffixes = ['/..', '/.']
 
-function validateHttpPath({ pathType, path: target = '', backend }: HTTPIngressPath, at: FieldPath): FieldError[] {
+function validateHttpPath(
+  { pathType, path: target = '', backend }: HTTPIngressPath,
+  at: FieldPath,
+  known: IngressValidationOptions,
+): FieldError[] {
   if (pathType === undefined) return [required(at.child('pathType'), 'pathType must be specified')]
   const fieldPath = at.child('path')
   const errors: FieldError[] = []
@@ -119,14 +138,14 @@ function validateHttpPath({ pathType, path: target = '', backend }: HTTPIngressP
   } else if (pathType === 'ImplementationSpecific') {
     if (target && relative) errors.push(invalid(fieldPath, target, 'must be an absolute path'))
   } else errors.push(notSupported(at.child('pathType'), pathType, ['Exact', 'ImplementationSpecific', 'Prefix']))
-  return [...errors, ...validateIngressBackend(backend ?? {}, at.child('backend'))]
+  return [...errors, ...validateIngressBackend(backend ?? {}, at.child('backend'), known)]
 }
 
-function validateIngressBackend({ resource, service }: IngressBackend, at: FieldPath): FieldError[] {
+function validateIngressBackend({ resource, service }: IngressBackend, at: FieldPath, known: IngressValidationOptions): FieldError[] {
   if (resource && service) return [invalid(at, '', 'cannot set both resource and service backends')]
   if (resource) return validateTypedReference(resource, at.child('resource'))
   if (!service) return [invalid(at, '', 'resource or service backend is required')]
-  const errors = requiredString(service.name, at.child('service', 'name'), isDns1123Label)
+  const errors = requiredString(service.name, at.child('service', 'name'), known.allowRelaxedServiceName ? isDns1123Label : isDns1035Label)
   const { name, number } = service.port ?? {}
   if (name && number) return [...errors, invalid(at, '', 'cannot set both port name & port number')]
   if (name) return [...errors, ...validateString(name, at.child('service', 'port', 'name'), isPortName)]

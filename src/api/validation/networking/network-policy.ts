@@ -1,30 +1,34 @@
 /** Validates NetworkPolicies. */
+
+import type { Gates } from '../../gates/history.js'
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec } from '../../types/networking-v1.js'
 import { each, oneOf, portNumber, validateKubeFinalizers, validateString } from '../checks.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
 import { cidrContains, parseCidr, validateLegacyCidr } from '../ip.js'
 import { isPortName } from '../names.js'
+import { hasStrictIps } from '../strict-ips.js'
 
 const specOf = (object: NetworkPolicy): Partial<NetworkPolicySpec> => object.spec ?? {}
 
-export const validateNetworkPolicy = (object: NetworkPolicy): FieldError[] => [
+export const validateNetworkPolicy = (object: NetworkPolicy, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateSpec(specOf(object), field('spec'), []),
+  ...validateSpec(specOf(object), field('spec'), [], gates),
 ]
 
 /** CIDRs from the old object remain valid anywhere in the new one. */
-export function validateNetworkPolicyUpdate(object: NetworkPolicy, old: NetworkPolicy): FieldError[] {
+export function validateNetworkPolicyUpdate(object: NetworkPolicy, old: NetworkPolicy, _warn: unknown, gates: Gates): FieldError[] {
   const { ingress = [], egress = [] } = specOf(old)
   const peers = [...ingress.flatMap(({ from }) => from ?? []), ...egress.flatMap(({ to }) => to ?? [])]
   const known = peers.flatMap(({ ipBlock }) => (ipBlock ? [ipBlock.cidr, ...(ipBlock.except ?? [])] : []))
-  return [...validateKubeFinalizers(object.metadata), ...validateSpec(specOf(object), field('spec'), known)]
+  return [...validateKubeFinalizers(object.metadata), ...validateSpec(specOf(object), field('spec'), known, gates)]
 }
 
 function validateSpec(
   { podSelector, ingress, egress, policyTypes: types = [] }: Partial<NetworkPolicySpec>,
   path: FieldPath,
   known: readonly string[],
+  gates: Gates,
 ): FieldError[] {
   const rule = (
     ports: readonly NetworkPolicyPort[] | undefined,
@@ -33,7 +37,7 @@ function validateSpec(
     side: string,
   ): FieldError[] => [
     ...each(ports, at.child('ports'), validatePort),
-    ...each(peers, at.child(side), (item, itemPath) => validatePeer(item, itemPath, known)),
+    ...each(peers, at.child(side), (item, itemPath) => validatePeer(item, itemPath, known, gates)),
   ]
   const at = path.child('policyTypes')
   return [
@@ -71,11 +75,12 @@ function validatePeer(
   { podSelector, namespaceSelector, ipBlock: block }: NetworkPolicyPeer,
   path: FieldPath,
   known: readonly string[],
+  gates: Gates,
 ): FieldError[] {
   const errors = [
     ...validateLabelSelector(podSelector, path.child('podSelector')),
     ...validateLabelSelector(namespaceSelector, path.child('namespaceSelector')),
-    ...(block ? validateIpBlock(block, path.child('ipBlock'), known) : []),
+    ...(block ? validateIpBlock(block, path.child('ipBlock'), known, gates) : []),
   ]
   if (!podSelector && !namespaceSelector && !block) return [...errors, required(path, 'must specify a peer')]
   return block && (podSelector || namespaceSelector)
@@ -83,15 +88,15 @@ function validatePeer(
     : errors
 }
 
-function validateIpBlock({ cidr = '', except }: IPBlock, path: FieldPath, known: readonly string[]): FieldError[] {
+function validateIpBlock({ cidr = '', except }: IPBlock, path: FieldPath, known: readonly string[], gates: Gates): FieldError[] {
   const at = path.child('cidr')
   if (cidr === '') return [required(at)]
-  const errors = validateLegacyCidr(at, cidr, known)
+  const errors = validateLegacyCidr(at, cidr, known, hasStrictIps(gates))
   const network = parseCidr(cidr)
   if (!network) return errors
   const exceptions = each(except, path.child('except'), (text, itemPath) => {
     const part = parseCidr(text)
-    const fieldErrors = validateLegacyCidr(itemPath, text, known)
+    const fieldErrors = validateLegacyCidr(itemPath, text, known, hasStrictIps(gates))
     if (!part || (cidrContains(network, part.base) && network.prefixBits < part.prefixBits)) return fieldErrors
     return [...fieldErrors, invalid(itemPath, text, 'must be a strict subset of `cidr`')]
   })

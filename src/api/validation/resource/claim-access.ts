@@ -2,6 +2,7 @@
  * Authorizes the ResourceClaim fields that need extra permissions: admin access, the allocation, and drivers' device status
  * (pkg/registry/resource/utils.go).
  */
+import { isGateOn } from '../../gates/history.js'
 import type { WriteAuthorizer } from '../../kind.js'
 import type {
   AllocatedDeviceStatus,
@@ -25,8 +26,10 @@ const statusOf = (object: ResourceClaim): ResourceClaimStatus => object.status ?
 export function authorizeClaimWrite(object: ResourceClaim, old: ResourceClaim | undefined, authorizer: WriteAuthorizer): FieldError[] {
   if (!old) return authorizeAdminRequests(object.spec?.devices?.requests, authorizer)
   const [current, previous] = [statusOf(object), statusOf(old)]
+  const admin = authorizeAdminResults(current.allocation, previous.allocation, authorizer)
+  if (!isGateOn('DRAResourceClaimGranularStatusAuthorization', authorizer.gates)) return admin
   return [
-    ...authorizeAdminResults(current.allocation, previous.allocation, authorizer),
+    ...admin,
     ...authorizeBinding(current, previous, authorizer),
     ...(current.allocation ? authorizeDriverStatus(current, previous, authorizer) : []),
   ]

@@ -1,4 +1,5 @@
 /** Validates CSIDrivers, CSINodes and CSIStorageCapacities. */
+import { type Gates, isGateOn } from '../../gates/history.js'
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { CSIDriver, CSIDriverSpec, CSINode, CSINodeDriver, CSIStorageCapacity } from '../../types/storage-v1.js'
 import {
@@ -22,17 +23,17 @@ import { fieldImmutable } from '../object-meta.js'
 
 const driverOf = (object: CSIDriver): Partial<CSIDriverSpec> => object.spec ?? {}
 
-export const validateCsiDriver = (object: CSIDriver): FieldError[] => [
+export const validateCsiDriver = (object: CSIDriver, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
   ...validateCsiDriverName(object.metadata.name, field('metadata', 'name')).filter(({ reason }) => reason === 'FieldValueTooLong'),
-  ...validateDriver(driverOf(object), field('spec')),
+  ...validateDriver(driverOf(object), field('spec'), gates),
 ]
 
-export function validateCsiDriverUpdate(object: CSIDriver, old: CSIDriver): FieldError[] {
+export function validateCsiDriverUpdate(object: CSIDriver, old: CSIDriver, _warn: unknown, gates: Gates): FieldError[] {
   const [current, previous] = [driverOf(object), driverOf(old)]
   return [
     ...validateKubeFinalizers(object.metadata),
-    ...validateDriver(current, field('spec')),
+    ...validateDriver(current, field('spec'), gates),
     ...immutable(current.attachRequired ?? null, previous.attachRequired ?? null, field('spec', 'attachedRequired')),
     ...immutable(current.volumeLifecycleModes ?? null, previous.volumeLifecycleModes ?? null, field('spec', 'volumeLifecycleModes')),
   ]
@@ -40,7 +41,7 @@ export function validateCsiDriverUpdate(object: CSIDriver, old: CSIDriver): Fiel
 
 const updateSecondsMin = 10
 
-function validateDriver(spec: Partial<CSIDriverSpec>, path: FieldPath): FieldError[] {
+function validateDriver(spec: Partial<CSIDriverSpec>, path: FieldPath, gates: Gates): FieldError[] {
   const missing = (['attachRequired', 'podInfoOnMount', 'storageCapacity'] as const).filter((name) => spec[name] === undefined)
   const {
     fsGroupPolicy: policy,
@@ -66,7 +67,7 @@ function validateDriver(spec: Partial<CSIDriverSpec>, path: FieldPath): FieldErr
       return errors
     }),
     ...(modes ?? []).flatMap((mode) => oneOf(mode, path.child('volumeLifecycleModes'), ['Persistent', 'Ephemeral'])),
-    ...(seLinuxMount === undefined ? [required(path.child('seLinuxMount'))] : []),
+    ...(seLinuxMount === undefined && isGateOn('SELinuxMountReadWriteOncePod', gates) ? [required(path.child('seLinuxMount'))] : []),
     ...(seconds !== undefined && seconds < updateSecondsMin
       ? [invalid(path.child('nodeAllocatableUpdatePeriodSeconds'), seconds, `must be greater than or equal to ${updateSecondsMin} seconds`)]
       : []),
@@ -113,16 +114,18 @@ function validateNodeDrivers(list: readonly CSINodeDriver[]): FieldError[] {
 }
 
 /** An existing driver entry is immutable. */
-export function validateCsiNodeUpdate(object: CSINode, before: CSINode): FieldError[] {
+export function validateCsiNodeUpdate(object: CSINode, before: CSINode, _warn: unknown, gates: Gates): FieldError[] {
   const old = new Map(driversOf(before).map((item) => [item.name, item]))
   // The allocatable volume count may change.
-  const fixed = (item: CSINodeDriver | undefined): unknown => ({ ...item, allocatable: undefined })
+  const fixed = (item: CSINodeDriver | undefined): unknown =>
+    isGateOn('MutableCSINodeAllocatableCount', gates) ? { ...item, allocatable: undefined } : item
   const changed = driversOf(object).filter((item) => old.has(item.name) && !same(fixed(item), fixed(old.get(item.name))))
   return [
     ...validateFullMetadata(object.metadata, { namespaced: false }),
     ...validateNodeDrivers(driversOf(object)),
-    ...changed.map(({ name, nodeID, topologyKeys }) => {
-      const reported = { Name: name, NodeID: nodeID ?? '', TopologyKeys: topologyKeys ?? null, Allocatable: null }
+    ...changed.map(({ name, nodeID, topologyKeys, allocatable }) => {
+      const Allocatable = allocatable && !isGateOn('MutableCSINodeAllocatableCount', gates) ? { Count: allocatable.count ?? null } : null
+      const reported = { Name: name, NodeID: nodeID ?? '', TopologyKeys: topologyKeys ?? null, Allocatable }
       return invalid(field('spec', 'drivers'), reported, fieldImmutable)
     }),
   ]

@@ -39,6 +39,7 @@ class MutationError extends Error {}
 export function mutatingPolicies(ports: ExpressionPorts): AdmissionPlugin {
   return {
     name: pluginName,
+    gate: 'MutatingAdmissionPolicy',
     handlesUnstored: true,
     admit(attributes, context, round) {
       if (attributes.isInternal || attributes.operation === 'DELETE' || isPolicy(attributes)) return
