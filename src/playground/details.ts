@@ -17,6 +17,7 @@ export interface Question {
 
 export interface Details {
   readonly ref: ObjectRef
+  readonly field: string | undefined
   /** Absent if the object has not been created yet. */
   readonly found?: {
     readonly status: Status
@@ -30,7 +31,7 @@ export interface Details {
 
 export function detailsOf({ run }: Session, { object: ref, field }: Question): Details {
   const tracked = run.objects.get(ref)
-  if (!tracked) return { ref }
+  if (!tracked) return { ref, field }
   const { object, isDeleted } = tracked
   const { managedFields: _, ...metadata } = object.metadata
   const name = { group: parseApiVersion(ref.apiVersion)?.group ?? '', kind: ref.kind, namespace: ref.namespace ?? '', name: ref.name }
@@ -46,5 +47,5 @@ export function detailsOf({ run }: Session, { object: ref, field }: Question): D
     .eventsOf(object)
     .map(({ type, reason = '', message = '' }) => ({ isWarning: type === 'Warning', reason, message }))
   const status: Status = isDeleted ? { text: 'Deleted', tone: 'bad' } : statusOf(object)
-  return { ref, found: { status, isDeleted, yaml: toYaml({ ...object, metadata }), events, why: why() } }
+  return { ref, field, found: { status, isDeleted, yaml: toYaml({ ...object, metadata }), events, why: why() } }
 }

@@ -49,7 +49,7 @@ ${deployment('web', 3)}`,
     yaml: deployment('db', 3).replace('Deployment', 'StatefulSet').replace('nginx:1.27', 'postgres:17'),
   },
   {
-    title: 'Too big to schedule',
+    title: 'Unschedulable',
     suggestion: 'Each node has 8 CPUs, so the fourth pod waits. Select it and read its events.',
     yaml: deployment('big', 4, '        resources:\n          requests: {cpu: 5}\n'),
   },

@@ -17,7 +17,7 @@ export type Entry = { readonly at: number } & (
 
 export type ActionEntry = Extract<Entry, { type: 'action' }>
 
-/** An API server that dies or times out during a write does not record its writer. After this long, the write is listed without one. */
+/** The API server records no writer for its own writes, or if it dies during one. After this long, the write is listed without one. */
 const writerMs = 20
 
 const writeKey = (resourceVersion: string | undefined, { kind, name }: { kind: string; name: string }): string =>

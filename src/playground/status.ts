@@ -30,8 +30,9 @@ function podStatus(pod: Pod): Status {
 }
 
 function nodeStatus(node: Node): Status {
-  const text = String(nodeRow(node, 0)[1])
-  return { text, tone: text === 'Ready' ? 'ok' : text.startsWith('Ready') ? 'warn' : 'bad' }
+  const [text = ''] = String(nodeRow(node, 0)[1]).split(',')
+  if (text !== 'Ready') return { text, tone: 'bad' }
+  return node.spec?.unschedulable ? { text: 'Cordoned', tone: 'warn' } : { text, tone: 'ok' }
 }
 
 function jobStatus(job: Job): Status {

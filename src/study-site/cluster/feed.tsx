@@ -38,7 +38,7 @@ function Line({ entry }: { entry: Entry }) {
   const isBad = entry.type === 'action' ? entry.output?.some(({ ok }) => !ok) : entry.type === 'actor' && entry.isDown
   const who = entry.type === 'action' ? 'you' : entry.actor
   return (
-    <li class={`${entry.type} ${isBad ? 'bad' : entry.type === 'actor' ? 'ok' : ''}`}>
+    <li class={`is-${entry.type} ${isBad ? 'bad' : entry.type === 'actor' ? 'ok' : ''}`}>
       <button type="button" class="plain muted" title="Rewind to this moment" onClick={() => send({ type: 'seek', at: entry.at })}>
         {formatTime(entry.at)}
       </button>

@@ -10,7 +10,7 @@ type Found = NonNullable<Details['found']>
 
 const tabs = ['Why', 'Events', 'YAML'] as const
 
-export function Inspector({ details: { ref, found } }: { details: Details }) {
+export function Inspector({ details: { ref, field, found } }: { details: Details }) {
   const [tab, setTab] = useState<(typeof tabs)[number]>('Why')
   return (
     <section class="card cluster-inspector" aria-label="Selected object">
@@ -38,7 +38,7 @@ export function Inspector({ details: { ref, found } }: { details: Details }) {
               </button>
             )}
           </div>
-          {tab === 'Why' && <Why key={keyOf(ref)} object={ref} why={found.why} />}
+          {tab === 'Why' && <Why key={keyOf(ref)} object={ref} field={field} why={found.why} />}
           {tab === 'Events' && <Events events={found.events} />}
           {tab === 'YAML' && <pre class="scroll cluster-yaml">{found.yaml}</pre>}
         </>
@@ -50,9 +50,9 @@ export function Inspector({ details: { ref, found } }: { details: Details }) {
 /** Lets a line break after each dot of a field's path. */
 const breakable = (text: string) => text.split(/(?<=\.)/).map((part, i) => [i > 0 && <wbr />, part])
 
-const questions = { existence: 'Why does it exist?', deletion: 'Why was it deleted?', field: 'Why does the field have its value?' }
+const questions = { existence: 'Why does it exist?', deletion: 'Why was it deleted?', field: 'Why does this field have its value?' }
 
-function Why({ object, why }: { object: ObjectRef; why: Found['why'] }) {
+function Why({ object, field, why }: { object: ObjectRef; field: string | undefined; why: Found['why'] }) {
   const ask = (event: SubmitEvent): void => {
     event.preventDefault()
     select(object, String(new FormData(event.currentTarget as HTMLFormElement).get('field')).trim() || undefined)
@@ -76,7 +76,7 @@ function Why({ object, why }: { object: ObjectRef; why: Found['why'] }) {
         )}
       </div>
       <form class="cluster-field" onSubmit={ask}>
-        <input name="field" aria-label="Field" placeholder="One field, such as spec.replicas" maxLength={200} />
+        <input name="field" defaultValue={field} aria-label="Field" placeholder="One field, such as spec.replicas" maxLength={200} />
         <button type="submit">Ask</button>
       </form>
     </>

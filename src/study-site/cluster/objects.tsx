@@ -25,7 +25,9 @@ export function Nodes({ view: { nodes, pods, actors }, selected }: Props) {
         return (
           <section key={ref.name} class="card" aria-label={ref.name}>
             <button type="button" class="cluster-node" aria-current={isSame(ref, selected)} onClick={() => select(ref)}>
-              <strong class="clip">{ref.name}</strong>
+              <strong class="clip">
+                {ref.name} {own.length > 3 && <small class="muted">{own.length} pods</small>}
+              </strong>
               <Badge tone={status.tone}>{status.text}</Badge>
             </button>
             {isSilent && <p class="cluster-silent bad">Its kubelet is down</p>}

@@ -47,18 +47,27 @@ export function ClusterPage(props: Props) {
   return <Playground state={state} shown={shown ?? starting} />
 }
 
+/** The address may order the parameters differently. */
+function sorted(link: URLSearchParams | string): string {
+  const params = new URLSearchParams(link)
+  params.sort()
+  return params.toString()
+}
+
 /** Opens a link that comes from outside, and writes the session's own link into the address. */
 function useLink({ params, setParams }: Props, { shown, isPlaying }: PlayerState): void {
-  const given = params.toString()
+  const given = sorted(params)
   const written = useRef<string>(undefined)
   useLayoutEffect(() => {
-    const isCurrent = given === written.current || given === shown?.link || (given === '' && isStarted())
-    if (!isCurrent) send({ type: 'open', link: given })
+    const isCurrent = given === written.current || (isStarted() && ['', sorted(shown?.link ?? '')].includes(given))
+    if (isCurrent) return
+    written.current = undefined
+    send({ type: 'open', link: given })
   }, [given])
   // Browsers limit how often the address can change, so playing alone does not change it.
   useEffect(() => {
     if (!shown) return
-    written.current = shown.link
+    written.current = sorted(shown.link)
     setParams(new URLSearchParams(shown.link))
   }, [isPlaying ? shown?.view.lastAction?.at : shown?.link])
   useEffect(() => () => void (player.value.isPlaying && send({ type: 'pause' })), [])
