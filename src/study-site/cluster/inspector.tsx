@@ -47,10 +47,10 @@ export function Inspector({ details: { ref, field, found } }: { details: Details
   )
 }
 
-/** Lets a line break after each dot of a field's path. */
-const breakable = (text: string) => text.split(/(?<=\.)/).map((part, i) => [i > 0 && <wbr />, part])
+/** Lets a line break between the parts of a field's path. */
+const breakable = (text: string) => text.split(/(?<=\.)|(?=\[)/).map((part, i) => [i > 0 && <wbr />, part])
 
-const questions = { existence: 'Why does it exist?', deletion: 'Why was it deleted?', field: 'Why does this field have its value?' }
+const questions = { existence: 'Why does it exist?', deletion: 'Why was it deleted?', field: 'Why this value?' }
 
 function Why({ object, field, why }: { object: ObjectRef; field: string | undefined; why: Found['why'] }) {
   const ask = (event: SubmitEvent): void => {
