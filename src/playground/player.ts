@@ -50,7 +50,7 @@ export interface PlayerState {
   readonly shown: Shown | undefined
 }
 
-export interface PlayerHost extends Environment {
+interface PlayerHost extends Environment {
   /** Real milliseconds. */
   now(): number
   wait(ms: number): Promise<void>

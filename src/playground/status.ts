@@ -8,7 +8,7 @@ import type { CronJob, Job } from '../api/types/batch-v1.js'
 import type { Node, PersistentVolumeClaim, Pod, ResourceQuota, Service } from '../api/types/core-v1.js'
 import type { EndpointSlice } from '../api/types/discovery-v1.js'
 
-export type Tone = 'ok' | 'warn' | 'bad' | 'neutral'
+type Tone = 'ok' | 'warn' | 'bad' | 'neutral'
 
 export interface Status {
   readonly text: string

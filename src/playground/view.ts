@@ -7,7 +7,7 @@ import type { Tracked } from './objects.js'
 import type { Session } from './session.js'
 import { replicasOf, type Status, statusOf, typeOf } from './status.js'
 
-export interface ObjectView {
+interface ObjectView {
   readonly ref: ObjectRef
   readonly status: Status
 }

@@ -50,7 +50,7 @@ export function Inspector({ details: { ref, field, found } }: { details: Details
 /** Lets a line break between the parts of a field's path. */
 const breakable = (text: string) => text.split(/(?<=\.)|(?=\[)/).map((part, i) => [i > 0 && <wbr />, part])
 
-const questions = { existence: 'Why does it exist?', deletion: 'Why was it deleted?', field: 'Why this value?' }
+const questions = { existence: 'Why does it exist?', deletion: 'Why was it deleted?', field: 'Why this value?', write: 'Why this write?' }
 
 function Why({ object, field, why }: { object: ObjectRef; field: string | undefined; why: Found['why'] }) {
   const ask = (event: SubmitEvent): void => {

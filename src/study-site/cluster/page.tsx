@@ -11,6 +11,7 @@ import { Feed } from './feed.js'
 import { Inspector } from './inspector.js'
 import { Nodes, Workloads } from './objects.js'
 import './cluster.css'
+import './panels.css'
 
 interface Props {
   params: URLSearchParams
