@@ -241,9 +241,9 @@ const bundleDashboard = () =>
     }),
   ])
 
-/** Each is one classic script. The planted bugs are left out of the cluster. */
+/** Each is one classic script. The assert package reads `process.env`. The planted bugs are left out of the cluster. */
 const studySiteWorkers = {
-  'lesson-worker.js': { entryPoints: ['src/study-site/worker/main.ts'], inject: ['src/study-site/worker/process.ts'] },
+  'lesson-worker.js': { entryPoints: ['src/study-site/worker/main.ts'], define: { process: '{ "env": {} }' } },
   'cluster-worker.js': { entryPoints: ['src/study-site/cluster/worker.ts'], external: ['./patched.mjs'] },
 }
 

@@ -74,7 +74,7 @@ t.test('the study site', { skip: withoutChromium, timeout }, async (t) => {
 
     await click('Reset')
     await click('Deliver', message('start'))
-    await click('Cut')
+    await click('till', part('Partitions'))
     await click('Heal')
     await click('Drop', message('pay'))
     await click('Deliver', message('start'))

@@ -9,28 +9,31 @@ interface Props {
   session: Session
 }
 
-const labels: Readonly<Record<ChoiceView['type'], string>> = {
+const labels = {
   deliver: 'Deliver',
   drop: 'Drop',
   duplicate: 'Duplicate',
   timer: 'Fire',
   crash: 'Crash',
   restart: 'Restart',
-  partition: 'Cut',
   heal: 'Heal',
 }
 const faults: readonly string[] = ['drop', 'duplicate', 'crash', 'partition']
 
+function labelOf({ id, type }: ChoiceView): string {
+  if (type === 'partition') return id.replace('partition:', '').replaceAll('+', ', ')
+  return id === 'end' ? 'End' : labels[type]
+}
+
 export function ChoiceButton({ choice, session, interrupts = false }: { choice: ChoiceView; session: Session; interrupts?: boolean }) {
   const { type, text, cost } = choice
-  const label = interrupts ? 'Crash' : choice.id === 'end' ? 'End' : labels[type]
+  const label = interrupts ? 'Crash' : labelOf(choice)
   return (
     <button
       type="button"
       class={interrupts || faults.includes(type) ? 'fault bad' : 'event accent'}
       title={cost ? `${text} (uses one of the ${cost})` : text}
       aria-description={text}
-      data-choice={choice.id}
       onClick={() => (interrupts ? session.interrupt(choice) : session.choose(choice))}
     >
       {label}
@@ -40,11 +43,11 @@ export function ChoiceButton({ choice, session, interrupts = false }: { choice: 
 
 export function Choices({ run, session }: Props) {
   const { verdict, choices, interruptions } = run
-  const others = choices.filter(({ message, type }) => message === undefined && type !== 'crash' && type !== 'restart')
+  const ofType = (wanted: ChoiceView['type']) => choices.filter(({ type }) => type === wanted)
   const sections = [
-    { title: 'Timers', rows: others.filter(({ type }) => type === 'timer') },
+    { title: 'Timers', rows: ofType('timer') },
     { title: 'During the last step', rows: interruptions },
-    { title: 'Network', rows: others.filter(({ type }) => type !== 'timer') },
+    { title: 'Network', rows: ofType('heal') },
   ]
   return (
     <div class="choices">
@@ -64,6 +67,16 @@ export function Choices({ run, session }: Props) {
               </ul>
             </section>
           ),
+      )}
+      {ofType('partition').length > 0 && (
+        <section aria-label="Partitions">
+          <h3>Partition these from the other actors</h3>
+          <div class="partitions row tight">
+            {ofType('partition').map((choice) => (
+              <ChoiceButton key={choice.id} choice={choice} session={session} />
+            ))}
+          </div>
+        </section>
       )}
     </div>
   )

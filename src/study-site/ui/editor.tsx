@@ -31,7 +31,7 @@ const appearance = EditorView.theme({
   '.cm-scroller': { font: '13px/1.45 var(--mono)', fontVariantLigatures: 'none' },
   '.cm-content': { caretColor: 'var(--text)', padding: '8px 0' },
   '.cm-content:focus-visible': { outline: 'none' },
-  '.cm-gutters': { border: 'none', background: 'var(--surface)', color: 'var(--muted)', fontSize: '11px', lineHeight: '19px' },
+  '.cm-gutters': { border: 'none', background: 'none', color: 'var(--muted)', fontSize: '11px', lineHeight: '19px' },
   '.cm-activeLineGutter': { background: 'none', color: 'var(--text)' },
 })
 
