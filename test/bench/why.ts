@@ -13,7 +13,7 @@ import { report } from './report.js'
 import { casesFor, own } from './requests.js'
 
 const connectionCount = 16
-const requestsPerSlice = 40
+const requestsPerSlice = 20
 
 async function main(rounds = '40'): Promise<void> {
   await using recording = await createCluster()

@@ -17,6 +17,7 @@ import {
 } from '../../api/volumes/matching.js'
 import { sleep } from '../../base/clock.js'
 import { getOwn } from '../../base/records.js'
+import { versionOf, withCause } from '../../client/causes.js'
 import { keyOf, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.js'
 import type { StateKey } from '../framework/cycle-state.js'
 import type { NodeView } from '../framework/node-info.js'
@@ -106,7 +107,8 @@ export const volumeBinding: PluginFactory = (handle) => {
           { metadata: { uid }, status: { nominatedNodeName: node } },
           { namespace, subresource: 'status' },
         )
-      for (const choice of choices) await startBinding(handle, choice, node)
+      const client = withCause(handle.client, { read: versionOf(pods, pod.pod), reason: `its pod was placed on ${node}` })
+      for (const choice of choices) await startBinding(client, choice, node)
       return untilBound(handle, pod, choices, node)
     },
     postBind: (state) => release(taken, state.read(choicesKey)),
@@ -206,7 +208,7 @@ function canProvision(handle: Handle, claim: PersistentVolumeClaim, { name, node
 }
 
 /** Sets the volume's claimRef, or the claim's selected-node annotation. The persistent volume binder does the rest. */
-async function startBinding({ client }: Handle, { claim, volume }: Choice, node: string): Promise<void> {
+async function startBinding(client: Handle['client'], { claim, volume }: Choice, node: string): Promise<void> {
   const { name, namespace, uid, resourceVersion } = claim.metadata
   if (!volume) {
     const annotations = { ...claim.metadata.annotations, [selectedNodeAnnotation]: node }
