@@ -8,6 +8,7 @@ import { playModel } from '../../src/user-actors/model/play.js'
 import { until } from '../support/cluster.js'
 import { withoutChromium } from '../support/dashboard.js'
 import { openSite, writeLesson } from '../support/study-site.js'
+import { troupe } from '../support/troupe.js'
 
 const timeout = 300_000
 t.setTimeout(timeout)
@@ -182,6 +183,12 @@ throw new Error((await Promise.allSettled(attempts.map(async (attempt) => attemp
     await click('Show the answer')
     await click('Replay the bug')
     t.match(await text('Verdict'), 'This run failed')
+    const shared = new URLSearchParams((await share()).split('?')[1])
+    const { stdout } = await troupe(
+      ['study', 'run', 'lost-update', '--seed', shared.get('seed'), '--schedule', shared.get('schedule'), '--json'],
+      {},
+    )
+    t.equal(JSON.parse(stdout).hash, shared.get('hash'), 'the command line replays a link')
     await click('Show the fix')
     await click('Run the fixed code')
     t.match(await text('Verdict'), 'This run passed')
