@@ -2,8 +2,6 @@
  * A lesson is a module whose default export is a system of `troupe/actors`, and optionally a Markdown page beside it. In the page, the
  * sections "Question" and "Answer" are special. The answer can have `diff` blocks that fix the code, and a `schedule` block that shows the bug.
  */
-import { CodedError } from '../base/errors.js'
-
 export interface Lesson {
   readonly name: string
   readonly title: string
@@ -14,6 +12,8 @@ export interface Lesson {
   readonly code: string
   /** The code with the answer's diff applied. */
   readonly fixedCode: string | undefined
+  /** Why the diff does not fit, as when a student has already changed those lines. */
+  readonly misfit?: string
   /** The steps that lead to the bug. */
   readonly schedule: string | undefined
 }
@@ -21,7 +21,6 @@ export interface Lesson {
 const blocksOf = (language: string): RegExp => new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\`$\\n?`, 'gm')
 const normalized = (text: string): string => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n')
 
-/** Throws 'InvalidScenario' if a diff does not fit the code. */
 export function parseLesson(name: string, source: string, page = ''): Lesson {
   const code = normalized(source)
   const [, title = name, body = ''] = /^\s*(?:# (.*)\n?)?([\s\S]*)$/.exec(normalized(page)) ?? []
@@ -37,7 +36,7 @@ export function parseLesson(name: string, source: string, page = ''): Lesson {
     story: story.trim(),
     answer: answer.replace(blocksOf('schedule'), '').trim(),
     code,
-    fixedCode: diffs.length > 0 ? diffs.reduce((fixed, hunk) => applyHunk(name, fixed, hunk), code) : undefined,
+    ...applyDiff(code, diffs),
     schedule: schedule
       ?.trim()
       .split(/[\s,]+/)
@@ -49,14 +48,15 @@ export function parseLesson(name: string, source: string, page = ''): Lesson {
 export const repairOf = ({ answer }: Lesson): string => (answer.split('\n\n')[0] ?? '').replaceAll('\n', ' ').replaceAll('`', '')
 
 /** A hunk has no line numbers, so its old lines must occur exactly once. */
-function applyHunk(name: string, code: string, hunk: string): string {
-  const lines = hunk.replace(/\n$/, '').split('\n')
-  const without = (sign: string): string => `\n${lines.flatMap((line) => (line.startsWith(sign) ? [] : [`${line.slice(1)}\n`])).join('')}`
-  const parts = `\n${code}`.split(without('+'))
-  if (parts.length !== 2)
-    throw new CodedError(
-      'InvalidScenario',
-      `Cannot apply the answer of lesson "${name}": the code has these lines ${parts.length - 1} times, expected once:${without('+')}`,
-    )
-  return parts.join(without('-')).slice(1)
+function applyDiff(code: string, hunks: readonly string[]): Pick<Lesson, 'fixedCode' | 'misfit'> {
+  let fixed = code
+  for (const hunk of hunks) {
+    const lines = hunk.replace(/\n$/, '').split('\n')
+    const without = (sign: string): string => `\n${lines.flatMap((line) => (line.startsWith(sign) ? [] : [`${line.slice(1)}\n`])).join('')}`
+    const parts = `\n${fixed}`.split(without('+'))
+    if (parts.length !== 2)
+      return { fixedCode: undefined, misfit: `the code has these lines ${parts.length - 1} times, expected once:${without('+')}` }
+    fixed = parts.join(without('-')).slice(1)
+  }
+  return { fixedCode: hunks.length > 0 ? fixed : undefined }
 }

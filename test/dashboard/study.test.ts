@@ -94,6 +94,7 @@ t.test('the Study view', { skip: withoutChromium, timeout }, async (t) => {
 
   await page.getByRole('link', { name: 'Split brain' }).click()
   await page.getByRole('heading', { name: 'Split brain' }).waitFor()
+  await click('Rewind')
   await click('Run to fault')
   await page.emulateMedia({ colorScheme: 'dark' })
   await page.waitForFunction(

@@ -75,6 +75,8 @@ const full = [
   'study/',
   'docs/model-checking',
   'why/live',
+  'apiserver/feature-gates-upstream',
+  'cluster/feature-gate-effects',
   'trace/live',
   'cluster/kubernetes-version',
   'cluster/test-api-objects',

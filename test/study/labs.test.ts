@@ -44,7 +44,7 @@ t.test('a student copies, edits and grades', { timeout }, async (t) => {
   t.match(readFileSync(join(cwd, 'bug.html'), 'utf8'), 'did not return')
 
   write(`console.log('chatter')\n${solutionOf('exactly-once')}`)
-  t.match(study('copy', 'exactly-once'), { status: 1, stderr: /already exists/ })
+  t.match(study('copy', 'exactly-once'), { status: 8, stderr: /already exists/ })
   const solved = study('grade', 'exactly-once.mjs', '--json')
   t.match([solved.status, JSON.parse(solved.stdout)], [0, { lab: 'exactly-once', score: 100, maxScore: 100 }])
 

@@ -47,7 +47,7 @@ t.test("a lecturer's page is split, and its diff must fit the code exactly once"
     '\uFEFF# Title\r\nStory\r\n## Question\r\nWhy?\r\n## Answer\r\nSo.\r\n```diff\r\n-b\r\n+$&\r\n```\r\n```schedule\r\nx y\r\nz\r\n```\r\n'
   t.has(parseLesson('n', 'a\r\nb\r\n', page), { title: 'Title', story: 'Story', question: 'Why?', fixedCode: 'a\n$&\n', schedule: 'x,y,z' })
   t.has(parseLesson('n', 'a'), { title: 'n', story: '', answer: '', fixedCode: undefined })
-  for (const code of ['a\n', 'b\na\nb\n']) t.throws(() => parseLesson('n', code, page), { code: 'InvalidScenario' })
+  for (const code of ['a\n', 'b\na\nb\n']) t.match(parseLesson('n', code, page), { fixedCode: undefined, misfit: /expected once/ })
 })
 
 t.test('the index lists every lesson in order', async (t) => {

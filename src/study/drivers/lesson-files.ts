@@ -12,7 +12,7 @@ import type { LoadedLesson } from '../run-lesson.js'
 /** The path of a file in the package's docs/study folder. */
 export const studyFile = (name: string): string => fileURLToPath(new URL(`../../../../docs/study/${name}`, import.meta.url))
 
-/** Reads a module, and the page with the same name if there is one. Throws 'FileUnusable' or 'InvalidScenario'. */
+/** Reads a module, and the page with the same name if there is one. Throws 'FileUnusable'. */
 export function readLesson(file: string): Lesson {
   const stem = file.slice(0, file.length - extname(file).length)
   const read = (path: string): string => readTextFile(path, { role: 'the lesson' })
