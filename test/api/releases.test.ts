@@ -117,6 +117,14 @@ t.test('validation follows the release, in servers that share a thread', async (
   t.same(await endings('/api/v1/namespaces', labelled, /\w+$/), ['characters', 'bytes', 'bytes'])
   const noHandler = await endings('/apis/node.k8s.io/v1/runtimeclasses', { metadata: { name: 'a' } }, /handler: \w+/)
   t.same(noHandler, ['handler: Invalid', 'handler: Invalid', 'handler: Required'])
+  const restricted = { metadata: { name: 'restricted', labels: { 'pod-security.kubernetes.io/warn': 'restricted' } } }
+  await post('/api/v1/namespaces', restricted)
+  const spec = { hostUsers: false, securityContext: { runAsUser: 0 }, containers: [{ name: 'c', image: 'i' }] }
+  const warned = await post('/api/v1/namespaces/restricted/podtemplates', { metadata: { name: 'a' }, template: { spec } })
+  t.same(
+    warned.map(({ headers }) => String(headers.warning).includes('runAsUser=0')),
+    [true, false, false],
+  )
   const paths = await endings('/api/v1/namespaces/default/pods', { spec: { volumes: [{ emptyDir: 1 }] } }, /volumes\.\w+/)
   t.same(paths, ['volumes.emptyDir', 'volumes.VolumeSource', 'volumes.VolumeSource'])
 })

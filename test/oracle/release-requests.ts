@@ -1,4 +1,4 @@
-/** Requests that the recording lacks, about what changed between the served releases. They are dry runs. */
+/** Requests that the recording lacks, about what changed between the served releases. All but one are dry runs. */
 import type { Row } from '../apiserver/golden/replay.js'
 
 const create = (name: string, path: string, body: object, query = ''): Row => ({
@@ -50,6 +50,16 @@ export const releaseRequests: readonly Row[] = [
   create('an address with leading zeros', `${core}/pods`, pod({ hostAliases: [{ ip: '010.0.0.1', hostnames: ['h'] }] })),
   create('a label key with two slashes', `${core}/configmaps`, { metadata: { ...metadata, labels: { 'a/b/c': '' } } }),
   create('a long label prefix', `${core}/configmaps`, { metadata: { ...metadata, labels: { [`${'a'.repeat(254)}/b`]: '' } } }),
+  {
+    ...create('a restricted namespace', '', {
+      metadata: { name: 'restricted', labels: { 'pod-security.kubernetes.io/warn': 'restricted' } },
+    }),
+    path: '/api/v1/namespaces',
+  },
+  create('root in a user namespace', '/api/v1/namespaces/restricted/podtemplates', {
+    metadata,
+    template: { spec: pod({ hostUsers: false, securityContext: { runAsUser: 0 } }).spec },
+  }),
   ...[
     '[2, 1].sort() == [1, 2]',
     '[2, 1].sortBy(x, x) == [1, 2]',

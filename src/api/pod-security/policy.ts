@@ -2,6 +2,7 @@
  * Evaluates the Pod Security Standards (kubernetes.io/docs/concepts/security/pod-security-standards) for a level and Kubernetes version,
  * and reads a namespace's policy from its labels.
  */
+import { type KubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
 import { type FieldError, field, invalid } from '../validation/field-path.js'
 import { baselineChecks } from './baseline.js'
 import type { Check, Subject, Violation } from './check.js'
@@ -43,10 +44,10 @@ const checks = [[...baselineChecks].sort(byId), [...restrictedChecks].sort(byId)
 
 export const standardText = ({ level, version }: Standard): string => `${level}:${version === 'latest' ? version : `v1.${version}`}`
 
-/** Returns a Pod's violations of the standard: baseline checks first, each level in ID order. */
-export function violations({ level, version }: Standard, subject: Subject): Violation[] {
+/** Returns a Pod's violations of the standard: baseline checks first, each level in ID order. A release knows no later standard. */
+export function violations({ level, version }: Standard, subject: Subject, release?: KubernetesVersion): Violation[] {
   if (level === 'privileged') return []
-  const minor = version === 'latest' ? Number.POSITIVE_INFINITY : version
+  const minor = Math.min(version === 'latest' ? Number.POSITIVE_INFINITY : version, minorOf(release))
   const applying = checks.flatMap((check) => {
     const checkPod = check.versions.findLast(({ since }) => since <= minor)?.checkPod
     return checkPod && (level === 'restricted' || check.level === 'baseline') ? [{ check, checkPod }] : []

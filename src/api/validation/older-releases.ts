@@ -61,6 +61,9 @@ const rewordings: readonly Rewording[] = [
     older: (_, path) => [notSupported(path, '', path.text === 'spec.type' ? ['Exempt', 'Limited'] : ['Queue', 'Reject'])],
   },
   { until: 34, pattern: /"Exists", "Lt", "Gt"$/, older: replacing(/, "Lt", "Gt"$/, '') },
+  // The last field of a PodSpec that an error prints.
+  { until: 34, pattern: /,"SchedulingGroup":null\}/, older: replacing(/,"SchedulingGroup":null(?=\})/g, '') },
+  { until: 35, pattern: /,"SchedulingGroup":null\}/, older: replacing(/"SchedulingGroup"(?=:null\})/g, '"WorkloadRef"') },
   { until: 35, pattern: /when pod `restartPolicy` is 'Never'$/, older: replacing(/when pod(?= `restartPolicy` is 'Never'$)/, 'when') },
   {
     until: 35,

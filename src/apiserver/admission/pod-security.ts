@@ -2,6 +2,7 @@
  * PodSecurity: rejects Pods that violate their namespace's `enforce` level. Pods and Pod templates that violate its `warn` or `audit` level
  * get a warning or an audit annotation (plugin/pkg/admission/security/podsecurity). The checks are in api/pod-security/policy.ts.
  */
+
 import type { KubeObject, ObjectMeta } from '../../api/meta/object.js'
 import { controllerOf } from '../../api/meta/owner-references.js'
 import { podTemplateIn } from '../../api/meta/pod-template.js'
@@ -20,6 +21,7 @@ import {
 } from '../../api/pod-security/policy.js'
 import type { Container, Pod, PodSpec } from '../../api/types/core-v1.js'
 import { invalidObject } from '../../api/validation/field-path.js'
+import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy } from './forbidden-by.js'
 import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
@@ -52,7 +54,7 @@ export function createPodSecurity({ defaults = privilegedPolicy, exemptions = {}
     const exemption = exemptionOf(attributes, subject.spec)
     if (exemption) return annotate('exempt', exemption)
     const policy = await policyOf(attributes, context)
-    const violationsIn = (mode: Mode): string => violationsText(violations(policy[mode], subject))
+    const violationsIn = (mode: Mode): string => violationsText(violations(policy[mode], subject, context.gates.kubernetesVersion))
     if (enforced) annotate('enforce-policy', standardText(policy.enforce))
     const audited = attributes.annotate ? violationsIn('audit') : ''
     if (audited !== '') annotate('audit-violations', `would violate PodSecurity "${standardText(policy.audit)}": ${audited}`)
@@ -74,7 +76,8 @@ export function createPodSecurity({ defaults = privilegedPolicy, exemptions = {}
       if (levels !== '') warn(`namespace ${JSON.stringify(name)} is exempt from Pod Security, and the policy (${levels}) will be ignored`)
     } else if (before) {
       const existing = context.lookup.list(pods, name).filter((pod) => !isExemptPod((pod as Pod).spec ?? { containers: [] }))
-      for (const text of violationsOfPods(name, policy.enforce, existing as readonly (Pod & KubeObject)[])) warn(text)
+      for (const text of violationsOfPods(name, policy.enforce, existing as readonly (Pod & KubeObject)[], context.gates.kubernetesVersion))
+        warn(text)
     }
   }
 
@@ -134,11 +137,16 @@ function labelledText(object: KubeObject | undefined, policy: Policy): string {
 }
 
 /** Returns warnings about existing Pods: one per distinct set of violations, naming the first Pod that has it. */
-function violationsOfPods(namespace: string, standard: Standard, all: readonly (Pod & KubeObject)[]): string[] {
+function violationsOfPods(
+  namespace: string,
+  standard: Standard,
+  all: readonly (Pod & KubeObject)[],
+  release?: KubernetesVersion,
+): string[] {
   const checked = oneOfEachController(all).slice(0, podsMax)
   const found = new Map<string, string[]>()
   for (const pod of checked) {
-    const reasons = violations(standard, subjectOf(pod)).map(({ reason }) => reason)
+    const reasons = violations(standard, subjectOf(pod), release).map(({ reason }) => reason)
     if (reasons.length === 0) continue
     const text = reasons.join(', ')
     found.set(text, [...(found.get(text) ?? []), pod.metadata.name ?? ''])
