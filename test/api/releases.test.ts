@@ -83,7 +83,7 @@ t.test('Tables and default roles follow the release', async (t) => {
     kindIn('', 'v1', 'Node').map(({ strategy }) => strategy.row(node, 0).at(-2)),
     ['6', '6', '6 (arm64)'],
   )
-  const named = (version, name) => bootstrapPolicy([], [], version).filter(({ metadata }) => metadata.name === name)
+  const named = (kubernetesVersion, name) => bootstrapPolicy([], [], { kubernetesVersion }).filter(({ metadata }) => metadata.name === name)
   t.same(
     byRelease((version) => named(version, 'system:controller:device-taint-eviction-controller').length),
     [0, 0, 2],

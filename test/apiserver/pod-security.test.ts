@@ -83,7 +83,7 @@ t.test('namespaces, users and runtime classes can be exempt', async (t) => {
   const defaults = { ...privilegedPolicy, enforce: { level: 'baseline', version: 'latest' } as const }
   const exemptions = { namespaces: ['free'], usernames: ['root'], runtimeClasses: ['sandbox'] }
   const plugin = createPodSecurity({ defaults, exemptions })
-  const world = { lookup: { get: () => ({ metadata: {} }), refresh: async () => {} } } as unknown as AdmissionContext
+  const world = { gates: {}, lookup: { get: () => ({ metadata: {} }), refresh: async () => {} } } as unknown as AdmissionContext
   const admit = async (namespace: string, user: string, spec: object = {}): Promise<string> => {
     const object = { ...pod('p', { hostIPC: true, ...spec }), apiVersion: 'v1', kind: 'Pod' }
     const kind = { group: '', plural: 'pods', kind: 'Pod' }
@@ -104,7 +104,7 @@ t.test('namespaces, users and runtime classes can be exempt', async (t) => {
 t.test('audit events record the enforced level, violations of the audit level, and exemptions', async (t) => {
   const plugin = createPodSecurity({ exemptions: { namespaces: ['free'], usernames: ['root'], runtimeClasses: ['sandbox'] } })
   const annotationsOf = async (levels, { namespace = 'n', user = 'me', spec = {}, plural = 'pods' } = {}) => {
-    const context = { lookup: { get: () => ({ metadata: { labels: labels(levels) } }) } }
+    const context = { gates: {}, lookup: { get: () => ({ metadata: { labels: labels(levels) } }) } }
     const object = plural === 'pods' ? pod('p', spec) : { template: pod('p', spec) }
     const kind = { group: '', plural, kind: plural === 'pods' ? 'Pod' : 'PodTemplate' }
     const annotations = {}

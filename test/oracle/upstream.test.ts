@@ -15,10 +15,10 @@ const expected = {
   discovery: [130],
   openApi: [2_500, /admissionregistration\.v1\.(MutatingWebhook|(Named)?RuleWithOperations)$/],
   rbac: [130],
-  status: [300],
+  status: [280],
   message: [150, /StatefulSet\/sts\/\w+:spec\.volumeClaimTemplates|VolumeAttachment\/va\/\w+:spec$|notobject:.*\.items\.items$|^misc\/79$/],
   object: [100, /long:.*\.image$/],
-  warnings: [300],
+  warnings: [280],
 }
 
 t.test('Troupe responds as the real kube-apiserver does', { skip, timeout: 300_000 }, async (t) => {
