@@ -212,6 +212,8 @@ t.test('what cannot be checked is never a pass', async (t) => {
   t.match(await verdict({ root: tree({ a: ({ expose }) => [expose(() => 1)] && {} }) }), /^failed: .*must return an object/)
   t.match(await verdict({ linearizable: { apply: (state) => ({ state }) } }), /^inconclusive: .*no recorded operation/)
   t.match(await verdict({ scenario: () => void setTimeout(() => {}) }), /^inconclusive: .*real timer/)
+  const short = defineSystem({ root: tree({ a: idle }), scenario: (system) => system.sleep(1), eventually: { never: () => false } })
+  t.equal((await check(short, { exhaustive: true, depth: 1 })).outcome, 'inconclusive')
   const loop = ({ actor }) => ({ ping: () => actor('a').cast('ping') })
   for (const completeState of [false, true])
     t.match(

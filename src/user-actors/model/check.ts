@@ -82,6 +82,7 @@ export async function exhaustModel(
     return { outcome: 'failed', summary, runs, covered, counterexample: await confirm(definition, options, idsTo(position)) }
   }
   const scope = `${limit ? `the first ${counted(depth, 'step')} of every run` : 'every run'} with ${describeBudget(definition.faults)}`
+  const isUnfinished = runs === 0 && (!definition.invariants || definition.eventually || definition.linearizable)
   const notes = [
     `${visited}. No failure in ${scope}, with the random numbers of seed ${options.seed}.`,
     ...(limit === 'states' ? ['The search stopped at its limit of states.'] : []),
@@ -89,5 +90,10 @@ export async function exhaustModel(
     ...(merge ? ['States with equal stored and exposed values were merged (completeState).'] : []),
     ...(inconclusive ? [`Some runs were inconclusive: ${inconclusive.message}`] : []),
   ]
-  return { outcome: limit === 'states' || inconclusive ? 'inconclusive' : 'passed', summary: notes.join(' '), runs, covered }
+  return {
+    outcome: limit === 'states' || inconclusive || isUnfinished ? 'inconclusive' : 'passed',
+    summary: notes.join(' '),
+    runs,
+    covered,
+  }
 }
