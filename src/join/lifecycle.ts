@@ -18,7 +18,7 @@ import { bootstrap } from './bootstrap.js'
 import { Credentials, kubeconfigIn, servingFileIn } from './credentials.js'
 import { checkCriHost, configureHost, resetHost } from './host.js'
 import { claimNode, lastHeartbeat, whyNotReady, withNodeLabels } from './registration.js'
-import { readKubeletFlags, resolveSettings, type StoredNode } from './settings.js'
+import { readKubeletFlags, readKubeletFlagsOfAnyVersion, resolveSettings, type StoredNode } from './settings.js'
 import type { JoinOptions } from './types.js'
 
 const joinTimeoutMs = 120_000
@@ -127,7 +127,7 @@ export class NodeLifecycle {
     const { options, runtime } = settings
     const id = stored?.id ?? randomBytes(12).toString('hex')
     // A mistake is reported before the cluster is contacted. The feature gates are read again for the cluster's version.
-    withNodeLabels(await readKubeletFlags(options), settings, id)
+    withNodeLabels(await readKubeletFlagsOfAnyVersion(options), settings, id)
     const socket = runtime === 'cri' ? await checkCriHost(settings, dataDir) : undefined
 
     const waitingFor = (what: string) => this.#waitingFor(what)
@@ -135,7 +135,7 @@ export class NodeLifecycle {
     waitingFor(settings.servers.join(', '))
     // A node may boot before its control plane does. On a first join, an unreachable server is more likely a mistake.
     const { connection, profile, kubernetesVersion, source } = await (stored ? this.#until(connect) : connect())
-    const kubelet = withNodeLabels(await readKubeletFlags(options, kubernetesVersion), settings, id)
+    const kubelet = withNodeLabels(await readKubeletFlags(options, kubernetesVersion, this.#log.warn), settings, id)
 
     const share = runtime === 'process' ? await claimLoopback(stored?.loopback) : undefined
     this.#cleanups.push(() => share?.release())

@@ -5,7 +5,7 @@ import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { isDns1123Subdomain, isLabelValue } from '../api/validation/names.js'
 import { CodedError } from '../base/errors.js'
-import type { KubernetesVersion } from '../base/kubernetes-version.js'
+import { type KubernetesVersion, kubernetesVersions } from '../base/kubernetes-version.js'
 import { anyArray, callback, custom, formatPath, integer, object, parse, type Schema, string, where } from '../base/schema.js'
 import type { KubeletSettings } from '../cluster/config/kubelet-settings.js'
 import type { JoinOptions, NodeOptions } from './types.js'
@@ -112,9 +112,21 @@ export function resolveSettings(given: JoinOptions, stored?: NodeOptions): NodeS
 }
 
 /** The flag tables are loaded only when a flag is given. */
-export async function readKubeletFlags({ kubelet }: NodeOptions, kubernetesVersion?: KubernetesVersion): Promise<KubeletSettings> {
+export async function readKubeletFlags(
+  { kubelet }: NodeOptions,
+  kubernetesVersion?: KubernetesVersion,
+  warn?: (message: string) => void,
+): Promise<KubeletSettings> {
   if (!kubelet) return {}
   const { componentSettings } = await import('../cluster/config/settings.js')
   const { readArgumentFile } = await import('../cluster/config/drivers/argument-files.js')
-  return componentSettings({ kubelet }, { read: readArgumentFile, simulated: true, controllers: [], kubernetesVersion }).kubelet
+  const settings = componentSettings({ kubelet }, { read: readArgumentFile, simulated: true, controllers: [], kubernetesVersion })
+  for (const message of settings.warnings ?? []) warn?.(message)
+  return settings.kubelet
+}
+
+/** Reads the flags before the cluster's version is known. Throws the newest release's error if no release accepts them. */
+export function readKubeletFlagsOfAnyVersion(options: NodeOptions): Promise<KubeletSettings> {
+  const attempts = kubernetesVersions.map((version) => readKubeletFlags(options, version))
+  return Promise.any(attempts).catch(({ errors }: AggregateError) => Promise.reject(errors.at(-1)))
 }

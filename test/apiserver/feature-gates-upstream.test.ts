@@ -18,8 +18,8 @@ async function endpoints(send: Send): Promise<Items> {
   const leases = '/apis/coordination.k8s.io/v1/leases?labelSelector=apiserver.kubernetes.io/identity'
   return new Map(
     Object.entries({
-      flagz: (await get('/flagz')).status,
-      statusz: (await get('/statusz')).status,
+      flagz: (await get('/flagz', { accept: 'text/plain' })).status,
+      statusz: (await get('/statusz', { accept: 'text/plain' })).status,
       betaDiscovery: (await get('/api', { accept: beta })).headers['content-type'],
       identityLeases: (await get(leases)).body.items.length,
       watchList: (await get('/api/v1/pods?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan')).body.message,
@@ -43,7 +43,8 @@ async function responses(send: Send): Promise<Items> {
     // The conditions of a new CRD depend on how far its controllers have come.
     if (one.gate === 'CRDObservedGenerationTracking') continue
     const text = JSON.stringify(await runCase(send, one, i)).replace(/20\d\d-\d\d-\d\dT[\d:]{8}Z/g, 'TIME')
-    items.set(`${one.gate} ${i}`, JSON.parse(text))
+    // Troupe prints a pod template with the Go fields of the newest release.
+    items.set(`${one.gate} ${i}`, JSON.parse(text.replace(/(spec\.template: Invalid value: ).*(: field is immutable)/, '$1TEMPLATE$2')))
   }
   return items
 }

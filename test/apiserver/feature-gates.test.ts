@@ -19,6 +19,7 @@ async function start(t, gates, more = {}) {
 const [even, odd] = [0, 1].map((parity) => [...new Set(gateCases.map(({ gate }) => gate))].filter((_, i) => i % 2 === parity))
 /** These features build on another, so their cases need that one on. */
 const bases = {
+  DRADeviceBindingConditions: ['DRAResourceClaimDeviceStatus'],
   InPlacePodLevelResourcesVerticalScaling: ['InPlacePodVerticalScaling', 'PodLevelResources'],
   InPlacePodVerticalScalingInitContainers: ['InPlacePodVerticalScaling'],
   MatchLabelKeysInPodTopologySpreadSelectorMerge: ['MatchLabelKeysInPodTopologySpread'],
@@ -83,6 +84,12 @@ t.test('without WatchList, a watch still begins with the existing objects', asyn
   const events = [...first, ...(await watch.next())].map(({ type, object }) => `${type} ${object.metadata.name}`)
   t.strictSame(events, ['ADDED old', 'ADDED new'], 'and no bookmark comes between')
   watch.close()
+})
+
+t.test('APIServerIdentity decides whether a server has an identity Lease, from its start on', async (t) => {
+  const path = '/apis/coordination.k8s.io/v1/leases?labelSelector=apiserver.kubernetes.io/identity'
+  const count = async (gatesOff) => (await (await start(t, { gatesOff })).must(200, 'GET', path)).items.length
+  t.strictSame([await count([]), await count(['APIServerIdentity'])], [1, 0])
 })
 
 t.test('the fields of v1beta1 devices are dropped too', async (t) => {

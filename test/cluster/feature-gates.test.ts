@@ -1,4 +1,5 @@
 /** Tests --feature-gates: the classification of upstream's table, the rules of the flag, and the reference page. */
+
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { apiGates } from '../../src/api/gates/apis.js'
@@ -8,6 +9,7 @@ import { componentsOf, notImplemented, reasonIn, whileOff, withoutEffect } from 
 import { gatesPage } from '../../src/cluster/config/gate-reference.js'
 import { componentSettings } from '../../src/cluster/config/settings.js'
 import { controllerNames } from '../../src/controllers/catalog.js'
+import { readKubeletFlags, readKubeletFlagsOfAnyVersion } from '../../src/join/settings.js'
 import { changeable } from '../support/gate-cases.js'
 
 const root = new URL('../../../', import.meta.url)
@@ -171,6 +173,15 @@ t.test('a setting is refused while its gate is off', async (t) => {
   const given = { kubelet: { config: '/config' } }
   t.throws(() => settingsOf(given, '1.34', file), /crashLoopBackOff requires the feature gate KubeletCrashLoopBackOffMax/)
   t.equal(settingsOf(given, '1.34', `${file}featureGates: {KubeletCrashLoopBackOffMax: true}`).kubelet.maxRestartDelayMs, 2000)
+})
+
+t.test("a joining node accepts the gates of any release until it knows the cluster's", async (t) => {
+  const node = (gates: string) => on('kubelet', gates) as never
+  t.strictSame((await readKubeletFlagsOfAnyVersion(node('ExecProbeTimeout=false'))).gatesOff, ['ExecProbeTimeout'])
+  await t.rejects(readKubeletFlagsOfAnyVersion(node('SidecarContainers=false')), { code: 'InvalidOption', message: /locked to true/ })
+  const warnings: string[] = []
+  await readKubeletFlags(node('KubeletPSI=false'), '1.34', (message) => warnings.push(message))
+  t.match(warnings, [/KubeletPSI has no effect/])
 })
 
 t.test('the reference page is current', async (t) => {

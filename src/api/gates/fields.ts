@@ -98,6 +98,7 @@ function claimStatusFields(gate: GateName, paths: readonly string[]): GatedField
 
 const results = 'status.allocation.devices.results.*'
 const devices = 'spec.devices.*.basic?'
+const bindingFields = `${devices}.bindingConditions|bindingFailureConditions|bindsToNode`
 const terminatingReplicas: GatedFields = { gate: 'DeploymentReplicaSetTerminatingReplicas', paths: ['status.terminatingReplicas'] }
 const attributesClass = (path: string): GatedFields => ({ gate: 'VolumeAttributesClass', paths: [path] })
 
@@ -143,7 +144,8 @@ export const resourceFields: Readonly<Record<string, readonly GatedFields[]>> = 
   'resource.k8s.io/resourceclaimtemplates': claimSpecFields('spec.spec'),
   'resource.k8s.io/resourceslices': [
     { gate: 'DRAConsumableCapacity', paths: [`${devices}.allowMultipleAllocations`, `${devices}.capacity.*.requestPolicy`] },
-    { gate: 'DRADeviceBindingConditions', paths: [`${devices}.bindingConditions|bindingFailureConditions|bindsToNode`] },
+    { gate: 'DRADeviceBindingConditions', paths: [bindingFields] },
+    { gate: 'DRAResourceClaimDeviceStatus', paths: [bindingFields] },
     { gate: 'DRADeviceTaints', paths: [`${devices}.taints`] },
     {
       gate: 'DRAPartitionableDevices',

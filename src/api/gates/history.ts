@@ -16,7 +16,7 @@ interface GateEntry {
 }
 
 /** A gate as one release defines it. */
-export interface GateState {
+interface GateState {
   readonly stage: 'Alpha' | 'Beta' | 'GA' | 'Deprecated'
   readonly isOn: boolean
   readonly isLocked: boolean

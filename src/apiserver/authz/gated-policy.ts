@@ -8,7 +8,7 @@ const controller = (name: string): string => `system:controller:${name}-controll
 const binding = on('patch,update', devices, 'resourceclaims/binding')
 
 /** A role exists only while all of its gates are on. Its binding has the same name. */
-export const gatedRoles: Readonly<Record<string, readonly GateName[]>> = {
+const gatedRoles: Readonly<Record<string, readonly GateName[]>> = {
   [controller('device-taint-eviction')]: ['DynamicResourceAllocation', 'DRADeviceTaints'],
   [controller('resource-claim')]: ['DynamicResourceAllocation'],
   [controller('selinux-warning')]: ['SELinuxChangePolicy'],
@@ -16,7 +16,7 @@ export const gatedRoles: Readonly<Record<string, readonly GateName[]>> = {
 }
 
 /** The rules that each gate adds, by role. */
-export const gatedRules: Readonly<Partial<Record<GateName, Readonly<Record<string, readonly PolicyRule[]>>>>> = {
+const gatedRules: Readonly<Partial<Record<GateName, Readonly<Record<string, readonly PolicyRule[]>>>>> = {
   ComponentFlagz: { 'system:monitoring': [url('get', '/flagz')] },
   ComponentStatusz: { 'system:monitoring': [url('get', '/statusz')] },
   DRAExtendedResource: { 'system:kube-scheduler': [on('create,delete', devices, 'resourceclaims')] },

@@ -4,8 +4,10 @@
  * bootstrap RBAC policy. Missing objects are written in a few large transactions, so that a cluster starts in about a second. Existing
  * bootstrap roles are reconciled. After startup, service-endpoints.ts maintains the endpoints.
  */
+
 import { decodeObject } from '../../api/codec/body.js'
 import { omitEmpty } from '../../api/codec/omit-empty.js'
+import { isGateOn } from '../../api/gates/history.js'
 import type { Kind } from '../../api/kind.js'
 import { type KubeObject, parseApiVersion } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
@@ -25,7 +27,7 @@ import { resourceOf } from '../resource/read.js'
 import type { RequestScope } from '../resource/request-scope.js'
 import { trackWrite } from '../resource/tracking.js'
 import { storedText } from '../resource/wire-form.js'
-import { dnsService, type ServerAddress, systemObjects } from './objects.js'
+import { dnsService, type ServerAddress, serverLabel, systemObjects } from './objects.js'
 
 /** Objects per transaction. etcd allows 128 operations. */
 const batchObjects = 100
@@ -54,6 +56,7 @@ export function planSystemObjects(scope: RequestScope, settings: ResourceSetting
         address: addressAt(range, 1),
         advertise: advertisedBy(settings),
         now: formatMicroTime(scope.context.clock.now()),
+        leaseLabel: serverLabel(isGateOn('APIServerIdentity', scope.registry.gates)),
         serviceCidrs,
         authenticationConfig: settings.authenticationConfig ?? {},
       })

@@ -15,6 +15,7 @@ export interface KubernetesService {
   readonly advertise: ServerAddress
   /** An RFC 3339 timestamp. */
   readonly now: string
+  readonly leaseLabel: string
   readonly serviceCidrs: readonly string[]
   /** Data of the ConfigMap extension-apiserver-authentication. */
   readonly authenticationConfig: Readonly<Record<string, string>>
@@ -35,7 +36,7 @@ export function systemObjects(service: KubernetesService): BootstrapObject[] {
       'Used for system critical pods that must run in the cluster, but can be moved to another node if necessary.',
     ),
     kubernetesService(service),
-    serverLease(service.advertise, service.now),
+    serverLease(service.advertise, service.now, service.leaseLabel),
     ...serviceEndpoints([service.advertise]),
     {
       apiVersion: 'networking.k8s.io/v1',
@@ -154,8 +155,7 @@ export function dnsConfigMap(domain = 'cluster.local'): BootstrapObject {
 
 const dnsServiceLabels = { 'k8s-app': 'kube-dns', 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' }
 
-/** The label on API servers' Leases. */
-/** The servers find each other by these Leases, so without upstream's identity feature they keep them under a label of their own. */
+/** The label on API servers' Leases. The servers find each other by these, so without the identity feature only the label changes. */
 export const serverLabel = (hasIdentity: boolean): string => (hasIdentity ? 'apiserver.kubernetes.io/identity' : 'troupe.dev/endpoint')
 export const serviceNameLabel = 'kubernetes.io/service-name'
 
