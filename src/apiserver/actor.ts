@@ -190,6 +190,7 @@ function resourceSettings(
     ...(config.eventTtlMs === undefined ? {} : { eventTtlMs: config.eventTtlMs }),
     ...(config.compactionMs === undefined ? {} : { compactionMs: config.compactionMs }),
     ...(config.tokenSecondsMax === undefined ? {} : { tokenSecondsMax: config.tokenSecondsMax }),
+    ...(config.garbageCollectionOff ? { garbageCollectionOff: true } : {}),
     ...(config.watchSecondsMin === undefined ? {} : { watchSecondsMin: config.watchSecondsMin }),
     ...(config.admissionPluginsOff ? { admissionPluginsOff: config.admissionPluginsOff } : {}),
     ...(config.admissionPluginsOn ? { admissionPluginsOn: config.admissionPluginsOn } : {}),

@@ -103,6 +103,8 @@ export interface ApiServerSettings extends Versioned {
   readonly requestTimeoutMs?: number
   /** A watch without timeoutSeconds ends after a random time between this and twice this. Default: 1800. */
   readonly watchSecondsMin?: number
+  /** Whether a deletion ignores propagationPolicy, and so adds no finalizer for the garbage collector. */
+  readonly garbageCollectionOff?: boolean
   /** Default: one hour. */
   readonly eventTtlMs?: number
   /** The interval at which the store is compacted to the previous round's revision. 0 disables it. Default: five minutes. */

@@ -149,6 +149,11 @@ const serving = {
     '',
     'Admission plugins to enable. Off by default: AlwaysAdmit, AlwaysPullImages, DenyServiceExternalIPs, ExtendedResourceToleration, LimitPodHardAntiAffinityTopology, NamespaceExists, OwnerReferencesPermissionEnforcement, PodNodeSelector. The other supported plugins are on.',
   ),
+  'enable-garbage-collector': flag(
+    'boolean',
+    'true',
+    'If false, deletions add no orphan or foregroundDeletion finalizer. Also pass --disable garbage-collector-controller.',
+  ),
   'encryption-provider-config': flag('file', '', 'The EncryptionConfiguration: what is encrypted in the store, and with which keys.'),
   'etcd-compaction-interval': flag(
     'duration',
@@ -215,7 +220,6 @@ export const kubeApiServer = component(
     'authentication-token-webhook-version': { value: 'v1', because: 'v1beta1 is deprecated' },
     'delete-collection-workers': { value: '1', because: 'the API server runs on one thread' },
     'enable-aggregator-routing': { value: 'true', because: "extension servers are reached at their Services' endpoints" },
-    'enable-garbage-collector': { value: 'true', because: 'leave the controller out with --disable garbage-collector-controller' },
     'enable-logs-handler': { value: 'false', because: '/logs is deprecated' },
     'encryption-provider-config-automatic-reload': { value: 'false', because: 'keys are read when the cluster starts' },
     'etcd-prefix': { value: '/registry', because: 'tools that read the store expect this prefix' },

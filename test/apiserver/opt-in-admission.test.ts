@@ -1,4 +1,4 @@
-/** The admission plugins that are off by default, and dual-stack Service ranges. kube-apiserver 1.34 gives the same responses. */
+/** The admission plugins that are off by default, and other flags that envtest suites pass. */
 import t from 'tap'
 import { optInPlugins } from '../../src/cluster/config/admission-plugins.js'
 import { kubeApiServer } from '../../src/flags/kube-apiserver.js'
@@ -25,6 +25,7 @@ const dualStack = { 'service-cluster-ip-range': '10.0.0.0/24,fd00:96::/112' }
 const api = await start({
   'enable-admission-plugins': optInPlugins,
   'disable-admission-plugins': 'ServiceAccount,NamespaceLifecycle',
+  'enable-garbage-collector': false,
   ...dualStack,
 })
 
@@ -111,6 +112,12 @@ t.test('LimitPodHardAntiAffinityTopology, DenyServiceExternalIPs and NamespaceEx
   const service = { metadata: { name: 'external' }, spec: { ports: [{ port: 80 }], externalIPs: ['192.0.2.1'] } }
   t.match(outcome(await api.request('POST', core('services'), service)), /^403 .* Use of external IPs is denied by admission control$/)
   t.equal(outcome(await api.request('POST', core('configmaps', 'none'), { metadata: { name: 'a' } })), '404 namespaces "none" not found')
+})
+
+t.test('without garbage collection, a foreground deletion finishes at once', async (t) => {
+  t.equal((await api.request('POST', core('configmaps'), { metadata: { name: 'brief' } })).status, 201)
+  await api.request('DELETE', core('configmaps/brief?propagationPolicy=Foreground'))
+  t.equal((await api.request('GET', core('configmaps/brief'))).status, 404)
 })
 
 t.test('a Service gets an address of each range', async (t) => {

@@ -46,6 +46,13 @@ t.test('--runtime-config may name a resource, or omit the value', async (t) => {
   t.same(warnings, ['--runtime-config=a.io/v1beta1/bundles=true enables all resources of a.io/v1beta1'])
 })
 
+t.test('APIServerIdentity=false takes its dependent gate with it, unless the suite names that', async (t) => {
+  const gates = (value) => read(readApiServerFlags, `--feature-gates=${value}`).flags['feature-gates']
+  t.equal(gates('kube:APIServerIdentity=false'), 'kube:APIServerIdentity=false,kube:UnknownVersionInteroperabilityProxy=false')
+  for (const kept of ['APIServerIdentity=true', 'APIServerIdentity=false,UnknownVersionInteroperabilityProxy=true'])
+    t.equal(gates(kept), kept)
+})
+
 t.test("etcd's flags", async (t) => {
   const harmless = [
     '--unsafe-no-fsync',

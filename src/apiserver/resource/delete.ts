@@ -180,7 +180,7 @@ function step(scope: RequestScope, kind: Kind, old: KubeObject, options: DeleteO
     return { type: 'mark', object, thenDelete: false }
   const grace = applyGracePeriod(kind, object, options, now)
   if (grace === 'pending') return { type: 'pending' }
-  const finalizersChanged = setGarbageFinalizers(kind, object, options)
+  const finalizersChanged = !scope.garbageCollectionOff && setGarbageFinalizers(kind, object, options)
   const held = (metadata.finalizers?.length ?? 0) > 0
   if (grace !== undefined) return { type: 'mark', object, thenDelete: grace === 0 && !held }
   if (!held) return { type: 'delete' }

@@ -47,6 +47,8 @@ export interface ResourceSettings {
   readonly compactionMs?: number
   /** A watch without timeoutSeconds ends after a random time between this and twice this. Default: 1800. */
   readonly watchSecondsMin?: number
+  /** Whether a deletion ignores propagationPolicy, and so adds no finalizer for the garbage collector. */
+  readonly garbageCollectionOff?: boolean
   /** The maximum lifetime of a service account token. */
   readonly tokenSecondsMax?: number
   /** Disabled admission plugins. */

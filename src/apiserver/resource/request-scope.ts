@@ -37,4 +37,6 @@ export interface RequestScope {
   readonly tokenSecondsMax?: number | undefined
   /** The minimum duration of a watch without timeoutSeconds. Default: 1800. */
   readonly watchSecondsMin?: number | undefined
+  /** Whether a deletion ignores propagationPolicy, and so adds no finalizer for the garbage collector. */
+  readonly garbageCollectionOff?: boolean | undefined
 }

@@ -177,6 +177,7 @@ function createRequestScope(options: ResourcesOptions): RequestScope {
     decide: options.decide,
     freeze,
     watchSecondsMin: settings.watchSecondsMin,
+    garbageCollectionOff: settings.garbageCollectionOff,
     tokenSecondsMax: settings.tokenSecondsMax,
     committer: withCauses(withFencing(createCommitter({ store, watchCache }), registry, watchCache, reader), options.causes, context),
     converter,

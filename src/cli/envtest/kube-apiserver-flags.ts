@@ -91,7 +91,18 @@ export function readApiServerFlags(args: readonly string[], warn: Warn): Record<
       .split(',')
       .map((item) => wholeVersion(item, warn))
       .join(',')
+  if (flags['feature-gates']) flags['feature-gates'] = withoutPeerProxy(flags['feature-gates'])
   return flags
+}
+
+/**
+ * Suites turn APIServerIdentity off to avoid long host names in its Lease. Since 1.36, upstream then also requires them to turn off the
+ * proxy to other API servers, of which envtest has none.
+ */
+function withoutPeerProxy(gates: string): string {
+  const [, prefix] = /(?:^|,)\s*((?:kube:)?)APIServerIdentity=(?:false|f|0)(?:,|$)/i.exec(gates) ?? []
+  const proxy = 'UnknownVersionInteroperabilityProxy'
+  return prefix === undefined || gates.includes(proxy) ? gates : `${gates},${prefix}${proxy}=false`
 }
 
 /** Upstream can enable one resource of an API version, and reads a name without a value as true. */

@@ -87,6 +87,7 @@ function requestSettings(values: KubeApiServerValues): ApiServerSettings {
     ...(isConfigured ? { flowControl: { fairness, readsMax: reads ?? 400, writesMax: writes ?? 200 } } : {}),
     ...(timeout === undefined ? {} : { requestTimeoutMs: timeout }),
     ...(values['min-request-timeout'] === undefined ? {} : { watchSecondsMin: values['min-request-timeout'] }),
+    ...(values['enable-garbage-collector'] === false ? { garbageCollectionOff: true } : {}),
     ...(ttl === undefined ? {} : { eventTtlMs: ttl }),
     ...(compaction === undefined ? {} : { compactionMs: compaction }),
   }
