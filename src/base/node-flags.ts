@@ -8,6 +8,17 @@ export const nodeFlags = (nodeOptions: string, execArgv: readonly string[]): str
   ...execArgv,
 ]
 
+/**
+ * Yarn's loader takes milliseconds for each module, and a simulation has a thousand. These hooks run first, and handle Troupe's own
+ * files, which are not zipped (`preferUnplugged`). They are a data URL because this module is also part of bundles.
+ */
+const ownImportsHook = `import { readFileSync } from 'node:fs'
+const isOwn = (url) => url?.includes('/node_modules/troupe/dist/') && url.endsWith('.js')
+export const resolve = (path, context, next) =>
+  path.startsWith('.') && isOwn(context.parentURL) ? { url: new URL(path, context.parentURL).href, shortCircuit: true } : next(path, context)
+export const load = (url, context, next) =>
+  isOwn(url) ? { format: 'module', source: readFileSync(new URL(url)), shortCircuit: true } : next(url, context)`
+
 interface Process {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly execArgv: readonly string[]
@@ -23,5 +34,6 @@ export function pnpFlags({ env, execArgv }: Process): string[] {
     const [, name, value = words[i + 1] ?? ''] = /^(-r|--require|--import|--(?:experimental-)?loader)(?:=(.*))?$/.exec(word) ?? []
     return name && /(^|[/\\])\.pnp\.(c?js|loader\.mjs)$/.test(value) ? [`${name === '-r' ? '--require' : name}=${value}`] : []
   })
-  return [...new Set(flags)]
+  if (!flags.some((flag) => flag.endsWith('.mjs'))) return [...new Set(flags)]
+  return [...new Set(flags), `--experimental-loader=data:text/javascript,${encodeURIComponent(ownImportsHook)}`]
 }

@@ -4,8 +4,10 @@ import { pnpFlags } from '../../src/base/node-flags.js'
 t.test("only Yarn's loaders are passed on, also from one thread to the next", async (t) => {
   const NODE_OPTIONS = '--inspect -r ts-node/register --require "/my app/.pnp.cjs" --experimental-loader file:///my%20app/.pnp.loader.mjs'
   const flags = ['--require=/my app/.pnp.cjs', '--experimental-loader=file:///my%20app/.pnp.loader.mjs']
-  t.same(pnpFlags({ env: { NODE_OPTIONS }, execArgv: ['--import', 'tsx', '--require=/a/not.pnp.cjs'] }), flags)
-  t.same(pnpFlags({ env: { NODE_OPTIONS: '' }, execArgv: flags }), flags)
+  const passed = pnpFlags({ env: { NODE_OPTIONS }, execArgv: ['--import', 'tsx', '--require=/a/not.pnp.cjs'] })
+  t.same(passed.slice(0, -1), flags)
+  t.match(passed.at(-1), /^--experimental-loader=data:/)
+  t.same(pnpFlags({ env: { NODE_OPTIONS: '' }, execArgv: passed }), passed)
   t.same(pnpFlags({ env: {}, execArgv: ['-r', './.pnp.cjs'] }), ['--require=./.pnp.cjs'])
   t.same(pnpFlags({ env: {}, execArgv: [] }), [])
 })

@@ -6,7 +6,7 @@ import { entriesOf } from '../../src/cluster/config/option-table.js'
 
 const page = new URL('../../../docs/reference/configuration.md', import.meta.url)
 const source = readFileSync(new URL('../../../src/cluster/config/cluster-options.ts', import.meta.url), 'utf8')
-const header = '| Option | Flag | In the file | Meaning |\n|---|---|---|---|\n'
+const header = '| Option | In `createCluster()` | Flag | In the file | Meaning |\n|---|---|---|---|---|\n'
 
 const comments = [...source.matchAll(/^ {2}\/\*\*((?:(?!\*\/).)*)\*\/\n {2}(\w+): option\(/gms)].map(([, text, name]) => ({
   name,
@@ -23,7 +23,8 @@ function row({ path, option }) {
   const meaning = commentOf(path).replace(/docs\/(\w+\/([\w-]+)\.md)/g, '[$2](../$1)')
   const flag = option.flag ? `\`${option.flag.split(' ')[0]}\`` : ''
   const inFile = option.inFile?.expected.replace(' of at least 0', '') ?? 'no'
-  return `| \`${path.join('.')}\` | ${flag} | ${inFile} | ${meaning} |\n`
+  const inCall = path[0] === 'container' ? 'no' : option.inCall.expected
+  return `| \`${path.join('.')}\` | ${inCall} | ${flag} | ${inFile} | ${meaning} |\n`
 }
 
 t.test('the page lists every option', async (t) => {

@@ -1,7 +1,19 @@
 /** The files of a store. Each one appears by a rename once it is complete, so readers need no lock and a crash leaves only garbage. */
-import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  createReadStream,
+  existsSync,
+  fdatasync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { CodedError } from '../../base/errors.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import type { Catalog } from '../catalog.js'
@@ -76,7 +88,8 @@ export class Layout {
   /** Moves a verified file into the store. */
   async addBlob(digest: string, path: string): Promise<void> {
     const file = await open(path, 'r+')
-    await file.datasync().finally(() => file.close())
+    // Not file.datasync(), which throws under Yarn's Plug'n'Play.
+    await promisify(fdatasync)(file.fd).finally(() => file.close())
     await rename(path, this.blobPath(digest))
   }
 

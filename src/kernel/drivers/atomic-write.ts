@@ -1,8 +1,8 @@
 /** Writes a temporary file and renames it, so that readers see the old content or the new, never a part. */
 import { randomBytes } from 'node:crypto'
-import { type FileHandle, open, rename, rm, writeFile } from 'node:fs/promises'
+import { type FileHandle, open, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { syncDirectory } from './sync-directory.js'
+import { syncDirectory, syncFile } from './sync-directory.js'
 
 export type Content = string | AsyncIterable<Uint8Array>
 
@@ -18,13 +18,18 @@ export interface AtomicWriteOptions {
 /** Whether a killed writeAtomically() could have left a file of this name. */
 export const isTemporaryFile = (name: string): boolean => /^\.troupe-[0-9a-f]{12}\.tmp$/.test(name)
 
+/** Chunk by chunk, because under Yarn's Plug'n'Play writeFile() takes no iterable. */
+async function writeContent(file: FileHandle, content: Content): Promise<void> {
+  for await (const chunk of typeof content === 'string' ? [content] : content) await file.writeFile(chunk)
+}
+
 export async function writeAtomically(path: string, content: Content, { mode, flush, prepare }: AtomicWriteOptions = {}): Promise<void> {
   const temporary = join(dirname(path), `.troupe-${randomBytes(6).toString('hex')}.tmp`)
   const file = await open(temporary, 'wx', mode)
   try {
     await prepare?.(file)
-    await writeFile(file, content)
-    if (flush) await file.sync()
+    await writeContent(file, content)
+    if (flush) await syncFile(file)
     await file.close()
     await rename(temporary, path)
   } catch (error) {

@@ -4,6 +4,7 @@ import { constants, type Stats } from 'node:fs'
 import { access, type FileHandle, open, readlink, realpath, stat, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { type Content, writeAtomically } from './atomic-write.js'
+import { syncFile } from './sync-directory.js'
 
 export interface ReplaceOptions {
   /** The content is secret: a new file, or one that every user can access, gets mode 0600. */
@@ -72,7 +73,7 @@ async function overwrite(target: string, text: string, mode: number): Promise<vo
     })
     await write(0, Math.min(old.size, bytes.length))
     await file.truncate(bytes.length)
-    await file.sync()
+    await syncFile(file)
   } finally {
     await file.close()
   }

@@ -6,7 +6,7 @@ import { constants } from 'node:fs'
 import { type FileHandle, mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { syncDirectory } from '../../kernel/drivers/sync-directory.js'
+import { syncData, syncDirectory } from '../../kernel/drivers/sync-directory.js'
 import type { Disk, DiskFile } from '../disk.js'
 
 /** Opens a directory as a Disk, creating it with mode 0700 if needed. */
@@ -92,10 +92,10 @@ function createFile(name: string, { handle, durable, closed }: Handles, initialS
         if (to <= end) return
         await writeAll(handle, zeros(to - end), end)
         // Sync the zeros now, or each later write into them would have to.
-        await handle.datasync()
+        await syncData(handle)
         end = to
       }),
-    sync: () => coded(`sync "${name}"`, () => handle.datasync()),
+    sync: () => coded(`sync "${name}"`, () => syncData(handle)),
     truncate: (to) =>
       coded(`truncate "${name}"`, async () => {
         await handle.truncate(to)

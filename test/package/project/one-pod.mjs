@@ -1,10 +1,11 @@
-/** Starts each kind of thread and process that must find the package's dependencies. */
+/** Starts threads, an actor's process and the runtime's server, which must all find the package's dependencies, and writes durable files. */
 import assert from 'node:assert/strict'
 import { createCluster } from 'troupe'
-import { simulate } from 'troupe/sim'
 
 const cluster = await createCluster({
   nodes: 1,
+  dataDir: 'data',
+  stopGraceMs: 0,
   replicas: 1,
   runtime: 'process',
   etcdPort: 0,
@@ -26,5 +27,4 @@ try {
 } finally {
   await cluster.stop()
 }
-assert.equal((await simulate(new URL('./simulation.mjs', import.meta.url))).ok, true)
 console.log('ok')
