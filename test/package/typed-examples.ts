@@ -29,10 +29,12 @@ function examplesOf(page) {
 
 const programs = join(root, 'test/package/programs')
 const jestGlobals = ['test', 'expect', 'beforeAll'].map((name) => `declare const ${name}: typeof import('@jest/globals').${name}`)
+/** For an example that continues an earlier one. */
+const givenCluster = "declare const cluster: import('troupe').Cluster"
 const files = new Map([
   ...pages.filter((page) => page.endsWith('.md')).flatMap(examplesOf),
   ...readdirSync(programs).map((name) => [join(programs, name), { source: readFileSync(join(programs, name), 'utf8'), isChecked: true }]),
-  [join(root, 'jest-globals.d.ts'), { source: jestGlobals.join('\n') }],
+  [join(root, 'example-globals.d.ts'), { source: [...jestGlobals, givenCluster].join('\n') }],
 ])
 
 function optionsFor(installed) {
