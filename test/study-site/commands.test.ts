@@ -48,13 +48,15 @@ t.test("an export does not overwrite or follow the user's files", async (t) => {
 })
 
 t.test('bad arguments are refused before anything is written', async (t) => {
-  const root = t.testdir({ a: {}, b: {} })
+  const root = t.testdir({ a: {}, b: {}, 'changed.mjs': '', 'changed.md': '## Answer\n```diff\n-old\n+new\n```\n' })
   const dir = join(root, 'site')
-  const [twice, missing, unknown] = await Promise.all([
+  const [misfit, twice, missing, unknown] = await Promise.all([
+    troupe(['study', 'export', dir, join(root, 'changed.mjs')], {}),
     troupe(['study', 'export', dir, writeLesson(join(root, 'a')), writeLesson(join(root, 'b'))], {}),
     troupe(['study', 'export', dir, join(root, 'none.mjs')], {}),
     troupe(['study', 'open', 'lost-updat', '--no-open'], {}),
   ])
+  t.match(misfit, { code: 8, stderr: '"changed"' })
   t.match(twice, { code: 2, stderr: 'Two lessons are named "till"' })
   t.match(missing, { code: 8, stderr: 'none.mjs' })
   t.match(unknown, { code: 2, stderr: /No lesson is named "lost-updat".*lost-update/ })

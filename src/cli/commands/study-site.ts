@@ -11,6 +11,8 @@ import { print } from '../output.js'
 
 export async function exportTo(dir: string, files: readonly string[], { json = false }: { readonly json?: boolean }): Promise<number> {
   const site = readSite(files)
+  for (const { name, misfit } of site.own)
+    if (misfit) throw new CodedError('InvalidScenario', `Cannot apply the answer of lesson "${name}": ${misfit}`)
   const written = await exportSite(dir, site)
   const lessons = [...site.own, ...site.lessons].map(({ name }) => name)
   print(
@@ -34,7 +36,10 @@ export async function open(target: string | undefined, { port, open, json = fals
   if (target !== undefined && !/[./\\]/.test(target) && !builtIn.includes(target))
     throw new CodedError('InvalidOption', `No lesson is named "${target}". Give a file, or one of: ${builtIn.join(', ')}`)
   const files = target === undefined || builtIn.includes(target) ? [] : [target]
-  const name = readSite(files).own[0]?.name ?? target
+  const [own] = readSite(files).own
+  const name = own?.name ?? target
+  // A student's edited copy must still open.
+  if (own?.misfit) process.stderr.write(`The answer's fix is not offered, because it no longer fits the code of ${target}.\n`)
   const server = await serveSite(() => readSite(files), port)
   const { stopped } = onInterrupt()
   const url = `${server.url}${name === undefined ? '' : `#/lesson?${new URLSearchParams({ name })}`}`
