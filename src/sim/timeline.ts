@@ -20,7 +20,7 @@ interface EventOwner {
 }
 
 /** The events that can run next. */
-export interface Upcoming {
+interface Upcoming {
   /** The candidates as a strategy would see them, earliest first. */
   readonly candidates: readonly Candidate[]
   /** The number of the next decision, from 0. It is the `step` of a Deviation. */

@@ -19,16 +19,16 @@ export interface CheckOptions extends Pick<ModelOptions, 'turn' | 'signal' | 're
 
 const seedsDefault = 3_000
 
-export const counted = (count: number, one: string, many = `${one}s`): string => `${count} ${count === 1 ? one : many}`
+const counted = (count: number, one: string, many = `${one}s`): string => `${count} ${count === 1 ? one : many}`
 
 const singular = { drops: 'drop', duplicates: 'duplicate', reorders: 'reorder', delays: 'delay', partitions: 'partition', crashes: 'crash' }
 
-export function describeBudget(budget: Partial<Budget> = {}): string {
+function describeBudget(budget: Partial<Budget> = {}): string {
   const parts = faultKinds.flatMap((kind) => (budget[kind] ? [counted(budget[kind], singular[kind], kind)] : []))
   return parts.length === 0 ? 'no faults' : `up to ${parts.join(', ')}`
 }
 
-export const describeSize = (position: Position): string =>
+const describeSize = (position: Position): string =>
   `${counted(position.steps, 'step')} and ${counted(faultCount(position), 'fault')}`
 
 export async function checkModel(definition: SystemDefinition, options: CheckOptions): Promise<CheckResult> {

@@ -26,7 +26,7 @@ export interface Explored extends Covered {
   readonly inconclusive?: Verdict
 }
 
-export const statesDefault = 200_000
+const statesDefault = 200_000
 const progressStates = 2_000
 
 /** A position without its past, which would keep every visited state in memory. */

@@ -30,7 +30,7 @@ export interface ModelOptions extends LocalOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-export const stepsMax = 10_000
+const stepsMax = 10_000
 
 export class Model {
   readonly definition: SystemDefinition

@@ -31,7 +31,7 @@ export interface Rules {
   readonly longestMs: number
 }
 
-export const noBudget = Object.fromEntries(faultKinds.map((kind) => [kind, 0])) as Budget
+const noBudget = Object.fromEntries(faultKinds.map((kind) => [kind, 0])) as Budget
 
 /** The effects that leave other actors, and the order of their steps, alone. */
 const localEffects: ReadonlySet<Effect['type']> = new Set(['send', 'store', 'timer', 'cancel', 'log'])

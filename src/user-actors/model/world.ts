@@ -7,7 +7,7 @@ import type { Message } from './message.js'
 import { type Budget, faultKinds, type Verdict } from './protocol.js'
 
 /** The earliest and the latest virtual time at which something can happen. */
-export interface Window {
+interface Window {
   readonly due: number
   readonly by: number
 }
@@ -39,7 +39,7 @@ export interface Slot {
 }
 
 /** A fault that the scenario injected into the actor `name`. */
-export interface Rule {
+interface Rule {
   readonly name: string
   readonly spec: FaultSpec
   /** The number of random decisions that it has made. */
