@@ -143,6 +143,8 @@ t.test('inspecting actors and objects does not advance the run', async (t) => {
   t.ok(replica.term >= 1)
   const web = (await stepper.object('deployment', 'web')) as { readonly spec: { readonly replicas: number } }
   t.equal(web.spec.replicas, 6)
+  t.match(formatResult(await execute('why deploy/web default spec.replicas')), /created Deployment web/)
+  await t.rejects(execute('why pod/none'), { code: 'NoSuchObject' })
   await t.rejects(stepper.object('Gadget', 'x'), { code: 'NoSuchObject', message: /no such kind/ })
   t.same(stepper.where(), place)
   t.equal(formatTrace(stepper.trace()), before)

@@ -2,6 +2,7 @@
  * Parses and executes the stepper's commands, one per line. format.ts formats the results. A command that is invalid or fails throws a
  * CodedError and leaves the position unchanged.
  */
+import type { Explanation, WhyOptions } from '../../api/causes/explanation.js'
 import { unreachable } from '../../base/assert.js'
 import { CodedError } from '../../base/errors.js'
 import type { TraceFile } from '../../trace/event.js'
@@ -17,6 +18,7 @@ export type Command =
   | { readonly type: 'run-to'; readonly target: Target }
   | { readonly type: 'fork' | 'switch' | 'state'; readonly name: string }
   | { readonly type: 'object'; readonly kind: string; readonly name: string; readonly namespace?: string }
+  | { readonly type: 'why'; readonly object: string; readonly options: WhyOptions }
   | { readonly type: 'trace'; readonly file: string }
 
 /** The usage and description of each command, for `help`. */
@@ -32,6 +34,7 @@ export const usages: Readonly<Record<Command['type'], readonly [usage: string, a
   state: ['state ACTOR', "Show an actor's state, mailbox and pending calls"],
   actors: ['actors', 'List the running actors'],
   object: ['object KIND NAME [NAMESPACE]', 'Show an API object without affecting the run'],
+  why: ['why TYPE/NAME [NAMESPACE [FIELD]]', 'Show the causes of an API object, as troupe why does'],
   trace: ['trace FILE', 'Save the trace so far: .ndjson, .html, .json (Perfetto), .shiviz, .mmd or .txt'],
   where: ['where', 'Show the current position and the command that replays it'],
   help: ['help', 'Show this list'],
@@ -76,6 +79,11 @@ export function parseCommand(line: string): Command {
       if (kind === undefined || name === undefined || more.length > 0) throw misused(type)
       return { type, kind, name, ...(namespace === undefined ? {} : { namespace }) }
     }
+    case 'why': {
+      const [object, namespace, field, ...more] = rest
+      if (object === undefined || more.length > 0) throw misused(type)
+      return { type, object, options: { ...(namespace && { namespace }), ...(field && { field }) } }
+    }
     case 'trace':
       return { type, file: only() }
     default:
@@ -108,6 +116,7 @@ export type CommandResult =
   | { readonly type: 'actors'; readonly names: readonly string[] }
   | { readonly type: 'object'; readonly object: unknown }
   | { readonly type: 'trace'; readonly file: string; readonly events: number }
+  | { readonly type: 'why'; readonly explanation: Explanation }
   | { readonly type: 'help' }
   | { readonly type: 'quit' }
 
@@ -144,6 +153,8 @@ export async function perform(
       return { type: 'state', actor: await stepper.state(command.name) }
     case 'object':
       return { type: 'object', object: await stepper.object(command.kind, command.name, command.namespace) }
+    case 'why':
+      return { type: 'why', explanation: await stepper.why(command.object, command.options) }
     case 'trace': {
       const trace = stepper.trace()
       await save(command.file, trace)

@@ -1,4 +1,5 @@
 /** Formats the stepper's results for a terminal. */
+import { formatExplanation } from '../../api/causes/format.js'
 import { unreachable } from '../../base/assert.js'
 import { lineOf } from '../../trace/event.js'
 import { type CommandResult, usages } from './commands.js'
@@ -30,11 +31,13 @@ export function formatResult(result: CommandResult): string {
       return state(result.actor)
     case 'object':
       return JSON.stringify(result.object, undefined, 2)
+    case 'why':
+      return formatExplanation(result.explanation)
     case 'trace':
       return `wrote ${result.events} records to ${result.file}`
     case 'help':
       return Object.values(usages)
-        .map(([usage, about]) => `${usage.padEnd(30)} ${about}`)
+        .map(([usage, about]) => `${usage.padEnd(34)} ${about}`)
         .join('\n')
     case 'quit':
       return ''

@@ -4,6 +4,7 @@ import { discover } from '../../client/discovery.js'
 import type { ActorHealth } from '../../kernel/actor.js'
 import type { Wait } from '../../kernel/wait-graph.js'
 import type { SimHost } from '../host.js'
+import type { ScenarioContext } from '../scenario-context.js'
 import type { DrivenSimulation } from '../simulation.js'
 import type { EventSummary } from './event-summary.js'
 
@@ -52,32 +53,38 @@ export async function stateOf(host: SimHost, name: string, pending: readonly Eve
 /** The API server's time limit, in virtual milliseconds. */
 const responseMs = 5_000
 
-/** Reads an object, which advances the run. `kind` is a kind or a plural resource name, and is case-insensitive. */
-export async function readObject(
-  simulation: DrivenSimulation,
-  { kind, name, namespace = 'default' }: { readonly kind: string; readonly name: string; readonly namespace?: string | undefined },
-): Promise<unknown> {
-  const sim = simulation.scenarioContext()
-  if (!sim) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": the cluster has not started yet`)
-  if (!sim.context.running().some(({ role }) => role === 'apiserver'))
-    throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": no API server is running`)
-  const reading = async () => {
-    const { resources } = await discover(sim.client)
+/** A request to the API server. */
+export interface Query<T> {
+  /** Completes "Cannot ...". */
+  readonly what: string
+  ask(sim: ScenarioContext): Promise<T>
+}
+
+/** `kind` is a kind or a plural resource name, and is case-insensitive. */
+export const objectQuery = (kind: string, name: string, namespace = 'default'): Query<unknown> => ({
+  what: `read ${kind} "${name}"`,
+  async ask({ client }) {
     const wanted = kind.toLowerCase()
-    const resource = resources.find((one) => one.kind.toLowerCase() === wanted || one.resource === wanted)
-    if (!resource) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": the server has no such kind`)
-    return sim.client.get(resource, name, resource.namespaced ? { namespace } : {})
-  }
-  let response: { readonly object?: unknown; readonly error?: unknown } | undefined
-  reading().then(
-    (object) => (response = { object }),
+    const resource = (await discover(client)).resources.find((one) => one.kind.toLowerCase() === wanted || one.resource === wanted)
+    if (!resource) throw new Error('the server has no such kind')
+    return client.get(resource, name, resource.namespaced ? { namespace } : {})
+  },
+})
+
+/** Runs the simulation until the query is answered. Throws 'NoSuchObject'. */
+export async function runQuery<T>(simulation: DrivenSimulation, { what, ask }: Query<T>): Promise<T> {
+  const failure = (why: string, cause?: unknown) => new CodedError('NoSuchObject', `Cannot ${what}: ${why}`, { cause })
+  const sim = simulation.scenarioContext()
+  if (!sim) throw failure('the cluster has not started yet')
+  if (!sim.context.running().some(({ role }) => role === 'apiserver')) throw failure('no API server is running')
+  let response: { readonly value?: T; readonly error?: unknown } | undefined
+  ask(sim).then(
+    (value) => (response = { value }),
     (error) => (response = { error }),
   )
   await simulation.timeline.run(() => response !== undefined, { virtualMs: responseMs })
-  if (!response)
-    throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": the API server did not respond within ${responseMs} ms`)
-  const { object, error } = response
-  if (error instanceof CodedError) throw error
-  if (error) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": ${messageOf(error)}`, { cause: error })
-  return object
+  if (!response) throw failure(`the API server did not respond within ${responseMs} ms`)
+  const { value, error } = response
+  if (error) throw error instanceof CodedError ? error : failure(messageOf(error), error)
+  return value as T
 }

@@ -2,7 +2,7 @@
 import type { TracePresentation, TraceRecord } from '../../trace/event.js'
 import type { Deviation } from '../schedule/strategy.js'
 import type { EventSummary } from './event-summary.js'
-import type { ActorState } from './inspect.js'
+import type { ActorState, Query } from './inspect.js'
 
 /** A deterministic run that can be replayed under any schedule: a scenario or a lesson, with a seed. */
 export interface Steppable {
@@ -40,8 +40,8 @@ export interface Session {
   actors(): readonly string[]
   /** Throws 'NoSuchActor'. */
   state(name: string): Promise<ActorState>
-  /** Reads an API object, which advances the run. Throws 'NoSuchObject'. */
-  object(kind: string, name: string, namespace?: string): Promise<unknown>
+  /** Asks the API server, which advances the run. Throws 'NoSuchObject'. */
+  query<T>(query: Query<T>): Promise<T>
   /** Ends the run. The session cannot be used afterwards. */
   close(): Promise<void>
 }

@@ -5,13 +5,14 @@
  * back and switching branches therefore replay the run from the start, and nothing is ever undone. Queries do not advance the run: an API
  * object is read in a throwaway replay.
  */
+import type { Explanation, WhyOptions } from '../../api/causes/explanation.js'
 import { CodedError } from '../../base/errors.js'
 import type { TraceFile, TraceRecord } from '../../trace/event.js'
 import { formatDeviations } from '../schedule/script.js'
 import type { Deviation } from '../schedule/strategy.js'
 import { simulationHeader } from '../simulation.js'
 import type { EventSummary } from './event-summary.js'
-import type { ActorState } from './inspect.js'
+import { type ActorState, objectQuery, type Query } from './inspect.js'
 import { openSession, type Session, type Steppable } from './session.js'
 import { matcherOf, type Target } from './target.js'
 
@@ -186,9 +187,18 @@ export class Stepper {
   }
 
   /** Returns an object as the API server would serve it at this position. Throws 'NoSuchObject'. */
-  async object(kind: string, name: string, namespace?: string): Promise<unknown> {
+  object(kind: string, name: string, namespace?: string): Promise<unknown> {
+    return this.#query(objectQuery(kind, name, namespace))
+  }
+
+  /** Explains an object such as 'pod/web' at this position. Throws 'NoSuchObject'. */
+  why(object: string, options: WhyOptions): Promise<Explanation> {
+    return this.#query({ what: `explain ${object}`, ask: (sim) => sim.why(object, options) })
+  }
+
+  async #query<T>(query: Query<T>): Promise<T> {
     const copy = await openSession(this.#run, this.#script, this.#session.events)
-    return copy.object(kind, name, namespace).finally(() => copy.close())
+    return copy.query(query).finally(() => copy.close())
   }
 
   /** Returns the trace up to this position. */

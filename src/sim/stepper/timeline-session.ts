@@ -5,7 +5,7 @@ import { createTraceRecorder, type TraceRecorder } from '../../trace/recorder.js
 import { formatDeviations } from '../schedule/script.js'
 import type { DrivenSimulation } from '../simulation.js'
 import { summarizeEvent } from './event-summary.js'
-import { readObject, stateOf } from './inspect.js'
+import { runQuery, stateOf } from './inspect.js'
 import type { Session } from './session.js'
 
 /** Starts a run, which `drive` then advances. */
@@ -78,7 +78,7 @@ function sessionOf(
     schedule: formatDeviations,
     actors: () => simulation.host.living().map(({ address }) => address.name),
     state: (name) => stateOf(simulation.host, name, list()),
-    object: (kind, name, namespace) => readObject(simulation, { kind, name, namespace }),
+    query: (query) => runQuery(simulation, query),
     get events() {
       return timeline.events
     },

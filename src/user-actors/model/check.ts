@@ -28,8 +28,7 @@ function describeBudget(budget: Partial<Budget> = {}): string {
   return parts.length === 0 ? 'no faults' : `up to ${parts.join(', ')}`
 }
 
-const describeSize = (position: Position): string =>
-  `${counted(position.steps, 'step')} and ${counted(faultCount(position), 'fault')}`
+const describeSize = (position: Position): string => `${counted(position.steps, 'step')} and ${counted(faultCount(position), 'fault')}`
 
 export async function checkModel(definition: SystemDefinition, options: CheckOptions): Promise<CheckResult> {
   const { seeds = seedsDefault, schedules = [], onProgress, ...environment } = options

@@ -2,7 +2,7 @@
 import { CodedError } from '../../base/errors.js'
 import type { Deviation } from '../../sim/schedule/strategy.js'
 import type { EventSummary } from '../../sim/stepper/event-summary.js'
-import type { ActorState } from '../../sim/stepper/inspect.js'
+import type { ActorState, Query } from '../../sim/stepper/inspect.js'
 import type { Session, Steppable } from '../../sim/stepper/session.js'
 import type { TraceRecord } from '../../trace/event.js'
 import { createTraceRecorder } from '../../trace/recorder.js'
@@ -148,8 +148,8 @@ class ModelSession implements Session {
     }
   }
 
-  async object(kind: string, name: string): Promise<never> {
-    throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": this system has no API server. Use "state ACTOR".`)
+  async query<T>({ what }: Query<T>): Promise<T> {
+    throw new CodedError('NoSuchObject', `Cannot ${what}: this system has no API server. Use "state ACTOR".`)
   }
 
   async close(): Promise<void> {
