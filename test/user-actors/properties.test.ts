@@ -16,7 +16,13 @@ const systemOf = (options) => defineSystem({ root: supervisor({ a: worker(counte
 const run = (system, spec, trace) => executeRun(spec, { turn: nextTurn, scenario: systemScenario(system, rejectionScope), trace })
 
 t.test('an invariant sees a state that the next message undoes, and the trace has it', async (t) => {
-  const scenario = (system) => [5, -5].map((amount) => system.actor('a').cast('add', amount))
+  // After a pause, one event of the simulator handles both messages.
+  const scenario = async (system) => {
+    const resume = await system.pause('a')
+    for (const amount of [5, -5]) system.actor('a').cast('add', amount)
+    await system.sleep(20)
+    await resume()
+  }
   const trace = keepTrace()
   t.has(await run(systemOf({ scenario, invariants: { zero: ({ a }) => a.count === 0 } }), { seed: '1' }, trace), {
     ok: false,
