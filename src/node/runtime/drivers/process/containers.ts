@@ -248,10 +248,10 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
         ...file(sandbox.config.resolvConfFile, '/etc/resolv.conf'),
         ...file(existsSync('/etc/hostname') ? join(directory, 'hostname') : undefined, '/etc/hostname'),
         ...file(this.options.programs, programsInside),
-        // The container's private /tmp and /run would hide a Node that is installed there.
-        ...(/^\/(tmp|run)\//.test(process.execPath)
-          ? [{ hostPath: process.execPath, containerPath: process.execPath, readOnly: true }]
-          : []),
+        // The container's private /tmp and /run would hide a Node that is installed there, and the libraries of a shared build.
+        ...[process.execPath, join(process.execPath, '../../lib')]
+          .filter((path) => /^\/(tmp|run)\//.test(path) && existsSync(path))
+          .map((path) => ({ hostPath: path, containerPath: path, readOnly: true })),
         ...file(messageFile, config.terminationMessagePath),
         ...(entry.group?.mounts ?? []),
         ...config.mounts,
