@@ -22,6 +22,8 @@ export interface StoreReplicaConfig {
   readonly electionTicks?: number
   /** Default: about 100 ms' worth. A vote takes only a few milliseconds, so a wider spread would only delay elections. */
   readonly electionSpreadTicks?: number
+  /** The heartbeat period of an idle group (ticker.ts). Default: two election timeouts. */
+  readonly quiesceMs?: number
   /** Campaign as soon as the leader's actor dies, without waiting for the election timeout. Default: false, as in standard Raft. */
   readonly leaderLossHint?: boolean
   /**
@@ -80,6 +82,7 @@ export function replicaSettings(config: StoreReplicaConfig): ReplicaSettings {
     tickMs,
     electionTicks,
     electionSpreadTicks: Math.min(electionTicks, Math.max(2, Math.round(100 / tickMs))),
+    quiesceMs: 2 * electionTicks * tickMs,
     snapshotEntries: 10_000,
     snapshotBytes: 64 * 1024 * 1024,
     catchUpEntries: 5_000,

@@ -1,4 +1,4 @@
-/** The messages in `raft` casts between replicas: Raft's own, plus those for forwarding, snapshots and rejoining. */
+/** The messages in `raft` casts between replicas: Raft's own, plus those for forwarding, snapshots, quiescence and rejoining. */
 import type { Message } from '../raft/types.js'
 import type { Slabs } from './slabs.js'
 
@@ -18,6 +18,10 @@ export type PeerMessage =
   | { readonly type: 'snapshotResult'; readonly index: number; readonly ok: boolean; readonly damaged?: boolean }
   /** The sender's log ends at `lastIndex`, although it acknowledged later entries. */
   | { readonly type: 'logLost'; readonly member: number; readonly lastIndex: number }
+  /** The leader's offer to quiesce at this last log index, and a follower's consent (ticker.ts). */
+  | { readonly type: 'quiesce' | 'quiesced'; readonly term: number; readonly index: number }
+  /** The sender is no longer quiescent. */
+  | { readonly type: 'wake' }
   /** The sender has no usable log, and asks to be admitted under a new member id. */
   | { readonly type: 'join'; readonly attempt: string; readonly state: 'empty' | 'lost' }
   /** The state of the sender's log: never existed, lost, that of a founding member and still unused, or in use. */

@@ -30,6 +30,7 @@ export interface Reads {
   applied(index: number): void
   /** Retries a lost round, and fails reads that have waited too long. Call it periodically. */
   expire(): void
+  readonly isPending: boolean
 }
 
 export interface ReadOptions {
@@ -50,6 +51,9 @@ export function createReads({ prefix, monotonic, lostMs, noLeaderMs }: ReadOptio
   let behind: { readonly index: number; readonly waiters: readonly Waiter[] }[] = []
 
   return {
+    get isPending() {
+      return round !== undefined || waiting.length > 0 || behind.length > 0
+    },
     wait: () => new Promise((resolve, reject) => waiting.push({ since: monotonic(), resolve, reject })),
     flush(request) {
       if (round || waiting.length === 0) return

@@ -59,6 +59,7 @@ import { createSentSnapshots, type SentSnapshots } from './sent-snapshots.js'
 import { Slabs } from './slabs.js'
 import { type SnapshotRange, Snapshots } from './snapshots.js'
 import type { StoreState } from './state.js'
+import { Ticker } from './ticker.js'
 import type { SnapshotMarker, Wal, WalState } from './wal.js'
 import type { WalRecord } from './wal-record.js'
 
@@ -94,6 +95,8 @@ export class Replica {
   readonly #applied: Applied
   readonly #keeper: LogKeeper
   readonly #leadership: Leadership
+  readonly #ticker: Ticker
+  #isTrimming = false
   #isRoundScheduled = false
   readonly #reporter: RaftReporter | undefined
   readonly #snapshotsSent: SentSnapshots
@@ -139,7 +142,7 @@ export class Replica {
       synced: this.#instruments.synced,
     })
     this.#keeper = createLogKeeper({ settings, applied: this.#applied, storage: this.#storage, writer: this.#writer, wal })
-    this.#peers = createPeers(context, settings, { started: () => this.#campaignFirst(), ended: (peer) => this.#peerEnded(peer) })
+    this.#peers = createPeers(context, settings, { started: () => this.#peerStarted(), ended: (peer) => this.#peerEnded(peer) })
     this.#proposals = createProposals({ replica: id, life, monotonic, noLeaderMs, lostMs: electionTicks * tickMs, unknownMs })
     this.#forwarding = createForwarding({ id: member, life, node: this.#node, peers: this.#peers, slabs: this.#slabs })
     this.#reads = createReads({ prefix: `${id}.${life}.`, monotonic, lostMs: electionTicks * tickMs, noLeaderMs })
@@ -154,6 +157,8 @@ export class Replica {
       ticks: electionTicks,
       replaced: () => retireMember(context, disk, member),
     })
+    const isBusy = () => this.#proposals.pending > 0 || this.#reads.isPending || this.state.leases.size > 0 || this.#isTrimming
+    this.#ticker = new Ticker({ clock: context.clock, settings, node: this.#node, peers: this.#peers, tick: () => this.#tick(), isBusy })
     this.watches = createWatchHub(() => this.keyspace)
     this.lessor = createLessor({
       monotonic,
@@ -223,7 +228,7 @@ export class Replica {
 
   /** Starts the replica's timers and its first round. */
   start(): void {
-    this.#context.clock.every(this.#settings.tickMs, () => this.#tick())
+    this.#ticker.start()
     this.#context.clock.every(this.#settings.progressMs, () => {
       this.watches.progress()
       this.#instruments.state(this.status(), {
@@ -234,7 +239,7 @@ export class Replica {
       })
     })
     this.#reporter?.opened(this.#settings.id, (change) => {
-      this.#scheduleRound()
+      this.#wake()
       return this.#node.status().role === 'leader' && this.#node.proposeConfigChange(change) === 'ok'
     })
     this.#reportToProbe(this.#storage.entries(this.#storage.firstIndex(), this.#storage.lastIndex() + 1, Number.POSITIVE_INFINITY))
@@ -244,13 +249,13 @@ export class Replica {
 
   /** Resolves with the command's outcome once this replica has applied it. Rejects like Proposals.submit. */
   submit(command: Command): Promise<Outcome> {
-    this.#scheduleRound()
+    this.#wake()
     return this.#proposals.submit(command)
   }
 
   /** Resolves when a read of the keyspace would be linearizable. Rejects with code 'NoLeader'. */
   readBarrier(): Promise<void> {
-    this.#scheduleRound()
+    this.#wake()
     return this.#reads.wait()
   }
 
@@ -270,7 +275,7 @@ export class Replica {
   /** Starts a leadership transfer to a voter. Use onChange() to learn the result. */
   transferLeadership(id: number): void {
     this.#node.transferLeadership(id)
-    this.#scheduleRound()
+    this.#wake()
   }
 
   /** Calls `listener` whenever a new leader is known or the membership changes. */
@@ -280,7 +285,7 @@ export class Replica {
 
   proposeMembers(change: ConfigChange): void {
     this.#node.proposeConfigChange(change)
-    this.#scheduleRound()
+    this.#wake()
   }
 
   status(): ReplicaStatus {
@@ -303,7 +308,7 @@ export class Replica {
     this.#reads.expire()
     this.#snapshotsSent.expire(this.#settings.noLeaderMs)
     this.#admissions.tick(this.#leadership.leaderlessMs() >= this.#settings.noLeaderMs)
-    this.keyspace.trim()
+    this.#isTrimming = this.keyspace.trim()
     this.lessor.tick()
     if (this.#leadership.leaderlessMs() >= this.#settings.noLeaderMs)
       this.watches.closeAll(new CodedError('NoLeader', 'Cannot continue the watch: no leader is known'))
@@ -324,7 +329,12 @@ export class Replica {
   // Messages.
 
   #receiveOne(sender: number, message: PeerMessage): void {
+    this.#ticker.receive(sender, message)
     switch (message.type) {
+      case 'quiesce':
+      case 'quiesced':
+      case 'wake':
+        return
       case 'forward':
         return this.#forwarding.receive(sender, message)
       case 'refused':
@@ -362,12 +372,17 @@ export class Replica {
     return true
   }
 
+  #peerStarted(): void {
+    this.#campaignFirst()
+    this.#wake()
+  }
+
   #peerEnded(peer: number): void {
     const member = memberAt(this.members, peer) ?? peer
     this.#node.reportUnreachable(member)
     this.#node.leaderLost(member)
     this.#snapshotsSent.settle(peer, undefined, false)
-    this.#scheduleRound()
+    this.#wake()
   }
 
   #send(messages: readonly Message[]): void {
@@ -378,6 +393,12 @@ export class Replica {
   }
 
   // Rounds.
+
+  /** Schedules a round for an input that ends quiescence. */
+  #wake(): void {
+    this.#ticker.wake()
+    this.#scheduleRound()
+  }
 
   #scheduleRound(): void {
     if (this.#isRoundScheduled) return
@@ -400,6 +421,7 @@ export class Replica {
     const before = this.keyspace.revision
     while (this.#node.hasReady()) this.#handleReady(this.#node.ready())
     this.#forwarding.flush()
+    this.#ticker.flush()
     this.#peers.flush()
     if (this.keyspace.revision !== before) this.watches.changed()
     this.#reportToProbe([])

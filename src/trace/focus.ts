@@ -33,7 +33,7 @@ export function isHeartbeat(record: TraceRecord): boolean {
   if (type === 'failure') return false
   if (method === 'heartbeat') return true
   const batch = raftMessages(record)
-  if (batch.length > 0) return batch.every((message) => message.type.startsWith('heartbeat'))
+  if (batch.length > 0) return batch.every((message) => /^(heartbeat|quiesce|wake)/.test(message.type))
   const prefix = /^(POST|PUT|PATCH|DELETE) /.test(detail) ? 'leases/kube-node-lease/' : 'leases/'
   return objects.length > 0 && objects.every((key) => key.startsWith(prefix))
 }
