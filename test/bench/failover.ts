@@ -3,18 +3,17 @@
  * and default timeouts. The time runs from the kill to the first successful put on a surviving member. The killed member is restarted
  * before the next kill.
  *
- * Usage: `node dist/test/bench/failover.js [kills, default 50]`
- *
- * Prints one JSON line with each store's times in milliseconds and the ratios of Troupe to etcd.
+ * Usage: `node dist/test/bench/failover.js [kills, default 20]`
  */
 import { mkdtemp, rm } from 'node:fs/promises'
-import { loadavg, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type EtcdClient, grpcClient } from '../support/etcd-api.js'
 import { etcdThreads } from '../support/etcd-threads.js'
 import { realCluster } from '../support/real-etcd.js'
+import { median, report, reportRatio } from './report.js'
 
-const kills = Number(process.argv[2] ?? 50)
+const kills = Number(process.argv[2] ?? 20)
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
 interface Members {
@@ -53,8 +52,8 @@ async function failover(members: Members, clients: readonly EtcdClient[]): Promi
   const leader = await members.leader()
   await Promise.all(clients.map((client) => untilWritten([client])))
   const others = clients.filter((_, i) => members.endpoints[i] !== leader)
-  // Randomize the kill's position within the heartbeat interval.
-  await sleep(Math.random() * 200)
+  // Randomize the kill's position within the heartbeat interval. About half of the kills meet a quiescent group.
+  await sleep(Math.random() * 400)
   const began = performance.now()
   const killed = members.kill(leader)
   await killed
@@ -85,15 +84,10 @@ for (let i = 0; i < kills; i++) {
   waits.ours.push(await failover(ours, clients.ours))
   waits.etcd.push(await failover(theirs, clients.etcd))
 }
-const figures = (all: readonly number[]) => {
-  const sorted = [...all].sort((a, b) => a - b)
-  const at = (share: number): number => Math.round(sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] as number)
-  return { p50: at(0.5), p90: at(0.9), max: at(1) }
-}
-const [own, other] = [figures(waits.ours), figures(waits.etcd)]
-const ratio = (a: number, b: number): number => Math.round((a / b) * 100) / 100
-const ratios = { p50: ratio(own.p50, other.p50), p90: ratio(own.p90, other.p90) }
-console.log(JSON.stringify({ kills, ours: own, etcd: other, ratios, load: loadavg()[0] }))
+const bench = 'failover'
+report({ bench, what: 'leader killed until a write succeeds', unit: 'ms' }, waits.ours)
+report({ bench, what: 'leader killed until a write succeeds (etcd)', unit: 'ms' }, waits.etcd)
+reportRatio(bench, "Troupe's median time / etcd's", median(waits.ours) / median(waits.etcd))
 for (const client of [...clients.ours, ...clients.etcd]) client.close()
 await Promise.all([threads.close(), theirs.stop()])
 await rm(directory, { recursive: true })

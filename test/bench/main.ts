@@ -1,7 +1,8 @@
 /**
- * `npm run bench -- [--peer DIR] [NAME...]` runs the benchmarks, each in its own process. It prints the machine's description and then the
+ * `npm run bench -- [--peer DIR [--kwok FILE]] [NAME...]` runs the benchmarks, each in its own process. It prints the machine's description and then the
  * results as JSON lines on stdout, and a final table on stderr. Nothing is asserted: the exit status shows only whether all benchmarks ran.
  */
+import { execFileSync } from 'node:child_process'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { runProgram } from './child.js'
@@ -11,6 +12,8 @@ import { type Figure, machine, table } from './report.js'
 const benchmarks = [
   'start',
   'reset',
+  'first-pod',
+  'rest',
   'memory',
   'node-cost',
   'api',
@@ -22,6 +25,7 @@ const benchmarks = [
   'join',
   'recovery',
   'recovery-targets',
+  'failover',
   'sim',
   'model',
   'hunt',
@@ -63,7 +67,15 @@ async function main(names: readonly string[]): Promise<number> {
   return failed > 0 ? 1 : 0
 }
 
-const { values, positionals } = parseArgs({ options: { peer: { type: 'string' } }, allowPositionals: true })
+const { values, positionals } = parseArgs({ options: { peer: { type: 'string' }, kwok: { type: 'string' } }, allowPositionals: true })
+if (values.kwok && !values.peer) {
+  process.stderr.write("Cannot use --kwok without --peer: kwok runs on upstream's control plane\n")
+  process.exit(2)
+}
+if (values.kwok) {
+  process.env['TROUPE_BENCH_KWOK'] = resolve(values.kwok)
+  process.stdout.write(`${JSON.stringify({ kwok: execFileSync(resolve(values.kwok), ['--version'], { encoding: 'utf8' }).trim() })}\n`)
+}
 if (values.peer) {
   process.env['TROUPE_BENCH_PEER'] = resolve(values.peer)
   process.stdout.write(`${JSON.stringify({ peer: peerVersions(resolve(values.peer)) })}\n`)

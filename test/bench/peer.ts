@@ -4,12 +4,13 @@ import { createPublicKey } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { probePort } from '../../src/cluster/drivers/port.js'
 import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { renderKubeconfig } from '../../src/cluster/pki/kubeconfig.js'
 import { apiOf, until } from '../support/cluster.js'
 import { realCluster } from '../support/real-etcd.js'
+import { usageOf } from './usage.js'
 
 export const peerDirectory = process.env['TROUPE_BENCH_PEER']
 
@@ -17,7 +18,7 @@ export const peerVersions = (directory: string): string[] =>
   [join(directory, 'kube-apiserver'), 'etcd'].map((program) => execFileSync(program, ['--version'], { encoding: 'utf8' }).split('\n')[0])
 
 /** Resolves when the controllers work: the default service account exists. Client rate limits are raised, as Troupe has none. */
-export async function startPeer({ controllers = '*', bin = peerDirectory } = {}) {
+export async function startPeer({ controllers = '*', bin = peerDirectory, members = 3 } = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'bench-peer-'))
   const path = (name: string) => join(directory, name)
   const pki = await createPki({ clusterName: 'peer', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] })
@@ -25,16 +26,17 @@ export async function startPeer({ controllers = '*', bin = peerDirectory } = {})
   const kubeconfig = renderKubeconfig({ name: 'peer', server: `https://127.0.0.1:${port}`, pki })
   const publicKey = createPublicKey(pki.serviceAccountKey).export({ type: 'spki', format: 'pem' })
   for (const [name, text] of Object.entries({ ...pki, kubeconfig, publicKey })) writeFileSync(path(name), text)
-  const etcd = await realCluster(directory)
+  const etcd = await realCluster(directory, members)
   const api = apiOf(kubeconfig)
   const log = openSync(path('log'), 'a')
   const children = []
   const run = (program: string, flags: object) => {
     const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
-    const child = spawn(join(bin, program), args, { stdio: ['ignore', log, log] })
+    const child = spawn(resolve(bin, program), args, { stdio: ['ignore', log, log] })
     children.push({ child, exited: once(child, 'exit') })
   }
   const served = (url: string) => until(url, async () => (await api.request('GET', url)).status === 200, 30_000)
+  const logTail = () => readFileSync(path('log'), 'utf8').slice(-2000)
   const stop = async () => {
     api.close()
     for (const { child } of children) child.kill('SIGKILL')
@@ -50,11 +52,20 @@ export async function startPeer({ controllers = '*', bin = peerDirectory } = {})
     run('kube-scheduler', client)
     await served('/api/v1/namespaces/default/serviceaccounts/default')
   } catch (error) {
-    const tail = readFileSync(path('log'), 'utf8').slice(-2000)
+    const tail = logTail()
     await stop()
     throw new Error(`Upstream's control plane did not start:\n${tail}`, { cause: error })
   }
-  return { kubeconfig, kubeconfigPath: path('kubeconfig'), stop, [Symbol.asyncDispose]: stop }
+  return {
+    kubeconfig,
+    kubeconfigPath: path('kubeconfig'),
+    run,
+    logTail,
+    hasFailed: () => children.some(({ child }) => child.exitCode !== null),
+    usage: () => usageOf([...etcd.pids, ...children.map(({ child }) => child.pid)]),
+    stop,
+    [Symbol.asyncDispose]: stop,
+  }
 }
 
 const apiServerFlags = (path: (name: string) => string, port: number, etcd: readonly string[]) => ({

@@ -57,6 +57,12 @@ export function quantile(sorted: readonly number[], share: number): number {
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN
 }
 
+export const median = (samples: readonly number[]): number =>
+  quantile(
+    samples.toSorted((a, b) => a - b),
+    0.5,
+  )
+
 /** Prints a summary of the samples. The 99th percentile is included only with at least 100 samples. */
 export function report(
   head: { readonly bench: string; readonly what: string; readonly unit: Figure['unit']; readonly perSecond?: number },

@@ -1,17 +1,12 @@
 /** reset() after 100 objects, against the start of the same default cluster. */
 import { createCluster } from '../../src/index.js'
 import { configMap, deployment, service, widget, widgetCrd } from '../support/manifests.js'
-import { quantile, report, reportRatio } from './report.js'
+import { median, report, reportRatio } from './report.js'
 
 const bench = 'reset'
 const clusters = 3
 const resetsPerCluster = 3
 const many = (count, make) => Array.from({ length: count }, (_, i) => make(`object-${i}`))
-const median = (samples) =>
-  quantile(
-    samples.toSorted((a, b) => a - b),
-    0.5,
-  )
 
 async function measure(what, options, deployments) {
   const objects = [

@@ -1,38 +1,22 @@
 /**
- * Large simulated clusters: time, CPU time and resident memory for starting the nodes and for running one Deployment on them, and
- * CPU use at rest. `node dist/test/bench/scale.js NODES PODS` measures one size; without arguments, each standard size in turn.
+ * Large simulated clusters: time, CPU time and resident memory for starting the nodes and running one Deployment on them, beside kwok if it
+ * is given. `node dist/test/bench/scale.js NODES PODS` measures one size; without arguments, each standard size in turn.
  */
-import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 import { createCluster } from '../../src/index.js'
 import { apiOf, until } from '../support/cluster.js'
 import { runProgram } from './child.js'
-import { peerDirectory, startPeer } from './peer.js'
+import { kwokBinary, startKwok } from './kwok.js'
 import { report, reportRatio } from './report.js'
+import { ownUsage } from './usage.js'
 
 const bench = 'scale'
 const sizes = [
-  [0, 0],
   [100, 5_000],
   [1_000, 10_000],
 ]
 const timeoutMs = 600_000
 const deployments = '/apis/apps/v1/namespaces/default/deployments'
-
-function cpuMs(): number {
-  const { user, system } = process.cpuUsage()
-  return (user + system) / 1000
-}
-
-async function measure<T>(what: string, run: () => Promise<T>): Promise<T> {
-  const [startedAt, cpuBefore] = [performance.now(), cpuMs()]
-  const result = await run()
-  report({ bench, what, unit: 'ms' }, [performance.now() - startedAt])
-  report({ bench, what: `${what}: CPU time`, unit: 'ms' }, [cpuMs() - cpuBefore])
-  report({ bench, what: `${what}: peak resident memory`, unit: 'MiB' }, [process.resourceUsage().maxRSS / 1024])
-  return result
-}
 
 async function deploy(kubeconfig: string, replicas: number): Promise<void> {
   const api = apiOf(kubeconfig)
@@ -49,39 +33,29 @@ async function deploy(kubeconfig: string, replicas: number): Promise<void> {
   api.close()
 }
 
-/** Linux counts in ticks of 10 ms. */
-function childrenCpuMs(): number {
-  const pids = execFileSync('pgrep', ['-P', String(process.pid)], { encoding: 'utf8' }).match(/\d+/g)
-  const ticks = pids.flatMap((pid) => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ').slice(11, 13))
-  return ticks.reduce((sum, one) => sum + 10 * Number(one), 0)
-}
-
-/** Waits first for idle controllers to release their threads and for V8 to shrink its heaps. */
-async function cpuAtRest(what: string, readCpuMs: () => number): Promise<number> {
-  await pause(30_000)
-  const [seconds, before] = [30, readCpuMs()]
-  await pause(seconds * 1000)
-  const perSecond = (readCpuMs() - before) / seconds
-  report({ bench, what: `${what} at rest: CPU time per second`, unit: 'ms' }, [perSecond])
-  return perSecond
-}
-
-async function measureRest(what: string): Promise<void> {
-  const ours = await cpuAtRest(what, cpuMs)
-  report({ bench, what: `${what} at rest: resident memory`, unit: 'MiB' }, [process.memoryUsage.rss() / 2 ** 20])
-  if (!peerDirectory) return
-  await using _peer = await startPeer()
-  reportRatio(bench, `${what} at rest: upstream's CPU time / Troupe's`, (await cpuAtRest(`upstream's ${what}`, childrenCpuMs)) / ours)
+async function measure(start, nodes: number, pods: number, label: string): Promise<{ ms: number; peakMiB: number }> {
+  const startedAt = performance.now()
+  await using cluster = await start()
+  const upAt = performance.now()
+  report({ bench, what: `${nodes} nodes up${label}`, unit: 'ms' }, [upAt - startedAt])
+  if (pods > 0) await deploy(cluster.kubeconfig, pods)
+  const endedAt = performance.now()
+  const { cpuMs, peakMiB } = cluster.usage?.() ?? ownUsage()
+  report({ bench, what: `${pods} pods available on ${nodes} nodes${label}`, unit: 'ms' }, [endedAt - upAt])
+  report({ bench, what: `${nodes} nodes and ${pods} pods: CPU time${label}`, unit: 'ms' }, [cpuMs])
+  report({ bench, what: `${nodes} nodes and ${pods} pods: peak resident memory${label}`, unit: 'MiB' }, [peakMiB])
+  const restarted = ((await cluster.actors?.()) ?? []).filter(({ restarts }) => restarts > 0)
+  if (restarted.length > 0)
+    throw new Error(`Actors restarted: ${restarted.map(({ name, lastExit }) => `${name} (${lastExit})`).join(', ')}`)
+  return { ms: endedAt - startedAt, peakMiB }
 }
 
 async function run(nodes: number, pods: number): Promise<void> {
-  const size = nodes === 0 ? 'control plane' : `${nodes} nodes`
-  await using cluster = await measure(`${size} up`, () => createCluster({ nodes, runtime: 'sim' }))
-  if (pods === 0) await measureRest(size)
-  else await measure(`${pods} pods available on ${size}`, () => deploy(cluster.kubeconfig, pods))
-  const restarted = (await cluster.actors()).filter(({ restarts }) => restarts > 0)
-  if (restarted.length > 0)
-    throw new Error(`Actors restarted: ${restarted.map(({ name, lastExit }) => `${name} (${lastExit})`).join(', ')}`)
+  const ours = await measure(() => createCluster({ nodes, runtime: 'sim' }), nodes, pods, '')
+  if (!kwokBinary) return
+  const theirs = await measure(() => startKwok(nodes, timeoutMs / 4), nodes, pods, ' (kwok)')
+  reportRatio(bench, `${nodes} nodes and ${pods} pods: kwok's time / Troupe's`, theirs.ms / ours.ms)
+  reportRatio(bench, `${nodes} nodes and ${pods} pods: Troupe's memory / kwok's`, ours.peakMiB / theirs.peakMiB)
 }
 
 const [nodes, pods = 0] = process.argv.slice(2).map(Number)

@@ -8,9 +8,9 @@ import { createCluster } from '../../src/index.js'
 import { runProgram } from './child.js'
 import { accessOf, ask, type Connection, connect } from './client.js'
 import { peerDirectory, startPeer } from './peer.js'
-import { quantile, report, reportRatio } from './report.js'
+import { median, report, reportRatio } from './report.js'
 
-const runs = 3
+const runs = 5
 const pollMs = 5
 
 /** Times in milliseconds. All except `deployment` start at the call to createCluster(). */
@@ -129,11 +129,6 @@ async function compareWithPeer(ours: number[]): Promise<void> {
     theirs.push(performance.now() - startedAt)
     await peer.stop()
   }
-  const median = (samples: number[]) =>
-    quantile(
-      samples.sort((a, b) => a - b),
-      0.5,
-    )
   report({ bench: 'start', what: "upstream's control plane until its controllers work", unit: 'ms' }, theirs)
   reportRatio('start', "until controllers work: upstream's time / Troupe's", median(theirs) / median(ours))
 }
