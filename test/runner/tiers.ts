@@ -5,6 +5,7 @@ import { readdirSync } from 'node:fs'
 const full = [
   'sim/mutants',
   'sim/seeds',
+  'workloads/container-life',
   'package/',
   'container/podman',
   'hunt/planted',
