@@ -8,9 +8,9 @@ import { tree, worker } from '../kernel/stages.js'
 
 const actors = (...entries: string[]) => tree(entries.map((entry, i) => worker(`${entry}-${i}`, {}, { entry })))
 
-t.test('there is one spare thread for controllers by default, or the requested number for each role', async (t) => {
+t.test('there are two spare threads for controllers by default, or the requested number for each role', async (t) => {
   const whole = actors('apiserver', 'controller', 'controller')
-  t.same(sparesOf(whole), { controller: 1 })
+  t.same(sparesOf(whole), { controller: 2 })
   t.same(sparesOf(whole, 2), { apiserver: 2, controller: 2 })
   t.same(Object.values(sparesOf(whole, 0)), [0, 0])
   t.same(sparesOf(actors('apiserver')), {})

@@ -58,6 +58,16 @@ await playTests(t, 'activation', {
       [],
     )
   },
+  'a Deployment activates the ReplicaSet controller before a ReplicaSet exists': async (t, { hand, create }) => {
+    await hand.supervisor.stopChild('deployment-controller')
+    const labels = { app: 'web' }
+    const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podOf('').spec } }
+    await create(api.deployments, { metadata: { name: 'web' }, spec })
+    await sleep(hand.context.clock, 1_000)
+    t.notOk(info(hand, 'replicaset-controller').dormant)
+    t.ok(info(hand, 'statefulset-controller').dormant)
+    await hand.supervisor.restart('deployment-controller')
+  },
   'a kill activates a dormant controller and counts as one restart': async (t, { hand }) => {
     hand.kill('cronjob-controller')
     await hand.until('it runs', async () => hand.supervisor.incarnation('cronjob-controller')?.isReady)

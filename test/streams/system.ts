@@ -191,7 +191,7 @@ export class System {
 
   /**
    * Returns the sockets, log files, watches, threads and pipes that Troupe's processes hold. The threads and pipes of actors and of the
-   * spare thread are left out, because their number varies.
+   * spare threads are left out, because their number varies.
    */
   async holdings() {
     const { text: metrics } = await this.#rest.request('GET', '/metrics')
@@ -206,8 +206,8 @@ export class System {
     const files = pids.flatMap((pid) => readdirSync(`/proc/${pid}/fd`).map((fd) => describe(pid, fd)))
     const threads = pids.flatMap(threadNames)
     if (actors !== (await this.#activeActors())) return this.holdings()
-    // A cluster keeps one spare thread, and starts it a second after the last actor. A second spare would be a leak.
-    const expectedThreads = actors + Number(threads.some((name) => name.startsWith('spare ')))
+    // A cluster keeps two spare threads, and starts them a second after the last actor. A third spare would be a leak.
+    const expectedThreads = actors + Math.min(2, threads.filter((name) => name.startsWith('spare ')).length)
     return {
       sockets: withoutPools(pids, files),
       logs: files.filter((file) => /\.log\b/.test(file)),

@@ -384,7 +384,7 @@ export const clusterOptions = {
   }),
   /**
    * Spare threads to keep ready for each role, so that a restarted actor starts at once. At most 4; each costs as much memory as an
-   * idle actor, about 10 MiB. Default: one in all, for every role but the API server; 0: none.
+   * idle actor, about 10 MiB. Default: two in all, for every role but the API server; 0: none.
    */
   spares: option(count, {
     range: integer(0, 4),

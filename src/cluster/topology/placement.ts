@@ -52,11 +52,11 @@ export function withPlacement(
 }
 
 /**
- * The number of spare threads for each entry: `count` for every entry in the tree. The default is a single spare with the controllers' code
- * loaded, because most actors are controllers. It can also replace any other actor with the same heap limit.
+ * The number of spare threads for each entry: `count` for every entry in the tree. The default is two spares with the controllers' code
+ * loaded, because a Deployment activates two controllers. They can also replace any other actor with the same heap limit.
  */
 export function sparesOf(tree: SupervisorSpec, count?: number): Readonly<Record<string, number>> {
   const entries = new Set(workersOf(tree).map(({ start }) => start.entry))
-  if (count === undefined) return entries.has('controller') ? { controller: 1 } : {}
+  if (count === undefined) return entries.has('controller') ? { controller: 2 } : {}
   return Object.fromEntries([...entries].map((entry) => [entry, count]))
 }

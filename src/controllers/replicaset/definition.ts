@@ -1,7 +1,8 @@
-import { replicaSets } from '../../client/resources.js'
+import { deployments, replicaSets } from '../../client/resources.js'
 import type { ControllerDefinition } from '../framework/definition.js'
 
 export const replicaSetDefinition = {
   name: 'replicaset-controller',
-  triggers: [{ resource: replicaSets }],
+  // A ReplicaSet follows each Deployment, so both controllers start together.
+  triggers: [{ resource: replicaSets }, { resource: deployments }],
 } as const satisfies ControllerDefinition
