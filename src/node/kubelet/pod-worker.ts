@@ -103,7 +103,7 @@ export class PodWorker {
     const before = this.#status.phase
     this.#status = podStatus(this.state, this.#parts.nodeIp, now, this.#status)
     if (before === 'Pending' && this.#status.phase === 'Running') observePodStart(this.#parts.context, this.#setup.arrivedAt)
-    this.#statusSync.push(this.#status)
+    if (!this.state.gone) this.#statusSync.push(this.#status)
     for (const action of actions) this.#execute(action)
     if (this.#stopped) return
     this.#setTimer(now)

@@ -88,6 +88,24 @@ t.test('the kubelet restores a status that another writer has changed', async (t
   })
 })
 
+t.test('a force-deleted pod is stopped without status writes', async (t) => {
+  await simulate(5, async (harness, start, machine) => {
+    await start()
+    harness.api.put('pods', pod('a', {}))
+    await harness.until('it runs', () => phases(harness, 'Running').length === 1)
+    const body = new TextEncoder().encode(JSON.stringify({ gracePeriodSeconds: 0 }))
+    const requests = t.capture(harness.api.transport, 'request', harness.api.transport.request)
+    void harness.api.transport.request({ method: 'DELETE', path: '/api/v1/namespaces/default/pods/a', body })
+    await harness.until('its container is removed', () => machine.runs.size === 0)
+    const removedAt = harness.clock.now()
+    await harness.until('requests in flight have arrived', () => harness.clock.now() > removedAt + 1_000)
+    t.same(
+      requests.args().flatMap(([{ method, path }]) => (path.includes('/pods/a') ? method : [])),
+      ['DELETE'],
+    )
+  })
+})
+
 t.test('annotations decide how a simulated pod runs', async (t) => {
   await simulate(5, async (harness, start) => {
     await start()
