@@ -98,7 +98,7 @@ export async function startEngine({ command, directory, group, stdin, tty, mount
   }
   const holder = needsHolder ? readHolder(directory) : undefined
   if (holder) void releaseHolder(holder, pid, () => isRunning(child))
-  return { child, pid, exited, resize: (width, height) => resizeTerminals(child, holder, width, height) }
+  return { child, pid, exited, resize: (width, height) => resizeTerminals(child, holder?.pid, width, height) }
 }
 
 export const isRunning = (child: ChildProcess): boolean => child.exitCode === null && child.signalCode === null

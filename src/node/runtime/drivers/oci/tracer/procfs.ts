@@ -7,7 +7,7 @@ const symbolicLinksMax = 40
 
 export const linkOf = (tid: number, name: string): string | undefined => attempt(() => readlinkSync(`/proc/${tid}/${name}`))
 
-export function statusOf(tid: number, field: 'State' | 'Tgid' | 'TracerPid'): string | undefined {
+export function statusOf(tid: number, field: 'ShdPnd' | 'State' | 'Tgid' | 'TracerPid'): string | undefined {
   return attempt(() => new RegExp(`^${field}:\\s*(\\w+)`, 'm').exec(readFileSync(`/proc/${tid}/status`, 'latin1'))?.[1])
 }
 
