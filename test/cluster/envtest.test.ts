@@ -132,6 +132,8 @@ t.test('with a list of controllers, objects are collected and namespaces deleted
     await until(`${path} is gone`, async () => (await api.request('GET', path)).status === 404)
   t.same((await api.request('GET', '/apis/apps/v1/replicasets')).body.items, [])
   t.equal(JSON.parse((await envtest('--controllers', '--json')).stdout).controllers, true)
+  const repeated = await envtest('--controllers', 'job', '--controllers', 'namespace', '--json')
+  t.same(JSON.parse(repeated.stdout).controllers, ['job-controller', 'namespace-controller'])
 })
 
 t.test(

@@ -10,6 +10,7 @@ export function addEnvtest(program: Command, run: Run): void {
     .option(
       '--controllers [names]',
       'Also run the built-in controllers and the scheduler, or only these, such as garbage-collector,namespace',
+      (names: string, earlier: unknown) => (typeof earlier === 'string' ? `${earlier},${names}` : names),
     )
     .option('--nodes <count>', 'Number of simulated nodes; more than 0 implies --controllers', integer, 0)
     .option(
