@@ -97,6 +97,10 @@ t.test('bad input names its cause', async (t) => {
     [() => cluster.waitFor('pod/crash', 'jsonpath={.spec.containers[*].name}=a'), 'InvalidOption', /matches 2 values/],
     [() => cluster.waitFor('pdo/a', 'delete'), 'UnknownResource', /pdo/],
     [() => client.create({ metadata: { name: 'a' } }), 'InvalidOption', /apiVersion and a kind/],
+    [() => cluster.waitFor({ apiVersion: 'v1', kind: 'Deployment', metadata: { name: 'a' } }, 'delete'), 'UnknownResource', /"v1"/],
+    [() => client.raw('/api/v1/namespaces?watch=1&timeoutSeconds=1'), 'InvalidOption', /client.watch/],
+    [() => client.raw('/api/v1/secrets', { headers: new Headers({ 'Impersonate-User': 'nobody' }) }), 'InvalidOption', /plain object/],
+    [() => client.raw('/api/v1/namespaces/default', { method: 'PATCH', body: new ArrayBuffer(1) }), 'InvalidOption', /Uint8Array/],
     [() => client.raw('version'), 'InvalidOption', /path/],
     [() => client.raw('/api/v1/pods?watch=1'), 'InvalidOption', /client.watch/],
     [() => client.raw('/api/v1/pods', { body: {} }), 'InvalidOption', /set method/],
@@ -131,6 +135,7 @@ t.test('raw requests', async (t) => {
   t.match(await client.raw(`${path}/raw`, { headers: { Accept: 'application/yaml' } }), /^kind: ConfigMap$/m)
   await client.raw(`${path}/raw`, { method: 'DELETE' })
   await cluster.waitFor('cm/raw', 'delete')
+  await cluster.waitFor({ apiVersion: 'uninstalled.example.com/v1', kind: 'Service', metadata: { name: 'a' } }, 'delete')
 })
 
 t.test("client-node's models", async (t) => {

@@ -44,7 +44,7 @@ export async function waitFor(
         } catch (error) {
           unlessMissing(error)
           // A misspelled type must not pass as deleted.
-          if (check === isAbsent && typeof ref === 'string' && codeOf(error) === 'UnknownResource') throw error
+          if (check === isAbsent && codeOf(error) === 'UnknownResource' && (await isMisspelled(connection, ref, signal))) throw error
           if (check === isAbsent) return undefined
           // An operator may still be installing its CRD.
           note = messageOf(error)
@@ -56,6 +56,13 @@ export async function waitFor(
   } catch (error) {
     throw await explainTimeout(connection, error, last, note)
   }
+}
+
+/** An object's unknown type may have gone with its CRD, unless the server has the kind in another version or letter case. */
+async function isMisspelled({ mapper }: Connection, ref: AnyRef, signal: AbortSignal): Promise<boolean> {
+  if (typeof ref === 'string') return true
+  const group = /^(.*)\//.exec(ref.apiVersion ?? '')?.[1] ?? ''
+  return (await mapper.byName(`${ref.kind}.${group}`, signal).catch(unlessMissing)) !== undefined
 }
 
 /** Turns a timeout into a 'WaitTimeout' that describes the object. Returns other errors unchanged. */
