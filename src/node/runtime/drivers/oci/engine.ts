@@ -14,6 +14,7 @@ import { quoted } from '../shell.js'
 import type { Host } from './host.js'
 import type { EngineName } from './probe.js'
 import { readHolder, releaseHolder, startHolder } from './terminal-holder.js'
+import { withCarriageReturns } from './terminal-newlines.js'
 import { statusOf } from './tracer/procfs.js'
 
 /** Engines act on variables such as NOTIFY_SOCKET and LISTEN_FDS, so they inherit none. script(1) runs its command with SHELL. */
@@ -84,10 +85,11 @@ export async function startEngine({ command, directory, group, stdin, tty, mount
   const joining = (group?.joining ?? []).map((file) => `echo 0 > ${quoted(file)}`)
   const engine = [...(needsHolder ? [startHolder(directory)] : []), ...joining, `exec ${shellWords(command)}`].join(' && ')
   // The engine creates the container's terminal and relays it to its own. Node cannot create one, and script(1) can.
-  const last = tty ? `exec script -qefc ${quoted(`stty raw -echo && ${engine}`)} /dev/null` : engine
+  const last = tty ? `exec script -qefc ${quoted(`stty raw -echo -onlcr && ${engine}`)} /dev/null` : engine
   const script = [...(mounting ?? []), ...(beforeEngine ? ['kill -STOP $$'] : []), last].join('\n')
   const argv = [...(mounting ? ['unshare', '-m', '--propagation', 'unchanged'] : []), '/bin/sh', '-ec', script]
   const child = await spawnWithPipes(argv, { stdin: stdin || tty, env: engineEnvironment, cwd: '/', detached: true })
+  if (tty && command[0] === 'runc' && child.stdout) child.stdout = withCarriageReturns(child.stdout)
   const exited = exitOf(child)
   if (beforeEngine) await whileStopped(child, beforeEngine)
   const pid = await untilStarted(child, directory)
