@@ -23,7 +23,7 @@ import type { Recording } from './recording.js'
 import type { ClientRequest } from './requests.js'
 import { referenceRunError, symptomCodes } from './run-errors.js'
 import { RunLog, type Send } from './run-log.js'
-import { type Testbed, untilIdle, untilPodsRest } from './testbed.js'
+import { type Testbed, untilIdle, untilKubernetesRests, untilPodsRest } from './testbed.js'
 import type { Difference, Failure, HuntPlan, Point } from './types.js'
 import type { Step } from './workload.js'
 import { runWorkloadCommand } from './workload-command.js'
@@ -288,7 +288,11 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     const deadline = this.testbed.clock.monotonic() + this.testbed.settings.timeoutMs
     this.#outside = undefined
     do this.longestPauseMs = Math.max(this.longestPauseMs, await this.#untilIdle(() => this.#idleMsNeeded(), signal))
-    while ((await this.#outliveLastExit()) || (await untilPodsRest(this.testbed, deadline, signal)))
+    while (
+      (await this.#outliveLastExit()) ||
+      (await untilPodsRest(this.testbed, deadline, signal)) ||
+      (!wasActive && (await untilKubernetesRests(this.testbed, deadline, signal)))
+    )
     if (wasActive) return false
     await this.#readOutside(signal)
     this.#isRecovering = false

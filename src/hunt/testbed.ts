@@ -12,6 +12,7 @@ import type { FieldReader } from './fields.js'
 import type { Observer } from './observer.js'
 import type { Operator } from './operator.js'
 import type { Settings } from './options.js'
+import { hasPendingWrite } from './pending-writes.js'
 import type { Launcher } from './ports.js'
 import type { Workload } from './workload.js'
 
@@ -68,6 +69,24 @@ export async function untilPodsRest({ workload, observer, read, clock }: Testbed
   if (!('steps' in workload && workload.waitsForPods && isMoving())) return false
   while (isMoving() && clock.monotonic() < deadline) await sleep(clock, 5 * tickMs, signal)
   return !isMoving()
+}
+
+/** False if Kubernetes had no write pending, or still has one at the deadline. */
+export async function untilKubernetesRests(
+  { observer, read, clock, system }: Testbed,
+  deadline: number,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const isPending = (): boolean => {
+    const events = observer.events.filter(({ object }) => object.kind !== 'Pod' || read(object))
+    return hasPendingWrite(events, system.supervisor.names(), clock.monotonic())
+  }
+  if (!isPending()) return false
+  while (clock.monotonic() < deadline) {
+    await sleep(clock, tickMs, signal)
+    if (!isPending()) return true
+  }
+  return false
 }
 
 /** A thread that is starting or waiting for a CPU delays this. */

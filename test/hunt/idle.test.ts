@@ -1,5 +1,6 @@
 /** The wait for an idle operator, on a clock that jumps to each timer. */
 import t from 'tap'
+import { hasPendingWrite } from '../../src/hunt/pending-writes.js'
 import { untilIdle } from '../../src/hunt/testbed.js'
 
 /** The operator changes an object at the times for which `changesAt` holds. */
@@ -31,4 +32,38 @@ t.test('an operator that keeps changing an object never settles', async (t) => {
       wait((now) => now % periodMs === 0, 65_000),
       { code: 'NotSettled' },
     )
+})
+
+t.test('how long a write by Kubernetes is awaited', async (t) => {
+  const actors = ['scheduler', 'deployment-controller', 'job-controller']
+  const waitMs = (...objects) => {
+    const events = objects.map((object) => ({ type: 'ADDED', key: object.kind, timeMs: 0, object }))
+    return [0, 2_000, 10_000].find((nowMs) => !hasPendingWrite(events, actors, nowMs))
+  }
+  const pod = (spec, status = {}, metadata = {}) => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { uid: 'p', ...metadata },
+    spec: { schedulerName: 'default-scheduler', ...spec },
+    status: { phase: 'Pending', ...status },
+  })
+  const [bound, running, ofJob] = [{ nodeName: 'n' }, { phase: 'Running' }, { ownerReferences: [{ kind: 'Job' }] }]
+  const warning = { kind: 'Event', metadata: {}, type: 'Warning', reason: 'FailedMount', involvedObject: { uid: 'p' } }
+  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { generation: 2 }, status: { observedGeneration: 1 } }
+  const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: {}, spec: {} }
+  t.equal(waitMs(pod({})), 10_000, 'a new pod')
+  t.equal(waitMs(pod({ schedulerName: 'other' })), 0, 'another scheduler')
+  t.equal(waitMs(pod({}, { conditions: [{ type: 'PodScheduled', status: 'False' }] })), 0, 'unschedulable')
+  t.equal(waitMs(pod(bound)), 10_000, 'starting')
+  t.equal(waitMs(pod(bound), warning), 0, 'cannot start')
+  t.equal(waitMs(pod(bound, { initContainerStatuses: [{ state: { running: {} } }] })), 2_000, 'initializing')
+  t.equal(waitMs(pod(bound), pod(bound, running)), 0, 'started')
+  t.equal(waitMs(pod(bound, running, { deletionTimestamp: 'now' })), 2_000, 'terminating')
+  t.equal(waitMs(pod(bound, running, ofJob)), 2_000, "a Job's running pod")
+  t.equal(waitMs(pod(bound, { phase: 'Succeeded' }, ofJob)), 0, "a Job's finished pod")
+  t.equal(waitMs(deployment), 10_000, 'a changed Deployment')
+  t.equal(waitMs({ ...deployment, status: { observedGeneration: 2 } }), 0, 'an observed Deployment')
+  t.equal(waitMs({ ...deployment, kind: 'DaemonSet' }), 0, 'its controller is disabled')
+  t.equal(waitMs(job), 10_000, 'a new Job')
+  t.equal(waitMs({ ...job, spec: { suspend: true } }), 0, 'a suspended Job')
 })

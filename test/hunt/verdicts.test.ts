@@ -58,6 +58,13 @@ test('a random choice among pods is no finding', 'random-pod', (t, report, { ver
   t.same([verdict, varying], ['passed', ['Pod default/*: metadata.labels.index']], report),
 )
 
+test(
+  'the status of a pod is compared although it starts slowly in one run',
+  'slow-pod',
+  (t, report, { verdict, varying }) => t.same([verdict, varying], ['passed', []], report),
+  { ignore: ['Pod:metadata.annotations'] },
+)
+
 test('every kind of workload passes when it is right', 'workloads', (t, report) =>
   t.match(report, /changed ConfigMap, CronJob, DaemonSet, Deployment, Job, Pod, ReplicaSet, StatefulSet\).*\npassed/s),
 )

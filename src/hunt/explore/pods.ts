@@ -18,13 +18,18 @@ const passing = ['Unhealthy', 'FailedScheduling']
 
 export const unreadyPods = (objects: readonly KubeObject[]): Unstructured[] => ofKind(objects, 'Pod').filter((pod) => !isFine(pod))
 
-/** A pod that is starting, waits for its first probe or is stopping writes nothing for seconds. The cluster only looks idle then. */
-export function hasPodInTransit(objects: readonly KubeObject[]): boolean {
-  const warned = new Set(
+/** The objects with a warning, such as a pod whose volume or image is missing. */
+export function warnedUids(objects: readonly KubeObject[]): Set<string | undefined> {
+  return new Set(
     ofKind(objects, 'Event').flatMap(({ type, reason, involvedObject }) =>
       type === 'Warning' && !passing.includes(reason) ? involvedObject?.uid : [],
     ),
   )
+}
+
+/** A pod that is starting, waits for its first probe or is stopping writes nothing for seconds. The cluster only looks idle then. */
+export function hasPodInTransit(objects: readonly KubeObject[]): boolean {
+  const warned = warnedUids(objects)
   const isMoving = (pod: Unstructured): boolean => {
     if (pod.metadata.deletionTimestamp) return !pod.metadata.finalizers?.length
     return (

@@ -75,6 +75,9 @@ def reconcile(is_restarted):
     if BEHAVIOUR == "random-pod":
         metadata = {"generateName": "mirror-", "labels": {"index": "1" if is_restarted and count("restarts") <= 2 else "0"}}
         send("POST", "/api/v1/namespaces/default/pods", {**template("mirror", "A"), "metadata": metadata}).read()
+    if BEHAVIOUR == "slow-pod":
+        metadata = {"name": "mirror", "annotations": {"troupe.dev/start-seconds": "2" if count("runs") == 2 else "0"}}
+        send("POST", "/api/v1/namespaces/default/pods", {**template("mirror", "A"), "metadata": metadata}).read()
     if BEHAVIOUR.endswith("order"):
         is_swapped = is_restarted and (BEHAVIOUR == "wrong-order" or count("restarts") <= 2)
         create("/api/v1/namespaces/default/podtemplates", "mirror", template=template("mirror", "BA" if is_swapped else "AB"))
