@@ -13,6 +13,8 @@ export interface Delivery {
   readonly object: ApiObject
   readonly old?: ApiObject | undefined
   readonly list: TriggerSource['list']
+  /** See InformerOptions. */
+  readonly isOutput?: boolean | undefined
   /** Replaces the object's resourceVersion, which is stale if a list revealed its deletion. */
   readonly at?: string | undefined
 }
@@ -45,10 +47,11 @@ export function currentTrigger(key: string): RankedTrigger | undefined {
   return { trigger: { type: list ? 'list' : 'event', source }, rank: rankOf(delivery, keyOf(object) === key) }
 }
 
-/** A new request to the reconciled object explains its writes best, and an echo of its own status worst. */
-function rankOf({ change, object: { metadata }, old }: Delivery, isOwn: boolean): number {
+/** A new request to the reconciled object explains its writes best, and an echo of the controller's own write worst. */
+function rankOf({ change, object: { metadata }, old, isOutput }: Delivery, isOwn: boolean): number {
   const isDeletion = change === 'deleted' || (old && metadata.deletionTimestamp !== old.metadata.deletionTimestamp)
   if (isDeletion) return isOwn ? 5 : 4
+  if (isOutput) return 1
   if (!old || metadata.generation !== old.metadata.generation) return isOwn ? 5 : 3
   return isOwn ? 1 : 2
 }

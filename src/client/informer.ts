@@ -48,6 +48,8 @@ export interface InformerOptions<T extends ApiObject> {
   readonly indexes?: Readonly<Record<string, IndexFunction<T>>>
   /** Removes unneeded fields before an object is cached. managedFields are always removed. */
   readonly trim?: (object: T) => void
+  /** Normally only this controller writes these objects, so `troupe why` prefers any other event as the cause of a reconcile. */
+  readonly isOutput?: boolean
   /** Stops this informer before its actor stops. */
   readonly signal?: AbortSignal
 }
@@ -73,7 +75,7 @@ export function createInformer<T extends ApiObject>(
     if (old && old.metadata.uid !== object.metadata.uid) remove(keyOf(object), undefined, list)
     cache.set(object)
     const before = old?.metadata.uid === object.metadata.uid ? old : undefined
-    deliver({ resource, change: before ? 'modified' : 'added', object, old: before, list }, () => {
+    deliver({ resource, change: before ? 'modified' : 'added', object, old: before, list, isOutput: options.isOutput }, () => {
       for (const handler of handlers)
         if (before) handler.update?.(before, object)
         else handler.add?.(object)

@@ -2,7 +2,18 @@
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { explanationLines } from '../../src/api/causes/format.js'
-import { configMaps, deployments, nodes, pods, resourceType, secrets, serviceAccounts } from '../../src/client/resources.js'
+import {
+  configMaps,
+  deployments,
+  endpointSlices,
+  endpoints,
+  nodes,
+  pods,
+  resourceType,
+  secrets,
+  serviceAccounts,
+  services,
+} from '../../src/client/resources.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { ownControllerActor } from '../../src/sim/own-controller.js'
 import { simulate } from '../../src/sim/simulation.js'
@@ -50,6 +61,26 @@ const { message } = await simulate({ seed: process.env.TROUPE_SEED ?? '1', turn:
   await create(deployments, { metadata: { name: 'web' }, spec: { selector: { matchLabels: labels }, template } })
   let pod = await nextPod()
   const replacement = 'replicaset-controller: created Pod web-*-*: 0 of 1 replicas existed'
+
+  await t.test("the echo of a controller's own write does not hide a change that came before it", async (t) => {
+    await create(pods, { ...podOf('backend'), metadata: { name: 'backend', labels: { app: 'backend' } } })
+    await settled(pods, 'backend', 'runs', ({ status }) => status.phase === 'Running')
+    const requests = { actor: ['endpoint*'], resource: ['endpoints', 'endpointslices'] }
+    await sim.stage.faults.fault('apiserver', { id: 'lag', layer: 'api', type: 'lagging', requests, lagMs: 2_000, scope: 'allowed' })
+    await create(services, { metadata: { name: 'backend' }, spec: { selector: { app: 'backend' }, ports: [{ port: 80 }] } })
+    const slice = async () => (await client.list(endpointSlices, { labelSelector: 'kubernetes.io/service-name=backend' })).items[0]
+    await settled(endpoints, 'backend', 'has the pod', ({ subsets }) => Boolean(subsets))
+    await sim.until('the slice exists', async () => Boolean(await slice()))
+    await client.patch(pods, 'backend', 'merge', { metadata: { labels: { app: 'other' } } }, { namespace })
+    await settled(endpoints, 'backend', 'is empty', ({ subsets }) => !subsets)
+    await sim.until('the slice is empty', async () => !(await slice())?.endpoints?.length)
+    const relabelled = `${user}: patched Pod backend: metadata.labels.app`
+    t.equal((await why('ep/backend', { field: 'subsets' }))[0], relabelled)
+    t.equal((await why(`endpointslice/${(await slice()).metadata.name}`, { field: 'endpoints' }))[0], relabelled)
+    await sim.stage.faults.heal('apiserver', 'lag')
+    await remove(pods, 'backend')
+    await gone(pods, 'backend')
+  })
 
   await t.test('a rollout', async (t) => {
     const old = pod

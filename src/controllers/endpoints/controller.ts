@@ -28,7 +28,7 @@ export const endpointsController: Controller = {
   start(kit) {
     const services = kit.watch(servicesResource, { indexes: { namespace: byNamespace } })
     const pods = kit.watch(podsResource, { indexes: { namespace: byNamespace }, trim: trimToEndpoint })
-    const endpoints = kit.watch(endpointsResource)
+    const endpoints = kit.watch(endpointsResource, { isOutput: true })
     services.addHandler(enqueueSelf(kit.queue))
     pods.addHandler(servicePodHandler(kit.queue, services))
     // Clean up Endpoints whose Service was deleted while the controller was down, and recreate Endpoints that a user deleted.

@@ -24,6 +24,7 @@ export const endpointSliceMirroringController: Controller = {
     })
     const sources = kit.watch(endpointsResource)
     const slices = kit.watch(endpointSlices, {
+      isOutput: true,
       select: { labelSelector: `${managedByLabel}=${managedBy}` },
       indexes: { service: (slice) => [serviceOf(slice)] },
     })

@@ -59,6 +59,7 @@ export const endpointSliceController: Controller = {
       },
     })
     const slices = kit.watch(endpointSlices, {
+      isOutput: true,
       indexes: {
         service: ({ metadata }) =>
           metadata.labels?.[managedByLabel] === managedBy ? [`${metadata.namespace}/${metadata.labels[serviceNameLabel]}`] : [],
