@@ -389,7 +389,7 @@ export const clusterOptions = {
   spares: option(count, {
     range: integer(0, 4),
     flag: '--spares <n>',
-    help: 'Spare threads per role, for faster restarts (default: one in all)',
+    help: 'Spare threads per role, for faster restarts (default: two in all)',
   }),
   /**
    * Milliseconds for which an actor's event loop may be blocked before the actor is restarted; 0 turns this off. Time spent waiting
