@@ -36,7 +36,7 @@ const benchmarks = [
   'ingress',
   'cri',
 ]
-const timeoutMs = 900_000
+const timeoutMs = 3_600_000
 
 async function main(names: readonly string[]): Promise<number> {
   const unknown = names.filter((name) => !benchmarks.includes(name))

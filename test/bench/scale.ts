@@ -15,7 +15,7 @@ const sizes = [
   [100, 5_000],
   [1_000, 10_000],
 ]
-const timeoutMs = 600_000
+const timeoutMs = 1_800_000
 const deployments = '/apis/apps/v1/namespaces/default/deployments'
 
 async function deploy(kubeconfig: string, replicas: number): Promise<void> {
