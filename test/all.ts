@@ -5,14 +5,14 @@
 import { availableParallelism } from 'node:os'
 import { runFile } from './runner/run-file.js'
 import { summarize } from './runner/summary.js'
-import { selectFiles } from './runner/tiers.js'
+import { exclusiveFiles, selectFiles } from './runner/tiers.js'
 
 const [tier = 'quick', ...prefixes] = process.argv.slice(2)
-const pending = selectFiles(import.meta.dirname, tier, prefixes)
-const total = pending.length
+const files = selectFiles(import.meta.dirname, tier, prefixes)
+const total = files.length
 const results = []
 
-async function work(): Promise<void> {
+async function work(pending: string[]): Promise<void> {
   for (let file = pending.shift(); file; file = pending.shift()) {
     const result = await runFile(import.meta.dirname, file)
     results.push(result)
@@ -21,8 +21,10 @@ async function work(): Promise<void> {
   }
 }
 
+const concurrent = files.filter((file) => !exclusiveFiles.includes(file))
 // One more than there are cores, because many files spend time waiting for their cluster.
-await Promise.all(Array.from({ length: Math.min(availableParallelism() + 1, 8) }, work))
+await Promise.all(Array.from({ length: Math.min(availableParallelism() + 1, 8) }, () => work(concurrent)))
+await work(files.filter((file) => exclusiveFiles.includes(file)))
 const { text, ok } = summarize(results, Boolean(process.env['TROUPE_REQUIRE_TOOLS']))
 console.log(text)
 process.exitCode = ok ? 0 : 1

@@ -22,7 +22,7 @@ const timeoutSeconds = 1_200
 
 function describeFailure({ fullname, diag }): string {
   const place = diag?.at?.fileName ? ` (${diag.at.fileName}:${diag.at.lineNumber}:${diag.at.columnNumber})` : ''
-  const details = String(diag?.diff ?? diag?.stack ?? '')
+  const details = String(diag?.diff ?? diag?.stack ?? diag?.stderr ?? '')
     .split('\n')
     .slice(0, 30)
   // A test may attach `state` to its error, to have it printed in full.

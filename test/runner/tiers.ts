@@ -157,6 +157,9 @@ const full = [
   'cluster/parallel-start',
 ]
 
+/** These load every core by themselves, so they run one at a time after the others. */
+export const exclusiveFiles = ['cluster/parallel-start']
+
 export function selectFiles(root: string, tier: string, prefixes: readonly string[]): string[] {
   if (tier !== 'quick' && tier !== 'full') throw new Error(`Unknown tier "${tier}": use quick or full`)
   const files = readdirSync(root, { recursive: true, encoding: 'utf8' })
