@@ -1,10 +1,13 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { once } from 'node:events'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { Worker } from 'node:worker_threads'
+import { crc32 } from 'node:zlib'
 import t from 'tap'
-import { runBundle } from '../../src/kernel/thread/bundle.js'
-import { codeFileOf, readCodeCache, writeCodeCache } from '../../src/kernel/thread/code-cache.js'
+import { runBundle, writeCode } from '../../src/kernel/thread/bundle.js'
+import { codeFileOf, localCodeFileOf, readCodeCache } from '../../src/kernel/thread/code-cache.js'
 
 const dir = mkdtempSync(join(tmpdir(), 'troupe-code-'))
 t.teardown(() => rmSync(dir, { recursive: true }))
@@ -12,7 +15,7 @@ t.teardown(() => rmSync(dir, { recursive: true }))
 function cachedBundle(name) {
   const bundle = join(dir, `${name}.cjs`)
   writeFileSync(bundle, 'globalThis.result = 1')
-  writeCodeCache(bundle, runBundle(bundle).createCachedData())
+  writeCode(bundle)
   return bundle
 }
 
@@ -22,7 +25,7 @@ const isOffered = (bundle) => runBundle(bundle).cachedDataRejected !== undefined
 t.test('the Node that made a cache uses it', async (t) => {
   t.equal(runBundle(cachedBundle('own')).cachedDataRejected, false)
   const built = fileURLToPath(new URL('../../actors/apiserver.cjs', import.meta.url))
-  t.ok(readCodeCache(built, readFileSync(built)), 'as the build wrote it')
+  t.ok(readCodeCache(codeFileOf(built), crc32(readFileSync(built))), 'as the build wrote it')
 })
 
 t.test('another platform, architecture, version or build of Node does not', async (t) => {
@@ -55,4 +58,51 @@ t.test('an edit of the bundle that keeps its length takes effect', async (t) => 
   writeFileSync(bundle, 'globalThis.result = 2')
   runBundle(bundle)
   t.equal(globalThis.result, 2)
+})
+
+/** A bundle without a cache, in a package of its own. It calls a large function if CALL is set, and exits with the code in EXIT. */
+function installedBundle(name) {
+  const bundle = join(dir, name, 'actors', 'actor.cjs')
+  mkdirSync(dirname(bundle), { recursive: true })
+  const late = `function late() { let n = 0; ${'n += Math.random();'.repeat(500)} }`
+  writeFileSync(bundle, `${late}; setImmediate(() => { if (process.env.CALL) late(); process.exit(Number(process.env.EXIT ?? 0)) })`)
+  const entry = new URL('../../src/kernel/thread/bundle-entry.cjs', import.meta.url)
+  const file = localCodeFileOf(bundle)
+  return {
+    file,
+    run: async (env = {}) => (await once(new Worker(entry, { argv: [bundle], env, execArgv: [] }), 'exit'))[0],
+    cache: () => readCodeCache(file, crc32(readFileSync(bundle))),
+  }
+}
+
+t.test('the first five runs add their functions to a local cache', async (t) => {
+  const { run, cache } = installedBundle('learning')
+  await run()
+  const first = cache().code.length
+  await run({ CALL: '1' })
+  for (let i = 0; i < 5; i++) await run()
+  t.ok(cache().code.length > first + 5000, 'a function that only the second run called is kept')
+  t.equal(cache().runs, 5)
+})
+
+t.test('threads that exit together replace a damaged local cache, and leave one file', async (t) => {
+  const { run, cache, file } = installedBundle('repaired')
+  await run()
+  writeFileSync(file, readFileSync(file).subarray(0, -1))
+  t.same(await Promise.all([run(), run({ CALL: '1' }), run()]), [0, 0, 0])
+  t.ok(cache())
+  t.same(readdirSync(dirname(file)), ['actor.cjs.code'])
+})
+
+t.test('nothing is saved after a crash, or when caching is off', async (t) => {
+  const { run, file } = installedBundle('unsaved')
+  t.same([await run({ EXIT: '1' }), await run({ NODE_DISABLE_COMPILE_CACHE: '1' })], [1, 0])
+  t.notOk(existsSync(dirname(file)))
+})
+
+t.test('a cache that cannot be written does not fail the actor', async (t) => {
+  const { run, file } = installedBundle('unwritable')
+  mkdirSync(file, { recursive: true })
+  t.equal(await run(), 0)
+  t.same(readdirSync(dirname(file)), ['actor.cjs.code'])
 })

@@ -1,33 +1,56 @@
 /**
- * V8's cached code for a bundle, in a file beside it. V8 does not check the architecture or the contents of a cache, and crashes the process
- * on a wrong one. So the file starts with a line that identifies the Node binary, the source and the code.
+ * V8's cached code for a bundle. V8 does not check the architecture or the contents of a cache, and crashes the process on a wrong one. So
+ * the file starts with a line that identifies the Node binary, the source and the code.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { threadId } from 'node:worker_threads'
 import { crc32 } from 'node:zlib'
 
-export const codeFileOf = (bundle: string): string => `${bundle}.code`
-
-function headerOf(source: Uint8Array, code: Uint8Array): string {
-  const { platform, arch, version, versions, config } = process
-  // Distributions build one Node version with different options.
-  return [platform, arch, version, crc32(JSON.stringify([versions, config])), crc32(source), crc32(code)].join(' ')
+export interface CodeCache {
+  readonly code: Buffer
+  /** The number of runs of an actor that have added their functions to it. */
+  readonly runs: number
 }
 
-/** Undefined unless the cache is intact and this Node made it from this source. */
-export function readCodeCache(bundle: string, source: Uint8Array): Buffer | undefined {
-  let file: Buffer
+/** The cache that the build makes. */
+export const codeFileOf = (bundle: string): string => `${bundle}.code`
+
+/** The cache that running actors make. Only those who may change the package's code can write it, and it is never packed. */
+export const localCodeFileOf = (bundle: string): string => join(dirname(bundle), '..', 'code-cache', codeFileOf(basename(bundle)))
+
+function headerOf(sourceCrc: number, { code, runs }: CodeCache): string {
+  const { platform, arch, version, versions, config } = process
+  // Distributions build one Node version with different options.
+  return [runs, platform, arch, version, crc32(JSON.stringify([versions, config])), sourceCrc, crc32(code)].join(' ')
+}
+
+/** Undefined unless the cache is intact and this Node made it from a source with this CRC-32. */
+export function readCodeCache(file: string, sourceCrc: number): CodeCache | undefined {
+  let bytes: Buffer
   try {
-    file = readFileSync(codeFileOf(bundle))
+    bytes = readFileSync(file)
   } catch {
     return undefined
   }
-  const end = file.indexOf('\n')
-  const code = file.subarray(end + 1)
-  return file.toString('latin1', 0, end).trimEnd() === headerOf(source, code) ? code : undefined
+  const end = bytes.indexOf('\n')
+  const header = bytes.toString('latin1', 0, end).trimEnd()
+  const cache = { code: bytes.subarray(end + 1), runs: Number.parseInt(header, 10) }
+  return header === headerOf(sourceCrc, cache) ? cache : undefined
 }
 
-export function writeCodeCache(bundle: string, code: Uint8Array): void {
-  // V8 copies code that is not aligned.
-  const header = `${headerOf(readFileSync(bundle), code).padEnd(127)}\n`
-  writeFileSync(codeFileOf(bundle), Buffer.concat([Buffer.from(header), code]))
+/** Replaces the file atomically, and synchronously so that an exiting thread can do it. `create` is called only if it can be written. */
+export function writeCodeCache(file: string, sourceCrc: number, create: () => CodeCache): void {
+  const temporary = `${file}.${process.pid}-${threadId}.tmp`
+  mkdirSync(dirname(file), { recursive: true, mode: 0o755 })
+  writeFileSync(temporary, '', { flag: 'wx', mode: 0o644 })
+  try {
+    const cache = create()
+    // V8 copies code that is not aligned.
+    writeFileSync(temporary, Buffer.concat([Buffer.from(`${headerOf(sourceCrc, cache).padEnd(127)}\n`), cache.code]))
+    renameSync(temporary, file)
+  } catch (error) {
+    rmSync(temporary, { force: true })
+    throw error
+  }
 }
