@@ -22,6 +22,8 @@ export const limits = {
   /** An actor's initial heap limit, and the maximum to which it grows after out-of-memory restarts. */
   heapMiBDefault: 512,
   heapMiBMax: 8_192,
+  /** The initial limit of a busy thread. From 2 GiB on, V8 lets a heap grow fourfold between full collections, and below that by about half. */
+  heapMiBBusy: 2_048,
   /** Nodes in a cluster on the sim runtime. */
   simulatedNodesMax: 2_000,
 } as const

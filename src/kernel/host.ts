@@ -23,8 +23,6 @@ export interface StartSpec {
   readonly config: unknown
   /** Heap limit in MiB. Defaults to the host's. A shared thread uses the limit of its first actor. */
   readonly heapMiB?: number
-  /** Heap size in MiB below which no full garbage collection runs, for actors that must not pause. Not for shared threads. */
-  readonly heapFloorMiB?: number
   /** Where the actor runs, if the host offers a choice. Default: its own thread. */
   readonly placement?: Placement
   /** On threads, leaves are not announced to each other, so that thousands of them cost linear time and memory. */

@@ -29,7 +29,7 @@ t.test('only more than ten simulated nodes share threads by default', async (t) 
   t.same(sharing({ nodes: 11, runtime: 'process' }), [])
   t.same(sharing({ nodes: 11, sharedThreads: [] }), [])
   t.same([...new Set(sharing({ nodes: 11 }).map(({ role }) => role))], ['kubelet', 'proxy'])
-  t.equal(new Set(sharing({ nodes: 1_000 }).map(({ placement }) => placement.thread)).size, 4)
+  t.equal(new Set(sharing({ nodes: 1_000 }).map(({ placement }) => placement.thread)).size, 2)
 })
 
 t.test('sharedThreads takes names, and refuses actors that cannot share', async (t) => {

@@ -1,9 +1,10 @@
-/** Shared threads, spare threads and heap floors. */
+/** Shared threads, spare threads and heap limits. */
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
-import type { Placement, StartSpec } from '../../src/kernel/host.js'
+import { limits } from '../../src/base/limits.js'
+import type { Placement } from '../../src/kernel/host.js'
 import { createThreadHost, type ThreadHostOptions } from '../../src/kernel/thread/host.js'
 import { onThreads, type Stage, tree, worker } from './stages.js'
 
@@ -56,39 +57,31 @@ t.test("a successor starts only after its predecessor's thread has exited, altho
   await host.close()
 })
 
-t.test('a heap floor reduces full garbage collections', async (t) => {
-  const host = hostOf({ heapMiBDefault: 512 })
-  const collections = async (more: Pick<StartSpec, 'heapFloorMiB' | 'placement'>) => {
-    const actor = host.start({ role: 'test', name: 'a', entry: 'churning', config: {}, ...more })
-    await actor.ready
-    const { collections } = (await actor.inspect()) as { collections: number }
-    await actor.stop(1_000)
-    return collections
-  }
-  const usual = await collections({})
-  t.ok(usual > 2, `${usual} without a floor`)
-  for (const type of ['thread', 'process'] as const) {
-    const few = await collections({ heapFloorMiB: 256, placement: { type } })
-    t.ok(few < usual / 2, `${few} with a floor, ${type}`)
-  }
-  t.ok((await collections({})) > 2, 'a thread that starts later has no floor')
-  host.start({ role: 'test', name: 'floored', entry: 'echo', config: {}, heapFloorMiB: 256 })
-  t.ok((await collections({})) > 2, 'a thread that starts at the same time has no floor')
+t.test("a busy thread's heap limit reduces full garbage collections, in a spare thread too", async (t) => {
+  const host = hostOf({ heapMiBDefault: 512, spares: { churning: 1 } })
+  const start = (name: string, heapMiB?: number) => host.start({ role: 'test', name, entry: 'churning', config: {}, heapMiB })
+  const collectionsOf = async (actor) => (await actor.ready.then(() => actor.inspect())).collections
+  const busy = await collectionsOf(start('a', limits.heapMiBBusy))
+  while (host.spares === 0) await pause(10)
+  const other = start('b')
+  t.equal(host.spares, 1, 'a spare is not used for an actor with another limit')
+  const usual = await collectionsOf(other)
+  t.ok(busy < usual / 2, `${busy} collections instead of ${usual}`)
+  const successor = start('c', limits.heapMiBBusy)
+  t.equal(host.spares, 0)
+  t.ok((await collectionsOf(successor)) < usual / 2)
   await host.close()
+})
 
-  const warm = hostOf({ heapMiBDefault: 512, spares: { churning: 1 } })
-  const start = (name: string, heapFloorMiB: number) => warm.start({ role: 'test', name, entry: 'churning', config: {}, heapFloorMiB })
-  await start('a', 256).ready
-  while (warm.spares === 0) await pause(10)
-  const other = start('b', 0)
-  t.equal(warm.spares, 1, 'a spare with a floor is not used for an actor without one')
-  await other.ready
-  const successor = start('c', 256)
-  t.equal(warm.spares, 0)
-  await successor.ready
-  const { collections: few } = (await successor.inspect()) as { collections: number }
-  t.ok(few < usual / 2, `${few} in a spare thread`)
-  await warm.close()
+t.test('an out-of-memory fault does not fill a large heap', async (t) => {
+  const host = hostOf({ heapMiBDefault: limits.heapMiBBusy })
+  for (const type of ['thread', 'shared', 'process']) {
+    const actor = host.start({ role: 'test', name: type, entry: 'echo', config: {}, placement: { type, thread: 'one' } })
+    await actor.ready
+    await host.fault(type, { id: type, layer: 'actor', type: 'out-of-memory' })
+    t.match(await actor.exit, { type: 'out-of-memory', injected: true, message: /took 512 MiB/ }, type)
+  }
+  await host.close()
 })
 
 t.test("an actor uses another entry's spare if there is none of its own", async (t) => {

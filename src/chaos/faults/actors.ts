@@ -52,7 +52,9 @@ export const actorFaults: Readonly<Record<ActorFault['type'], FaultKind>> = {
       perMessageMs: { type: 'duration', about: 'Delay added to each message', required: true, min: 1, max: 60_000 },
     },
   }),
-  'out-of-memory': kind('Allocates memory until the actor reaches its heap limit. The simulator terminates it with the same exit reason.'),
+  'out-of-memory': kind(
+    'Allocates memory up to the heap limit or 512 MiB, and the actor exits as out of memory. The simulator terminates it with the same exit reason.',
+  ),
 }
 
 /** Returns the commands for the faults that the kernel applies. */

@@ -1,5 +1,6 @@
 /** Decides where each actor runs: in its own thread (the default), a shared thread, or its own process. */
 import { CodedError } from '../../base/errors.js'
+import { limits } from '../../base/limits.js'
 import { matchesActor } from '../../kernel/faults.js'
 import type { StartSpec } from '../../kernel/host.js'
 import type { ChildSpec, SupervisorSpec, WorkerSpec } from '../../kernel/supervision/child-spec.js'
@@ -7,9 +8,8 @@ import type { ClusterOptions, ClusterSettings } from '../config/options.js'
 
 /** A cluster with more simulated nodes than this runs them on shared threads by default. */
 const isolatedNodesMax = 10
-const actorsPerThread = 500
-/** The heap limit of a shared thread. */
-const sharedHeapMiB = 2_048
+/** Half of them are dormant proxies. Each further thread compiles the same code again, and has a young generation of its own. */
+const actorsPerThread = 1_000
 const nodeRoles = ['kubelet', 'proxy']
 
 export function workersOf(spec: ChildSpec): WorkerSpec[] {
@@ -46,7 +46,7 @@ export function withPlacement(
     const thread = leaf ? `nodes-${1 + Math.floor(nodeActors++ / actorsPerThread)}` : 'control-plane'
     return {
       ...spec,
-      start: { ...start, leaf, heapMiB: sharedHeapMiB, placement: { type: 'shared', thread } },
+      start: { ...start, leaf, heapMiB: limits.heapMiBBusy, placement: { type: 'shared', thread } },
     }
   })
 }

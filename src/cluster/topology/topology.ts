@@ -15,6 +15,7 @@
 
 import type { ApiServerConfig } from '../../apiserver/config.js'
 import type { KubeletClientPki } from '../../apiserver/kubelets/protocol.js'
+import { limits } from '../../base/limits.js'
 import type { ChildSpec, SupervisorSpec } from '../../kernel/supervision/child-spec.js'
 import type { EtcdListener } from '../../store/config.js'
 import type { ClusterSettings, NodeSettings } from '../config/options.js'
@@ -154,16 +155,13 @@ function controlPlane(settings: ClusterSettings, environment: ClusterEnvironment
 
 const domainOf = (components: ClusterSettings['components']): string => components?.kubelet.clusterDomain ?? 'cluster.local'
 
-/** A larger heap is collected less often, and each collection delays every client. With few objects, about 30 MiB are in use. */
-const apiServerHeapFloorMiB = 128
-
 /** The first API server is named `apiserver`. The cluster's own components use it while it runs. */
 function apiServers(settings: ClusterSettings, environment: ClusterEnvironment, replicas: readonly string[]): ChildSpec[] {
   const { port, morePorts = [] } = environment
   return [port, ...morePorts].map((own, i) => {
     const name = i === 0 ? 'apiserver' : `apiserver-${i + 1}`
     const spec = worker('apiserver', name, { port: own, ...apiServerConfig(settings, environment, replicas) })
-    return { ...spec, start: { ...spec.start, heapFloorMiB: apiServerHeapFloorMiB } }
+    return { ...spec, start: { ...spec.start, heapMiB: limits.heapMiBBusy } }
   })
 }
 

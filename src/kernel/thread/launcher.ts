@@ -3,7 +3,6 @@
  * store and the API server, which are requested first and which every other actor waits for.
  */
 import { availableParallelism } from 'node:os'
-import { whenNoHeapFloor } from './heap-floor.js'
 
 export interface LoadLimiter {
   /** Queues `launch`, which must call `loaded` to let the next thread start. */
@@ -25,7 +24,7 @@ export function createLoadLimiter(atOnce = availableParallelism()): LoadLimiter 
         loading--
         next()
       }
-      whenNoHeapFloor(() => launch(loaded))
+      launch(loaded)
     }
   }
   return {

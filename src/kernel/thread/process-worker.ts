@@ -6,8 +6,6 @@
 
 import { fork } from 'node:child_process'
 import { pnpFlags } from '../../base/node-flags.js'
-import type { StartSpec } from '../host.js'
-import { heapFloorFlag } from './heap-floor.js'
 import type { ThreadStart } from './messages.js'
 import { type Bridged, createPortBridge } from './port-bridge.js'
 import type { WorkerEvents, WorkerHandle } from './worker-handle.js'
@@ -26,12 +24,10 @@ const crashSignals = ['SIGSEGV', 'SIGBUS', 'SIGILL', 'SIGFPE', 'SIGTRAP']
 const stderrCharsMax = 16_384
 const processEntry = new URL('./process-entry.js', import.meta.url)
 
-type Heap = Required<Pick<StartSpec, 'heapMiB' | 'heapFloorMiB'>>
-
-export function openProcess(entry: URL, start: ThreadStart, heap: Heap, events: WorkerEvents): WorkerHandle {
+export function openProcess(entry: URL, start: ThreadStart, heapMiB: number, events: WorkerEvents): WorkerHandle {
   const child = fork(processEntry, [], {
     serialization: 'advanced',
-    execArgv: [...pnpFlags(process), `--max-old-space-size=${heap.heapMiB}`, heapFloorFlag(heap.heapFloorMiB)],
+    execArgv: [...pnpFlags(process), `--max-old-space-size=${heapMiB}`],
     env: { ...process.env, NODE_OPTIONS: '' },
     stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
   })

@@ -5,10 +5,10 @@
 
 import { fileURLToPath } from 'node:url'
 import { type ResourceLimits, Worker } from 'node:worker_threads'
+import { limits } from '../../base/limits.js'
 import { pnpFlags } from '../../base/node-flags.js'
 import type { ExitReason, StartSpec } from '../host.js'
 import { isBundle } from './bundle.js'
-import { withHeapFloor } from './heap-floor.js'
 import type { ThreadStart } from './messages.js'
 import { openProcess } from './process-worker.js'
 import type { FromSharedWorker, ToSharedWorker } from './shared-worker.js'
@@ -37,22 +37,22 @@ const bundleEntry = new URL('./bundle-entry.cjs', import.meta.url)
 const spareAfterMs = 1_000
 
 /** Under load V8 grows every thread's young generation to 48 MiB. Only the busiest threads gain from that. */
-function limitsOf(heapMiB: number, isBusy: boolean): ResourceLimits {
-  return { maxOldGenerationSizeMb: heapMiB, ...(isBusy ? {} : { maxYoungGenerationSizeMb: 12 }) }
+function limitsOf(heapMiB: number): ResourceLimits {
+  return { maxOldGenerationSizeMb: heapMiB, ...(heapMiB >= limits.heapMiBBusy ? {} : { maxYoungGenerationSizeMb: 12 }) }
 }
 
 export function createWorkerLauncher({ entryOf, heapMiBDefault, spares: wanted = {} }: WorkerLauncherOptions): WorkerLauncher {
   const shared = new Map<string, SharedThread>()
-  let spares: { readonly entry: string; readonly heapFloorMiB: number; readonly worker: Worker }[] = []
-  /** The heap floor with which each entry was last started. Its spares get the same. */
-  const heapFloors = new Map<string, number>()
+  let spares: { readonly entry: string; readonly heapMiB: number; readonly worker: Worker }[] = []
+  /** The heap limit with which each entry was first started. Its spares get the same. */
+  const heapLimits = new Map<string, number>()
   let refillTimer: NodeJS.Timeout | undefined
   /** The spare that is loading its code. */
   let loadingSpare: Worker | undefined
   let isClosed = false
 
-  const newSharedWorker = (name: string, limits: ResourceLimits) =>
-    new Worker(sharedWorkerEntry, { name, workerData: name, ...cleanEnvironment(), resourceLimits: limits })
+  const newSharedWorker = (name: string, heapMiB: number) =>
+    new Worker(sharedWorkerEntry, { name, workerData: name, ...cleanEnvironment(), resourceLimits: limitsOf(heapMiB) })
 
   const forget = (name: string, thread: SharedThread) => {
     if (shared.get(name) === thread) shared.delete(name)
@@ -62,8 +62,8 @@ export function createWorkerLauncher({ entryOf, heapMiBDefault, spares: wanted =
   function refillSpares(): void {
     const entry = Object.keys(wanted).find((one) => spares.filter((spare) => spare.entry === one).length < (wanted[one] ?? 0))
     if (!entry || loadingSpare || isClosed) return
-    const heapFloorMiB = heapFloors.get(entry) ?? 0
-    const worker = withHeapFloor(heapFloorMiB, () => newSharedWorker(`spare ${entry}`, limitsOf(heapMiBDefault, heapFloorMiB > 0)))
+    const heapMiB = heapLimits.get(entry) ?? heapMiBDefault
+    const worker = newSharedWorker(`spare ${entry}`, heapMiB)
     loadingSpare = worker
     worker.unref()
     const drop = () => {
@@ -74,24 +74,23 @@ export function createWorkerLauncher({ entryOf, heapMiBDefault, spares: wanted =
     worker.on('error', drop)
     worker.once('message', () => {
       loadingSpare = undefined
-      spares.push({ entry, heapFloorMiB, worker })
+      spares.push({ entry, heapMiB, worker })
       refillSpares()
     })
     worker.postMessage({ type: 'load', entry: entryOf(entry).href } satisfies ToSharedWorker)
   }
 
   /**
-   * Takes a spare with matching heap settings, preferring one that has loaded this entry. Loading a second entry is faster than starting a
+   * Takes a spare with the same heap limit, preferring one that has loaded this entry. Loading a second entry is faster than starting a
    * thread.
    */
-  function takeSpare({ entry, heapMiB = heapMiBDefault, heapFloorMiB = 0 }: StartSpec): Worker | undefined {
+  function takeSpare({ entry, heapMiB = heapMiBDefault }: StartSpec): Worker | undefined {
     if (Object.keys(wanted).length === 0) return undefined
-    heapFloors.set(entry, heapFloorMiB)
+    if (!heapLimits.has(entry)) heapLimits.set(entry, heapMiB)
     clearTimeout(refillTimer)
     refillTimer = setTimeout(refillSpares, spareAfterMs)
     refillTimer.unref()
-    if (heapMiB !== heapMiBDefault) return undefined
-    const fitting = spares.filter((spare) => spare.heapFloorMiB === heapFloorMiB)
+    const fitting = spares.filter((spare) => spare.heapMiB === heapMiB)
     const spare = fitting.find((one) => one.entry === entry) ?? fitting[0]
     spares = spares.filter((other) => other !== spare)
     return spare?.worker
@@ -99,16 +98,15 @@ export function createWorkerLauncher({ entryOf, heapMiBDefault, spares: wanted =
 
   return {
     open(spec, start, events) {
-      const { heapMiB = heapMiBDefault, heapFloorMiB = 0 } = spec
+      const { heapMiB = heapMiBDefault } = spec
       const entry = entryOf(spec.entry)
       if (spec.placement?.type === 'shared') {
         const { thread: name } = spec.placement
-        const thread =
-          shared.get(name) ?? new SharedThread(name, newSharedWorker(name, limitsOf(heapMiB, true)), (gone) => forget(name, gone))
+        const thread = shared.get(name) ?? new SharedThread(name, newSharedWorker(name, heapMiB), (gone) => forget(name, gone))
         shared.set(name, thread)
         return thread.startActor(entry.href, start, events)
       }
-      if (spec.placement?.type === 'process') return openProcess(entry, start, { heapMiB, heapFloorMiB }, events)
+      if (spec.placement?.type === 'process') return openProcess(entry, start, heapMiB, events)
       const transferList = [start.control, start.host]
       const newDedicatedWorker = () =>
         new Worker(isBundle(entry.href) ? bundleEntry : entry, {
@@ -117,10 +115,10 @@ export function createWorkerLauncher({ entryOf, heapMiBDefault, spares: wanted =
           workerData: start,
           transferList,
           ...cleanEnvironment(),
-          resourceLimits: limitsOf(heapMiB, heapFloorMiB > 0),
+          resourceLimits: limitsOf(heapMiB),
         })
       const spare = takeSpare(spec)
-      const worker = spare ?? withHeapFloor(heapFloorMiB, newDedicatedWorker)
+      const worker = spare ?? newDedicatedWorker()
       spare?.removeAllListeners()
       spare?.ref()
       spare?.postMessage({ type: 'start', id: 0, entry: entry.href, start, solo: true } satisfies ToSharedWorker, transferList)
