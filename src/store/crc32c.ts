@@ -8,25 +8,39 @@ const polynomial = 0x82f63b78
 /** Entry k * 256 + b is the CRC of byte b followed by k zero bytes. Eight separate arrays would be 50% slower. */
 const table: Int32Array = makeTable()
 
+/** Input is copied here. Reading the resizable and shared buffers of slabs.ts directly is slow, and so is compiling code that does. */
+const block = new Uint8Array(8192)
+const words = new DataView(block.buffer)
+
 /** Returns an unsigned 32-bit checksum. Pass an earlier checksum as `seed` to continue it. */
 export function crc32c(bytes: Uint8Array, seed = 0): number {
-  const at = (i: number): number => table[i] as number
+  const { length } = bytes
   let crc = ~seed
-  let i = 0
-  for (const end = bytes.length - 7; i < end; i += 8) {
-    crc ^= (bytes[i] as number) | ((bytes[i + 1] as number) << 8) | ((bytes[i + 2] as number) << 16) | ((bytes[i + 3] as number) << 24)
-    crc =
-      at(1792 | (crc & 255)) ^
-      at(1536 | ((crc >>> 8) & 255)) ^
-      at(1280 | ((crc >>> 16) & 255)) ^
-      at(1024 | (crc >>> 24)) ^
-      at(768 | (bytes[i + 4] as number)) ^
-      at(512 | (bytes[i + 5] as number)) ^
-      at(256 | (bytes[i + 6] as number)) ^
-      at(bytes[i + 7] as number)
+  for (let at = 0; at < length; at += block.length) {
+    block.set(length <= block.length ? bytes : bytes.subarray(at, at + block.length))
+    crc = addBlock(crc, Math.min(block.length, length - at))
   }
-  for (; i < bytes.length; i++) crc = (crc >>> 8) ^ at((crc ^ (bytes[i] as number)) & 255)
   return ~crc >>> 0
+}
+
+function addBlock(before: number, length: number): number {
+  let crc = before
+  let i = 0
+  for (; i + 8 <= length; i += 8) {
+    const low = crc ^ words.getInt32(i, true)
+    const high = words.getInt32(i + 4, true)
+    crc =
+      (table[1792 | (low & 255)] as number) ^
+      (table[1536 | ((low >>> 8) & 255)] as number) ^
+      (table[1280 | ((low >>> 16) & 255)] as number) ^
+      (table[1024 | (low >>> 24)] as number) ^
+      (table[768 | (high & 255)] as number) ^
+      (table[512 | ((high >>> 8) & 255)] as number) ^
+      (table[256 | ((high >>> 16) & 255)] as number) ^
+      (table[high >>> 24] as number)
+  }
+  for (; i < length; i++) crc = (crc >>> 8) ^ (table[(crc ^ words.getUint8(i)) & 255] as number)
+  return crc
 }
 
 function makeTable(): Int32Array {

@@ -171,6 +171,14 @@ t.test('CRC-32C gives the check values of RFC 3720', async (t) => {
   t.equal(crc32c(new Uint8Array(32)), 0x8a9136aa)
   t.equal(crc32c(new Uint8Array(32).fill(255)), 0x62a8ab43)
   t.equal(crc32c(Uint8Array.from({ length: 32 }, (_, i) => i)), 0x46dd794e)
+  for (const length of [8191, 8192, 8193, 16_384, 20_001]) {
+    const long = Uint8Array.from({ length }, (_, i) => i % 251)
+    t.equal(
+      crc32c(long),
+      long.reduce((crc, byte) => crc32c(Uint8Array.of(byte), crc), 0),
+      `${length} bytes`,
+    )
+  }
   fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: 100 }),
