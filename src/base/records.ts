@@ -20,3 +20,12 @@ export function putAll(record: Record<string, unknown>, from: object): void {
 /** Whether the value is a JSON object: not null and not an array. */
 export const isRecord = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
+
+/** A deep copy of a JSON value, which may hold bigints. It is several times faster than structuredClone(), and shares the strings. */
+export function cloneJson<T>(value: T): T {
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(cloneJson) as T
+  const copy: Record<string, unknown> = {}
+  for (const key of Object.keys(value)) put(copy, key, cloneJson(value[key as keyof T]))
+  return copy as T
+}

@@ -14,3 +14,16 @@ t.test('a proxied body that breaks fails the request with a coded error, which d
   await t.rejects(serveCall(pipeline, user, request, received), { name: 'CodedError', code: 'ActorDown' })
   await t.rejects(serveStream(pipeline, user, request, stream, received), { name: 'CodedError', code: 'ActorDown' })
 })
+
+t.test("a request's signal follows the caller's, whether it is first read before or after the cancel", async (t) => {
+  for (const readsEarly of [true, false]) {
+    const caller = new AbortController()
+    const serveAs = async (_user, incoming) => {
+      if (readsEarly) t.notOk(incoming.signal.aborted)
+      caller.abort()
+      t.ok(incoming.signal.aborted)
+      return { type: 'whole', status: 200, headers: {}, body: '' }
+    }
+    await serveCall({ serveAs }, { name: 'a' }, { method: 'GET', path: '/' }, { from: { name: 'a' }, signal: caller.signal })
+  }
+})

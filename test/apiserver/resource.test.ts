@@ -227,6 +227,7 @@ t.test('Events expire after an hour, other objects stay, and old revisions are c
   const events = '/api/v1/namespaces/default/events'
   const about = { involvedObject: { kind: 'Pod', name: 'p', namespace: 'default' }, reason: 'r', message: 'm', type: 'Normal' }
   await world.must(201, 'POST', events, { metadata: { name: 'old' }, ...about })
+  await world.must(201, 'POST', events, { metadata: { name: 'repeated' }, ...about, lastTimestamp: '2999-01-01T00:00:00Z' })
   await world.must(201, 'POST', configMaps, configMap('a'))
   await world.must(201, 'POST', configMaps, configMap('b'))
   const page = await world.must(200, 'GET', `${configMaps}?limit=1`)
@@ -237,7 +238,7 @@ t.test('Events expire after an hour, other objects stay, and old revisions are c
   await world.pass(1_870_000)
   t.same(
     (await world.must(200, 'GET', events)).items.map((item: Loose) => item.metadata.name),
-    ['young'],
+    ['repeated', 'young'],
   )
   t.equal((await world.ask('GET', `${configMaps}/a`)).code, 200)
   t.match(await more(), { code: 410, body: { reason: 'Expired' } }, 'the continue token expires although the list is unchanged')

@@ -1,5 +1,5 @@
 /** Applies schema defaults to custom resources (apiextensions-apiserver's schema/defaulting). */
-import { getOwn, isRecord, put } from '../../base/records.js'
+import { cloneJson, getOwn, isRecord, put } from '../../base/records.js'
 import { additionalOf, itemsOf, type Schema } from '../validation/apiextensions/schema-parts.js'
 import { propertyOf } from './prune.js'
 
@@ -14,7 +14,7 @@ export function fillDefaults(value: unknown, schema: Schema | undefined): void {
   if (Array.isArray(value)) {
     const items = itemsOf(schema)?.schema
     for (let i = 0; i < value.length; i++) {
-      if (items && isDisallowedNull(value[i], items)) value[i] = structuredClone(items.default ?? null)
+      if (items && isDisallowedNull(value[i], items)) value[i] = cloneJson(items.default ?? null)
       fillDefaults(value[i], items)
     }
     return
@@ -22,12 +22,12 @@ export function fillDefaults(value: unknown, schema: Schema | undefined): void {
   if (!isRecord(value)) return
   for (const [name, property] of Object.entries(schema.properties ?? {}))
     if (hasDefault(property) && (!Object.hasOwn(value, name) || isDisallowedNull(value[name], property)))
-      put(value, name, structuredClone(property.default))
+      put(value, name, cloneJson(property.default))
   const additional = additionalOf(schema)?.schema
   for (const name of Object.keys(value)) {
     const property = propertyOf(schema, name)
     if (!property && additional && isDisallowedNull(getOwn(value, name), additional))
-      put(value, name, structuredClone(additional.default ?? null))
+      put(value, name, cloneJson(additional.default ?? null))
     fillDefaults(getOwn(value, name), property ?? additional)
   }
 }

@@ -1,5 +1,5 @@
 /** The registry strategy of custom resources (apiextensions-apiserver's pkg/registry/customresource). */
-import { putAll } from '../../base/records.js'
+import { cloneJson, putAll } from '../../base/records.js'
 import type { Strategy } from '../kind.js'
 import type { KubeObject } from '../meta/object.js'
 import { formatValue } from '../patch/go-format.js'
@@ -45,7 +45,7 @@ export function strategyOf(version: CustomResourceDefinitionVersion, rules: Rule
 
 function keepStatus(object: KubeObject, old: KubeObject): void {
   if (old.status === undefined) delete object.status
-  else object.status = structuredClone(old.status)
+  else object.status = cloneJson(old.status)
 }
 
 /** Resets everything except status and managedFields. A status update cannot change even labels. */
@@ -53,7 +53,7 @@ function keepAllButStatus(object: KubeObject, old: KubeObject): void {
   const { status } = object
   const { managedFields } = object.metadata
   for (const name of Object.keys(object)) delete object[name]
-  putAll(object, structuredClone(old))
+  putAll(object, cloneJson(old))
   if (managedFields) object.metadata.managedFields = managedFields
   else delete object.metadata.managedFields
   if (status === undefined) delete object.status

@@ -1,4 +1,6 @@
 /** Helpers with which prepare functions reset parts of an object (like apimachinery's ResetObjectMetaForStatus). */
+
+import { cloneJson } from '../../base/records.js'
 import type { ApiObject } from '../meta/object.js'
 
 type ObjectWithStatus = ApiObject & { spec?: unknown; status?: unknown }
@@ -28,5 +30,5 @@ export function clearStatus(object: ObjectWithStatus): void {
 
 function keepField<T extends object, K extends keyof T>(object: T, old: T, name: K): void {
   if (old[name] === undefined) delete object[name]
-  else object[name] = structuredClone(old[name])
+  else object[name] = cloneJson(old[name])
 }

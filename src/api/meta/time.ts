@@ -71,8 +71,12 @@ export function timeError(text: string, precision: 'second' | 'micro' = 'second'
   return `${at}: ${part} out of range`
 }
 
+/** Canonical times other than on February 29. Nearly all input is like this, and needs no parsing. */
+const plainTime = /^\d{4}-(?!02-29|02-3|(?:0[469]|11)-31)(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/
+
 /** Returns the time in the API's canonical form, or undefined for invalid input. */
 export function normalizeTime(text: string, precision: 'second' | 'micro' = 'second'): string | undefined {
+  if (precision === 'second' && plainTime.test(text)) return text
   const ms = parseTime(text)
   if (ms === undefined) return undefined
   return precision === 'second' ? formatTime(ms) : formatMicroTime(ms)

@@ -3,7 +3,7 @@
  * allows negative indexes, and replace and test on absent fields. Clients rely on this, so it is kept. As upstream, a patch that fails to
  * apply gets a 422 that does not include the reason.
  */
-import { getOwn, isRecord, put } from '../../base/records.js'
+import { cloneJson, getOwn, isRecord, put } from '../../base/records.js'
 import { ApiError, badRequest } from '../meta/status.js'
 import { jsonKindOf } from './go-format.js'
 
@@ -31,7 +31,7 @@ type Container = Json[] | Record<string, Json>
 export function applyJsonPatch(document: Json, patch: Json): Json {
   const operations = decodeOperations(patch)
   // The root is kept in a holder so that the whole document can be replaced.
-  const holder: { root: Json } = { root: structuredClone(document) }
+  const holder: { root: Json } = { root: cloneJson(document) }
   for (const operation of operations) {
     try {
       apply(holder, operation)
@@ -89,7 +89,7 @@ function apply(holder: { root: Json }, operation: Record<string, Json>): void {
       return add(holder.root, path(), value ?? null)
     }
     case 'copy':
-      return add(holder.root, path(), structuredClone(get(holder.root, text(operation['from'])) ?? null))
+      return add(holder.root, path(), cloneJson(get(holder.root, text(operation['from'])) ?? null))
     case 'test':
       return test(holder.root, path(), valueIn(operation))
     default:
@@ -97,7 +97,7 @@ function apply(holder: { root: Json }, operation: Record<string, Json>): void {
   }
 }
 
-const valueIn = (operation: Record<string, Json>): Json => structuredClone(operation['value'] ?? null)
+const valueIn = (operation: Record<string, Json>): Json => cloneJson(operation['value'] ?? null)
 
 function text(value: Json): string {
   if (typeof value !== 'string') throw new Rejected()

@@ -4,7 +4,7 @@
  * `$setElementOrder/<field>`, which kubectl uses to keep list order. Behaviour, ordering and messages follow
  * k8s.io/apimachinery/pkg/util/strategicpatch/patch.go.
  */
-import { getOwn, isRecord, put } from '../../base/records.js'
+import { cloneJson, getOwn, isRecord, put } from '../../base/records.js'
 import { ApiError, badRequest } from '../meta/status.js'
 import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
 import { formatValue } from './go-format.js'
@@ -20,8 +20,8 @@ const setOrder = '$setElementOrder'
 type PatchSchema = ObjectSchema | TypeSchema
 
 /**
- * Returns the patched document without modifying the arguments. Throws ApiError: 400 for a malformed directive, 422 for lists of lists, and
- * 500 with upstream's message for other errors.
+ * Returns the patched document without modifying the arguments. It shares the unchanged parts with `document`. Throws ApiError: 400 for a
+ * malformed directive, 422 for lists of lists, and 500 with upstream's message for other errors.
  */
 export function applyStrategicMerge(document: unknown, patch: unknown, schema: ObjectSchema): unknown {
   if (!isRecord(patch))
@@ -29,7 +29,7 @@ export function applyStrategicMerge(document: unknown, patch: unknown, schema: O
       `json: cannot unmarshal ${Array.isArray(patch) ? 'array' : typeof patch} into Go value of type map[string]interface {}`,
     )
   try {
-    return mergeMap(isRecord(document) ? structuredClone(document) : {}, structuredClone(patch), schema)
+    return mergeMap(isRecord(document) ? document : {}, cloneJson(patch), schema)
   } catch (error) {
     if (!(error instanceof StrategicError)) throw error
     if (error.kind === 'format') throw badRequest(error.message)
@@ -38,9 +38,10 @@ export function applyStrategicMerge(document: unknown, patch: unknown, schema: O
   }
 }
 
-/** Merges `patch` into `original`. May modify both. */
-function mergeMap(original: Fields, patch: Fields, patchSchema: PatchSchema): Fields {
+/** Returns a copy of `document` with `patch` merged in. May modify `patch`. */
+function mergeMap(document: Fields, patch: Fields, patchSchema: PatchSchema): Fields {
   if (Object.hasOwn(patch, directive)) return replaceOrDelete(patch)
+  const original = { ...document }
   applyRetainKeys(original, patch)
   for (const key of Object.keys(patch)) if (key.startsWith(setOrder)) applyElementOrder(original, patch, key, patchSchema)
   for (const [name, value] of Object.entries(patch)) {
@@ -88,7 +89,11 @@ function setFromPatch(original: Fields, key: string, value: unknown): void {
 function withoutNulls(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutNulls)
   if (!isRecord(value)) return value
-  return Object.fromEntries(Object.entries(value).flatMap(([name, each]) => (each === null ? [] : [[name, withoutNulls(each)]])))
+  return Object.fromEntries(
+    Object.entries(value)
+      .filter(([, each]) => each !== null)
+      .map(([name, each]) => [name, withoutNulls(each)]),
+  )
 }
 
 /** Removes all maps that contain a `$patch` directive. Returns undefined if the value itself is one. */

@@ -2,6 +2,8 @@
  * Applies the defaults that the published schema declares, such as a port's protocol TCP or a disk's fsType ext4. All other defaulting is
  * in the kind's Strategy.applyDefaults, which runs afterwards.
  */
+
+import { cloneJson } from '../../base/records.js'
 import type { FieldSchema, ObjectSchema, TypeSchema } from './types.js'
 
 /** Applies defaults in place. A zero value counts as absent unless the Go field is a pointer. */
@@ -9,7 +11,7 @@ export function applySchemaDefaults(object: Record<string, unknown>, schema: Obj
   for (const field of defaultedFields(schema)) {
     const value = object[field.name]
     const absent = value === undefined || value === null || (!field.pointer && (value === '' || value === 0))
-    if (absent && field.default !== undefined) object[field.name] = structuredClone(field.default)
+    if (absent && field.default !== undefined) object[field.name] = cloneJson(field.default)
     else if (!absent) applyWithin(value, field.type)
   }
 }

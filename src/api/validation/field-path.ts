@@ -11,7 +11,9 @@ export class FieldPath {
     this.text = text
   }
   child(...names: readonly string[]): FieldPath {
-    return new FieldPath([this.text, ...names].filter((part) => part !== '').join('.'))
+    let { text } = this
+    for (const name of names) text = text && name ? `${text}.${name}` : text || name
+    return new FieldPath(text)
   }
   index(i: number): FieldPath {
     return new FieldPath(`${this.text}[${i}]`)

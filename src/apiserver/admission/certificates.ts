@@ -4,6 +4,7 @@
  */
 import { CertificateRequestError, type CertificateSubject, certificateSubjectOf } from '../../api/meta/certificate-request.js'
 import type { KubeObject } from '../../api/meta/object.js'
+import { cloneJson } from '../../base/records.js'
 import { sameData } from '../resource/equal.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy } from './forbidden-by.js'
@@ -28,7 +29,7 @@ export const certificateRequester: AdmissionPlugin = {
       username: user.name,
       ...(user.uid ? { uid: user.uid } : {}),
       groups: [...user.groups],
-      ...(user.extra && Object.keys(user.extra).length > 0 ? { extra: structuredClone(user.extra) } : {}),
+      ...(user.extra && Object.keys(user.extra).length > 0 ? { extra: cloneJson(user.extra) } : {}),
     }
   },
 }

@@ -6,7 +6,7 @@ import { omitEmpty } from '../../api/codec/omit-empty.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, internalError } from '../../api/meta/status.js'
 import type { ObjectSchema } from '../../api/schema/types.js'
-import { putAll } from '../../base/records.js'
+import { cloneJson, putAll } from '../../base/records.js'
 import { sameData } from '../resource/equal.js'
 import type { Attributes } from './attributes.js'
 import type { ExpressionPorts, View } from './expressions.js'
@@ -51,7 +51,7 @@ export class Reinvocation {
   }
 
   leave({ object }: Attributes): void {
-    this.#left = structuredClone(object)
+    this.#left = cloneJson(object)
   }
 
   #recall(): void {

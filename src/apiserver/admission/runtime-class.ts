@@ -5,7 +5,7 @@
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Pod, PodSpec } from '../../api/types/core-v1.js'
 import type { RuntimeClass } from '../../api/types/node-v1.js'
-import { getOwn } from '../../base/records.js'
+import { cloneJson, getOwn } from '../../base/records.js'
 import { sameData } from '../resource/equal.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy, isAbout } from './forbidden-by.js'
@@ -62,6 +62,5 @@ function schedule(
   }
   if (Object.keys(nodeSelector).length > 0) spec.nodeSelector = { ...spec.nodeSelector, ...nodeSelector }
   for (const toleration of tolerations)
-    if (!spec.tolerations?.some((one) => sameData(one, toleration)))
-      spec.tolerations = [...(spec.tolerations ?? []), structuredClone(toleration)]
+    if (!spec.tolerations?.some((one) => sameData(one, toleration))) spec.tolerations = [...(spec.tolerations ?? []), cloneJson(toleration)]
 }

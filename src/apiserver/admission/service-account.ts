@@ -4,6 +4,7 @@
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Container, Pod, PodSpec, ServiceAccount, Volume } from '../../api/types/core-v1.js'
+import { cloneJson } from '../../base/records.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy, isAbout } from './forbidden-by.js'
 import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
@@ -49,7 +50,7 @@ async function admitPod(attributes: Attributes, spec: PodSpec, context: Admissio
   if (!account) throw noAccount(attributes, name)
   const { automountServiceAccountToken, imagePullSecrets } = account
   if (spec.automountServiceAccountToken ?? automountServiceAccountToken ?? true) mountToken(spec, context)
-  if (!spec.imagePullSecrets?.length && imagePullSecrets?.length) spec.imagePullSecrets = structuredClone(imagePullSecrets)
+  if (!spec.imagePullSecrets?.length && imagePullSecrets?.length) spec.imagePullSecrets = cloneJson(imagePullSecrets)
 }
 
 function noAccount(attributes: Attributes, name: string): Error {

@@ -11,6 +11,7 @@ import { internalError } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { ServicePort, ServiceSpec } from '../../api/types/core-v1.js'
 import { type FieldPath, field, invalid, invalidObject } from '../../api/validation/field-path.js'
+import { cloneJson } from '../../base/records.js'
 import type { Context } from '../../kernel/context.js'
 import type { Compare, Operation } from '../../store/protocol.js'
 import { keyOf, type StorageOf } from '../resource/keys.js'
@@ -54,7 +55,7 @@ export function createServiceAllocation(options: ServiceAllocationOptions): Allo
   return {
     claim(kind, object, old, dryRun = false) {
       if (kind.group !== '' || kind.plural !== 'services') return undefined
-      return new ServiceClaim(options, dryRun ? undefined : pending, kind, object, old && specOf(structuredClone(old))).made()
+      return new ServiceClaim(options, dryRun ? undefined : pending, kind, object, old && specOf(cloneJson(old))).made()
     },
   }
 }

@@ -14,6 +14,7 @@ import { ApiError } from '../../api/meta/status.js'
 import { formatMicroTime, formatTime } from '../../api/meta/time.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { cloneJson } from '../../base/records.js'
 import type { Compare, Operation } from '../../store/protocol.js'
 import { builtinServices } from '../aggregation/local-services.js'
 import { addressAt, addressRange } from '../allocation/addresses.js'
@@ -186,7 +187,7 @@ export async function reconcileExisting(scope: RequestScope, { kind, decoded, ke
   const isPolicy = kind.group === 'rbac.authorization.k8s.io' && item?.object.metadata.annotations?.[autoupdate] === 'true'
   if (!item || !(isEndpoints(kind) || isPolicy || isAuthentication)) return
   const object = decoded()
-  const next = structuredClone(item.object)
+  const next = cloneJson(item.object)
   if (isEndpoints(kind)) {
     for (const name of ['subsets', 'endpoints', 'ports', 'addressType']) if (name in object) next[name] = object[name]
   } else if (isAuthentication) {

@@ -11,6 +11,7 @@ import { apiVersionOf, type KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
 import { messageOf } from '../../base/errors.js'
 import type { Ids } from '../../base/ids.js'
+import { cloneJson } from '../../base/records.js'
 import type { CallWebhook, Review } from '../egress/webhook-client.js'
 import { fromStorage, toStorage } from '../resource/conversion.js'
 import { cacheLimits } from '../watch-cache/limits.js'
@@ -89,7 +90,7 @@ export function createConverter({ call, ids }: { readonly call: CallWebhook; rea
     prepare,
     toStorage: (kind, object) => (kind.versions?.webhook ? into(object, kind.versions.stored, kind.versions) : toStorage(kind, object)),
     between: async (object, from, to) => {
-      const copy = structuredClone(object)
+      const copy = cloneJson(object)
       return to.versions?.webhook ? into(copy, apiVersionOf(to), to.versions) : fromStorage(to, toStorage(from, copy))
     },
   }
@@ -148,7 +149,7 @@ function validateConverted(
 function sanitize(object: KubeObject, original: KubeObject, { schemas }: CustomVersions): KubeObject {
   const { labels: _labels, annotations: _annotations, ...kept } = original.metadata
   const { labels, annotations } = object.metadata
-  const next = { ...object, metadata: { ...structuredClone(kept), ...(labels ? { labels } : {}), ...(annotations ? { annotations } : {}) } }
+  const next = { ...object, metadata: { ...cloneJson(kept), ...(labels ? { labels } : {}), ...(annotations ? { annotations } : {}) } }
   const custom = schemas.get(next.apiVersion)?.custom
   if (custom) {
     pruneUnknown(next, custom.structural)

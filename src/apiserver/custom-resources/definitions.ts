@@ -17,6 +17,7 @@ import type { CustomResourceDefinition, CustomResourceDefinitionStatus } from '.
 import { defined } from '../../base/assert.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { cloneJson } from '../../base/records.js'
 import { noCompanions } from '../resource/commit.js'
 import { sameData } from '../resource/equal.js'
 import { internalCall } from '../resource/internal-call.js'
@@ -197,7 +198,7 @@ async function write(scope: RequestScope, old: KubeObject, { status, finalizers 
   )
   const resourceCache = watchCache.resource(kind)
   const key = keyOf(kind, '', old.metadata.name)
-  const next = structuredClone(old)
+  const next = cloneJson(old)
   if (status) next.status = status
   if (finalizers) next.metadata.finalizers = [...finalizers]
   if (sameData(next, old)) return true

@@ -14,7 +14,7 @@ import type { Sender, User } from './request.js'
 const bodyBytesMax = limits.messageBytesMax - 2 * 1024 * 1024
 
 export async function serveCall(pipeline: Pipeline, user: User, request: ApiRequest, received: Received): Promise<ApiResponse> {
-  const response = await pipeline.serveAs(user, toHttpRequest(request, received))
+  const response = await pipeline.serveAs(user, new ActorRequest(request, received))
   if (response.type === 'stream' || response.type === 'whole') {
     const body = response.type === 'whole' ? bytesOf(response.body) : await collect(asConnection(response.chunks))
     if (body && body.length <= bodyBytesMax) return { status: response.status, headers: flat(response.headers), body }
@@ -34,9 +34,7 @@ export async function serveStream(
   stream: Stream<unknown, ApiFrame>,
   received: Received,
 ): Promise<void> {
-  const gone = new AbortController()
-  void stream.closed.then(() => gone.abort())
-  const response = await pipeline.serveAs(user, toHttpRequest(request, { ...received, signal: gone.signal }))
+  const response = await pipeline.serveAs(user, new ActorRequest(request, received))
   switch (response.type) {
     case 'whole':
       await stream.send({ head: { status: response.status, headers: flat(response.headers) } })
@@ -80,28 +78,52 @@ async function sendBytes(stream: Stream<unknown, ApiFrame>, bytes: Uint8Array): 
   for (let at = 0; at < bytes.length; at += bodyBytesMax) await stream.send({ bytes: bytes.subarray(at, at + bodyBytesMax) })
 }
 
-function toHttpRequest(
-  { method, path, headers = {}, body = noBytes, cause }: ApiRequest,
-  { from, signal }: Pick<Received, 'from' | 'signal'>,
-): HttpRequest {
-  const sender: Sender = cause ? { ...from, cause } : from
-  const abort = new AbortController()
-  if (signal.aborted) abort.abort()
-  else signal.addEventListener('abort', () => abort.abort(), { once: true })
-  return {
-    method,
-    url: path,
-    headers,
-    values: (name) => (headers[name] === undefined ? [] : headers[name].split(',').map((one) => one.trim())),
-    body: () => Promise.resolve(body),
-    async *bodyStream() {
-      yield body
-    },
-    remote: from.name,
-    actor: sender,
-    local: 'cast',
-    signal: abort.signal,
-    abort: () => abort.abort(),
+/** It creates its signal on first use, because signals are expensive and most requests need none. */
+class ActorRequest implements HttpRequest {
+  readonly method: string
+  readonly url: string
+  readonly headers: Readonly<Record<string, string>>
+  readonly remote: string
+  readonly actor: Sender
+  readonly local = 'cast'
+  readonly #body: Uint8Array
+  readonly #received: Received
+  #abort: AbortController | undefined
+
+  constructor({ method, path, headers = {}, body = noBytes, cause }: ApiRequest, received: Received) {
+    this.method = method
+    this.url = path
+    this.headers = headers
+    this.remote = received.from.name
+    this.actor = cause ? { ...received.from, cause } : received.from
+    this.#body = body
+    this.#received = received
+  }
+
+  get signal(): AbortSignal {
+    if (this.#abort) return this.#abort.signal
+    this.#abort = new AbortController()
+    const { signal } = this.#received
+    if (signal.aborted) this.abort()
+    else signal.addEventListener('abort', () => this.abort(), { once: true })
+    return this.#abort.signal
+  }
+
+  abort(): void {
+    this.#abort ??= new AbortController()
+    this.#abort.abort()
+  }
+
+  values(name: string): readonly string[] {
+    return this.headers[name]?.split(',').map((one) => one.trim()) ?? []
+  }
+
+  body(): Promise<Uint8Array> {
+    return Promise.resolve(this.#body)
+  }
+
+  async *bodyStream(): AsyncGenerator<Uint8Array> {
+    yield this.#body
   }
 }
 

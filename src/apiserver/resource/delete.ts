@@ -6,6 +6,7 @@ import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { conflict, notFound, type Status, serverTimeout } from '../../api/meta/status.js'
 import { formatTime, parseTime } from '../../api/meta/time.js'
+import { cloneJson } from '../../base/records.js'
 import type { ApiCall, HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
 import { dryRunResult } from './create.js'
@@ -173,7 +174,7 @@ async function admitAndPlan(scope: RequestScope, { call, target, options, item }
 }
 
 function step(scope: RequestScope, kind: Kind, old: KubeObject, options: DeleteOptions): Step {
-  const object = structuredClone(old)
+  const object = cloneJson(old)
   const { metadata } = object
   const now = scope.context.clock.now()
   if (!metadata.deletionTimestamp && kind.strategy.beginDelete?.(object, strategyContext(scope)))
@@ -196,7 +197,7 @@ function namespaceStep(scope: RequestScope, old: KubeObject, options: DeleteOpti
     if (spec?.finalizers?.length || old.metadata.finalizers?.length) return { type: 'pending' }
     return { type: 'delete' }
   }
-  const object = structuredClone(old)
+  const object = cloneJson(old)
   object.metadata.deletionTimestamp = formatTime(scope.context.clock.now())
   object.status = { ...(object.status as object | undefined), phase: 'Terminating' }
   if (options.propagationPolicy === 'Orphan' || options.propagationPolicy === 'Foreground' || options.orphanDependents)

@@ -45,11 +45,13 @@ export async function expireEvents(options: {
   }
 }
 
-/** Saves decoding every Event in each sweep. */
+/** The earliest time at which each Event can have been last written. It saves decoding an Event until it is old enough to expire. */
 const lastWrites = new WeakMap<StoredItem, number>()
+const creationTime = /"metadata":{[^{}]*?"creationTimestamp":"([^"]*)"/
 
 function isExpired(item: StoredItem, before: number): boolean {
-  const time = lastWrites.get(item) ?? lastWriteOf(item)
+  let time = lastWrites.get(item) ?? parseTime(creationTime.exec(item.text)?.[1] ?? '') ?? 0
+  if (time <= before) time = lastWriteOf(item)
   lastWrites.set(item, time)
   return time <= before
 }

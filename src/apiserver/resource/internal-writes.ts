@@ -3,6 +3,7 @@ import { type ConditionLike, setCondition } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, type GroupResource } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
+import { cloneJson } from '../../base/records.js'
 import type { ResourceTarget } from '../pipeline/request.js'
 import { deleteObject } from './delete.js'
 import { noDeleteOptions } from './delete-options.js'
@@ -34,7 +35,7 @@ export async function changeObject(
     isInternal: true,
     rules: { prepare: () => {}, validate: () => [], createsWhenAbsent: false, unconditional: true },
     make: (old) => {
-      const object = structuredClone(old) as KubeObject
+      const object = cloneJson(old) as KubeObject
       change(object)
       return object
     },

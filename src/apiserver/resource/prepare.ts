@@ -15,6 +15,7 @@ import type { Registry } from '../../api/registry.js'
 import { type FieldError, invalidObject } from '../../api/validation/field-path.js'
 import { validateObjectMeta, validateObjectMetaUpdate } from '../../api/validation/object-meta.js'
 import { validateAs, warningAs } from '../../api/validation/older-releases.js'
+import { cloneJson } from '../../base/records.js'
 import type { Context } from '../../kernel/context.js'
 import type { ResourceTarget } from '../pipeline/request.js'
 import { sameSpec } from './equal.js'
@@ -210,10 +211,10 @@ function hasStatus(kind: Kind): boolean {
 
 function keepStatus(object: KubeObject, old: KubeObject): void {
   if (old.status === undefined) delete object.status
-  else object.status = structuredClone(old.status)
+  else object.status = cloneJson(old.status)
 }
 
 function keepAllButStatus(object: KubeObject, old: KubeObject): void {
   for (const name of Object.keys(object)) if (name !== 'metadata' && name !== 'status' && !(name in old)) delete object[name]
-  for (const [name, value] of Object.entries(old)) if (name !== 'metadata' && name !== 'status') object[name] = structuredClone(value)
+  for (const [name, value] of Object.entries(old)) if (name !== 'metadata' && name !== 'status') object[name] = cloneJson(value)
 }

@@ -6,6 +6,7 @@ import type { ConvertVersion } from '../../api/patch/field-owners.js'
 import { type ApplyResult, serverSideApply } from '../../api/patch/server-side-apply.js'
 import { trackUpdate } from '../../api/patch/track-update.js'
 import type { Registry } from '../../api/registry.js'
+import { cloneJson } from '../../base/records.js'
 import { conversionOf } from './conversion.js'
 
 /** The field manager and target of a write. */
@@ -69,6 +70,6 @@ function converter(registry: Registry, kind: Tracked['kind']): ConvertVersion {
     const schema =
       kind.versions?.schemas.get(apiVersion) ??
       registry.schemaOf({ group: '', version: '', ...parseApiVersion(apiVersion), kind: kind.kind })
-    return schema && { object: conversionOf(kind, object.apiVersion, apiVersion)(structuredClone(object)), schema }
+    return schema && { object: conversionOf(kind, object.apiVersion, apiVersion)(cloneJson(object)), schema }
   }
 }

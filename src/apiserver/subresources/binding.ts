@@ -9,6 +9,7 @@ import { ApiError, badRequest, conflict, type Status } from '../../api/meta/stat
 import { formatTime } from '../../api/meta/time.js'
 import type { Binding, Pod, PodCondition } from '../../api/types/core-v1.js'
 import { type FieldError, field, invalid, notSupported, required } from '../../api/validation/field-path.js'
+import { cloneJson } from '../../base/records.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
 import { keyOf } from '../resource/keys.js'
@@ -79,7 +80,7 @@ function bound(
   if (old.metadata?.deletionTimestamp) throw refuse(`pod ${target.name} is being deleted, cannot be assigned to a host`)
   if (old.spec?.nodeName) throw refuse(`pod ${target.name} is already assigned to node "${old.spec.nodeName}"`)
   if (old.spec?.schedulingGates?.length) throw refuse(`pod ${target.name} has non-empty .spec.schedulingGates`)
-  const pod = structuredClone(old) as Pod & KubeObject
+  const pod = cloneJson(old) as Pod & KubeObject
   if (pod.spec) pod.spec.nodeName = node.name
   if (metadata.annotations) pod.metadata.annotations = { ...pod.metadata.annotations, ...metadata.annotations }
   if (metadata.labels && isGateOn('PodTopologyLabelsAdmission', gates)) pod.metadata.labels = { ...pod.metadata.labels, ...metadata.labels }

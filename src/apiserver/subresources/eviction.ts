@@ -9,6 +9,7 @@ import { ApiError, badRequest, forbidden, internalError, type Status, tooManyReq
 import { formatTime } from '../../api/meta/time.js'
 import type { Pod, PodCondition } from '../../api/types/core-v1.js'
 import type { Eviction, PodDisruptionBudget } from '../../api/types/policy-v1.js'
+import { cloneJson } from '../../base/records.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
 import { deleteObject } from '../resource/delete.js'
@@ -134,7 +135,7 @@ function charged(old: KubeObject, pod: string, now: string): KubeObject {
       causes: [{ reason: 'DisruptionBudget', message }],
     })
   }
-  const object = structuredClone(old)
+  const object = cloneJson(old)
   object.status = { ...status, disruptionsAllowed: status.disruptionsAllowed - 1, disruptedPods: { ...disruptedPods, [pod]: now } }
   return object
 }
@@ -157,7 +158,7 @@ async function markDisrupted(scope: RequestScope, call: ApiCall, target: Resourc
     isInternal: true,
     rules: { prepare: () => {}, validate: () => [], createsWhenAbsent: false, unconditional: true },
     make: (old) => {
-      const pod = structuredClone(old) as KubeObject & Pod
+      const pod = cloneJson(old) as KubeObject & Pod
       const disruption: PodCondition = {
         type: 'DisruptionTarget',
         status: 'True',

@@ -14,7 +14,7 @@ import type { CustomResourceSubresourceScale } from '../../api/types/apiextensio
 import type { Scale } from '../../api/types/autoscaling-v1.js'
 import { valueAt } from '../../api/validation/apiextensions/custom-resource.js'
 import { field, invalid, invalidObject } from '../../api/validation/field-path.js'
-import { put } from '../../base/records.js'
+import { cloneJson, put } from '../../base/records.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
 import { parseConfiguration, patcherOf, patchTypeOf } from '../resource/patch.js'
@@ -141,7 +141,7 @@ function validateScale({ kind, name }: ResourceTarget, wanted: KubeObject, old: 
 
 /** Returns a copy of the parent with the Scale's replicas and field ownership. */
 function scaled(kind: Kind, old: KubeObject, wanted: KubeObject): KubeObject {
-  const object = structuredClone(old)
+  const object = cloneJson(old)
   const replicas = (wanted.spec as { replicas?: number } | undefined)?.replicas
   if (replicas === undefined && customScaleOf(kind)) throw badRequest(`the spec replicas field "${specPathOf(kind)}" cannot be empty`)
   setAt(object, stepsOf(specPathOf(kind)), replicas ?? 0)

@@ -14,7 +14,7 @@ import { each, kubeFinalizer } from '../../api/validation/checks.js'
 import { validateEphemeralContainersUpdate, validatePodResize } from '../../api/validation/core/pod-subresources.js'
 import { field, invalid } from '../../api/validation/field-path.js'
 import { isQualifiedName } from '../../api/validation/names.js'
-import { putAll } from '../../base/records.js'
+import { cloneJson, putAll } from '../../base/records.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { patch } from '../resource/patch.js'
 import type { UpdateRules } from '../resource/prepare.js'
@@ -49,7 +49,7 @@ function onlyPart(write: WritePart): UpdateRules['prepare'] {
   return (object, old, context) => {
     const sent = { ...object }
     for (const name of Object.keys(object)) if (name !== 'metadata') delete object[name]
-    const { metadata: _kept, ...rest } = structuredClone(old)
+    const { metadata: _kept, ...rest } = cloneJson(old)
     putAll(object, rest)
     write(object, sent, context)
   }
@@ -59,7 +59,7 @@ function onlyPart(write: WritePart): UpdateRules['prepare'] {
 export const finalizeRules = (): UpdateRules => ({
   ...updateOnly,
   prepare: onlyPart((object, sent) => {
-    object.spec = structuredClone(sent.spec ?? {})
+    object.spec = cloneJson(sent.spec ?? {})
   }),
   validate: (object) => {
     const path = field('spec', 'finalizers')
@@ -117,7 +117,7 @@ export const ephemeralContainersRules = (): UpdateRules => ({
   prepare: onlyPodPart((object, sent) => {
     const { ephemeralContainers: _before, ...spec } = (object as Pod).spec ?? { containers: [] }
     const containers = (sent as Pod).spec?.ephemeralContainers
-    object.spec = { ...spec, ...(containers ? { ephemeralContainers: structuredClone(containers) } : {}) }
+    object.spec = { ...spec, ...(containers ? { ephemeralContainers: cloneJson(containers) } : {}) }
   }),
   validate: validateEphemeralContainersUpdate,
 })
@@ -127,7 +127,7 @@ export const resizeRules = (): UpdateRules => ({
   ...updateOnly,
   prepare: onlyPodPart((object, sent, gates) => {
     const { resources: before, ...spec } = (object as Pod).spec ?? { containers: [] }
-    const wanted: PodSpec = structuredClone((sent as Pod).spec) ?? { containers: [] }
+    const wanted: PodSpec = cloneJson((sent as Pod).spec) ?? { containers: [] }
     const resources = isGateOn('InPlacePodLevelResourcesVerticalScaling', gates) ? wanted.resources : before
     object.spec = {
       ...spec,

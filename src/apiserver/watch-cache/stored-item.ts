@@ -6,6 +6,7 @@ import { exactJson } from '../../api/codec/exact-json.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { ObjectSchema } from '../../api/schema/types.js'
 import { defined } from '../../base/assert.js'
+import { cloneJson } from '../../base/records.js'
 import type { Served } from '../pipeline/request.js'
 import { deepFreeze, type Form, parseWire, storedText, wireText } from '../resource/wire-form.js'
 import type { Evictable } from './decoded-cache.js'
@@ -146,7 +147,7 @@ export class StoredItem implements Served, Evictable {
       decoded.views ??= new Map()
       const known = decoded.views.get(apiVersion)
       if (known) return known
-      const object = convert(structuredClone(decoded.object))
+      const object = convert(cloneJson(decoded.object))
       const served = serve(this.#form.freeze ? deepFreeze(object) : object, schema)
       decoded.views.set(apiVersion, served)
       return served

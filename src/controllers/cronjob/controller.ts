@@ -9,6 +9,7 @@ import type { CronJob, CronJobStatus, Job } from '../../api/types/batch-v1.js'
 import type { ObjectReference } from '../../api/types/core-v1.js'
 import { isTimeZone, scheduleError } from '../../api/validation/batch/cron-schedule.js'
 import { messageOf } from '../../base/errors.js'
+import { cloneJson } from '../../base/records.js'
 import { because } from '../../client/causes.js'
 import { referenceTo } from '../../client/events.js'
 import type { Informer } from '../../client/informer.js'
@@ -229,7 +230,7 @@ function jobFor(cronJob: CronJob, at: number): Job {
       annotations: { ...template?.annotations, 'batch.kubernetes.io/cronjob-scheduled-timestamp': zonedTime(at, spec?.timeZone) },
       ownerReferences: [controllerReference(cronJob)],
     },
-    ...(jobSpec ? { spec: structuredClone(jobSpec) } : {}),
+    ...(jobSpec ? { spec: cloneJson(jobSpec) } : {}),
   }
 }
 

@@ -1,6 +1,7 @@
 /** Pod helpers that several controllers share (pkg/api/v1/pod/util.go, pkg/controller/controller_utils.go). */
 import type { ContainerStatus, Pod, PodCondition, PodTemplateSpec } from '../../api/types/core-v1.js'
 import type { OwnerReference } from '../../api/types/meta-v1.js'
+import { cloneJson } from '../../base/records.js'
 import { parseTime } from '../../client/time.js'
 
 export function podCondition(pod: Pod, type: string): PodCondition | undefined {
@@ -47,7 +48,7 @@ export function availableInMs(pod: Pod, minReadySeconds: number, now: number): n
 
 /** Builds a pod from a template, with `owner` as its owner reference. */
 export function podFromTemplate(template: PodTemplateSpec, namespace: string, prefix: string, owner: OwnerReference): Pod {
-  const { metadata = {}, spec } = structuredClone(template)
+  const { metadata = {}, spec } = cloneJson(template)
   return {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -4,6 +4,7 @@
  */
 import type { StatefulSet } from '../../api/types/apps-v1.js'
 import type { PersistentVolumeClaim, Pod, PodTemplateSpec, Volume } from '../../api/types/core-v1.js'
+import { cloneJson } from '../../base/records.js'
 import { controllerReference } from '../framework/ownership.js'
 import { podFromTemplate } from '../framework/pods.js'
 import { revisionLabel } from '../framework/revisions.js'
@@ -75,7 +76,7 @@ export function claimsFor({ metadata, spec }: StatefulSet, ordinal: number): { v
         ...(metadata.namespace ? { namespace: metadata.namespace } : {}),
         labels: { ...template.metadata.labels, ...spec?.selector.matchLabels },
       },
-      ...(template.spec ? { spec: structuredClone(template.spec) } : {}),
+      ...(template.spec ? { spec: cloneJson(template.spec) } : {}),
     },
   }))
 }

@@ -3,6 +3,7 @@ import { podFieldRemover } from '../../api/gates/drop.js'
 import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Pod, PodStatus } from '../../api/types/core-v1.js'
+import { cloneJson } from '../../base/records.js'
 import type { Rejection } from './admission.js'
 import type { PodState, ResizeRefusal } from './pod-state.js'
 import { allocatedPod } from './resize.js'
@@ -25,7 +26,7 @@ export function visiblePod(pod: Pod, gates: Gates): Pod {
   // A kubelet that declares its features rejects such a pod instead.
   const ignoresRestartAll = !isGateOn('RestartAllContainersOnContainerExits', gates) && !isGateOn('NodeDeclaredFeatures', gates)
   if (!remove && !ignoresRestartAll) return pod
-  const visible = structuredClone(pod)
+  const visible = cloneJson(pod)
   remove?.(visible)
   for (const container of ignoresRestartAll ? containersOf(visible) : [])
     if (container.restartPolicyRules) container.restartPolicyRules = container.restartPolicyRules.filter((rule) => !restartsAll(rule))
@@ -37,7 +38,7 @@ export function reportedStatus(status: PodStatus, gates: Gates): PodStatus {
   const remove = podFieldRemover(gates, unreported)
   const reportsSandbox = isGateOn('PodReadyToStartContainersCondition', gates)
   if (!remove && reportsSandbox) return status
-  const reported = structuredClone(status)
+  const reported = cloneJson(status)
   remove?.({ apiVersion: 'v1', kind: 'Pod', metadata: { name: '' }, status: reported })
   if (!reportsSandbox) reported.conditions = reported.conditions?.filter(({ type }) => type !== 'PodReadyToStartContainers')
   return reported

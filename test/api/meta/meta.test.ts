@@ -250,3 +250,13 @@ t.test('invalid times are rejected with the recorded messages', { skip: noRefere
   }
   t.ok(seen > 0, 'the recording has such cases')
 })
+
+t.test('normalizeTime accepts exactly the times that parseTime does', async (t) => {
+  const upTo = (last) => Array.from({ length: last + 1 }, (_, i) => String(i).padStart(2, '0'))
+  const days = ['2023', '2024', '2100'].flatMap((year) => upTo(13).flatMap((month) => upTo(32).map((day) => `${year}-${month}-${day}`)))
+  const times = days.flatMap((day) => ['23:59:59', '24:00:00', '00:60:00', '00:00:60'].map((time) => `${day}T${time}Z`))
+  t.same(
+    times.filter((text) => normalizeTime(text) !== (parseTime(text) === undefined ? undefined : text)),
+    [],
+  )
+})

@@ -2,6 +2,8 @@
  * Strategies for ValidatingAdmissionPolicy, MutatingAdmissionPolicy and their bindings (pkg/registry/admissionregistration and the v1
  * defaults).
  */
+
+import { cloneJson } from '../../../base/records.js'
 import type { Strategy } from '../../kind.js'
 import { mutatingPolicyRow, policyBindingRow, validatingPolicyRow } from '../../printers/access.js'
 import { tablePrinterWithColumns } from '../../printers/cells.js'
@@ -28,7 +30,7 @@ export const validatingAdmissionPolicyStrategy: Strategy<ValidatingAdmissionPoli
   validateStatusUpdate: validateValidatingAdmissionPolicyStatusUpdate,
   applyDefaults: defaultPolicy,
   prepareForStatusUpdate: (object, old) => {
-    object.spec = structuredClone(old.spec)
+    object.spec = cloneJson(old.spec)
     keepMetadata(object, old)
   },
   hasGeneration: true,

@@ -1,4 +1,6 @@
 /** Deployment: pkg/registry/apps/deployment/strategy.go and SetDefaults_Deployment. */
+
+import { cloneJson } from '../../../base/records.js'
 import type { Strategy } from '../../kind.js'
 import type { ApiObject } from '../../meta/object.js'
 import { tablePrinter } from '../../printers/cells.js'
@@ -17,7 +19,7 @@ export const deploymentStrategy: Strategy<Deployment> = {
   validateUpdate: validateDeploymentUpdate,
   validateStatusUpdate: validateDeploymentStatusUpdate,
   prepareForStatusUpdate: (object, old) => {
-    object.spec = structuredClone(old.spec)
+    object.spec = cloneJson(old.spec)
     if (old.metadata.labels) object.metadata.labels = { ...old.metadata.labels }
     else delete object.metadata.labels
   },

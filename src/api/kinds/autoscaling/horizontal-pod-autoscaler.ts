@@ -1,4 +1,6 @@
 /** HorizontalPodAutoscaler: pkg/registry/autoscaling/horizontalpodautoscaler/strategy.go and the defaults of autoscaling/v1 and v2. */
+
+import { cloneJson } from '../../../base/records.js'
 import type { Strategy } from '../../kind.js'
 import type { KubeObject } from '../../meta/object.js'
 import { autoscalerRow } from '../../printers/autoscaling.js'
@@ -42,7 +44,7 @@ const toV2 = (object: HorizontalPodAutoscalerV1): HorizontalPodAutoscaler => aut
 
 /** Overwrites a v1 object with the conversion of a v2 object. */
 function assignFromV2(object: HorizontalPodAutoscalerV1, autoscaler: KubeObject): void {
-  const { metadata, spec, status } = autoscalerToV1(structuredClone(autoscaler))
+  const { metadata, spec, status } = autoscalerToV1(cloneJson(autoscaler))
   Object.assign(object, { metadata, spec, status })
 }
 

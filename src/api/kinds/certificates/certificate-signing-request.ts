@@ -1,4 +1,6 @@
 /** CertificateSigningRequest: pkg/registry/certificates/certificates/strategy.go. Admission fills in the requester's identity. */
+
+import { cloneJson } from '../../../base/records.js'
 import type { Strategy, StrategyContext } from '../../kind.js'
 import { formatTime } from '../../meta/time.js'
 import { certificateSigningRequestRow } from '../../printers/access.js'
@@ -17,7 +19,7 @@ export const certificateSigningRequestStrategy: Strategy<CertificateSigningReque
     for (const condition of object.status?.conditions ?? []) condition.status ||= 'True'
   },
   prepareForUpdate: (object, old) => {
-    object.spec = structuredClone(old.spec)
+    object.spec = cloneJson(old.spec)
     keepStatus(object, old)
   },
   prepareForStatusUpdate,
@@ -31,7 +33,7 @@ export const certificateSigningRequestStrategy: Strategy<CertificateSigningReque
 
 /** Keeps the Approved and Denied conditions, which only the approval subresource may change. The signer writes the rest of the status. */
 function prepareForStatusUpdate(object: CertificateSigningRequest, old: CertificateSigningRequest, { now }: StrategyContext): void {
-  object.spec = structuredClone(old.spec)
+  object.spec = cloneJson(old.spec)
   const status = (object.status ??= {})
   const before = old.status?.conditions ?? []
   let conditions = status.conditions ?? []
@@ -39,7 +41,7 @@ function prepareForStatusUpdate(object: CertificateSigningRequest, old: Certific
     const kept = before.filter(({ type }) => type === decision)
     // Validation rejects an added or removed condition.
     if (kept.length !== conditions.filter(({ type }) => type === decision).length) continue
-    conditions = conditions.map((item) => (item.type === decision ? structuredClone(kept.shift() ?? item) : item))
+    conditions = conditions.map((item) => (item.type === decision ? cloneJson(kept.shift() ?? item) : item))
   }
   if (conditions.length > 0) status.conditions = conditions.map((condition) => withTimestamps(condition, before, formatTime(now)))
   else delete status.conditions

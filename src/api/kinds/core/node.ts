@@ -1,4 +1,6 @@
 /** Node: pkg/registry/core/node/strategy.go and SetDefaults_NodeStatus. A node may be created with its status. */
+
+import { cloneJson } from '../../../base/records.js'
 import type { Strategy } from '../../kind.js'
 import { tablePrinter } from '../../printers/cells.js'
 import { nodeRow } from '../../printers/cluster.js'
@@ -23,7 +25,7 @@ export const nodeStrategy: Strategy<Node> = {
     if (!old.spec?.configSource) delete object.spec?.configSource
   },
   prepareForStatusUpdate: (object, old) => {
-    object.spec = structuredClone(old.spec)
+    object.spec = cloneJson(old.spec)
     if (!old.status?.config) delete object.status?.config
   },
   warnings: (object) => nodeWarnings(object.spec ?? {}),

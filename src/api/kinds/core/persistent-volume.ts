@@ -1,4 +1,6 @@
 /** PersistentVolume: pkg/registry/core/persistentvolume/strategy.go and SetDefaults_PersistentVolume. */
+
+import { cloneJson } from '../../../base/records.js'
 import type { Strategy, StrategyContext } from '../../kind.js'
 import { formatTime } from '../../meta/time.js'
 import { tablePrinter } from '../../printers/cells.js'
@@ -47,7 +49,7 @@ export function defaultVolumeSpec(spec: PersistentVolumeSpec): void {
 
 /** Maintains lastPhaseTransitionTime, unless the client sets a new value. */
 function prepareForStatusUpdate(object: PersistentVolume, old: PersistentVolume, { now }: StrategyContext): void {
-  object.spec = structuredClone(old.spec)
+  object.spec = cloneJson(old.spec)
   const before = old.status
   const status = (object.status ??= {})
   const same = status.lastPhaseTransitionTime === before?.lastPhaseTransitionTime

@@ -1,4 +1,6 @@
 /** Pod: pkg/registry/core/pod/strategy.go and SetDefaults_Pod. The defaults that templates share are in pod-spec.ts. */
+
+import { cloneJson } from '../../../base/records.js'
 import type { Strategy, StrategyContext } from '../../kind.js'
 import { formatTime } from '../../meta/time.js'
 import { tablePrinter } from '../../printers/cells.js'
@@ -98,10 +100,10 @@ function warnings(object: Pod): string[] {
 }
 
 function prepareForStatusUpdate(pod: Pod, before: Pod): void {
-  pod.spec = structuredClone(before.spec)
+  pod.spec = cloneJson(before.spec)
   delete pod.metadata.deletionTimestamp
   // Old kubelets corrupted owner references here, which broke garbage collection.
-  if (before.metadata.ownerReferences) pod.metadata.ownerReferences = structuredClone(before.metadata.ownerReferences)
+  if (before.metadata.ownerReferences) pod.metadata.ownerReferences = cloneJson(before.metadata.ownerReferences)
   else delete pod.metadata.ownerReferences
   const status = (pod.status ??= {})
   if (before.status?.qosClass) status.qosClass ||= before.status.qosClass

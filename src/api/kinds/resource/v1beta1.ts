@@ -2,6 +2,8 @@
  * Converts between resource.k8s.io/v1beta1 and v1, like pkg/apis/resource/v1beta1/conversion.go. In v1beta1, a request's fields are not
  * nested under `exactly`, and a device's fields are nested under `basic`.
  */
+
+import { cloneJson } from '../../../base/records.js'
 import type { Strategy } from '../../kind.js'
 import type { ApiObject } from '../../meta/object.js'
 import type { Device, DeviceClaim, DeviceRequest, ResourceClaim, ResourceClaimTemplate, ResourceSlice } from '../../types/resource-v1.js'
@@ -30,7 +32,7 @@ export const v1beta1Conversions = {
 export function v1beta1Strategy<T extends ApiObject>(strategy: Strategy<T>, { toV1, fromV1 }: Conversion<NoInfer<T>>): Strategy<T> {
   const { authorizeWrite, prepareForCreate, prepareForUpdate, validate, validateUpdate, validateStatusUpdate } = strategy
   /** Returns a v1 copy. It shares the object's metadata, so that prepare functions can modify it. */
-  const copyToV1 = (object: T): T => toV1({ ...structuredClone(object), metadata: object.metadata })
+  const copyToV1 = (object: T): T => toV1({ ...cloneJson(object), metadata: object.metadata })
   const prepareInV1 = (object: T, prepare: (converted: T) => void): void => {
     const converted = copyToV1(object)
     prepare(converted)

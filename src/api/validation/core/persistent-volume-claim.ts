@@ -1,5 +1,6 @@
 /** Validates PersistentVolumeClaims, and the claim templates in Pods and StatefulSets. */
 
+import { cloneJson } from '../../../base/records.js'
 import { type Gates, isGateOn } from '../../gates/history.js'
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { PersistentVolumeClaim, PersistentVolumeClaimSpec, PersistentVolumeClaimTemplate } from '../../types/core-v1.js'
@@ -146,8 +147,8 @@ function withoutMutableFields(
   claim: PersistentVolumeClaim,
   old: PersistentVolumeClaim,
 ): [PersistentVolumeClaimSpec, PersistentVolumeClaimSpec] {
-  const current = structuredClone(claim.spec ?? {})
-  const previous = structuredClone(old.spec ?? {})
+  const current = cloneJson(claim.spec ?? {})
+  const previous = cloneJson(old.spec ?? {})
   if (!previous.volumeName) previous.volumeName = current.volumeName
   const annotation = old.metadata.annotations?.[betaClass]
   if (movesFromAnnotation(claim, old)) delete current.storageClassName

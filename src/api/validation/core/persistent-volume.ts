@@ -1,6 +1,6 @@
 /** Validates PersistentVolumes. */
 
-import { getOwn } from '../../../base/records.js'
+import { cloneJson, getOwn } from '../../../base/records.js'
 import type { Gates } from '../../gates/history.js'
 import type { ApiObject } from '../../meta/object.js'
 import type {
@@ -204,7 +204,7 @@ export function validatePersistentVolumeUpdate(
     }),
   ]
   const errors = [...whole, ...whole]
-  const [current, previous] = [structuredClone(sourceOf(spec)), sourceOf(old)]
+  const [current, previous] = [cloneJson(sourceOf(spec)), sourceOf(old)]
   // controllerExpandSecretRef may be added.
   if (current.csi && old.csi && !old.csi.controllerExpandSecretRef) delete current.csi.controllerExpandSecretRef
   if (!same(current, previous))
@@ -238,7 +238,7 @@ const gaLabels: Readonly<Record<string, string>> = {
 
 /** Returns the old affinity with the beta labels that the new one replaces with GA labels replaced too. */
 function withGaLabels(old: VolumeNodeAffinity, now: VolumeNodeAffinity | undefined): VolumeNodeAffinity {
-  const copy = structuredClone(old)
+  const copy = cloneJson(old)
   const terms = now?.required?.nodeSelectorTerms ?? []
   for (const [i, term] of (copy.required?.nodeSelectorTerms ?? []).entries())
     for (const [j, item] of (term.matchExpressions ?? []).entries()) {

@@ -1,4 +1,6 @@
 /** Validates updates of a Pod's ephemeralcontainers and resize subresources. */
+
+import { cloneJson } from '../../../base/records.js'
 import { type Gates, isGateOn } from '../../gates/history.js'
 import { qosClassOf } from '../../kinds/core/pod-resources.js'
 import type { Container, EphemeralContainer, Pod, PodSpec, ResourceRequirements } from '../../types/core-v1.js'
@@ -44,7 +46,7 @@ export function validatePodResize(pod: Pod, old: Pod, _warn: unknown, gates: Gat
   if ((old.status?.qosClass || qosClassOf(previous)) !== qosClassOf(spec))
     errors.push(invalid(specPath, pod.status?.qosClass ?? '', 'Pod QOS Class may not change as a result of resizing'))
   if (!nodeSupportsResize(old)) errors.push(forbiddenField(specPath, 'Pod running on node without support for resize'))
-  const rest = structuredClone(spec)
+  const rest = cloneJson(spec)
   if (resourceCount(spec.resources) + resourceCount(previous.resources) > 0) {
     if (!isGateOn('InPlacePodLevelResourcesVerticalScaling', gates)) return refusePodLevelResize(errors, gates)
     errors.push(...validatePodLevelResize(rest, previous))

@@ -1,4 +1,6 @@
 /** Validates Pod creates and updates. The spec is validated in pod-spec.ts, and the status in pod-status.ts. */
+
+import { cloneJson } from '../../../base/records.js'
 import type { Gates } from '../../gates/history.js'
 import type { Container, NodeSelectorTerm, Pod, PodSpec } from '../../types/core-v1.js'
 import { each, entriesOf, inRange, mapValue, same, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
@@ -150,7 +152,7 @@ function validateOnlyRemovedGates(
 
 /** Returns the new spec with its mutable fields reset to the old values. */
 function withoutUpdatable(spec: PodSpec, previous: PodSpec): PodSpec {
-  const rest = structuredClone(spec)
+  const rest = cloneJson(spec)
   for (const list of ['containers', 'initContainers'] as const)
     for (const [i, container] of (rest[list] ?? []).entries()) container.image = previous[list]?.[i]?.image
   rest.activeDeadlineSeconds = previous.activeDeadlineSeconds
