@@ -32,6 +32,20 @@ t.test('a reset with nothing to undo rewrites no object', async (t) => {
   t.same(await read(), before)
 })
 
+t.test('a reset does not wait for the grace period of a simulated pod', async (t) => {
+  const containers = [{ name: 'main', image: 'pause', lifecycle: { preStop: { sleep: { seconds: 3600 } } } }]
+  await cluster.apply({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'slow' },
+    spec: { containers, terminationGracePeriodSeconds: 3600 },
+  })
+  await cluster.waitFor('pod/slow', 'Ready')
+  await client.delete('pod/slow')
+  await cluster.reset()
+  t.same(await client.list('pods'), [])
+})
+
 t.test('reset heals injected faults', async (t) => {
   const { id } = await cluster.chaos.inject({ type: 'pause', actors: 'scheduler' })
   await cluster.reset()

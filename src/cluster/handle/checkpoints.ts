@@ -2,6 +2,7 @@
 import { sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import { namespaces, pods } from '../../client/resources.js'
+import type { KubeletProtocol } from '../../node/kubelet/protocol.js'
 import type { Started } from '../lifecycle.js'
 import type { Connection } from './connection.js'
 import { isReady } from './diagnostics.js'
@@ -27,7 +28,7 @@ interface Saved {
 /** A controller that keeps creating the same object must not hold up a reset. */
 const sweepsMax = 5
 const sweepMsMax = 15_000
-const pollMs = 10
+const pollMsMax = 10
 const garbageCollector = 'garbage-collector-controller'
 
 export class Checkpoints {
@@ -94,6 +95,10 @@ export class Checkpoints {
         const isLost = ({ spec, metadata }: Unstructured) =>
           rebooted.includes(spec.nodeName) || (this.#changedPods.get(metadata.uid ?? '') ?? 0) > saved.podChanges
         const plan = planRestore(saved.snapshot, before, isLost, () => crypto.randomUUID())
+        const removed = removedPods(before, plan.saved)
+        for (const [kubelet, uids] of removed)
+          if (this.#cluster.supervisor.incarnation(kubelet))
+            this.#connection.context.actor<KubeletProtocol>(kubelet).cast('discardPods', { uids })
         await this.#write(plan, signal)
         saved.snapshot = plan.saved
         this.#connection.mapper.invalidate()
@@ -101,7 +106,7 @@ export class Checkpoints {
         for (const node of saved.nodes) if (node.running) await this.#pool.start(node)
         if (plan.writes.length === 0) return
         step = 'waiting for the containers of removed pods to stop'
-        await this.#untilPodsEnd(before, plan.saved, signal)
+        for (const [kubelet, uids] of removed) await this.#untilPodsEnd(kubelet, uids, signal)
         for (const pod of plan.rerun.filter(isReady)) {
           step = `waiting for pod ${pod.metadata.namespace}/${pod.metadata.name} to be ready again`
           await this.#untilReady(pod, signal)
@@ -131,19 +136,15 @@ export class Checkpoints {
   }
 
   /** Until its containers stop, a pod holds its host ports and its share of the node. */
-  async #untilPodsEnd(before: Snapshot, saved: Snapshot, signal: AbortSignal): Promise<void> {
-    const removed = new Set([...before.keys()].filter((key) => key.startsWith(prefixes.pods) && !saved.has(key)))
-    const removedPods = [...removed].map((key) => decode(before.get(key)))
-    const uids = new Set(removedPods.map((pod) => pod?.metadata.uid))
-    for (const node of new Set(removedPods.map((pod) => pod?.spec.nodeName)))
-      for (;;) {
-        const workers = await this.#cluster.supervisor
-          .incarnation(`kubelet-${node}`)
-          ?.inspect()
-          .catch(() => undefined)
-        if (!Array.isArray(workers) || !workers.some(({ uid }) => uids.has(uid))) break
-        await sleep(this.#connection.clock, pollMs, signal)
-      }
+  async #untilPodsEnd(kubelet: string, uids: readonly string[], signal: AbortSignal): Promise<void> {
+    for (let polls = 1; ; polls++) {
+      const workers = await this.#cluster.supervisor
+        .incarnation(kubelet)
+        ?.inspect()
+        .catch(() => undefined)
+      if (!Array.isArray(workers) || !workers.some(({ uid }) => uids.includes(uid))) return
+      await sleep(this.#connection.clock, Math.min(polls, pollMsMax), signal)
+    }
   }
 
   async #untilReady({ metadata: { name, namespace = '' } }: Unstructured, signal: AbortSignal): Promise<void> {
@@ -171,4 +172,16 @@ export class Checkpoints {
   #settle(signal: AbortSignal): Promise<number> {
     return settle(this.#connection, this.#cluster.supervisor, this.#keyspace, signal)
   }
+}
+
+/** The UIDs of the bound pods that a reset removes, by the name of their kubelet. */
+function removedPods(before: Snapshot, saved: Snapshot): Map<string, string[]> {
+  const removed = new Map<string, string[]>()
+  for (const [key, item] of before) {
+    const pod = key.startsWith(prefixes.pods) && !saved.has(key) ? decode(item) : undefined
+    if (!pod?.spec.nodeName) continue
+    const kubelet = `kubelet-${pod.spec.nodeName}`
+    removed.set(kubelet, [...(removed.get(kubelet) ?? []), pod.metadata.uid ?? ''])
+  }
+  return removed
 }

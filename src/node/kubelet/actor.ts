@@ -181,6 +181,11 @@ class Kubelet {
         killContainers: ({ ids }) => killContainers(runtime, ({ id }) => ids.includes(id)),
         changeContainer: async ({ podUid, id, change }) => ({ changed: this.#manager?.workers.get(podUid)?.change(id, change) ?? false }),
       },
+      casts: {
+        discardPods: ({ uids }) => {
+          if (runtime.simulation) for (const uid of uids) this.#manager?.workers.get(uid)?.dispatch({ type: 'discarded' })
+        },
+      },
       streams: kubeletStreams(streamParts),
       streamingUrl: streamingUrlOf(streamParts),
       inspect: () => this.#states().map(summarize),

@@ -48,12 +48,10 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
       return applySpec(state, event.pod, now, actions)
     case 'gone':
       state.gone = true
-      return beginTermination(state, now, {
-        type: 'deleted',
-        reason: '',
-        message: '',
-        graceMs: state.ending?.type === 'deleted' ? state.ending.graceMs : 1000,
-      })
+      return terminateIfGone(state, now)
+    case 'discarded':
+      state.discarded = true
+      return terminateIfGone(state, now)
     case 'rejected':
       state.rejected = { reason: event.reason, message: event.message }
       state.terminal = { phase: 'Failed', reason: event.reason, message: event.message }
@@ -134,6 +132,12 @@ function applySpec(state: PodState, pod: PodState['pod'], now: number, actions: 
     } else if (record.phase === 'waiting') record.retryAt = now
   }
   detectResize(state)
+}
+
+function terminateIfGone(state: PodState, now: number): void {
+  if (!state.gone) return
+  const graceMs = state.ending?.type === 'deleted' ? state.ending.graceMs : 1000
+  beginTermination(state, now, { type: 'deleted', reason: '', message: '', graceMs: state.discarded ? 0 : graceMs })
 }
 
 /**

@@ -126,12 +126,16 @@ export interface PodState {
   /** `deleting`: the kubelet has requested the final deletion of the API object. `gone`: the object no longer exists. */
   deleting: boolean
   gone: boolean
+  /** Once it is gone, the pod gets no grace period. */
+  discarded: boolean
 }
 
 export type PodEvent =
   | { readonly type: 'spec'; readonly pod: Pod }
   /** The pod's object was removed from the API. */
   | { readonly type: 'gone' }
+  /** A reset is removing the pod's object. It can come before or after 'gone'. */
+  | { readonly type: 'discarded' }
   | { readonly type: 'rejected'; readonly reason: string; readonly message: string }
   /** The kubelet fails the pod, for example to evict it. */
   | { readonly type: 'fail'; readonly reason: string; readonly message: string; readonly graceMs?: number; readonly disruption?: boolean }
@@ -222,6 +226,7 @@ export function newPodState(pod: Pod, now: number): PodState {
     cleanup: 'none',
     deleting: false,
     gone: false,
+    discarded: false,
   }
 }
 

@@ -17,6 +17,10 @@ export interface KubeletProtocol extends KubeletApiProtocol {
     /** Kills all containers without reporting it, as a power cut would. The caller then stops the kubelet. */
     powerOff: { params: Record<never, never>; result: Record<never, never> }
   }
+  casts: {
+    /** A reset is removing these pods. Once their objects are gone, simulated containers end at once and without Events. */
+    discardPods: { readonly uids: readonly string[] }
+  }
 }
 
 export type ContainerChange =

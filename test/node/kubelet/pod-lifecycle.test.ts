@@ -215,6 +215,19 @@ t.test('deletion stops, cleans up, and then deletes the object', async (t) => {
   t.same(names(pod.step({ type: 'gone' })), ['forget'])
 })
 
+t.test('a discarded pod runs until it is gone, and then stops at once without an Event', async (t) => {
+  for (const [first, second] of [
+    ['discarded', 'gone'],
+    ['gone', 'discarded'],
+  ]) {
+    const pod = drive({ containers: [container('a')] })
+    pod.prepare()
+    pod.run('a')
+    t.same(names(pod.step({ type: first })), first === 'gone' ? ['stop-container a'] : [])
+    t.same(pod.step({ type: second }), [{ type: 'stop-container', name: 'a', id: 'a-1', graceMs: 0, runPreStop: true }])
+  }
+})
+
 t.test('deletion waits for a container start in progress', async (t) => {
   const pod = drive({ containers: [container('a')] })
   pod.prepare()
