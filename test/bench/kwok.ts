@@ -6,6 +6,10 @@ import { startPeer } from './peer.js'
 
 export const kwokBinary = process.env['TROUPE_BENCH_KWOK']
 
+/** kwokctl's defaults, which are five times upstream's. With upstream's, heartbeats overload two cores at 1,000 nodes. */
+const leaseSeconds = 200
+const managerFlags = { 'node-monitor-period': '25s', 'node-monitor-grace-period': '200s' }
+
 const writers = 16
 const capacity = { cpu: '32', memory: '128Gi', pods: '110' }
 const now = '{{ Now }}'
@@ -34,12 +38,12 @@ const stages = [
 
 /** Resolves when the nodes are Ready and untainted. There is one etcd member, as in a cluster made by kwokctl. */
 export async function startKwok(nodes: number, timeoutMs: number) {
-  const peer = await startPeer({ members: 1 })
+  const peer = await startPeer({ members: 1, managerFlags })
   const connections = Array.from({ length: writers }, () => connect(accessOf(peer.kubeconfig)))
   try {
     const config = `${peer.kubeconfigPath}.stages`
     writeFileSync(config, stages.map((one) => JSON.stringify(one)).join('\n---\n'))
-    peer.run(kwokBinary, { kubeconfig: peer.kubeconfigPath, config, 'manage-all-nodes': true, 'node-lease-duration-seconds': 40 })
+    peer.run(kwokBinary, { kubeconfig: peer.kubeconfigPath, config, 'manage-all-nodes': true, 'node-lease-duration-seconds': leaseSeconds })
     const create = async (connection, first) => {
       for (let i = first; i < nodes; i += writers) {
         const metadata = { name: `node-${i}`, labels: { 'kubernetes.io/hostname': `node-${i}` } }

@@ -18,7 +18,7 @@ export const peerVersions = (directory: string): string[] =>
   [join(directory, 'kube-apiserver'), 'etcd'].map((program) => execFileSync(program, ['--version'], { encoding: 'utf8' }).split('\n')[0])
 
 /** Resolves when the controllers work: the default service account exists. Client rate limits are raised, as Troupe has none. */
-export async function startPeer({ controllers = '*', bin = peerDirectory, members = 3 } = {}) {
+export async function startPeer({ controllers = '*', bin = peerDirectory, members = 3, managerFlags = {} } = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'bench-peer-'))
   const path = (name: string) => join(directory, name)
   const pki = await createPki({ clusterName: 'peer', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] })
@@ -48,7 +48,12 @@ export async function startPeer({ controllers = '*', bin = peerDirectory, member
     run('kube-apiserver', apiServerFlags(path, port, etcd.endpoints))
     await served('/readyz')
     const client = { kubeconfig: path('kubeconfig'), 'leader-elect': false, 'secure-port': 0, 'kube-api-qps': 5000, 'kube-api-burst': 5000 }
-    run('kube-controller-manager', { ...client, controllers, 'service-account-private-key-file': path('serviceAccountKey') })
+    run('kube-controller-manager', {
+      ...client,
+      ...managerFlags,
+      controllers,
+      'service-account-private-key-file': path('serviceAccountKey'),
+    })
     run('kube-scheduler', client)
     await served('/api/v1/namespaces/default/serviceaccounts/default')
   } catch (error) {
