@@ -18,18 +18,22 @@ export interface RaftInspector {
 }
 
 export function createRaftInspector(): RaftInspector {
-  const lives = new Map<number, { life: number; change: (change: MemberChange) => boolean }>()
+  const lives = new Map<number, number>()
+  const proposers = new Map<number, (change: MemberChange) => boolean>()
   const listeners: ((view: RaftView, life: number) => void)[] = []
   return {
     onView: (listener) => void listeners.push(listener),
-    change: (id, change) => lives.get(id)?.change(change) ?? false,
+    change: (id, change) => proposers.get(id)?.(change) ?? false,
     probe: {
-      opened: (id, change) => void lives.set(id, { life: (lives.get(id)?.life ?? 0) + 1, change }),
+      opened(id, change, member) {
+        proposers.set(id, change)
+        lives.set(member, (lives.get(member) ?? 0) + 1)
+      },
       get watched() {
         return listeners.length > 0
       },
       observe(view) {
-        for (const listener of listeners) listener(view, lives.get(view.id)?.life ?? 0)
+        for (const listener of listeners) listener(view, lives.get(view.id) ?? 0)
       },
     },
   }

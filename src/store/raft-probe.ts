@@ -30,8 +30,11 @@ interface RaftView {
 }
 
 export interface RaftProbe {
-  /** Called when a replica starts. `change` proposes a membership change, and returns false if the replica is not the leader. */
-  opened(id: number, change: (change: ConfigChange) => boolean): void
+  /**
+   * Called when a replica starts. `change` proposes a membership change, and returns false if the replica is not the leader. `member` is
+   * the id in its views, which differs from `id` once the replica has rejoined.
+   */
+  opened(id: number, change: (change: ConfigChange) => boolean, member: number): void
   /** Whether views are wanted. */
   readonly watched: boolean
   /** Receives each changed view, in order. */
@@ -45,7 +48,8 @@ interface AppliedView {
   readonly keyspace: { readonly revision: number; readonly hash: number }
 }
 
-export interface RaftReporter extends Pick<RaftProbe, 'opened'> {
+export interface RaftReporter {
+  opened(id: number, change: (change: ConfigChange) => boolean): void
   /** Call after every round. */
   report(current: AppliedView): void
 }
@@ -54,7 +58,7 @@ export interface RaftReporter extends Pick<RaftProbe, 'opened'> {
 export function createRaftReporter(probe: RaftProbe, node: RaftNode, storage: LogStorage): RaftReporter {
   let last: readonly unknown[] = []
   return {
-    opened: (id, change) => probe.opened(id, change),
+    opened: (id, change) => probe.opened(id, change, node.status().id),
     report(current) {
       if (!probe.watched) return
       const fingerprint = fingerprintOf(node, storage, current)
