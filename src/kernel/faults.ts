@@ -15,7 +15,7 @@ export type ActorFault =
   | { readonly layer: 'actor'; readonly type: 'slow'; readonly perMessageMs: number }
   /** Blocks the event loop for `forMs`, or until the actor is killed. */
   | { readonly layer: 'actor'; readonly type: 'hang'; readonly forMs?: number }
-  /** Allocates memory until the heap is exhausted. */
+  /** Allocates memory up to the heap limit or 512 MiB, and exits as out of memory. */
   | { readonly layer: 'actor'; readonly type: 'out-of-memory' }
 
 /** A fault of the messages that the actor sends. `peers` holds globs that match the recipients' names or roles. */

@@ -36,7 +36,7 @@ export class Slabs {
 
   /** Allocates `length` zeroed bytes. */
   take(length: number): Uint8Array {
-    // Without an explicit length, V8 would look up the buffer's length on every access, making checksums twenty times slower.
+    // Without an explicit length, V8 would look up the buffer's length on every access, which is slow.
     if (length >= ownBytesMin) return new Uint8Array(this.#map(length), 0, length)
     if (this.#used + length > this.#slab.length) this.#begin(length)
     const start = this.#used
