@@ -12,7 +12,7 @@ import { decode, type Keyspace, prefixes, type Snapshot } from './keyspace.js'
 import type { Unstructured } from './kinds.js'
 import type { NodePool, PoolNode } from './node-pool.js'
 import type { CallOptions } from './options.js'
-import { planRestore, planSweep, type RestorePlan } from './restore-plan.js'
+import { disturbedKeys, isEndpointsKey, planRestore, planSweep, type RestorePlan } from './restore-plan.js'
 import { settle } from './settle.js'
 import type { Checkpoint } from './types.js'
 import { watchUntil } from './wait.js'
@@ -25,11 +25,19 @@ interface Saved {
   readonly podChanges: number
 }
 
+/** One call of reset(). Its errors name `progress.step`. */
+interface Reset {
+  readonly saved: Saved
+  readonly progress: { step: string }
+  readonly signal: AbortSignal
+}
+
 /** A controller that keeps creating the same object must not hold up a reset. */
 const sweepsMax = 5
 const sweepMsMax = 15_000
 const pollMsMax = 10
-const garbageCollector = 'garbage-collector-controller'
+const repairsMax = 10
+const newUid = (): string => crypto.randomUUID()
 
 export class Checkpoints {
   readonly #cluster: Started
@@ -79,57 +87,87 @@ export class Checkpoints {
   }
 
   reset(checkpoint?: Checkpoint, options: CallOptions = {}): Promise<void> {
-    let step = ''
+    const progress = { step: '' }
     return this.#connection.exclusive(
-      () => `reset the cluster${step && ` (${step})`}`,
+      () => `reset the cluster${progress.step && ` (${progress.step})`}`,
       options,
       async (signal) => {
         const saved = checkpoint === undefined ? this.#initial : this.#saved.get(checkpoint)
         if (!saved) throw new CodedError('InvalidOption', "the argument is not a result of this cluster's checkpoint()")
-        step = 'healing faults'
-        await this.#faults.healAllBut(saved.faults)
-        step = 'restoring nodes'
-        const rebooted = await this.#pool.stopOthers(saved.nodes)
-        step = 'writing to the store'
-        const { snapshot: before } = await this.#keyspace.read(signal)
-        const isLost = ({ spec, metadata }: Unstructured) =>
-          rebooted.includes(spec.nodeName) || (this.#changedPods.get(metadata.uid ?? '') ?? 0) > saved.podChanges
-        const plan = planRestore(saved.snapshot, before, isLost, () => crypto.randomUUID())
-        const removed = removedPods(before, plan.saved)
-        for (const [kubelet, uids] of removed)
-          if (this.#cluster.supervisor.incarnation(kubelet))
-            this.#connection.context.actor<KubeletProtocol>(kubelet).cast('discardPods', { uids })
-        await this.#write(plan, signal)
-        saved.snapshot = plan.saved
-        this.#connection.mapper.invalidate()
-        step = 'restoring nodes'
-        for (const node of saved.nodes) if (node.running) await this.#pool.start(node)
-        if (plan.writes.length === 0) return
-        step = 'waiting for the containers of removed pods to stop'
-        for (const [kubelet, uids] of removed) await this.#untilPodsEnd(kubelet, uids, signal)
-        for (const pod of plan.rerun.filter(isReady)) {
-          step = `waiting for pod ${pod.metadata.namespace}/${pod.metadata.name} to be ready again`
-          await this.#untilReady(pod, signal)
-        }
-        step = 'waiting for controllers'
-        const after = await this.#sweep(plan.saved, before, signal)
-        // Pods that ran again have new addresses, which the next reset must keep.
-        for (const [key, item] of plan.rerun.length > 0 ? after : [])
-          if (plan.saved.has(key) && (key.startsWith(prefixes.endpoints) || key.startsWith(prefixes.endpointSlices)))
-            plan.saved.set(key, item)
+        await this.#reset({ saved, progress, signal })
       },
     )
   }
 
-  async #write({ writes, revives }: RestorePlan, signal: AbortSignal): Promise<void> {
+  async #reset(reset: Reset): Promise<void> {
+    const { saved, progress, signal } = reset
+    progress.step = 'healing faults'
+    await this.#faults.healAllBut(saved.faults)
+    progress.step = 'restoring nodes'
+    const rebooted = await this.#pool.stopOthers(saved.nodes)
+    progress.step = 'writing to the store'
+    const { snapshot: before } = await this.#keyspace.read(signal)
+    const isLost = ({ spec, metadata }: Unstructured) =>
+      rebooted.includes(spec.nodeName) || (this.#changedPods.get(metadata.uid ?? '') ?? 0) > saved.podChanges
+    const plan = planRestore(saved.snapshot, before, isLost, newUid)
+    await this.#restore(reset, plan, before)
+    if (plan.writes.length === 0) return
+    const rerun = [...plan.rerun, ...(await this.#repair(reset, before))]
+    if (rerun.length === 0) return
+    for (const pod of rerun.filter(isReady)) {
+      progress.step = `waiting for pod ${pod.metadata.namespace}/${pod.metadata.name} to be ready again`
+      await this.#untilReady(pod, signal)
+    }
+    // Pods that ran again have new addresses, which the next reset must keep.
+    for (const [key, item] of await this.#sweep(reset, before))
+      if (saved.snapshot.has(key) && isEndpointsKey(key)) saved.snapshot.set(key, item)
+  }
+
+  async #restore({ saved, progress, signal }: Reset, plan: RestorePlan, before: Snapshot): Promise<void> {
+    const removed = removedPods(before, plan.saved)
+    for (const [kubelet, uids] of removed)
+      if (this.#cluster.supervisor.incarnation(kubelet))
+        this.#connection.context.actor<KubeletProtocol>(kubelet).cast('discardPods', { uids })
+    await this.#write(plan, signal)
+    saved.snapshot = plan.saved
+    this.#connection.mapper.invalidate()
+    progress.step = 'restoring nodes'
+    for (const node of saved.nodes) if (node.running) await this.#pool.start(node)
+    progress.step = 'waiting for the containers of removed pods to stop'
+    for (const [kubelet, uids] of removed) await this.#untilPodsEnd(kubelet, uids, signal)
+  }
+
+  /**
+   * Work that began before the reset, such as a cascading deletion, can still hit restored objects, so they are restored again. When the
+   * same objects change twice, the checkpoint itself calls for that change. Returns the pods that run again.
+   */
+  async #repair(reset: Reset, before: Snapshot): Promise<Unstructured[]> {
+    const rerun: Unstructured[] = []
+    for (let repairs = 0, previous = ''; ; repairs++) {
+      const current = await this.#sweep(reset, before)
+      const disturbed = disturbedKeys(reset.saved.snapshot, current).join()
+      if (disturbed === '' || disturbed === previous || repairs === repairsMax) return rerun
+      previous = disturbed
+      const plan = planRestore(reset.saved.snapshot, current, () => false, newUid)
+      const writes = plan.writes.filter(({ operation: { type, key } }) => type !== 'put' || !isEndpointsKey(key) || !current.has(key))
+      await this.#restore(reset, { ...plan, writes }, current)
+      rerun.push(...plan.rerun)
+    }
+  }
+
+  async #write({ writes, revives, reopensNamespace }: RestorePlan, signal: AbortSignal): Promise<void> {
     const { supervisor } = this.#cluster
-    // The collector remembers deleted owners by UID, and would delete the dependents of one that returns.
-    const holdsCollector = revives && supervisor.incarnation(garbageCollector) !== undefined
-    if (holdsCollector) await supervisor.stopChild(garbageCollector)
+    const held = [
+      // It remembers deleted owners by UID, and would delete the dependents of one that returns.
+      ...(revives ? ['garbage-collector-controller'] : []),
+      // It would go on emptying the namespace.
+      ...(reopensNamespace ? ['namespace-controller'] : []),
+    ].filter((name) => supervisor.incarnation(name) !== undefined)
+    for (const name of held) await supervisor.stopChild(name)
     try {
       await this.#keyspace.write(writes, signal)
     } finally {
-      if (holdsCollector) await supervisor.restart(garbageCollector)
+      for (const name of held) await supervisor.restart(name)
     }
     // After a consistent read, admission and authorization use the restored state too.
     await this.#connection.client.list(namespaces, { limit: 1, signal })
@@ -157,13 +195,14 @@ export class Checkpoints {
   }
 
   /** Returns the final state. */
-  async #sweep(saved: Snapshot, before: Snapshot, signal: AbortSignal): Promise<Snapshot> {
+  async #sweep({ saved, progress, signal }: Reset, before: Snapshot): Promise<Snapshot> {
+    progress.step = 'waiting for controllers'
     const { clock } = this.#connection
     const deadline = clock.monotonic() + sweepMsMax
     for (let sweeps = 1; ; sweeps++) {
       await this.#settle(signal)
       const { snapshot } = await this.#keyspace.read(signal)
-      const writes = planSweep(saved, before, snapshot)
+      const writes = planSweep(saved.snapshot, before, snapshot)
       await this.#keyspace.write(writes, signal)
       if (writes.length === 0 || sweeps === sweepsMax || clock.monotonic() > deadline) return snapshot
     }

@@ -11,6 +11,7 @@ import type { Unstructured } from './kinds.js'
 export type Snapshot = Map<string, KeyValue>
 
 export const prefixes = {
+  namespaces: '/registry/namespaces/',
   nodes: '/registry/minions/',
   nodeLeases: '/registry/leases/kube-node-lease/',
   csiNodes: '/registry/csinodes/',
@@ -95,12 +96,17 @@ export class Keyspace {
   }
 }
 
-/** Deletes the chosen keys. Neighbours of one kind become one range, so that most resets are a single transaction. */
-export function deletions(snapshot: Snapshot, isChosen: (item: KeyValue) => boolean): Write[] {
+/**
+ * Deletes the chosen keys of `current`. Neighbours of one kind become one range, so that most resets are a single transaction. No range
+ * spans a key of `kept`, which may be absent now and written by the same transaction.
+ */
+export function deletions(current: Snapshot, kept: Snapshot, isChosen: (item: KeyValue) => boolean): Write[] {
   const writes: Write[] = []
+  const absent = [...kept.keys()].filter((key) => !current.has(key)).reverse()
   let run: Write | undefined
-  for (const item of snapshot.values()) {
-    if (!isChosen(item)) {
+  for (const item of current.values()) {
+    for (; sortsBefore(absent.at(-1), item.key); absent.pop()) run = undefined
+    if (kept.has(item.key) || !isChosen(item)) {
       run = undefined
       continue
     }
@@ -112,6 +118,9 @@ export function deletions(snapshot: Snapshot, isChosen: (item: KeyValue) => bool
   }
   return writes
 }
+
+/** The store orders keys by their UTF-8 bytes. */
+const sortsBefore = (a: string | undefined, b: string): boolean => a !== undefined && Buffer.compare(Buffer.from(a), Buffer.from(b)) < 0
 
 /** Undefined for an absent key, an allocation record or an encrypted value. */
 export function decode(item: KeyValue | undefined): Unstructured | undefined {

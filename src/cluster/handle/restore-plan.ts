@@ -13,6 +13,8 @@ export interface RestorePlan {
   readonly rerun: readonly Unstructured[]
   /** Whether a deleted object returns with its old UID. */
   readonly revives: boolean
+  /** Whether a namespace that is being deleted becomes active again. */
+  readonly reopensNamespace: boolean
 }
 
 const uidPattern = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
@@ -33,14 +35,15 @@ export function planRestore(
   }
   const saved = uids.size === 0 ? checkpoint : withUids(checkpoint, uids)
   const isLive = liveKeys(saved, current)
-  const writes = deletions(current, ({ key }) => !saved.has(key) && !isLive(key))
+  const writes = deletions(current, saved, ({ key }) => !isLive(key))
   const rerun: Unstructured[] = []
-  let revives = false
+  let [revives, reopensNamespace] = [false, false]
   for (const [key, item] of saved) {
     const live = current.get(key)
     if (isLive(key) || (live && Buffer.compare(live.value, item.value) === 0)) continue
     const [object, liveObject] = [decode(item), decode(live)]
     const isSameObject = live && object?.metadata.uid === liveObject?.metadata.uid
+    reopensNamespace ||= key.startsWith(prefixes.namespaces) && liveObject?.metadata.deletionTimestamp !== undefined
     let { value } = item
     if (object && key.startsWith(prefixes.pods) && !isTerminal(object)) {
       if (!isSameObject) rerun.push(object)
@@ -51,7 +54,7 @@ export function planRestore(
   }
   // Pods go last, so that a controller sees its own object disappear before it misses the pods.
   const rank = ({ operation }: Write) => Number(operation.key.startsWith(prefixes.pods))
-  return { writes: writes.sort((a, b) => rank(a) - rank(b)), saved, rerun, revives }
+  return { writes: writes.sort((a, b) => rank(a) - rank(b)), saved, rerun, revives, reopensNamespace }
 }
 
 function isSameRun(pod: Unstructured, live: Unstructured | undefined): boolean {
@@ -83,8 +86,8 @@ function withUids(snapshot: Snapshot, uids: ReadonlyMap<string, string>): Snapsh
 }
 
 /**
- * Deletes what controllers wrote from stale caches just after a restore: events, dependents of removed owners, and removed objects that
- * were created again. `before` is the state that the restore replaced.
+ * Deletes what controllers wrote from stale caches just after a restore: events, the contents of removed namespaces, dependents of removed
+ * owners, and removed objects that were created again. `before` is the state that the restore replaced.
  */
 export function planSweep(saved: Snapshot, before: Snapshot, current: Snapshot): Write[] {
   const isLive = liveKeys(saved, current)
@@ -93,10 +96,30 @@ export function planSweep(saved: Snapshot, before: Snapshot, current: Snapshot):
     uids ??= new Set([...current.values()].map((item) => decode(item)?.metadata.uid))
     return uids.has(uid)
   }
-  return deletions(current, (item: KeyValue) => {
+  return deletions(current, saved, (item: KeyValue) => {
     const { key } = item
-    if (saved.has(key) || isLive(key)) return false
-    const owners = decode(item)?.metadata.ownerReferences ?? []
+    if (isLive(key)) return false
+    const { namespace, ownerReferences: owners = [] } = decode(item)?.metadata ?? {}
+    if (namespace && !current.has(prefixes.namespaces + namespace)) return true
     return owners.length > 0 ? !owners.some(exists) : key.startsWith(prefixes.events) || before.has(key)
   })
+}
+
+/** These follow the addresses of pods, which a reset does not restore. */
+export const isEndpointsKey = (key: string): boolean => key.startsWith(prefixes.endpoints) || key.startsWith(prefixes.endpointSlices)
+
+/** The keys of the checkpoint's objects that have been deleted, replaced, orphaned or given another spec since they were restored. */
+export function disturbedKeys(saved: Snapshot, current: Snapshot): string[] {
+  const isLive = liveKeys(saved, current)
+  const identityOf = (item: KeyValue): object => {
+    const { uid, generation, deletionTimestamp, ownerReferences } = decode(item)?.metadata ?? {}
+    return { uid, generation, deletionTimestamp, ownerReferences }
+  }
+  const isDisturbed = (item: KeyValue): boolean => {
+    const live = current.get(item.key)
+    if (live && (Buffer.compare(live.value, item.value) === 0 || isEndpointsKey(item.key))) return false
+    if (isLive(item.key) || item.key.startsWith(prefixes.events) || decode(item)?.metadata.deletionTimestamp) return false
+    return !live || !semanticallyEqual(identityOf(item), identityOf(live))
+  }
+  return [...saved.values()].filter(isDisturbed).map(({ key }) => key)
 }
