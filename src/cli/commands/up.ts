@@ -14,7 +14,7 @@ import { withDefaults } from '../../cluster/config/option-table.js'
 import { checkRanges } from '../../cluster/config/options.js'
 import { shellImage } from '../../images/advice.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
-import { spawnCommand } from '../../kernel/drivers/spawn-command.js'
+import { spawnCommand, spawnProblem } from '../../kernel/drivers/spawn-command.js'
 import type { ContainerCluster } from '../container/cluster.js'
 import { containerBanner, containerOf } from '../container/record.js'
 import { type Launcher, launcherOfThisProcess, startDetached } from '../detach.js'
@@ -329,7 +329,7 @@ async function runCommand(options: UpOptions, [program = '', ...args]: readonly 
       env: { ...process.env, KUBECONFIG: cluster.kubeconfigPath, TROUPE_CLUSTER: name },
     })
     const ended = new Promise<number>((resolve, reject) => {
-      child.once('error', (error) => reject(new CodedError('CommandFailed', `Cannot run "${program}": ${error.message}`)))
+      child.once('error', (error) => reject(new CodedError('CommandFailed', `Cannot run "${program}": ${spawnProblem(program, error)}`)))
       child.once('exit', (code, signal) => resolve(code ?? 128 + (signal ? constants.signals[signal] : 0)))
     })
     const interrupted = stopped.then((code) => {

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { ContainerOptions } from '../../cluster/config/cluster-options.js'
+import { isNotInstalled } from '../../kernel/drivers/spawn-command.js'
 
 export type Engine = ContainerOptions['engine']
 
@@ -18,16 +19,19 @@ const errorLinesMax = 12
 
 /** Resolves with its standard output. Throws 'RuntimeUnavailable' with the end of its error output, or 'Aborted'. */
 export async function runEngine(engine: Engine, args: readonly string[], { echo, signal, ...options }: RunOptions = {}): Promise<string> {
-  const child = spawn(engine, args, { ...options, signal, stdio: ['ignore', 'pipe', 'pipe'], windowsHide: true })
   const output = { stdout: '', stderr: '' }
-  for (const name of ['stdout', 'stderr'] as const)
-    child[name].setEncoding('utf8').on('data', (text: string) => {
-      output[name] += text
-      if (echo) process.stderr.write(text)
-    })
-  const [code] = await once(child, 'close').catch((cause: NodeJS.ErrnoException) => {
+  const run = async (): Promise<unknown[]> => {
+    const child = spawn(engine, args, { ...options, signal, stdio: ['ignore', 'pipe', 'pipe'], windowsHide: true })
+    for (const name of ['stdout', 'stderr'] as const)
+      child[name].setEncoding('utf8').on('data', (text: string) => {
+        output[name] += text
+        if (echo) process.stderr.write(text)
+      })
+    return once(child, 'close')
+  }
+  const [code] = await run().catch((cause: NodeJS.ErrnoException) => {
     if (signal?.aborted) return []
-    const problem = cause.code === 'ENOENT' ? 'it is not installed, or not on the PATH' : messageOf(cause)
+    const problem = isNotInstalled(engine, cause) ? 'it is not installed, or not on the PATH' : messageOf(cause)
     throw new CodedError('RuntimeUnavailable', `Cannot run ${engine}: ${problem}`, { cause })
   })
   if (signal?.aborted) throw new CodedError('Aborted', 'Cannot start the cluster: aborted')

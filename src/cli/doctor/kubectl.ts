@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { defaultKubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
 import type { Check } from '../../cluster/drivers/runtime-checks.js'
+import { isNotInstalled } from '../../kernel/drivers/spawn-command.js'
 
 export async function checkKubectl(): Promise<Check> {
   const name = 'kubectl'
@@ -14,7 +15,9 @@ export async function checkKubectl(): Promise<Check> {
     output = (await promisify(execFile)('kubectl', ['version', '--client', '--output=json'], options)).stdout
   } catch (error) {
     const { code, stderr } = error as { code?: unknown; stderr?: string }
-    return warning(code === 'ENOENT' ? 'it is not on the PATH' : `it does not run (${stderr?.trim().split('\n')[0] || code || 'timeout'})`)
+    return warning(
+      isNotInstalled(name, error) ? 'it is not on the PATH' : `it does not run (${stderr?.trim().split('\n')[0] || code || 'timeout'})`,
+    )
   }
   const [, version, minor] = /"gitVersion":\s*"(v1\.(\d+)[^"]*)"/.exec(output) ?? []
   if (!version) return warning('its version is unknown')

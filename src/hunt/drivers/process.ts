@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
+import { spawnProblem } from '../../kernel/drivers/host-tools.js'
 import type { ProcessOptions, RunningProcess } from '../ports.js'
 import { setSuspended, signalGroup } from './signals.js'
 
@@ -33,7 +34,7 @@ export function startProcess([program = '', ...args]: readonly string[], { env, 
     isRunnable: () => pid !== undefined && !hasExited && isRunnable(String(pid)),
     isStarved: () => pid !== undefined && !hasExited && isStarved(String(pid)),
     exit: new Promise((resolve) => {
-      child.once('error', (error) => resolve({ ok: false, message: `could not be run (${error.message})` }))
+      child.once('error', (error) => resolve({ ok: false, message: `could not be run: ${spawnProblem(program, error)}` }))
       child.once('close', (code, signal) =>
         resolve({ ok: code === 0, message: signal ? `was ended by ${signal}` : `exited with code ${code}` }),
       )

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { messageOf } from '../../base/errors.js'
+import { spawnProblem } from '../../kernel/drivers/host-tools.js'
 import { matchCredentials, scopeOf } from '../credentials.js'
 import { asObject, asString, parseJson } from '../json.js'
 import type { Environment, RegistryCredential } from '../types.js'
@@ -60,7 +61,10 @@ async function credentialsIn(
     return { credentials: [...(await runHelper(`docker-credential-${helper}`, registry, env, signal)), ...credentials] }
   } catch (error) {
     if (asString(asObject(error)['stdout']).includes('credentials not found')) return { credentials }
-    return { credentials, problem: `the credential helper named in ${path} failed: ${messageOf(error).trim()}` }
+    return {
+      credentials,
+      problem: `the credential helper named in ${path} failed: ${spawnProblem(`docker-credential-${helper}`, error).trim()}`,
+    }
   }
 }
 

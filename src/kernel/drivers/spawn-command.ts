@@ -1,16 +1,18 @@
 /** Runs a user's command without a shell. On Windows, commands such as npm are batch files, which only cmd.exe can run. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
-import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { CodedError } from '../../base/errors.js'
+import { isFile } from './host-tools.js'
 
-const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() ?? false
+export { isNotInstalled, spawnProblem } from './host-tools.js'
 
 /** The first match on PATH, if that is a batch file. */
 function findBatchFile(program: string): string | undefined {
   const directories = /[\\/]/.test(program) ? [''] : (process.env['PATH'] ?? '').replaceAll('"', '').split(';').filter(Boolean)
   const extensions = /\.(com|exe|bat|cmd)$/i.test(program) ? [''] : ['.com', '.exe', '.bat', '.cmd']
-  const found = directories.flatMap((directory) => extensions.map((extension) => join(directory, program + extension))).find(isFile)
+  const found = directories
+    .flatMap((directory) => extensions.map((extension) => join(directory, program + extension)))
+    .find((path) => isFile(path))
   return found && /\.(bat|cmd)$/i.test(found) ? found : undefined
 }
 

@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process'
 import { dirname, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { CodedError, messageOf } from '../../../base/errors.js'
+import { isNotInstalled } from '../../../kernel/drivers/host-tools.js'
 
 export const kustomizationNames: readonly string[] = ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
 
@@ -22,8 +23,8 @@ export async function buildKustomization(file: string, maxMiB: number, signal?: 
     try {
       return (await promisify(execFile)(program, [verb, resolve(dirname(file))], options)).stdout
     } catch (cause) {
-      const { code, killed, stderr = '' } = cause as { code?: unknown; killed?: boolean; stderr?: string }
-      if (code === 'ENOENT') continue
+      const { killed, stderr = '' } = cause as { killed?: boolean; stderr?: string }
+      if (isNotInstalled(program, cause)) continue
       if (signal?.aborted) throw failure('Aborted', 'it was aborted', cause)
       const output = stderr.replace(/^# Warning.*\n/gm, '').trim() || messageOf(cause)
       throw failure('InvalidManifest', `${program} ${killed ? `did not finish in ${timeoutMs / 1_000} s` : `failed: ${output}`}`, cause)

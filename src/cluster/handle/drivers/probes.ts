@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import type { ProgramOptions } from '../../../chaos/fault-target.js'
-import { spawnCommand } from '../../../kernel/drivers/spawn-command.js'
+import { spawnCommand, spawnProblem } from '../../../kernel/drivers/spawn-command.js'
 
 export async function httpStatus(url: string, signal: AbortSignal): Promise<number> {
   const response = await fetch(url, { signal, redirect: 'manual' }).catch((error: Error) => {
@@ -37,7 +37,7 @@ export function runCommand(
     child.stdin?.on('error', () => {})
     closeStdin?.addEventListener('abort', () => child.stdin?.end(), { once: true })
     child.once('error', (error) =>
-      reject(new CodedError('InvalidPlan', `Cannot run "${program}" in ${process.cwd()}: ${messageOf(error)}`)),
+      reject(new CodedError('InvalidPlan', `Cannot run "${program}" in ${process.cwd()}: ${spawnProblem(program, error)}`)),
     )
     child.once('exit', (code) => {
       signal.removeEventListener('abort', kill)

@@ -4,6 +4,7 @@ import { promisify } from 'node:util'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { readManifests } from '../../../cluster/handle/drivers/manifests.js'
 import type { Unstructured } from '../../../cluster/handle/kinds.js'
+import { isNotInstalled } from '../../../kernel/drivers/host-tools.js'
 import { releaseNamespace } from '../../operator/release.js'
 import type { Settings } from '../../options.js'
 
@@ -25,9 +26,11 @@ export async function renderChart(settings: Settings, kubeVersion: string, manif
     ...set.map((pair) => `--set=${pair}`),
     ...['--', releaseName, chart],
   ]
-  const { stdout } = await promisify(execFile)('helm', args, { maxBuffer: outputMiBMax * 2 ** 20, timeout, signal }).catch((cause) => {
+  // Asynchronous, because Node throws some spawn errors at once.
+  const run = async () => promisify(execFile)('helm', args, { maxBuffer: outputMiBMax * 2 ** 20, timeout, signal })
+  const { stdout } = await run().catch((cause) => {
     const failure = (code: string, problem: string) => new CodedError(code, `Cannot render the chart "${chart}": ${problem}`, { cause })
-    if (cause.code === 'ENOENT')
+    if (isNotInstalled('helm', cause))
       throw failure('FileUnusable', 'helm is not on the PATH. Install it, or pass rendered manifests and a deployment')
     if (signal?.aborted) throw failure('Aborted', 'it was aborted')
     throw failure(

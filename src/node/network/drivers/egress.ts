@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { accessSync, constants } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { messageOf } from '../../../base/errors.js'
-import { findTool, toolPath } from '../../../kernel/drivers/host-tools.js'
+import { findTool, isNotInstalled, toolPath } from '../../../kernel/drivers/host-tools.js'
 import { ip } from './commands.js'
 
 export const uplink = 'uplink'
@@ -48,7 +48,7 @@ export async function openEgress(namespace: string): Promise<Egress> {
     try {
       return keepRunning(await launch(), launch)
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') problems.push(`${program}: ${messageOf(error)}`)
+      if (!isNotInstalled(program, error)) problems.push(`${program}: ${messageOf(error)}`)
     }
   }
   return { problem: problems.join('; ') || 'neither slirp4netns nor pasta is installed', close() {} }

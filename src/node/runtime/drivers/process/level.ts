@@ -6,8 +6,9 @@
  * - plain: each container has its own session and process group, and uses the host's file system. This always works.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { accessSync, constants, mkdirSync, readlinkSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
+import { isExecutable } from '../../../../kernel/drivers/host-tools.js'
 import type { ImageHost } from '../../images.js'
 
 export interface Level {
@@ -37,14 +38,7 @@ export function hostPath(): string {
 export function findProgram(program: string, path: string = hostPath()): string | undefined {
   if (program === 'node') return process.execPath
   const candidates = program.includes('/') ? [program] : path.split(delimiter).map((directory) => join(directory || '.', program))
-  return candidates.find((candidate) => {
-    try {
-      accessSync(candidate, constants.X_OK)
-      return statSync(candidate).isFile()
-    } catch {
-      return false
-    }
-  })
+  return candidates.find(isExecutable)
 }
 
 let applets: ReadonlySet<string> | undefined
