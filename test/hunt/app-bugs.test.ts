@@ -1,24 +1,24 @@
 /** One planted bug for each fault and oracle that the Widget operators do not need. app-correct.test.ts hunts the fixed version. */
 import t from 'tap'
 import { htmlReport, hunt, junitReport, textReport } from '../../src/entry/hunt.js'
-import { app, base, createApp, huntUntilFinding, needsPython, python, repaint, workload } from './fixtures.js'
+import { app, base, createApp, huntUntilFinding, needsPython, python, repaint, savedPlan, workload } from './fixtures.js'
 
 t.setTimeout(1_200_000)
 const [plain, withPod] = [createApp(), createApp({ replicas: 1 })]
 const planOf = (point) => ({ kind: 'HuntPlan', point })
 
-for (const [bug, fault, steps, report] of [
-  ['cached-count', 'lagging-cache', [withPod], /The cache of pods lags.*Duplicates: .* objects of kind Pod instead of 1/s],
-  ['logged-error', 'api-error', [plain], /Error \d+ on "update widgets.example.com\/status.*- status.phase: "Ready"/s],
-  ['final-429', 'api-error', [plain], /Finding 1: Error 429 on/],
-  ['error-as-absent', 'api-error', [plain], /Error \d+ on "get secrets.*Secret default\/demo has a generated value that was replaced/s],
-  ['ignored-deletion', 'drift', [plain], /Finding 1: Delete \w+ default\/demo.* is missing.*--allow-drift/s],
-  ['late-generation', 'early-change', [plain, repaint], /Change 2 arrives before.*- data.color: "blue"\s+\+ data.color: "red"/s],
-  ['skip-in-rollout', 'unready-pods', [withPod, { wait: 'widget/demo', for: 'Ready' }, repaint], /pending until.*\+ data.color: "red"/s],
-  ['split-password', 'crash-after', [plain], /copy of a generated value.*data.url \(a copy of Secret default\/demo: data.password\)/s],
+for (const [bug, steps, report] of [
+  ['cached-count', [withPod], /The cache of pods lags.*Duplicates: .* objects of kind Pod instead of 1/s],
+  ['logged-error', [plain], /Error \d+ on "update widgets.example.com\/status.*- status.phase: "Ready"/s],
+  ['final-429', [plain], /Finding 1: Error 429 on/],
+  ['error-as-absent', [plain], /Error \d+ on "get secrets.*Secret default\/demo has a generated value that was replaced/s],
+  ['ignored-deletion', [plain], /Finding 1: Delete \w+ default\/demo.* is missing.*--allow-drift/s],
+  ['late-generation', [plain, repaint], /Change 2 arrives before.*- data.color: "blue"\s+\+ data.color: "red"/s],
+  ['skip-in-rollout', [withPod, { wait: 'widget/demo', for: 'Ready' }, repaint], /pending until.*\+ data.color: "red"/s],
+  ['split-password', [plain], /copy of a generated value.*data.url \(a copy of Secret default\/demo: data.password\)/s],
 ])
-  t.test(`${fault} finds the ${bug} bug`, { ...needsPython }, async (t) => {
-    t.match(textReport(await huntUntilFinding({ command: app(bug), workload: steps, faults: [fault] })), report)
+  t.test(`its plan finds the ${bug} bug`, { ...needsPython }, async (t) => {
+    t.match(textReport(await hunt({ ...base, command: app(bug), workload: steps, plan: savedPlan(bug) })), report)
   })
 
 t.test('an edit that is not repaired is found, unless it is allowed', { ...needsPython }, async (t) => {

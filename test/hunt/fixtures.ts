@@ -1,10 +1,11 @@
 /** The Widget operator in two languages, an operator with caches and owned objects, their planted bugs and their workloads. */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buildSync } from 'esbuild'
-import { hunt } from '../../src/entry/hunt.js'
+import { parse } from 'yaml'
+import { hunt, textReport } from '../../src/entry/hunt.js'
 
 export const operators = join(import.meta.dirname, '../../../test/hunt/operators')
 /** The interpreter itself. `python3` can be a version manager's script, which costs as much as the operator on every start. */
@@ -32,12 +33,22 @@ export const widgetFaults = ['crash-after', 'crash-before', 'lost-response', 'co
 
 /** `steps` is how much of the workload the bug needs. */
 export const plantedBugs = [
-  { bug: 'half-created', fault: 'crash-after', steps: 1, object: 'ConfigMap default/demo', type: 'missing' },
-  { bug: 'blind-retry', fault: 'lost-response', steps: 1, object: 'Secret default/*', type: 'extra' },
-  { bug: 'dropped-conflict', fault: 'conflict', steps: 2, object: 'Widget default/demo', type: 'changed' },
-  { bug: 'trusted-cache', fault: 'stale-view', steps: 4, object: 'ConfigMap default/demo', type: 'recreated' },
-  { bug: 'edge-triggered', fault: 'missed-event', steps: 3, object: 'ConfigMap default/demo', type: 'extra' },
+  { bug: 'half-created', steps: 1, object: 'ConfigMap default/demo', type: 'missing' },
+  { bug: 'blind-retry', steps: 1, object: 'Secret default/*', type: 'extra' },
+  { bug: 'dropped-conflict', steps: 2, object: 'Widget default/demo', type: 'changed' },
+  { bug: 'trusted-cache', steps: 4, object: 'ConfigMap default/demo', type: 'recreated' },
+  { bug: 'edge-triggered', steps: 3, object: 'ConfigMap default/demo', type: 'extra' },
 ]
+
+export const savedPlan = (bug) => ({ kind: 'HuntPlan', point: parse(readFileSync(join(operators, '../plans.yaml'), 'utf8'))[bug] })
+
+/** Asserts that a hunt found one of `plantedBugs`, and nothing else. */
+export function assertFinds(t, result, { object, type }) {
+  const found = result.findings.map(({ differences }) => differences.map((one) => [one.object, one.type]))
+  t.same([result.verdict, found], ['failed', [[[object, type]]]], 'one finding', { report: textReport(result) })
+  if (type === 'extra')
+    t.match(textReport(result), /Why \w+ \S+ exists:\n(.*\n)* +operator \(.*\) +created /, 'it says who made the object')
+}
 
 export const app = (bug?: string) => [interpreter, '-S', join(operators, 'app.py'), ...(bug ? [bug] : [])]
 export const createApp = (spec = {}) => ({ apply: { ...widget, spec: { color: 'red', ...spec } } })

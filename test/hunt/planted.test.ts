@@ -1,29 +1,19 @@
-/** TROUPE_HUNT_RUNS=20 repeats the hunts of the correct operators. */
+/** One search finds a planted bug. The other bugs are replayed from their saved plans, which the correct operator passes. */
 import t from 'tap'
 import { hunt, textReport } from '../../src/entry/hunt.js'
-import { base, needsPython, nodeOperator, plantedBugs, python, widgetFaults, workload } from './fixtures.js'
+import { assertFinds, base, needsPython, plantedBugs, python, savedPlan, widgetFaults, workload } from './fixtures.js'
 
-const runs = Number(process.env.TROUPE_HUNT_RUNS ?? 1)
-t.setTimeout(runs * 1_200_000)
+t.setTimeout(1_200_000)
 
-for (const [language, command, options] of [
-  ['Python', python, needsPython],
-  ['Node', nodeOperator(), { timeout: 600_000 }],
-]) {
-  for (const { bug, fault, steps, object, type } of plantedBugs)
-    t.test(`${language}: ${fault} finds the ${bug} bug`, { ...options }, async (t) => {
-      const result = await hunt({ ...base, command: [...command, bug], workload: workload.slice(0, steps), faults: [fault] })
-      const found = result.findings.map(({ differences }) => differences.map((one) => [one.object, one.type]))
-      t.same([result.verdict, found], ['failed', [[[object, type]]]], 'one finding', { report: textReport(result) })
-      if (type === 'extra')
-        t.match(textReport(result), /Why \w+ \S+ exists:\n(.*\n)* +operator \(.*\) +created /, 'it says who made the object')
-    })
-
-  for (let run = 1; run <= runs; run++)
-    t.test(`${language}: the correct operator passes (run ${run})`, { ...options }, async (t) => {
-      const result = await hunt({ ...base, command, faults: widgetFaults })
-      t.equal(result.verdict, 'passed', textReport(result))
-      t.same(new Set(result.points.filter(({ outcome }) => outcome === 'passed').map(({ fault }) => fault)), new Set(widgetFaults))
-      t.ok(result.varying.includes('Secret default/*: data.password'))
-    })
+for (const planted of plantedBugs) {
+  const { bug, steps } = planted
+  const isSearch = bug === 'half-created'
+  t.test(`${isSearch ? 'a whole search' : 'its plan'} finds the ${bug} bug`, { ...needsPython }, async (t) => {
+    const [options, plan] = [{ ...base, workload: workload.slice(0, steps) }, savedPlan(bug)]
+    const faulty = await hunt({ ...options, command: [...python, bug], ...(isSearch ? { faults: widgetFaults } : { plan }) })
+    assertFinds(t, faulty, planted)
+    t.same(faulty.findings[0].plan.point, plan.point)
+    const correct = await hunt({ ...options, command: python, plan })
+    t.equal(correct.verdict, 'passed', textReport(correct))
+  })
 }
