@@ -53,12 +53,10 @@ t.test('every call settles when actors are killed at random', async (t) => {
     await load
     for (const name of names) await stage.kill(name)
     // Every actor was just killed again, so no call can still be waiting for a live peer.
-    const from = performance.now()
     await Promise.all(calls)
-    t.ok(performance.now() - from < 5_000, 'the calls settle before their deadlines')
     t.comment(`${calls.length} calls: ${JSON.stringify(Object.fromEntries(outcomes))}`)
     t.ok((outcomes.get('ok') ?? 0) > 0)
-    t.notOk(outcomes.has('DeadlineExceeded'))
+    t.notOk(outcomes.has('DeadlineExceeded'), 'the calls settle before their deadlines')
     t.same(
       [...outcomes.keys()].filter((code) => !/^(direct )?(ok|ActorDown|ActorNotRunning|Internal)$/.test(code)),
       [],

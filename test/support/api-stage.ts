@@ -2,6 +2,7 @@
 import { request } from 'node:https'
 import { createFrontWorld, type FrontWorld } from './front-world.js'
 import type { Loose } from './resource-world.js'
+import { until as poll } from './until.js'
 
 export interface ApiStage {
   readonly world: FrontWorld
@@ -74,8 +75,9 @@ export async function createApiStage(): Promise<ApiStage> {
 
 /** Repeats the request until the response satisfies `wanted`. */
 export async function until<T>(ask: () => Promise<T>, wanted: (answer: T) => boolean): Promise<T> {
-  for (;;) {
-    const answer = await ask()
-    if (wanted(answer)) return answer
-  }
+  const [response] = await poll(String(wanted), async () => {
+    const found = await ask()
+    return wanted(found) && [found]
+  })
+  return response
 }

@@ -1,6 +1,5 @@
 /** Helpers to start a full cluster in a test, send it HTTPS requests as the administrator or another user, and wait for conditions. */
 import { Agent, type RequestOptions, request } from 'node:https'
-import { setTimeout as pause } from 'node:timers/promises'
 import { describeCrashes } from '../../src/base/crash-report.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../src/index.js'
 import { unexpectedCrashes } from './crashes.js'
@@ -20,21 +19,7 @@ export async function startCluster(t: Teardown, options: ClusterOptions = {}): P
   return cluster
 }
 
-/** Polls `check` and resolves with its first result other than undefined or false. Retries if `check` throws. Rejects after `timeoutMs`. */
-export async function until<T>(what: string, check: () => Promise<T> | T, timeoutMs = 120_000): Promise<Exclude<T, undefined | false>> {
-  const deadline = performance.now() + timeoutMs
-  for (;;) {
-    let last = ''
-    try {
-      const found = await check()
-      if (found !== undefined && found !== false) return found as Exclude<T, undefined | false>
-    } catch (error) {
-      last = `: ${error instanceof Error ? error.message : String(error)}`
-    }
-    if (performance.now() > deadline) throw new Error(`Waited ${timeoutMs} ms in vain: ${what}${last}`)
-    await pause(50)
-  }
-}
+export { until } from './until.js'
 
 export interface Answer {
   readonly status: number

@@ -7,6 +7,7 @@ import { conditionOf, type DefinitionOptions, definitionOf, definitionsPath, obj
 import { createFrontWorld } from '../support/front-world.js'
 import { noKubectl, run } from '../support/kubectl.js'
 import type { Loose } from '../support/resource-world.js'
+import { until } from '../support/until.js'
 
 const text = { type: 'string' }
 const keeps = { 'x-kubernetes-preserve-unknown-fields': true }
@@ -15,15 +16,6 @@ t.teardown(() => world.close())
 
 const ask = async (method: string, path: string, body?: unknown, type = 'application/json'): Promise<{ status: number; json: Loose }> =>
   world.request(method, path, { headers: { 'content-type': type }, ...(body === undefined ? {} : { body: JSON.stringify(body) }) })
-
-async function until<T>(what: string, look: () => Promise<T | undefined>): Promise<T> {
-  for (let tries = 0; tries < 500; tries++) {
-    const found = await look()
-    if (found !== undefined) return found
-    await new Promise((resolve) => setTimeout(resolve, 10))
-  }
-  throw new Error(`${what}: it did not come to be`)
-}
 
 async function publish(options: DefinitionOptions): Promise<Loose> {
   const definition = definitionOf(options)

@@ -6,7 +6,6 @@ import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
 import { createNameSockets } from '../../../src/node/dns/drivers/sockets.js'
@@ -15,6 +14,7 @@ import { startRuntimeServer } from '../../../src/node/runtime/drivers/process/la
 import { findApplet, probeLevel } from '../../../src/node/runtime/drivers/process/level.js'
 import { findMarked } from '../../../src/node/runtime/drivers/stragglers.js'
 import type { Container, ContainerConfig, Runtime, SandboxConfig } from '../../../src/node/runtime/runtime.js'
+import { until } from '../support/kubelet-harness.js'
 
 const isRoot = process.getuid?.() === 0
 const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
@@ -23,15 +23,6 @@ function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), 'troupe-rt-'))
   t.teardown(() => rmSync(directory, { recursive: true, force: true }))
   return directory
-}
-
-async function until<T>(what: string, probe: () => T | Promise<T>): Promise<NonNullable<T>> {
-  for (let i = 0; i < 400; i++) {
-    const value = await probe()
-    if (value) return value as NonNullable<T>
-    await delay(25)
-  }
-  throw new Error(`waited too long: ${what}`)
 }
 
 const sandboxConfig = (over: Partial<SandboxConfig> = {}): SandboxConfig => ({

@@ -2,7 +2,6 @@
  * Helpers for testing a kubelet against the in-memory API, either with real processes in real time or with simulated ones in virtual time.
  */
 import { setMaxListeners } from 'node:events'
-import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '../../../src/base/errors.js'
 import { createIds } from '../../../src/base/ids.js'
 import { createLogger } from '../../../src/base/log.js'
@@ -15,6 +14,7 @@ import type { Protocol } from '../../../src/kernel/protocol.js'
 import type { Stream } from '../../../src/kernel/stream.js'
 import { createSystemClock } from '../../../src/kernel/thread/platform.js'
 import type { MemoryApi } from '../../support/memory-api.js'
+import { until as poll } from '../../support/until.js'
 
 /** Creates a standalone actor context on the system clock. `crashed` returns the first error that crashed the actor. */
 export function realContext(role: string, name: string): { context: Context; stop(): void; crashed(): unknown } {
@@ -59,13 +59,8 @@ export function nodeTransport({ transport }: MemoryApi): Transport {
 }
 
 /** Polls `probe` in real time until it returns a truthy value. */
-export async function until<T>(what: string, probe: () => T | Promise<T>, maxMs = 15_000): Promise<NonNullable<T>> {
-  for (const end = performance.now() + maxMs; performance.now() < end; await delay(20)) {
-    const value = await probe()
-    if (value) return value as NonNullable<T>
-  }
-  throw new Error(`Timed out after ${maxMs} ms waiting for: ${what}`)
-}
+export const until = <T>(what: string, probe: () => T | Promise<T>): Promise<NonNullable<T>> =>
+  poll(what, async () => (await probe()) || undefined)
 
 /** Opens a stream on an actor instance directly, without a kernel. */
 export function openStream<P extends Protocol, M extends keyof P['streams'] & string>(
