@@ -4,7 +4,6 @@
  */
 
 import { setMaxListeners } from 'node:events'
-import { availableParallelism } from 'node:os'
 import t from 'tap'
 import { jobsEntry } from '../../src/cluster/topology/entries.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
@@ -22,7 +21,7 @@ const specs = (scenario: string, seeds: number): RunSpec[] =>
 
 let pool: JobPool
 t.before(() => {
-  pool = createJobPool({ entry: jobsEntry, threadsMax: availableParallelism() })
+  pool = createJobPool({ entry: jobsEntry, threadsMax: 1 })
 })
 t.teardown(() => pool.close())
 

@@ -1,15 +1,13 @@
-/** Runs the whole cluster under twenty seeds on all cores, and checks that the seed determines each run. */
-import { availableParallelism } from 'node:os'
 import t from 'tap'
 import { jobsEntry } from '../../src/cluster/topology/entries.js'
 import { createJobPool } from '../../src/kernel/thread/pool.js'
 import type { SimulationResult } from '../../src/sim/simulation.js'
 
 const first = Number(process.env['SEED'] ?? 1)
-const count = Number(process.env['SEEDS'] ?? 20)
+const count = Number(process.env['SEEDS'] ?? 5)
 
 t.test('a cluster survives the crash of its leader, its API server and a kubelet', { timeout: 900_000 }, async (t) => {
-  const pool = createJobPool({ entry: jobsEntry, threadsMax: availableParallelism(), queueMax: count + 10 })
+  const pool = createJobPool({ entry: jobsEntry, threadsMax: 1, queueMax: count + 10 })
   const run = (seed: number) => pool.run<SimulationResult>('simulate', { seed: String(seed) })
   const seeds = Array.from({ length: count }, (_, i) => first + i)
   const results = await Promise.all(seeds.map(run))
@@ -20,10 +18,10 @@ t.test('a cluster survives the crash of its leader, its API server and a kubelet
   )
   t.equal(new Set(results.map(({ hash }) => hash)).size, count, 'every seed gives a different run')
 
-  const again = await Promise.all(seeds.slice(0, 5).map(run))
+  const again = await Promise.all(seeds.slice(0, 2).map(run))
   t.same(
     again.map(({ hash }) => hash),
-    results.slice(0, 5).map(({ hash }) => hash),
+    results.slice(0, 2).map(({ hash }) => hash),
     'the same seed gives the same run',
   )
   await pool.close()

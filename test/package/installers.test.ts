@@ -1,0 +1,62 @@
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import t from 'tap'
+import { assertUsable, createProject, createRepository, install, packAndInstall, root, run, scratch, tarball } from './projects.js'
+
+const otherNode = process.env['TROUPE_OTHER_NODE']
+let fromGit = ''
+let fromTarball = ''
+
+t.test('both ways install the same files', { timeout: 1_200_000 }, async (t) => {
+  const repository = await createRepository()
+  await run(process.execPath, repository, 'npm', 'run', 'prepare')
+  t.notOk(existsSync(join(repository, 'dist')), 'the prepare script builds nothing in a clone')
+  ;[fromGit, fromTarball] = await Promise.all([
+    install(process.execPath, 'from git', `git+${pathToFileURL(repository)}`),
+    packAndInstall(otherNode ?? process.execPath, repository),
+  ])
+  const filesOf = (project) => readdirSync(join(project, 'node_modules/troupe'), { recursive: true })
+  // The names of chunks contain a hash of the dependencies' paths.
+  const named = (project) => filesOf(project).filter((file) => !file.includes('commonjs/'))
+  t.same(named(fromGit).sort(), named(fromTarball).sort())
+})
+
+const skip = !otherNode && 'a second Node is missing: export TROUPE_OTHER_NODE=/path/to/node24/bin/node'
+t.test('each Node runs what the other built', { skip, timeout: 1_200_000 }, async (t) => {
+  await assertUsable(t, otherNode, fromGit)
+  await assertUsable(t, process.execPath, fromTarball)
+})
+
+const nodeFrom = (variable) => ({
+  node: process.env[variable] ?? process.execPath,
+  skip: !process.env[variable] && `a version of Node is missing: export ${variable}=/path/to/bin/node`,
+})
+const [oldest, newest] = ['TROUPE_OLDEST_NODE', 'TROUPE_NEWEST_NODE'].map(nodeFrom)
+
+t.test('the oldest Node is the one that package.json promises', { skip: oldest.skip }, async (t) => {
+  const { engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  t.match(await run(oldest.node, root, 'node', '--version'), `${engines.node.replace('>=', 'v')}.`)
+})
+t.test('the newest Node is not older than this one', { skip: newest.skip }, async (t) => {
+  t.ok(
+    Number.parseInt(await run(newest.node, root, 'node', '-p', 'process.versions.node'), 10) >= Number.parseInt(process.versions.node, 10),
+  )
+})
+
+t.test("pnpm on the newest Node, and Yarn's Plug'n'Play on the oldest", { timeout: 1_200_000 }, async (t) => {
+  const tools = await install(process.execPath, 'tools', '--ignore-scripts', 'pnpm@10.34.10', '@yarnpkg/cli-dist@4.19.0')
+  const registry = (await run(process.execPath, tools, 'npm', 'config', 'get', 'registry')).trim()
+  const [pnpm, yarn] = ['pnpm', 'yarn'].map((name) => join(tools, 'node_modules/.bin', name))
+  const manifest = { dependencies: { troupe: `file:${tarball()}` } }
+  const [withPnpm, withYarn] = ['with pnpm', 'with yarn'].map((name) => createProject(name, manifest))
+  writeFileSync(join(withYarn, '.yarnrc.yml'), JSON.stringify({ npmRegistryServer: registry }))
+  await Promise.all([
+    run(newest.node, withPnpm, pnpm, 'install', '--store-dir', join(scratch, 'pnpm-store')),
+    run(oldest.node, withYarn, yarn, 'install'),
+  ])
+  t.notOk(existsSync(join(withYarn, 'node_modules')), "Yarn uses Plug'n'Play")
+  t.equal(await run(newest.node, withPnpm, pnpm, 'exec', 'node', 'one-pod.mjs'), 'ok\n')
+  t.match(await run(oldest.node, withYarn, yarn, 'node', 'one-pod.mjs'), /^ok$/m)
+  t.match(await run(newest.node, withPnpm, pnpm, 'exec', 'troupe', '--version'), /^\d+\.\d+/)
+})

@@ -1,0 +1,85 @@
+/** Packs Troupe, installs it into new projects, and uses it there. Needs the npm registry. */
+import { execFile } from 'node:child_process'
+import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, dirname, join, resolve } from 'node:path'
+import t from 'tap'
+
+export const root = resolve(import.meta.dirname, '../../..')
+export const scratch = mkdtempSync(join(tmpdir(), 'troupe-install-'))
+export const tool = (name) => join(root, 'node_modules/.bin', name)
+t.setTimeout(1_200_000)
+t.teardown(() => rmSync(scratch, { recursive: true, force: true }))
+
+/** Runs a command with `node` first on PATH. Resolves to its output, and rejects with it on failure. */
+export function run(node, cwd, command, ...args) {
+  if (!cwd) throw new Error('The installation failed')
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(GIT_|TAP|NODE_OPTIONS|npm_config_local_prefix)/.test(name))
+  const env = {
+    ...Object.fromEntries(inherited),
+    PATH: dirname(node) + delimiter + process.env['PATH'],
+    TROUPE_STATE_DIR: join(scratch, 'state'),
+    NO_COLOR: '1',
+    npm_config_audit: 'false',
+    YARN_ENABLE_TELEMETRY: '0',
+    YARN_ENABLE_IMMUTABLE_INSTALLS: '0',
+    YARN_ENABLE_HARDENED_MODE: '0',
+    YARN_GLOBAL_FOLDER: join(scratch, 'yarn-cache'),
+    npm_config_prefer_offline: 'true',
+  }
+  return new Promise((done, fail) =>
+    execFile(command, args, { cwd, env }, (error, stdout, stderr) =>
+      error ? fail(new Error(error.message + stdout)) : done(stdout + stderr),
+    ),
+  )
+}
+
+/** A repository of the working tree's files, because a build in the checkout would replace dist/ under the other tests. */
+export async function createRepository() {
+  const dir = join(scratch, 'repository')
+  for (const name of readdirSync(root))
+    if (!/^(\.(?!gitignore)|dist$|node_modules$)/.test(name)) cpSync(join(root, name), join(dir, name), { recursive: true })
+  const config = ['user.name=test', 'user.email=test@example.com', 'commit.gpgsign=false'].flatMap((setting) => ['-c', setting])
+  for (const args of [['init'], ['add', '.'], ['commit', '-qm', 'test']]) await run(process.execPath, dir, 'git', ...config, ...args)
+  symlinkSync(join(root, 'node_modules'), join(dir, 'node_modules'))
+  return dir
+}
+
+export const tarball = () =>
+  join(
+    scratch,
+    readdirSync(scratch).find((name) => name.endsWith('.tgz')),
+  )
+
+export function createProject(name, manifest = {}) {
+  const dir = join(scratch, name)
+  cpSync(join(root, 'test/package/project'), dir, { recursive: true })
+  writeFileSync(join(dir, 'package.json'), JSON.stringify({ private: true, ...manifest }))
+  return dir
+}
+
+export async function install(node, name, ...specs) {
+  const dir = createProject(name)
+  await run(node, dir, 'npm', 'install', ...specs)
+  return dir
+}
+
+export async function packAndInstall(node, repository) {
+  await run(node, repository, 'npm', 'pack', '--pack-destination', scratch)
+  return install(node, 'from tarball', tarball())
+}
+
+/** The command, and the test runners with fake timers. */
+export async function assertUsable(t, node, project) {
+  t.match(
+    await run(node, project, 'node_modules/.bin/troupe', 'up', '--nodes=0', '--', 'sh', '-c', 'grep https: "$KUBECONFIG"'),
+    /"server": "https:/,
+  )
+  t.match(await run(node, project, 'node', '--test', 'node.test.mjs'), /pass 2/)
+  const jest = await run(node, project, tool('jest'), 'jest.test')
+  t.match(jest, /Tests: +3 passed/)
+  t.notMatch(jest, /did not exit/)
+  t.match(await run(node, project, tool('vitest'), 'run', 'vitest.test'), /Tests +2 passed/)
+  const late = "require('node:test').mock.timers.enable(); require('troupe').createCluster().catch((error) => console.log(error.message))"
+  t.match(await run(node, project, 'node', '--no-experimental-require-module', '-e', late), /Import it before mock.timers.enable/)
+}
