@@ -1,30 +1,64 @@
 /**
- * Runs one tier of test files: `quick` for `npm test`, `full` for `npm run test:full`. Further arguments select files of either tier by
- * path prefix. Each file is a plain Node process, because tap's own runner adds a loader hook that costs more than most files do.
+ * Runs test files. docs/contributing.md describes the arguments. Each file is a plain Node process, because tap's own runner adds a loader
+ * hook that costs more than most files do.
  */
 import { availableParallelism } from 'node:os'
-import { runFile } from './runner/run-file.js'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { affectedSuites, changedPaths } from './runner/affected.js'
+import { readCatalog, saveTimes, selectFiles, suites, type TestFile } from './runner/catalog.js'
+import { type FileResult, runFile } from './runner/run-file.js'
+import { runInClasses } from './runner/schedule.js'
 import { summarize } from './runner/summary.js'
-import { exclusiveFiles, selectFiles } from './runner/tiers.js'
 
-const [tier = 'quick', ...prefixes] = process.argv.slice(2)
-const files = selectFiles(import.meta.dirname, tier, prefixes)
-const total = files.length
-const results = []
+const root = join(import.meta.dirname, '../..')
+const testDir = join(root, 'test')
+const options = {
+  default: { type: 'string', multiple: true, default: suites },
+  since: { type: 'string' },
+  list: { type: 'boolean' },
+  'save-times': { type: 'boolean' },
+} as const
 
-async function work(pending: string[]): Promise<void> {
-  for (let file = pending.shift(); file; file = pending.shift()) {
-    const result = await runFile(import.meta.dirname, file)
-    results.push(result)
-    console.log(`${result.failures.length > 0 ? 'FAIL' : 'ok  '} ${results.length}/${total} ${file} (${result.seconds} s)`)
-    for (const failure of result.failures.slice(0, 10)) console.log(failure.replaceAll(/^/gm, '     '))
-  }
+function chooseFiles(names: readonly string[], since: string | undefined): TestFile[] {
+  const catalog = readCatalog(testDir)
+  const files = selectFiles(catalog, names)
+  if (since === undefined) return files
+  const affected = affectedSuites(root, catalog, changedPaths(root, since))
+  console.error(`Suites that the changes since ${since} can affect: ${affected.join(', ') || 'none'}`)
+  return files.filter(({ suite }) => affected.includes(suite))
 }
 
-const concurrent = files.filter((file) => !exclusiveFiles.includes(file))
-// One more than there are cores, because many files spend time waiting for their cluster.
-await Promise.all(Array.from({ length: Math.min(availableParallelism() + 1, 8) }, () => work(concurrent)))
-await work(files.filter((file) => exclusiveFiles.includes(file)))
-const { text, ok } = summarize(results, Boolean(process.env['TROUPE_REQUIRE_TOOLS']))
-console.log(text)
-process.exitCode = ok ? 0 : 1
+async function runAll(files: readonly TestFile[]): Promise<FileResult[]> {
+  const results: FileResult[] = []
+  await runInClasses(files, Math.min(availableParallelism(), 8), async (file) => {
+    const result = await runFile(import.meta.dirname, file)
+    const { failures, seconds, cpuSeconds } = result
+    results.push(result)
+    const times = `${seconds} s${cpuSeconds ? `, ${cpuSeconds} s of CPU` : ''}`
+    console.log(`${failures.length > 0 ? 'FAIL' : 'ok  '} ${results.length}/${files.length} ${file} (${times})`)
+    for (const failure of failures.slice(0, 10)) console.log(failure.replaceAll(/^/gm, '     '))
+  })
+  return results
+}
+
+async function main(): Promise<number> {
+  const { values, positionals } = parseArgs({ options, allowPositionals: true })
+  const files = chooseFiles(positionals.length > 0 ? positionals : values.default, values.since)
+  if (values.list) {
+    if (values['save-times']) throw new Error('--list runs nothing, so there are no times to save')
+    for (const file of files) console.log(Object.values(file).join('\t'))
+    return 0
+  }
+  const results = await runAll(files)
+  const complete = results.filter(({ failures, skips }) => failures.length + skips.length === 0)
+  if (values['save-times']) saveTimes(testDir, complete)
+  const { text, ok } = summarize(results, Boolean(process.env['TROUPE_REQUIRE_TOOLS']))
+  console.log(text)
+  return ok ? 0 : 1
+}
+
+process.exitCode = await main().catch((error) => {
+  console.error(error.message)
+  return 2
+})

@@ -1,19 +1,16 @@
-/** Locates the reference data (Kubernetes' published API and recorded responses): TROUPE_REFERENCE, or `shared` beside the repository. */
+/** Locates the reference data: TROUPE_REFERENCE, or `shared` beside the repository. Where that folder exists, all of its data is required. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-const root = process.env['TROUPE_REFERENCE'] ?? '../shared'
+const root = process.env['TROUPE_REFERENCE'] ?? (existsSync('../shared') ? '../shared' : '')
 
-/** Returns the path of a reference file or folder, or undefined if it is missing. */
-export function reference(...parts: readonly string[]): string | undefined {
-  const path = join(root, ...parts)
-  return existsSync(path) ? path : undefined
-}
+/** The path of a reference file or folder. */
+export const reference = (...parts: readonly string[]): string => join(root, ...parts)
 
-/** The skip reason for tests that need reference data, or false if the data is present. */
-export const noReference: string | false = existsSync(join(root, 'k8s-1.36'))
-  ? false
-  : 'reference data is missing: set TROUPE_REFERENCE (see docs/contributing.md)'
+export const missingReference = 'reference data is missing: set TROUPE_REFERENCE (see docs/contributing.md)'
+
+/** A value for tap's `skip`. */
+export const noReference: string | false = root === '' && missingReference
 
 /** Reads a JSON reference file. */
 export function referenceJson<T>(...parts: readonly string[]): T {

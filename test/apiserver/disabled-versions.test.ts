@@ -15,7 +15,7 @@ const registry = builtinRegistry({ apisOn: Object.keys(disabledTables) })
 
 t.test('every kind converts between its versions and round-trips', { skip: noReference }, async (t) => {
   const published = (kind: Kind): KubeObject => {
-    const file = reference('k8s-1.36', 'api-roundtrip', `${kind.group}.${kind.version}.${kind.kind}.json`) ?? ''
+    const file = reference('k8s-1.36', 'api-roundtrip', `${kind.group}.${kind.version}.${kind.kind}.json`)
     return decodeBody(readFileSync(file), 'json', { gvk: kind, schema: kind.schema }, registry, 'Strict').object
   }
   const wire = (object: KubeObject, kind: Kind): unknown => JSON.parse(JSON.stringify(toWire(object, kind.schema)))

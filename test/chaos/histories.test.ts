@@ -1,6 +1,5 @@
 /** Histories as clients print them: the reader, the four models and the reports. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { checkHistory } from '../../src/chaos/clients/check-history.js'
@@ -9,9 +8,9 @@ import { checkLinearizable } from '../../src/chaos/invariants/linearizable.js'
 import { registerModel } from '../../src/chaos/invariants/models/register.js'
 import { anomalyLines } from '../../src/chaos/report/history.js'
 import { reportHistoryHtml } from '../../src/chaos/report/html.js'
+import { noReference, reference } from '../api/reference.js'
 
-const reference = join(process.env.TROUPE_REFERENCE ?? join(process.cwd(), '..', 'shared'), 'histories')
-const skip = existsSync(reference) ? false : 'reference data is missing: set TROUPE_REFERENCE (see docs/contributing.md)'
+const skip = noReference
 t.setTimeout(300_000)
 
 function read(model, events) {
@@ -24,7 +23,7 @@ const check = (model, events, options?) => checkHistory(read(model, events), opt
 const op = (f, value, type = 'ok', more = {}) => ['invoke', type].map((type) => ({ process: 0, type, f, value, ...more }))
 
 t.test('published histories have their known verdicts', { skip, timeout: 300_000 }, async (t) => {
-  const text = (path) => readFileSync(join(reference, path), 'utf8')
+  const text = (path) => readFileSync(reference('histories', path), 'utf8')
   const edn = (value) =>
     value === 'nil' || value === ':timed-out' ? null : JSON.parse(value.startsWith('[') ? value.replace(' ', ',') : value)
   for (const [name, legal] of text('jepsen/verdicts.txt')
@@ -35,7 +34,7 @@ t.test('published histories have their known verdicts', { skip, timeout: 300_000
     const events = lines.map(([, process, type, f, value]) => ({ process, type, f, value: edn(value) }))
     t.equal((await check('register', events)).outcome, events.length === 0 ? 'inconclusive' : legal === 'true' ? 'passed' : 'failed', name)
   }
-  for (const name of readdirSync(join(reference, 'kv'))) {
+  for (const name of readdirSync(reference('histories', 'kv'))) {
     const lines = [...text(`kv/${name}`).matchAll(/:process (\d+), :type :(\w+), :f :(\w+), :key "(.*)", :value (.*)\}$/gm)]
     const events = lines.map(([, process, type, f, key, value]) => ({ process, type, f, key, value: edn(value) }))
     t.equal((await check('key-value', events)).outcome, name.endsWith('-ok.txt') ? 'passed' : 'failed', name)

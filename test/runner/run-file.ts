@@ -7,11 +7,11 @@ import { dirname, join } from 'node:path'
 import { Parser } from 'tap-parser'
 import { describeCrashes } from '../../src/base/crash-report.js'
 import { unexpectedInLog } from '../support/crashes.js'
+import type { Times } from './catalog.js'
 import { toSourcePositions } from './source-positions.js'
 
-export interface FileResult {
+export interface FileResult extends Times {
   readonly file: string
-  readonly seconds: number
   readonly passed: number
   readonly failures: readonly string[]
   /** The reason of each skipped test. */
@@ -43,10 +43,21 @@ function createCrashLog(): string {
   return path
 }
 
+let countedTicks = 0
+
+/** The CPU time of the children that have exited since the last call. These are cutime and cstime of proc(5), in hundredths of a second. */
+function takeChildCpuSeconds(): number {
+  if (process.platform !== 'linux') return 0
+  const [user, system] = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1).split(' ').slice(13, 15).map(Number)
+  const ticks = user + system - countedTicks
+  countedTicks += ticks
+  return Math.round(ticks / 10) / 10
+}
+
 export async function runFile(root: string, file: string): Promise<FileResult> {
   const startedAt = performance.now()
   const crashLog = createCrashLog()
-  // Extra certificates add 0.1 s to every start of Node, and only the install test reaches a server outside this machine.
+  // Extra certificates add 0.1 s to every start of Node, and only the install tests reach a server outside this machine.
   const certificates = file.startsWith('package/') ? {} : { NODE_EXTRA_CA_CERTS: undefined }
   const child = spawn(process.execPath, [join(root, `${file}.test.js`)], {
     env: { TAP_TIMEOUT: String(timeoutSeconds), ...process.env, ...certificates, TAP: '1', TROUPE_CRASH_LOG: crashLog },
@@ -67,6 +78,7 @@ export async function runFile(root: string, file: string): Promise<FileResult> {
   child.stdout.pipe(parser, { end: false })
   const closed = once(child, 'close')
   const [code, signal] = await once(child, 'exit')
+  const times = { seconds: Math.round((performance.now() - startedAt) / 100) / 10, cpuSeconds: takeChildCpuSeconds() }
   // A process that the test left behind may hold the pipes open.
   const cutOff = setTimeout(() => [child.stdout, child.stderr].map((pipe) => pipe.destroy()), 5_000)
   await closed
@@ -79,5 +91,5 @@ export async function runFile(root: string, file: string): Promise<FileResult> {
   rmSync(dirname(crashLog), { recursive: true })
   if (crashes) result.failures.push(crashes)
   if (result.passed + result.failures.length + result.skips.length === 0) result.failures.push('the file made no assertion')
-  return { ...result, failures: result.failures.map(toSourcePositions), seconds: Math.round((performance.now() - startedAt) / 1000) }
+  return { ...result, failures: result.failures.map(toSourcePositions), ...times }
 }

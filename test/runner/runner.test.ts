@@ -3,7 +3,6 @@ import { transformSync } from 'esbuild'
 import t from 'tap'
 import { runFile } from './run-file.js'
 import { summarize } from './summary.js'
-import { selectFiles } from './tiers.js'
 
 const printing = (tap, code = 0) => `console.log(${JSON.stringify(`TAP version 14\n${tap}`)}); process.exitCode = ${code}`
 
@@ -17,7 +16,7 @@ t.test('a file passes only if it asserts, finishes its plan and exits 0', async 
   })
   for (const file of ['failing', 'crashed', 'unfinished', 'empty']) t.equal(summarize([await runFile(root, file)], false).ok, false, file)
   const good = await runFile(root, 'good')
-  t.strictSame(summarize([good], false), { ok: true, text: '\n1 skipped: install x\n1 passed, 0 failed, 1 skipped' })
+  t.strictSame(summarize([good], false), { ok: true, text: '\n1 skipped: install x\n  in good\n1 passed, 0 failed, 1 skipped' })
   t.equal(summarize([good], true).ok, false, 'a skip fails where tools are required')
 })
 
@@ -57,8 +56,25 @@ t.test('a failure names its line in the source, and other positions stay as they
   t.match((await runFile(root, 'mapped')).failures, [/^at missing\.js:7:1 \(\S*mapped\.test\.ts:5:3\)/])
 })
 
-t.test('every file is in exactly one tier', async (t) => {
-  const select = (tier, ...prefixes) => selectFiles(join(import.meta.dirname, '..'), tier, prefixes)
-  t.strictSame([...select('quick'), ...select('full')].sort(), select('quick', ''))
-  t.throws(() => select('quick', 'nothing'), /No test file starts with "nothing"/)
+t.test('the reference data is optional only where its folder is absent', async (t) => {
+  const root = t.testdir({
+    'package.json': '{"type":"module"}',
+    'reading.test.js': `import t from 'tap'
+      const { noReference, referenceJson } = await import(${JSON.stringify(new URL('../api/reference.js', import.meta.url))})
+      t.test('reads', { skip: noReference }, async (t) => t.ok(referenceJson('a.json')))`,
+    fork: { checkout: {} },
+    incomplete: { checkout: {}, shared: {} },
+    complete: { checkout: {}, shared: { 'a.json': '{}' } },
+  })
+  const runIn = async (folder) => {
+    const before = process.cwd()
+    process.chdir(join(root, folder, 'checkout'))
+    return summarize([await runFile(root, 'reading').finally(() => process.chdir(before))], true)
+  }
+  delete process.env.TROUPE_REFERENCE
+  t.match(await runIn('fork'), { ok: true, text: /1 skipped: reference data is missing.*\n {2}in reading/ })
+  t.match(await runIn('complete'), { ok: true, text: '1 passed, 0 failed, 0 skipped' })
+  t.match(await runIn('incomplete'), { ok: false, text: /a\.json/ })
+  process.env.TROUPE_REFERENCE = 'mistyped'
+  t.match(await runIn('fork'), { ok: false, text: /mistyped/ })
 })

@@ -1,13 +1,20 @@
 /** The closing lines of a test run: skips grouped by remedy, failures, and totals. */
+import { missingReference } from '../api/reference.js'
 import type { FileResult } from './run-file.js'
 
+/** With `skipsFail`, only the reference data may be missing, because it cannot be installed. */
 export function summarize(results: readonly FileResult[], skipsFail: boolean): { text: string; ok: boolean } {
   const failures = results.flatMap(({ file, failures }) => failures.map((failure) => `failed: ${file}: ${failure.split('\n')[0]}`))
   const skips = results.flatMap((result) => result.skips)
   const passed = results.reduce((sum, result) => sum + result.passed, 0)
-  if (skipsFail && skips.length > 0) failures.push('failed: tests were skipped although TROUPE_REQUIRE_TOOLS is set')
+  if (skipsFail && skips.some((reason) => reason !== missingReference))
+    failures.push('failed: tests were skipped although TROUPE_REQUIRE_TOOLS is set')
+  const describeSkips = (reason: string): string => {
+    const files = results.filter((result) => result.skips.includes(reason)).map(({ file }) => file)
+    return `${skips.filter((skip) => skip === reason).length} skipped: ${reason}\n  in ${files.join(', ')}`
+  }
   const lines = [
-    ...[...new Set(skips)].map((reason) => `${skips.filter((skip) => skip === reason).length} skipped: ${reason}`),
+    ...[...new Set(skips)].map(describeSkips),
     ...failures.slice(0, 40),
     `${passed} passed, ${failures.length} failed, ${skips.length} skipped`,
   ]

@@ -315,7 +315,7 @@ t.test('objects round-trip byte for byte in JSON and protobuf', async (t) => {
 })
 
 t.test('every published kind round-trips byte for byte in JSON, YAML and protobuf', { skip: noReference }, async (t) => {
-  const folder = reference('k8s-1.36', 'api-roundtrip') ?? ''
+  const folder = reference('k8s-1.36', 'api-roundtrip')
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8')
   let compared = 0
   for (const file of readdirSync(folder).filter((name) => name.endsWith('.pb'))) {

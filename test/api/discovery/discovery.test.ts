@@ -45,7 +45,7 @@ function compareDocuments(t: Test, registry: Registry, isOn: IsOn): number {
   const aggregated = read<{ items: Versioned[] }>('aggregated_v2.json')
   t.strictSame(json(aggregatedDiscovery(registry, 'apis')), { ...aggregated, items: served(aggregated.items) })
   let lists = 0
-  for (const file of readdirSync(reference('k8s-1.36', 'discovery') ?? '')) {
+  for (const file of readdirSync(reference('k8s-1.36', 'discovery'))) {
     const m = /^(apis?)__([^_]+)(?:__(.+))?\.json$/.exec(file)
     if (!m) continue
     const [, root, first = '', version] = m

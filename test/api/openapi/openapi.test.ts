@@ -2,7 +2,7 @@
  * Compares OpenAPI documents with those that Kubernetes publishes. Descriptions are not compared, because the source tree does not have
  * them.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import protobuf from 'protobufjs'
 import t from 'tap'
 import { disabledTables } from '../../../src/api/generated/disabled.js'
@@ -49,7 +49,7 @@ t.test('OpenAPI v3: every definition and operation matches the published one', {
   let definitions = 0
   for (const name of openApiV3Names(fullRegistry)) {
     const file = `${name.replaceAll('/', '__')}_openapi.json`
-    if (!reference('k8s-1.36', 'openapi-v3', file)) continue
+    if (!readdirSync(reference('k8s-1.36', 'openapi-v3')).includes(file)) continue
     const want = normalize(referenceJson('k8s-1.36', 'openapi-v3', file)) as { paths: Record<string, Json>; components: { schemas?: Json } }
     const got = normalize(JSON.parse(JSON.stringify(openApiV3(fullRegistry, name, options)))) as typeof want
     for (const key of keys(want.components.schemas, got.components.schemas)) {

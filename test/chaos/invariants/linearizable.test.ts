@@ -4,8 +4,7 @@
  *
  *   CHECK_SEED=7 node dist/test/chaos/invariants/linearizable.test.js    replay one seed
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { createRandom, type Random } from '../../../src/base/random.js'
 import { createHistoryRecorder, mergeHistories, type Operation } from '../../../src/chaos/history.js'
@@ -14,9 +13,9 @@ import type { Model } from '../../../src/chaos/invariants/model.js'
 import { type ApiObjectInput, apiObjectModel } from '../../../src/chaos/invariants/models/api-object.js'
 import { type KeyValueInput, type KeyValueOutput, keyValueModel } from '../../../src/chaos/invariants/models/key-value.js'
 import { type RegisterInput, type RegisterOutput, registerModel } from '../../../src/chaos/invariants/models/register.js'
+import { noReference, reference } from '../../api/reference.js'
 
-const reference = join(process.env['TROUPE_REFERENCE'] ?? join(process.cwd(), '..', 'shared'), 'histories')
-const skip = existsSync(reference) ? false : 'reference data is missing: set TROUPE_REFERENCE (see docs/contributing.md)'
+const skip = noReference
 const only = process.env['CHECK_SEED']
 const seeds = only === undefined ? Array.from({ length: 150 }, (_, at) => at + 1) : [Number(only)]
 
@@ -76,21 +75,21 @@ function keyValues(text: string): Operation<KeyValueInput, KeyValueOutput>[] {
 }
 
 t.test('every published history has its known verdict', { skip }, async (t) => {
-  const verdicts = readFileSync(join(reference, 'jepsen', 'verdicts.txt'), 'utf8')
+  const verdicts = readFileSync(reference('histories', 'jepsen', 'verdicts.txt'), 'utf8')
     .trim()
     .split('\n')
   let steps = 0
   for (const line of verdicts) {
     const [name = '', legal = ''] = line.split(' ')
-    const operations = jepsen(readFileSync(join(reference, 'jepsen', `${name}.log`), 'utf8'))
+    const operations = jepsen(readFileSync(reference('histories', 'jepsen', `${name}.log`), 'utf8'))
     const result = checkLinearizable(registerModel, operations)
     steps += result.steps
     t.equal(result.verdict, legal === 'true' ? 'ok' : 'illegal', name)
     verifyEvidence(t, registerModel, operations, result)
   }
-  const files = readdirSync(join(reference, 'kv')).sort()
+  const files = readdirSync(reference('histories', 'kv')).sort()
   for (const file of files) {
-    const operations = keyValues(readFileSync(join(reference, 'kv', file), 'utf8'))
+    const operations = keyValues(readFileSync(reference('histories', 'kv', file), 'utf8'))
     const result = checkLinearizable(keyValueModel, operations)
     steps += result.steps
     t.equal(result.verdict, file.endsWith('-ok.txt') ? 'ok' : 'illegal', file)

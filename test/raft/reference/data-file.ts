@@ -2,13 +2,11 @@
  * Parses etcd's data-driven test files. A case consists of comments, a command with its input, a line of dashes, and the expected output up
  * to an empty line. The files are in the reference data beside the repository, or in TROUPE_REFERENCE.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
-
-const reference = join(process.env['TROUPE_REFERENCE'] ?? join(process.cwd(), '..', 'shared'), 'raft-scripts')
+import { readdirSync, readFileSync } from 'node:fs'
+import { noReference, reference } from '../../api/reference.js'
 
 /** The reason to skip the tests, or false. */
-export const skip = existsSync(reference) ? false : 'reference data is missing: set TROUPE_REFERENCE (see docs/contributing.md)'
+export const skip = noReference
 
 export interface Case {
   readonly file: string
@@ -24,14 +22,14 @@ export interface Case {
 }
 
 export function dataFiles(folder: string): string[] {
-  return readdirSync(join(reference, folder)).sort()
+  return readdirSync(reference('raft-scripts', folder)).sort()
 }
 
 export function casesOf(folder: string, file: string): Case[] {
   const found: Case[] = []
   let head: string[] = []
   let body: string[] | undefined
-  for (const [at, line] of [...readFileSync(join(reference, folder, file), 'utf8').split('\n'), ''].entries()) {
+  for (const [at, line] of [...readFileSync(reference('raft-scripts', folder, file), 'utf8').split('\n'), ''].entries()) {
     if (body === undefined && line === '----') body = []
     else if (body === undefined) {
       if (line !== '' && !line.startsWith('#')) head.push(line)

@@ -1,0 +1,43 @@
+name: Test
+
+on:
+  push:
+  pull_request:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    container:
+      image: node:20-bookworm
+      # The tests create namespaces, cgroups and overlay mounts. An overlay cannot be written to the container's own overlay.
+      options: --privileged --init --cgroupns=host
+      volumes:
+        - /tmp
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - name: Let the tests run clusters without root
+        run: echo 0 > /proc/sys/kernel/apparmor_restrict_unprivileged_userns
+      - name: Gate
+        if: github.event_name == 'push' || github.event_name == 'pull_request'
+        timeout-minutes: 30
+        run: bash .ci/run
+      - name: Every suite
+        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+        run: bash .ci/run --full
