@@ -97,7 +97,9 @@ async function podActions(cluster: FaultTarget, fault: PodFault, id: string, ran
     case 'pod-kill':
       return each((pod) => deletePod(client, pod, fault.gracePeriod))
     case 'container-kill':
-      return each((pod) => controlOf(cluster).killContainers(pod.spec?.nodeName ?? '', containerIds(pod, fault.containerNames)))
+      return each((pod) =>
+        controlOf(cluster).killContainers(pod.spec?.nodeName ?? '', containerIds(pod, fault.containerNames), pod.metadata.uid ?? ''),
+      )
     case 'pod-failure':
       return each(({ spec, metadata: { uid = '' } }) =>
         send(cluster, [{ actor: `kubelet-${spec?.nodeName}`, spec: { id: `${id}/${uid}`, layer: 'pod', type: 'failure', uid } }]),

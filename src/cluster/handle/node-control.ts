@@ -46,8 +46,10 @@ export class LiveNodes implements NodeControl {
     }
   }
 
-  async killContainers(node: string, ids: readonly string[]): Promise<boolean> {
-    const { killed } = await this.#context.actor<KubeletProtocol>(`kubelet-${node}`).call('killContainers', { ids }, { timeoutMs: 30_000 })
+  async killContainers(node: string, ids: readonly string[], podUid: string): Promise<boolean> {
+    const { killed } = await this.#context
+      .actor<KubeletProtocol>(`kubelet-${node}`)
+      .call('killContainers', { podUid, ids }, { timeoutMs: 30_000 })
     return killed > 0
   }
 

@@ -10,11 +10,14 @@ import { noCgroups } from './support.js'
 
 export interface StressedContainer {
   readonly config: { readonly memoryLimitBytes?: number }
+  readonly sandbox: { readonly config: { readonly uid: string } }
   readonly group?: { readonly joining: readonly string[] }
   readonly engine?: { readonly exited: Promise<unknown> }
 }
 
 export async function stress(scope: FaultScope, containers: readonly StressedContainer[], { cpu, memory }: Stressors): Promise<void> {
+  if (containers.some(({ sandbox }) => sandbox.config.uid !== scope.pod.config.uid))
+    throw new Error("the pod's status names a container of another pod")
   for (const container of containers) {
     for (let i = 0; cpu && i < cpu.workers; i++) await startWorker(scope, container, ['cpu', cpu.load ?? 100])
     if (!memory) continue
