@@ -8,6 +8,7 @@ import { createForwarding, httpForwarding } from '../src/apiserver/drivers/forwa
 import { openApiFromPool } from '../src/apiserver/drivers/open-api.js'
 import { createOutbound, httpOutbound } from '../src/apiserver/drivers/outbound.js'
 import { processUsage } from '../src/apiserver/drivers/usage.js'
+import { loadChaosRights } from '../src/chaos/drivers/load-rights.js'
 import { createHeaderCompression } from '../src/http/drivers/compression.js'
 import { httpListener } from '../src/http/drivers/http.js'
 import { runActor } from '../src/kernel/thread/entry.js'
@@ -20,6 +21,7 @@ void runActor(apiServerActor, {
   openAuditLog,
   ciphers: nodeCiphers,
   outbound: httpOutbound,
+  chaosRights: loadChaosRights,
   usage: processUsage,
   forwarding: httpForwarding,
   throughPodNetwork(network) {

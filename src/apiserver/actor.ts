@@ -5,6 +5,7 @@
  */
 
 import { CauseHistory } from '../api/causes/history.js'
+import type { RequiredRights } from '../api/chaos-rights.js'
 import { isGateOn } from '../api/gates/history.js'
 import { type CompiledOpenApi, compileOpenApi } from '../api/openapi/compile.js'
 import { builtinRegistry, type ServedApis } from '../api/registry.js'
@@ -12,6 +13,7 @@ import { messageOf } from '../base/errors.js'
 import type { CreateHeaderCompression, Listener } from '../http/listener.js'
 import type { Behaviour, Instance } from '../kernel/behaviour.js'
 import { createStoreClient } from '../store/client.js'
+import { chaosAuthorization } from './admission/chaos-authorization.js'
 import { networkPolicyWarning } from './admission/network-policy-warning.js'
 import { authenticationConfig, frontProxyOf } from './aggregation/authentication-config.js'
 import { createAudit } from './audit/audit.js'
@@ -45,6 +47,8 @@ export interface ApiServerPorts extends OptionalPorts {
   readonly compileOpenApi?: (apis: ServedApis) => Promise<CompiledOpenApi>
   /** Absent in the simulator. */
   readonly usage?: () => ProcessUsage
+  /** Loads the parser of chaos objects. Absent in the simulator, which does not run them. */
+  readonly chaosRights?: () => Promise<RequiredRights>
   /** The simulator's history of causes, which outlives the server. */
   readonly causes?: CauseHistory
 }
@@ -91,6 +95,9 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       outbound: ports.outbound,
       dynamicAdmission: [
         escalationPlugin(() => (identity as Identity).checkEscalation),
+        ...(ports.chaosRights
+          ? [chaosAuthorization(ports.chaosRights, (access) => (identity as Identity).authorizer.authorize(access))]
+          : []),
         ...(config.networkPolicyWarning ? [networkPolicyWarning(config.networkPolicyWarning)] : []),
       ],
     })

@@ -21,7 +21,7 @@ export function forbiddenRequest(attributes: Attributes, reason: string): Forbid
   return new ForbiddenRequest(403, 'Forbidden', status.message ?? '', status.details)
 }
 
-function forbiddenText({ user, verb, resource, path }: Attributes): string {
+export function forbiddenText({ user, verb, resource, path }: Attributes): string {
   const who = `User ${JSON.stringify(user.name)} cannot ${verb}`
   if (!resource) return `${who} path ${JSON.stringify(path ?? '')}`
   const what = resource.subresource ? `${resource.resource}/${resource.subresource}` : resource.resource

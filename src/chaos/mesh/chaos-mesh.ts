@@ -33,20 +33,21 @@ export function isChaosMesh(value: unknown): boolean {
   return typeof value === 'object' && value !== null && (value as { apiVersion?: unknown }).apiVersion === apiVersion
 }
 
-export interface MeshOptions {
+export interface MeshOptions extends Pick<Slot, 'namesArePods' | 'onStep'> {
   /** The length of a fault without a duration, and the minimum length of a Schedule; default 30 s. */
   readonly openEndMs?: number
 }
 
 /** Returns input for parsePlan() that starts all these resources at once. Throws code 'InvalidPlan'. */
-export function planOfChaosMesh(documents: readonly unknown[], { openEndMs = defaultMs }: MeshOptions = {}): unknown {
+export function planOfChaosMesh(documents: readonly unknown[], { openEndMs = defaultMs, ...options }: MeshOptions = {}): unknown {
   const all = documents.map((document, i) => {
     const reader = new PlanReader(document, `documents[${i}]`)
     const metadata = new PlanReader(reader.take('metadata') ?? {}, reader.at('metadata'))
     const name = metadata.text('name', `chaos-${i + 1}`)
     const kind = reader.text('kind')
     specFieldOf(kind, 'kind')
-    const slot = { name, namespace: metadata.text('namespace', 'default'), atMs: 0, endMs: Number.POSITIVE_INFINITY, openEndMs }
+    const namespace = metadata.text('namespace', 'default')
+    const slot = { ...options, expanded: { nodes: 0 }, name, namespace, atMs: 0, endMs: Number.POSITIVE_INFINITY, openEndMs }
     return { name, ...stepsOf(kind, reader.object('spec'), slot) }
   })
   return {
@@ -102,11 +103,11 @@ function workflow(spec: PlanReader, whole: Slot): Timed {
   const readers = spec.list('templates').map((template, i) => new PlanReader(template, `${spec.at('templates')}[${i}]`))
   const templates = new Map(readers.map((reader) => [reader.text('name'), reader]))
   if (templates.size < readers.length) refusePlan(spec.at('templates'), 'must have unique names')
-  let [nodes, experiments] = [0, 0]
+  let experiments = 0
   const expand = (name: string, atMs: number, parentEndMs: number, above: readonly string[]): Timed => {
     const template = templates.get(name) ?? refusePlan(spec.path, `has no template ${show(name)}`)
     if (above.includes(name)) refusePlan(template.path, `has a cycle: ${[...above, name].join(' > ')}`)
-    if (++nodes > workflowNodesMax) refusePlan(spec.path, `expands to more than ${workflowNodesMax} nodes`)
+    if (++whole.expanded.nodes > workflowNodesMax) refusePlan(spec.path, `expands to more than ${workflowNodesMax} nodes`)
     const type = template.text('templateType')
     const deadlineMs = template.duration('deadline', { min: 1 }, type === 'Suspend' ? undefined : 0) || undefined
     const endMs = Math.min(parentEndMs, atMs + (deadlineMs ?? Number.POSITIVE_INFINITY))

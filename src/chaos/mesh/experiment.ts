@@ -20,6 +20,12 @@ export interface Slot {
   readonly openEndMs: number
   /** A template's own deadline, which replaces the duration. */
   readonly deadlineMs?: number | undefined
+  /** The resource's Workflow nodes so far, including those of nested Workflows. */
+  readonly expanded: { nodes: number }
+  /** Whether a name in `selector.pods` can never mean an actor. */
+  readonly namesArePods?: boolean
+  /** Called with each step and the path of its experiment. */
+  readonly onStep?: (step: Step, path: string) => void
 }
 
 export interface Timed {
@@ -28,6 +34,7 @@ export interface Timed {
 }
 
 const oneTimeMs = 1_000
+const httpChaosFields: readonly string[] = [...Object.keys(faultCatalog['pod-http'].parameters), 'duration', 'tls']
 
 export function experimentSteps(kind: string, spec: PlanReader, slot: Slot): Timed {
   if (spec.has('remoteCluster')) refusePlan(spec.at('remoteCluster'), 'is not supported: Troupe injects faults only into its own cluster')
@@ -35,14 +42,18 @@ export function experimentSteps(kind: string, spec: PlanReader, slot: Slot): Tim
   const onPods = () => timed([{ fault: podFaultOf(kind, copy(), slot.namespace) }], spec, slot)
   const onActors = () => actorSteps(kind, copy(), slot)
   // Without a selector, HTTPChaos means the API server.
-  if (kind === 'HTTPChaos' && !spec.has('selector')) return onActors()
+  if (kind === 'HTTPChaos' && !spec.has('selector')) {
+    const unknown = spec.names().find((name) => !httpChaosFields.includes(name))
+    if (unknown) refusePlan(spec.at(unknown), 'is an unknown field, and without "selector" the fault would act on the API server')
+    return onActors()
+  }
   const sides = [spec, ...(kind === 'NetworkChaos' && spec.has('target') ? [spec.object('target')] : [])]
   const selectors = sides.map((side) => side.object('selector'))
   const hasActorLabel = selectors.some(
     (one) => one.has('labelSelectors') && actorLabels.some((label) => one.object('labelSelectors').has(label)),
   )
   const names = namesIn(selectors)
-  if (Object.keys(names).length === 0) return hasActorLabel ? onActors() : onPods()
+  if (slot.namesArePods || Object.keys(names).length === 0) return hasActorLabel ? onActors() : onPods()
   const actors = hasActorLabel ? onActors() : attempt(onActors)
   // For pods, IOChaos needs a volumePath. Without one, the problem with actors is the one to report.
   if (typeof actors === 'string') return kind === 'IOChaos' && !spec.has('volumePath') ? onActors() : onPods()
@@ -82,7 +93,8 @@ function actorSteps(kind: string, spec: PlanReader, slot: Slot): Timed {
   return { steps: steps.map((step) => (warnings.length > 0 ? { ...step, warnings } : step)), lengthMs }
 }
 
-function timed(parts: readonly { readonly fault: Fault }[], spec: PlanReader, { name, atMs, endMs, openEndMs, deadlineMs }: Slot): Timed {
+function timed(parts: readonly { readonly fault: Fault }[], spec: PlanReader, slot: Slot): Timed {
+  const { name, atMs, endMs, openEndMs, deadlineMs } = slot
   const lasts = ({ fault }: { readonly fault: Fault }): boolean => faultCatalog[fault.type].lasts
   const durationMs = spec.duration('duration', { min: 1 }, parts.some(lasts) ? openEndMs : oneTimeMs)
   const lengthMs = Math.max(0, Math.min(deadlineMs ?? durationMs, endMs - atMs))
@@ -92,6 +104,7 @@ function timed(parts: readonly { readonly fault: Fault }[], spec: PlanReader, { 
     atMs,
     ...(lasts(part) ? { forMs: lengthMs } : {}),
   }))
+  for (const step of steps) slot.onStep?.(step, spec.path)
   return { steps, lengthMs }
 }
 

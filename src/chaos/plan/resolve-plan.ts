@@ -1,6 +1,6 @@
 /** The choices that a Chaos Mesh file leaves to the cluster: whether a name is a pod or an actor, and which actors a mode selects. */
 import type { Random } from '../../base/random.js'
-import { nodes } from '../../client/resources.js'
+import { keyOf, namespaces, nodes, pods } from '../../client/resources.js'
 import { matchesActor, matchesGlob } from '../../kernel/faults.js'
 import { actorGlobs, type Fault } from '../catalog.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
@@ -8,7 +8,7 @@ import { ociFaultTypes } from '../faults/pods.js'
 import { checkRuntime } from '../in-cluster.js'
 import { checkPodFault } from '../pods/check.js'
 import { nodeNames } from '../pods/inject.js'
-import { matchingPods, sample } from '../pods/selector.js'
+import { matchingPods, type PodNames, sample } from '../pods/selector.js'
 import type { TargetActor } from '../vocabulary.js'
 import type { Plan, Step } from './plan.js'
 import { refusePlan, show } from './plan-reader.js'
@@ -52,7 +52,7 @@ async function resolveStep(cluster: FaultTarget, { ifPods, ...step }: Step): Pro
   const isActor = (name: string): boolean => actors.some((actor) => matchesActor([name], actor))
   if (found.length === 0) {
     const unknown = others.find((name) => !isActor(name))
-    if (unknown === undefined) return [step]
+    if (unknown === undefined) return refuseMistypedPods(cluster, ifPods.names, path).then(() => [step])
     refusePlan(
       path,
       `finds no pod named ${show(unknown)}, which matches no actor; available actors: ${actors.map(({ name }) => name).join(', ')}`,
@@ -62,6 +62,21 @@ async function resolveStep(cluster: FaultTarget, { ifPods, ...step }: Step): Pro
     refusePlan(path, `selects both the pod ${show(found[0])} and the actor ${show(others.find(isActor))}; use one resource for each`)
   if (ifPods.refusal) refusePlan(path, `selects the pod ${show(found[0])}, and ${ifPods.refusal}`)
   return ifPods.step ? [ifPods.step] : []
+}
+
+/** A name that matches an actor was meant as a pod if it is listed under an application's namespace, or if any pod has such a name. */
+async function refuseMistypedPods(cluster: FaultTarget, names: PodNames, path: string): Promise<void> {
+  const doubtful = Object.entries(names).filter(([namespace]) => namespace !== 'kube-system')
+  if (doubtful.length === 0) return
+  const client = clientOf(cluster)
+  const [allNamespaces, allPods] = await Promise.all([client.list(namespaces), client.list(pods)])
+  for (const [namespace, globs] of doubtful) {
+    const isApplication = namespace !== 'default' && allNamespaces.items.some(({ metadata }) => metadata.name === namespace)
+    const similar = allPods.items.find(({ metadata }) => globs.some((glob) => matchesGlob(glob, metadata.name)))
+    if (!isApplication && !similar) continue
+    const missing = `finds no pod named ${globs.map(show).join(' or ')} in the namespace ${show(namespace)}`
+    refusePlan(path, `${missing}${similar ? `; did you mean ${keyOf(similar)}?` : '.'} To select an actor, use the label troupe.dev/actor`)
+  }
 }
 
 /** The step's fault for one injection, with names in place of the globs that it samples. */

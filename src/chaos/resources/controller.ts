@@ -7,7 +7,7 @@
  *   kubectl delete ─> deletionTimestamp ──> faults healed ──> finalizer removed
  *
  * The controller is not an actor, because it needs the FaultTarget, which is outside all actors. It runs on the supervisor's thread, with
- * administrator rights.
+ * administrator rights. The API server has checked each object against its writer's rights (rights.ts).
  */
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
@@ -26,12 +26,24 @@ import { checkPlan } from '../plan/check-plan.js'
 import { resolvePlan } from '../plan/resolve-plan.js'
 import type { ChaosResult } from '../result.js'
 import { chaosDefinitions, chaosKinds, chaosVersion } from './definitions.js'
-import { type ChaosObject, type ChaosStatus, healedStatus, isOver, isPaused, Progress, planOf, refusedStatus } from './experiment.js'
+import {
+  type ChaosObject,
+  type ChaosStatus,
+  healedStatus,
+  isOver,
+  isPaused,
+  isRestricted,
+  Progress,
+  planOf,
+  refusedStatus,
+} from './experiment.js'
 import { type HealedRecord, healedId } from './healed.js'
+import { targetFor } from './restricted-target.js'
 
 const chaosFinalizer = 'chaos-mesh/records'
 const userAgent = 'chaos-controller'
 const pollMs = 50
+const outOfScope = 'nodes and other namespaces: the writer of the plan is not a cluster administrator'
 
 const customResourceDefinitions = resourceType('apiextensions.k8s.io/v1', 'customresourcedefinitions', 'CustomResourceDefinition', false)
 
@@ -189,8 +201,10 @@ class Controller {
   async #start(key: string, object: ChaosObject, resource: ResourceType<ChaosObject>): Promise<void> {
     const { cluster, events, queue } = this.#parts
     let parsed: ReturnType<typeof planOf>
+    let target: FaultTarget
     try {
       parsed = planOf(object)
+      target = targetFor(cluster, object, parsed)
       parsed = { ...parsed, plan: await resolvePlan(cluster, parsed.plan) }
       checkPlan(parsed.plan, cluster.name, cluster.actors())
     } catch (error) {
@@ -215,7 +229,7 @@ class Controller {
       progress: new Progress(plan),
     }
     this.#runs.set(key, run)
-    const running = this.#parts.runs.run(cluster, plan, {
+    const running = this.#parts.runs.run(target, plan, {
       checks: object.kind === 'ChaosPlan',
       signal: run.abort.signal,
       ...(writes ? {} : { workload: false }),
@@ -229,7 +243,7 @@ class Controller {
     running
       .then(
         (result) => {
-          run.result = result
+          run.result = isRestricted(object) ? { ...result, notChecked: [...(result.notChecked ?? []), outOfScope] } : result
           const failure = [...result.verdict.reasons, ...(result.notChecked ?? [])].find((reason) => reason.startsWith('Cannot inject'))
           if (failure && object.kind !== 'ChaosPlan') run.problem = failure
           if (failure) events.event(object, 'Warning', 'Failed', failure)

@@ -2,10 +2,9 @@
  * The CustomResourceDefinitions for injecting faults with `kubectl apply`: the Chaos Mesh kinds that mesh/chaos-mesh.ts supports, and
  * ChaosPlan for a Troupe plan. Names, short names and columns follow Chaos Mesh (config/crd/bases).
  */
+import { managedByLabel, meshGroup, planGroup } from '../../api/chaos-rights.js'
 import type { CustomResourceDefinition, JSONSchemaProps } from '../../api/types/apiextensions-v1.js'
 
-export const meshGroup = 'chaos-mesh.org'
-export const planGroup = 'troupe.dev'
 export const chaosVersion = 'v1alpha1'
 
 export interface ChaosKind {
@@ -70,7 +69,7 @@ export function chaosDefinitions(): CustomResourceDefinition[] {
   return chaosKinds.map(({ group, kind, plural, shortNames, spec }) => ({
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    metadata: { name: `${plural}.${group}`, labels: { 'app.kubernetes.io/managed-by': 'troupe' } },
+    metadata: { name: `${plural}.${group}`, labels: { [managedByLabel]: 'troupe' } },
     spec: {
       group,
       scope: 'Namespaced',

@@ -2,6 +2,8 @@
  * Converts a chaos object to a plan, and a run's progress to a status in Chaos Mesh's format (ChaosStatus in api/v1alpha1/common_types.go).
  * There is no I/O here: controller.ts does that.
  */
+
+import { planGroup, rightsAnnotation } from '../../api/chaos-rights.js'
 import type { ApiObject } from '../../client/resources.js'
 import { faultCatalog } from '../catalog.js'
 import { inClusterUses } from '../in-cluster.js'
@@ -10,7 +12,6 @@ import { parsePlan } from '../plan/parse-plan.js'
 import type { Plan } from '../plan/plan.js'
 import { refusePlan, show } from '../plan/plan-reader.js'
 import type { ChaosEvent, ChaosResult } from '../result.js'
-import { planGroup } from './definitions.js'
 
 export interface ChaosObject extends ApiObject {
   spec?: unknown
@@ -63,24 +64,36 @@ const openEndMs = 86_400_000
 
 export const isPaused = ({ metadata }: ApiObject): boolean => metadata.annotations?.[pauseAnnotation] === 'true'
 
-/** Returns the object's plan, and whether the write workload runs during it. Throws code 'InvalidPlan'. */
-export function planOf(object: ChaosObject): { readonly plan: Plan; readonly writes: boolean } {
+/** Reports whether the object's writer is not a cluster administrator. */
+export const isRestricted = ({ metadata }: ApiObject): boolean => metadata.annotations?.[rightsAnnotation] !== undefined
+
+export interface ObjectPlan {
+  readonly plan: Plan
+  /** Whether the write workload runs during the plan. */
+  readonly writes: boolean
+  /** For a Chaos Mesh object: the field that each step comes from, by the step's name. */
+  readonly sources: ReadonlyMap<string, string>
+}
+
+/** Throws code 'InvalidPlan'. */
+export function planOf(object: ChaosObject): ObjectPlan {
+  const sources = new Map<string, string>()
   const { apiVersion, kind, metadata, spec } = object
   // Fault ids start with the plan's name, so it must be unique.
   const name = `${kind.toLowerCase()}/${metadata.namespace ?? ''}/${metadata.name}`
   const seed = metadata.uid ?? name
   if (apiVersion.startsWith(`${planGroup}/`)) {
-    const { workload = true, ...rest } = (spec ?? {}) as { workload?: unknown }
-    return { plan: confined(parsePlan({ seed, ...rest, name }), metadata.namespace), writes: workload !== false }
+    const { workload = !isRestricted(object), ...rest } = (spec ?? {}) as { workload?: unknown }
+    return { plan: confined(parsePlan({ seed, ...rest, name }), metadata.namespace), writes: workload !== false, sources }
   }
   const input = planOfChaosMesh(
     [{ apiVersion, kind, metadata: { name: metadata.name, namespace: metadata.namespace }, spec: spec ?? {} }],
-    { openEndMs },
+    { openEndMs, namesArePods: isRestricted(object), onStep: (step, path) => sources.set(step.name, path.replace('documents[0].', '')) },
   ) as object
-  return { plan: parsePlan({ ...input, name, seed }), writes: false }
+  return { plan: parsePlan({ ...input, name, seed }), writes: false, sources }
 }
 
-/** The controller acts as the administrator, so the right to create a ChaosPlan must not reach the host or other namespaces through it. */
+/** These limits apply to every writer. rights.ts has those that depend on the writer. */
 function confined(plan: Plan, own: string | undefined): Plan {
   for (const [i, { pod }] of (plan.clients ?? []).entries())
     if (!pod) refusePlan(`clients[${i}].pod`, 'is missing: a ChaosPlan resource cannot run a client on the host')

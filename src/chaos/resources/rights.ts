@@ -1,0 +1,130 @@
+/**
+ * The rights that the writer of a chaos object needs. They are derived from the parsed plan, which is what runs. A fault, check or field
+ * that this file does not list needs a cluster administrator.
+ */
+import type { RequiredRight, ResourceRight } from '../../api/chaos-rights.js'
+import type { Fault, FaultType } from '../catalog.js'
+import type { Check, PodRef } from '../plan/plan.js'
+import { show } from '../plan/plan-reader.js'
+import type { PodSelector } from '../pods/selector.js'
+import { chaosKinds } from './definitions.js'
+import { type ChaosObject, type ObjectPlan, planOf } from './experiment.js'
+
+const peers = ['direction', 'target', 'externalTargets']
+const io = ['containerNames', 'volumePath', 'path', 'methods', 'percent']
+
+/** The faults that act only on the pods that they select, with their parameters. */
+const namespacedFaults: Partial<Record<FaultType, readonly string[]>> = {
+  'pod-kill': ['gracePeriod'],
+  'container-kill': ['containerNames'],
+  'pod-failure': [],
+  'pod-partition': peers,
+  'pod-traffic': [...peers, 'delay', 'loss', 'duplicate', 'corrupt', 'rate', 'bandwidth'],
+  'pod-stress': ['containerNames', 'stressors'],
+  'pod-io-error': [...io, 'errno'],
+  'pod-io-latency': [...io, 'delay'],
+  'pod-disk-full': ['containerNames', 'volumePath'],
+  'pod-clock-skew': ['containerNames', 'timeOffset', 'clockIds'],
+  'pod-dns': ['action', 'patterns'],
+  'pod-http': ['target', 'port', 'path', 'method', 'code', 'request_headers', 'response_headers', 'abort', 'delay', 'replace', 'patch'],
+}
+
+const namespacedFields = {
+  plan: ['name', 'stage', 'seed', 'durationMs', 'settleMs', 'stableForMs', 'steps', 'probes', 'clients'],
+  // Not `when`: a trigger observes actors, or holds other users' requests.
+  step: ['name', 'fault', 'atMs', 'forMs', 'everyMs', 'times', 'schedule'],
+  fault: ['type', 'selector', 'mode', 'value'],
+  probe: ['name', 'phases', 'everyMs', 'timeoutMs', 'tolerance', 'abort', 'strict', 'successThreshold', 'check'],
+  check: ['type', 'service', 'port', 'from', 'path', 'status', 'pod', 'command', 'exitCode', 'exists', 'field', 'equals', 'condition'],
+  client: ['name', 'model', 'command', 'pod', 'timeoutMs'],
+  filters: [
+    'labelSelectors',
+    'expressionSelectors',
+    'annotationSelectors',
+    'fieldSelectors',
+    'podPhaseSelectors',
+    'nodes',
+    'nodeSelectors',
+  ],
+}
+
+/** As in Chaos Mesh, selecting the pods of a namespace needs the right to create the object's kind there. */
+type SelectRight = Omit<ResourceRight, 'namespace'>
+
+const administrator = (field: string, to: string): RequiredRight => ({ type: 'administrator', field, to })
+const access = (field: string, right: ResourceRight): RequiredRight => ({ type: 'resource', field, ...right })
+
+function unlisted(path: string, value: object, listed: readonly string[]): RequiredRight[] {
+  return Object.keys(value).flatMap((name) => (listed.includes(name) ? [] : administrator(`${path}.${name}`, 'set this field')))
+}
+
+/** Throws code 'InvalidPlan'. */
+export function requiredRights(object: ChaosObject, { plan, writes, sources }: ObjectPlan = planOf(object)): RequiredRight[] {
+  const kind = chaosKinds.find((one) => one.kind === object.kind)
+  if (!kind) return [administrator('kind', `write a ${object.kind}`)]
+  const select = { verb: 'create', group: kind.group, resource: kind.plural }
+  return [
+    ...unlisted('spec', plan, namespacedFields.plan),
+    ...plan.steps.flatMap((step, i) => [
+      ...faultRights(sources.get(step.name) ?? `spec.steps[${i}].fault`, step.fault, select),
+      ...unlisted(sources.get(step.name) ?? `spec.steps[${i}]`, step, namespacedFields.step),
+    ]),
+    ...plan.probes.flatMap((probe, i) => [
+      ...checkRights(`spec.probes[${i}].check`, probe.check),
+      ...unlisted(`spec.probes[${i}].check`, probe.check, namespacedFields.check),
+      ...unlisted(`spec.probes[${i}]`, probe, namespacedFields.probe),
+    ]),
+    ...(plan.clients ?? []).flatMap((client, i) => [
+      client.pod ? exec(`spec.clients[${i}].pod`, client.pod) : administrator(`spec.clients[${i}]`, 'run a client on the host'),
+      ...unlisted(`spec.clients[${i}]`, client, namespacedFields.client),
+    ]),
+    ...(writes ? ['create', 'patch', 'list', 'deletecollection'] : []).map((verb) =>
+      access('spec.workload', { verb, group: '', resource: 'configmaps', namespace: 'default' }),
+    ),
+  ]
+}
+
+function faultRights(path: string, fault: Fault, select: SelectRight): RequiredRight[] {
+  const parameters = namespacedFaults[fault.type]
+  if (!parameters || !('selector' in fault)) return [administrator(path, `inject the fault ${fault.type}, which is not limited to pods`)]
+  const rights = selectorRights(`${path}.selector`, fault.selector, select)
+  if (fault.type === 'pod-stress' && (fault.stressors.memory?.oomScoreAdj ?? 0) < 0)
+    rights.push(administrator(`${path}.stressors.memory.oomScoreAdj`, "protect a process from the host's OOM killer"))
+  const target = 'target' in fault && typeof fault.target === 'object' ? fault.target.selector : undefined
+  return [
+    ...rights,
+    ...(target ? selectorRights(`${path}.target.selector`, target, select) : []),
+    ...unlisted(path, fault, [...namespacedFields.fault, ...parameters]),
+  ]
+}
+
+/** Names become part of a URL that the controller requests. */
+const plainName = /^[a-z0-9][-.a-z0-9]*$/
+
+function selectorRights(path: string, { namespaces = [], pods = {}, ...filters }: PodSelector, select: SelectRight): RequiredRight[] {
+  const inNamespace = (field: string, namespace: string, names: readonly string[] = []): RequiredRight => {
+    const invalid = [namespace, ...names].find((name) => !plainName.test(name))
+    if (invalid === undefined) return access(`${path}.${field}`, { ...select, namespace })
+    return administrator(`${path}.${field}`, `select ${show(invalid)}, which is not a valid pod or namespace name`)
+  }
+  const rights = [
+    ...Object.entries(pods).map(([namespace, names]) => inNamespace('pods', namespace, names)),
+    ...[...new Set(namespaces)].map((namespace) => inNamespace('namespaces', namespace)),
+  ]
+  return [...(rights.length > 0 ? rights : [inNamespace('namespaces', 'default')]), ...unlisted(path, filters, namespacedFields.filters)]
+}
+
+const exec = (field: string, { namespace, name = '' }: PodRef): RequiredRight =>
+  access(field, { verb: 'create', group: '', resource: 'pods', subresource: 'exec', namespace, name })
+
+function checkRights(path: string, check: Check): RequiredRight[] {
+  if (check.type === 'object') return [{ type: 'get', field: `${path}.path`, url: check.path }]
+  if (check.type === 'exec') return [exec(`${path}.pod`, check.pod)]
+  if (check.type !== 'http' && check.type !== 'tcp') return [administrator(`${path}.type`, `use a probe of type ${check.type}`)]
+  if ('url' in check) return [administrator(`${path}.url`, 'send a request from the host')]
+  const [namespace = '', name = ''] = check.service.split('/')
+  return [
+    access(`${path}.service`, { verb: 'get', group: '', resource: 'services', subresource: 'proxy', namespace, name }),
+    ...(check.from ? [exec(`${path}.from`, check.from)] : []),
+  ]
+}
