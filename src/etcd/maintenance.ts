@@ -37,7 +37,7 @@ export function createMaintenance(server: EtcdServer): ServiceApi<'etcdserverpb.
         raftIndex: lastIndex,
         raftTerm: term,
         raftAppliedIndex: appliedIndex,
-        errors: leader === 0 ? ['etcdserver: no leader', ...errors] : errors,
+        errors: store.leader === 0 ? ['etcdserver: no leader', ...errors] : errors,
         isLearner: role === 'learner',
       }
     },

@@ -27,6 +27,13 @@ export function leaderLost(state: RaftState, lost: NodeId): void {
   if (rank === 0) startElection(state, { transfer: false })
 }
 
+/** Ends this member's leadership, and gives the others a head start in the next election. */
+export function stepDown(state: RaftState): void {
+  if (state.role !== 'leader') return
+  becomeFollower(state, state.term, noNode)
+  state.electionTimeout *= 3
+}
+
 /** Starts a pre-vote, which tests whether this member could win an election. */
 function preCampaign(state: RaftState): void {
   becomePreCandidate(state)

@@ -27,7 +27,7 @@
 import { assert } from '../base/assert.js'
 import type { Random } from '../base/random.js'
 import { type RaftOptions, raftConfig } from './config.js'
-import { leaderLost, startElection } from './election.js'
+import { leaderLost, startElection, stepDown } from './election.js'
 import { proposeAtLeader, snapshotSent, unreachable } from './leader.js'
 import { RaftLog } from './log.js'
 import { type ConfigChange, encodeConfigChange } from './membership.js'
@@ -93,6 +93,8 @@ export interface RaftNode {
   campaign(): void
   /** Transfers leadership to another voter once that voter has the whole log. The transfer is aborted after electionTicks. */
   transferLeadership(to: NodeId): void
+  /** Makes a leader a follower. It waits longer than the others before it campaigns, so that one of them succeeds it. */
+  stepDown(): void
   /** Makes a follower forget its leader, so that it grants votes at once. The leader's next message restores it. */
   forgetLeader(): void
   /** Reports that the process of member `id` has died. Has no effect without the leaderLossHint option. */
@@ -140,6 +142,7 @@ export function createRaftNode(options: RaftOptions, storage: LogStorage, random
     },
     campaign: () => startElection(state, { transfer: false }),
     transferLeadership: (transferee) => step(state, { type: 'transferLeader', ...envelope(state, state.id), transferee }),
+    stepDown: () => stepDown(state),
     forgetLeader: () => {
       // With lease reads, the leader relies on its followers not voting before their timeout.
       if (state.role === 'follower' && !state.config.leaseReads) state.leader = noNode

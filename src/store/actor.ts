@@ -87,7 +87,7 @@ export const storeActor: Behaviour<StoreProtocol, StoreReplicaConfig, StorePorts
         },
       },
       casts: {
-        raft: ({ messages }, { from }) => replica.receive(from.name, messages as readonly PeerMessage[]),
+        raft: ({ messages, stamp }, { from }) => replica.receive(from.name, messages as readonly PeerMessage[], stamp),
       },
       streams: {
         watch: (params, stream, { from }) => service.watch(params, stream, from.name),

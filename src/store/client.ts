@@ -2,15 +2,13 @@
  * The client that other actors use to reach the store. It fails over between replicas, retries what is safe to retry, and reports writes
  * whose outcome is unknown.
  *
- * It sticks to one replica until that fails or stops responding (failure-detector.ts), then moves to the next. A user's calls and watches
- * therefore go to the same replica and see the same progress.
+ * A client's calls and watches go to the same replica (replica-selector.ts), so they see the same progress.
  */
 import { sleep } from '../base/clock.js'
 import { codeOf } from '../base/errors.js'
 import { limits } from '../base/limits.js'
 import type { ActorRef, Context } from '../kernel/context.js'
 import { isOutcomeUnknown } from '../kernel/protocol.js'
-import { createFailureDetector, type FailureDetector } from './failure-detector.js'
 import { isSortedOrFiltered } from './mvcc/selection.js'
 import type {
   KeyValue,
@@ -24,6 +22,7 @@ import type {
   WatchItem,
   WatchParams,
 } from './protocol.js'
+import { ReplicaSelector } from './replica-selector.js'
 
 interface StoreCallOptions {
   readonly timeoutMs?: number
@@ -50,7 +49,7 @@ export interface StoreClient {
   readRevision(options?: StoreCallOptions): Promise<number>
   compact(revision: number): Promise<void>
   /**
-   * Streams changes from `startRevision` on. If the replica dies or stops responding, the watch resumes on another without missing or
+   * Streams changes from `startRevision` on. If the replica dies, stalls or is silent, the watch resumes on another without missing or
    * repeating an event. Ends when the signal is aborted. Throws code 'Compacted' if its position has been compacted.
    */
   watch(params: WatchParams, options?: { readonly signal?: AbortSignal }): AsyncIterable<WatchItem>
@@ -73,12 +72,7 @@ function isUnknown(code: string | undefined): boolean {
 
 /** `replicas` holds the actor names of the store's replicas. */
 export function createStoreClient(context: Context, replicas: readonly string[]): StoreClient {
-  const handles = replicas.map((name): ReplicaHandle => {
-    const ref = context.actor<StoreProtocol>(name)
-    return { ref, detector: createFailureDetector({ name, clock: context.clock }, () => ref.call('status', {})) }
-  })
-  const handleAt = (at: number): ReplicaHandle => handles[at] as ReplicaHandle
-  let preferred = 0
+  const selector = new ReplicaSelector(context, replicas)
 
   /** Tries the replicas in turn until one responds, an error is not retryable, or the timeout expires. */
   async function callWithFailover<T>(
@@ -88,19 +82,21 @@ export function createStoreClient(context: Context, replicas: readonly string[])
   ): Promise<T> {
     const end = context.clock.monotonic() + timeoutMs
     for (let failures = 0; ; ) {
-      const at = preferred
+      const replica = selector.current
       try {
-        const left = Math.max(1, end - context.clock.monotonic())
-        const { ref, detector } = handleAt(at)
-        return await detector.guard(call(ref, { timeoutMs: left, ...(signal ? { signal } : {}) }))
+        const sentAt = context.clock.monotonic()
+        const result = await replica.detector.guard(
+          call(replica.ref, { timeoutMs: Math.max(1, end - sentAt), ...(signal ? { signal } : {}) }),
+        )
+        selector.responded(replica, sentAt)
+        return result
       } catch (error) {
+        if (signal?.aborted) throw error
         const code = codeOf(error)
-        const isLate = context.clock.monotonic() + retryDelayMs >= end
-        if (signal?.aborted || isLate) throw error
-        // Move on from an unresponsive replica even if this request cannot be retried.
-        if (preferred === at && (isRetryable(code) || code === 'DeadlineExceeded')) preferred = (at + 1) % handles.length
-        if (!isRetryable(code)) throw error
-        if (++failures % handles.length === 0) await sleep(context.clock, retryDelayMs, signal)
+        // Move on even if this request cannot be retried, or the next one would fail in the same way.
+        if (hadNoEffect(code) || isUnknown(code)) selector.leave(replica)
+        if (!isRetryable(code) || context.clock.monotonic() + retryDelayMs >= end) throw error
+        if (++failures % replicas.length === 0) await sleep(context.clock, retryDelayMs, signal)
       }
     }
   }
@@ -145,23 +141,14 @@ export function createStoreClient(context: Context, replicas: readonly string[])
     watch: (params, { signal } = {}) =>
       resumableWatch(context, params, signal, {
         readRevision: () => readRevision(signal ? { signal } : {}),
-        replica: () => ({ ...handleAt(preferred), at: preferred }),
-        failed: (at) => {
-          if (preferred === at) preferred = (at + 1) % handles.length
-        },
+        selector,
       }),
   }
 }
 
-interface ReplicaHandle {
-  readonly ref: ActorRef<StoreProtocol>
-  readonly detector: FailureDetector
-}
-
-interface ReplicaSelector {
+interface WatchSource {
   readRevision(): Promise<number>
-  replica(): ReplicaHandle & { readonly at: number }
-  failed(at: number): void
+  readonly selector: ReplicaSelector
 }
 
 /** Runs one watch, reopening its stream on another replica whenever it breaks. */
@@ -169,34 +156,37 @@ async function* resumableWatch(
   context: Context,
   params: WatchParams,
   signal: AbortSignal | undefined,
-  handles: ReplicaSelector,
+  { selector, readRevision }: WatchSource,
 ): AsyncGenerator<WatchItem, void, void> {
   let next = params.startRevision ?? 0
   try {
     // A replica's own revision may be stale. Use a linearizable one, so that only changes after this call are delivered.
-    if (next === 0) next = (await handles.readRevision()) + 1
+    if (next === 0) next = (await readRevision()) + 1
   } catch (error) {
     if (signal?.aborted) return
     throw error
   }
   for (let opened = false; !signal?.aborted; ) {
-    const { ref, detector, at } = handles.replica()
+    const replica = selector.current
+    const { ref, detector } = replica
     let alive = false
     try {
       for await (const item of detector.guardStream(ref.stream('watch', { ...params, startRevision: next }, signal ? { signal } : {}))) {
         const first = !alive
         alive = true
+        selector.sample()
         next = Math.max(next, item.revision + 1)
         // Skip the initial progress notification of a resumed stream.
         if (first && opened && item.events.length === 0) continue
         opened = true
         yield item
+        if (replica !== selector.current) break
       }
     } catch (error) {
       if (signal?.aborted) return
       if (!hadNoEffect(codeOf(error)) && !isUnknown(codeOf(error))) throw error
     }
-    handles.failed(at)
+    selector.leave(replica)
     if (!alive) await sleep(context.clock, retryDelayMs, signal).catch(() => {})
   }
 }

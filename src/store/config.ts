@@ -40,6 +40,8 @@ export interface StoreReplicaConfig {
   readonly progressMs?: number
   /** How long requests wait, and watches stay open, without a leader. Default: three election timeouts. */
   readonly noLeaderMs?: number
+  /** How far a replica may fall behind before it stops serving (stall-detector.ts). Default: four election timeouts, and at least 2,000. */
+  readonly stallMs?: number
   /** How long a proposed write may go without a result. Default: 8,000, which is below a call's default deadline. */
   readonly unknownMs?: number
   /** The size of keys and values above which writes that need space are rejected (etcd --quota-backend-bytes). Default: 2 GiB. */
@@ -89,6 +91,7 @@ export function replicaSettings(config: StoreReplicaConfig): ReplicaSettings {
     segmentBytesMax: 16 * 1024 * 1024,
     progressMs: 1_000,
     noLeaderMs: 3 * electionTicks * tickMs,
+    stallMs: Math.max(2_000, 4 * electionTicks * tickMs),
     unknownMs: 8_000,
     leaderLossHint: false,
     quotaBytes: 2 * 1024 ** 3,

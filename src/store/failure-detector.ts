@@ -14,6 +14,8 @@ export interface FailureDetector {
   guard<T>(response: Promise<T>): Promise<T>
   /** Does the same for each item of a stream. */
   guardStream<T>(stream: AsyncIterable<T>): AsyncGenerator<T, void, void>
+  /** Rejects the pending reads of streams in the same way. */
+  abandonStreams(): void
 }
 
 /** The silence after which a probe is sent. Watches report progress every second, so a healthy replica is seldom probed. */
@@ -29,7 +31,7 @@ export function createFailureDetector(
   { name, clock }: { readonly name: string; readonly clock: Clock },
   probe: () => Promise<unknown>,
 ): FailureDetector {
-  const waiting = new Set<(error: CodedError) => void>()
+  const waiting = new Map<(error: CodedError) => void, 'call' | 'stream'>()
   let heardAt = 0
   let probeTimeoutMs = probeTimeoutMsMin
   let isChecking = false
@@ -67,15 +69,15 @@ export function createFailureDetector(
     await sleep(clock, graceMs)
     if (heardAt !== before) return
     const silent = new CodedError('DeadlineExceeded', `The request's outcome is unknown: "${name}" is not responding`)
-    for (const abandon of [...waiting]) abandon(silent)
+    for (const abandon of [...waiting.keys()]) abandon(silent)
     waiting.clear()
   }
 
-  function guard<T>(response: Promise<T>): Promise<T> {
+  function guard<T>(response: Promise<T>, kind: 'call' | 'stream' = 'call'): Promise<T> {
     return new Promise((resolve, reject) => {
       // Silence is measured from the first pending request.
       if (waiting.size === 0) heard()
-      waiting.add(reject)
+      waiting.set(reject, kind)
       if (!isChecking) checkAfter(quietMs)
       response.then(
         (value) => {
@@ -93,10 +95,17 @@ export function createFailureDetector(
 
   return {
     guard,
+    abandonStreams() {
+      for (const [abandon, kind] of waiting) {
+        if (kind !== 'stream') continue
+        waiting.delete(abandon)
+        abandon(new CodedError('DeadlineExceeded', `The client has left "${name}"`))
+      }
+    },
     async *guardStream(stream) {
       const items = stream[Symbol.asyncIterator]()
       try {
-        for (let next = await guard(items.next()); !next.done; next = await guard(items.next())) yield next.value
+        for (let next = await guard(items.next(), 'stream'); !next.done; next = await guard(items.next(), 'stream')) yield next.value
       } finally {
         await items.return?.()
       }

@@ -41,7 +41,7 @@ export interface Proposals {
   /** Fails all offered batches as unknown, because an installed snapshot may or may not contain them. */
   snapshotInstalled(): void
   /** Resends batches that may have been lost, and fails those that have waited too long. Call it periodically. */
-  expire(repeat: (batch: OfferedBatch, term: number) => void): void
+  expire(repeat: (batch: OfferedBatch, term: number) => void, isStalled: boolean): void
   /** The number of commands awaiting their outcome. */
   readonly pending: number
 }
@@ -72,7 +72,7 @@ export interface ProposalOptions {
   readonly noLeaderMs: number
   /** How long an offered batch may go without a result before it is resent. */
   readonly lostMs: number
-  /** How long after submission an offered batch fails with an unknown outcome. */
+  /** How long after submission an offered batch fails with an unknown outcome. A stalled replica waits only twice `noLeaderMs`. */
   readonly unknownMs: number
 }
 
@@ -159,12 +159,13 @@ export function createProposals({ replica, life, monotonic, noLeaderMs, lostMs, 
     snapshotInstalled() {
       for (const batch of [...offered.values()]) fail(batch, unknownOutcome('a snapshot replaced the log'))
     },
-    expire(repeat) {
+    expire(repeat, isStalled) {
+      const limitMs = isStalled ? Math.min(2 * noLeaderMs, unknownMs) : unknownMs
       const now = monotonic()
       for (const batch of [...waiting.values()])
         if (now - batch.since >= noLeaderMs) fail(batch, new CodedError('NoLeader', 'Cannot write: no leader is known'))
       for (const batch of [...offered.values()])
-        if (now - batch.since >= unknownMs) fail(batch, unknownOutcome(`no result within ${unknownMs} ms`))
+        if (now - batch.since >= limitMs) fail(batch, unknownOutcome(`no result within ${limitMs} ms`))
         else if (batch.term !== undefined && now - batch.sentAt >= lostMs) {
           batch.sentAt = now
           repeat({ number: batch.number, data: encode(batch) }, batch.term)

@@ -175,7 +175,12 @@ export interface ReplicaStatus {
   readonly bytes: number
   readonly leases: number
   readonly alarms: readonly Alarm[]
+  /** Set while it is not keeping up with a majority. It then serves no linearizable reads, writes or watches. */
+  readonly stalled?: boolean
 }
+
+/** The sender's tick count, the last one that it got from the receiver, and its commit index (stall-detector.ts). */
+export type Stamp = readonly [tick: number, echo: number, commit: number]
 
 /** A replica's role and leader after a change of either. */
 export interface RoleChange extends Pick<ReplicaStatus, 'role' | 'term' | 'leader'> {
@@ -308,7 +313,7 @@ export interface StoreProtocol extends Protocol {
   }
   casts: {
     /** A batch of PeerMessages (peer-message.ts). */
-    raft: { readonly messages: readonly unknown[] }
+    raft: { readonly messages: readonly unknown[]; readonly stamp?: Stamp }
   }
   streams: {
     watch: { params: WatchParams; down: WatchItem; up: never }

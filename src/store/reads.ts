@@ -29,7 +29,7 @@ export interface Reads {
   /** Completes the reads that were waiting for `index` or less. */
   applied(index: number): void
   /** Retries a lost round, and fails reads that have waited too long. Call it periodically. */
-  expire(): void
+  expire(isStalled: boolean): void
   readonly isPending: boolean
 }
 
@@ -76,8 +76,11 @@ export function createReads({ prefix, monotonic, lostMs, noLeaderMs }: ReadOptio
       behind = behind.filter((one) => one.index > index)
       for (const { waiters } of reached) for (const waiter of waiters) waiter.resolve()
     },
-    expire() {
+    expire(isStalled) {
       const now = monotonic()
+      while (isStalled && behind[0]?.waiters.every((waiter) => now - waiter.since >= noLeaderMs))
+        for (const waiter of behind.shift()?.waiters ?? [])
+          waiter.reject(new CodedError('NoLeader', 'Cannot read: this replica is not keeping up with the leader'))
       if (round && now - round.begun >= lostMs) {
         waiting = [...round.waiters, ...waiting]
         round = undefined

@@ -47,7 +47,7 @@ import { createWatchHub, type WatchHub } from './mvcc/watch-hub.js'
 import { keepEntries, type PeerMessage } from './peer-message.js'
 import { createPeers, type Peers } from './peers.js'
 import { createProposals, type Proposals } from './proposals.js'
-import type { RaftDetails, ReplicaStatus } from './protocol.js'
+import type { RaftDetails, ReplicaStatus, Stamp } from './protocol.js'
 import { RaftHistory } from './raft-history.js'
 import { createRaftReporter, type RaftProbe, type RaftReporter } from './raft-probe.js'
 import { createReads, type Reads } from './reads.js'
@@ -58,6 +58,7 @@ import { replicaStatus } from './replica-status.js'
 import { createSentSnapshots, type SentSnapshots } from './sent-snapshots.js'
 import { Slabs } from './slabs.js'
 import { type SnapshotRange, Snapshots } from './snapshots.js'
+import { StallDetector } from './stall-detector.js'
 import type { StoreState } from './state.js'
 import { Ticker } from './ticker.js'
 import type { SnapshotMarker, Wal, WalState } from './wal.js'
@@ -96,6 +97,7 @@ export class Replica {
   readonly #keeper: LogKeeper
   readonly #leadership: Leadership
   readonly #ticker: Ticker
+  readonly #stall: StallDetector
   #isTrimming = false
   #isRoundScheduled = false
   readonly #reporter: RaftReporter | undefined
@@ -132,6 +134,7 @@ export class Replica {
       this.#storage,
       context.random.fork('raft'),
     )
+    this.#stall = new StallDetector(this.#node, settings)
     this.#reporter = probe && createRaftReporter(probe, this.#node, this.#storage)
     this.#snapshotsSent = createSentSnapshots(monotonic, (to, ok) => this.#node.reportSnapshot(to, ok))
     this.#instruments = createInstruments(context.metrics)
@@ -183,6 +186,10 @@ export class Replica {
   /** The current leader's member id, or noNode if unknown. */
   get leader(): number {
     return this.#leadership.leader
+  }
+
+  get isStalled(): boolean {
+    return this.#stall.isStalled
   }
 
   get members(): ConfState {
@@ -260,9 +267,10 @@ export class Replica {
   }
 
   /** Handles messages from the named actor. They are ignored unless it is a replica. */
-  receive(from: string, messages: readonly PeerMessage[]): void {
+  receive(from: string, messages: readonly PeerMessage[], stamp?: Stamp): void {
     const sender = this.#peers.idOf(from)
     if (sender === undefined) return
+    if (stamp) this.#stall.receive(sender, stamp)
     for (const message of messages) this.#receiveOne(sender, message)
     this.#scheduleRound()
   }
@@ -289,7 +297,8 @@ export class Replica {
   }
 
   status(): ReplicaStatus {
-    return replicaStatus(this.#node.status(), { state: this.state, applied: this.#applied.index, peers: this.#settings.peers })
+    const status = replicaStatus(this.#node.status(), { state: this.state, applied: this.#applied.index, peers: this.#settings.peers })
+    return this.isStalled ? { ...status, stalled: true } : status
   }
 
   /** Finishes pending writes and closes the disk. */
@@ -303,16 +312,25 @@ export class Replica {
 
   #tick(): void {
     this.#node.tick()
+    this.#stall.tick()
+    if (this.#stall.shouldStepDown) this.#stepDown()
     this.#forwarding.tick()
-    this.#proposals.expire(this.#forwarding.repeat)
-    this.#reads.expire()
+    this.#proposals.expire(this.#forwarding.repeat, this.isStalled)
+    this.#reads.expire(this.isStalled)
     this.#snapshotsSent.expire(this.#settings.noLeaderMs)
     this.#admissions.tick(this.#leadership.leaderlessMs() >= this.#settings.noLeaderMs)
     this.#isTrimming = this.keyspace.trim()
     this.lessor.tick()
     if (this.#leadership.leaderlessMs() >= this.#settings.noLeaderMs)
       this.watches.closeAll(new CodedError('NoLeader', 'Cannot continue the watch: no leader is known'))
+    else if (this.isStalled && this.watches.watchers > 0)
+      this.watches.closeAll(new CodedError('NoLeader', 'Cannot continue the watch: this replica is not keeping up with the leader'))
     this.#scheduleRound()
+  }
+
+  #stepDown(): void {
+    this.#context.log.warn('Stepping down as leader: this replica is not keeping up with the others')
+    this.#node.stepDown()
   }
 
   /**
@@ -416,13 +434,14 @@ export class Replica {
   }
 
   #round(): void {
-    this.#proposals.flush((batch) => this.#forwarding.offer(batch))
+    // A stalled replica would not learn a write's outcome. One that it holds back fails with 'NoLeader', and can be retried elsewhere.
+    this.#proposals.flush((batch) => (this.isStalled ? { type: 'notNow' } : this.#forwarding.offer(batch)))
     this.#reads.flush((context) => this.#node.readIndex(context) === 'ok')
     const before = this.keyspace.revision
     while (this.#node.hasReady()) this.#handleReady(this.#node.ready())
     this.#forwarding.flush()
     this.#ticker.flush()
-    this.#peers.flush()
+    this.#peers.flush((peer) => this.#stall.stampFor(peer))
     if (this.keyspace.revision !== before) this.watches.changed()
     this.#reportToProbe([])
     this.#keeper.snapshotIfDue(this.#snapshots)
@@ -468,6 +487,7 @@ export class Replica {
 
   #onRoleChange({ leader, role }: { readonly leader: number; readonly role: Role }): void {
     this.#history.record(this.#context.clock.now(), this.#node)
+    this.#stall.leaderChanged()
     const changed = this.#leadership.follow(leader)
     if (role !== 'leader') this.#snapshotsSent.clear()
     if ((role === 'leader') !== this.lessor.isPrimary) role === 'leader' ? this.lessor.promote() : this.lessor.demote()

@@ -5,6 +5,7 @@
 import { CodedError } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
 import { memberIds } from '../raft/membership.js'
+import { noNode } from '../raft/types.js'
 import { takesSpace } from './apply.js'
 import type { Auth, AuthChange } from './auth/auth.js'
 import { bounds } from './bounds.js'
@@ -39,7 +40,7 @@ export interface StoreService extends LeaseOperations {
   readonly revision: number
   /** Raft's term. */
   readonly term: number
-  /** The leader's member id, or 0 if unknown. */
+  /** The leader's member id, or 0 if it is unknown or this replica is stalled. */
   readonly leader: number
   /** `bytesMax` as in Keyspace.range. */
   range(params: RangeParams, bytesMax?: number): Promise<RangeResult>
@@ -93,7 +94,7 @@ export function createStoreService(
       return replica.keyspace.revision
     },
     get leader() {
-      return replica.leader
+      return replica.isStalled ? noNode : replica.leader
     },
     get term() {
       return replica.term

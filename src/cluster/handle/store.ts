@@ -6,7 +6,10 @@ import type { MemberStatus, ReplicaStatus, StoreProtocol } from '../../store/pro
 /** One replica, and how far it is behind. */
 interface StoreReplica {
   readonly name: string
-  /** 'removed': removed on request; 'joining': it lost its data and is waiting to rejoin; 'down': it does not respond. */
+  /**
+   * 'healthy': it has just served a linearizable read; 'behind': it knows a leader, but is not keeping up with it; 'removed': removed on
+   * request; 'joining': it lost its data and is waiting to rejoin; 'down': it does not respond.
+   */
   readonly health: 'healthy' | 'behind' | 'no leader' | 'joining' | 'removed' | 'down'
   /** Number of committed log entries that it has not applied. */
   readonly lag?: number
@@ -46,6 +49,35 @@ const lagMax = 1_000
 /** Errors after which another replica is tried. */
 const retryable: readonly string[] = ['NoLeader', 'ActorNotRunning', 'ActorDown']
 
+interface Examined {
+  readonly name: string
+  readonly found?: ReplicaStatus
+  /** Why it reported no status. */
+  readonly error?: unknown
+  readonly readFailure?: string | undefined
+}
+
+function describeReplica(
+  { name, found, error, readFailure }: Examined,
+  commitIndex: number,
+  members?: readonly MemberStatus[],
+): StoreReplica {
+  if (!found) return { name, health: codeOf(error) === 'NoLeader' ? 'joining' : 'down', message: messageOf(error) }
+  const lag = commitIndex - found.appliedIndex
+  const report = (health: StoreReplica['health'], message?: string): StoreReplica => ({
+    name,
+    health,
+    lag,
+    status: found,
+    ...(message && { message }),
+  })
+  if (members?.every(({ id }) => id !== found.id)) return report('removed')
+  if (found.leader === 0) return report('no leader', 'It cannot reach a leader')
+  if (readFailure || found.stalled)
+    return report('behind', 'It is not keeping up with a majority; check its disk and its links to the other replicas')
+  return report(lag > lagMax ? 'behind' : 'healthy')
+}
+
 export function createClusterStore(context: () => Context | undefined, names: readonly string[]): ClusterStore {
   const ref = (name: string) => {
     const self = context()
@@ -53,10 +85,18 @@ export function createClusterStore(context: () => Context | undefined, names: re
     return self.actor<StoreProtocol>(name)
   }
 
-  /** Tries the replicas in order until one responds. Retrying is safe: a repeated request is either already applied or refused. */
-  async function tryReplicas<T>(call: (name: string) => Promise<T>, order = names): Promise<T> {
+  const read = (name: string) => ref(name).call('readRevision', {}, { timeoutMs: statusTimeoutMs })
+
+  /** All replicas, starting with the first of `candidates` that serves a read. */
+  async function servingFirst(candidates = names): Promise<string[]> {
+    const first = await Promise.any(candidates.map((name) => read(name).then(() => [name]))).catch(() => [])
+    return [...new Set([...first, ...candidates, ...names])]
+  }
+
+  /** Tries the replicas in turn until one responds. Retrying is safe: a repeated request is either already applied or refused. */
+  async function tryReplicas<T>(call: (name: string) => Promise<T>, candidates = names): Promise<T> {
     let last: unknown
-    for (const name of order)
+    for (const name of await servingFirst(candidates))
       try {
         return await call(name)
       } catch (error) {
@@ -66,22 +106,23 @@ export function createClusterStore(context: () => Context | undefined, names: re
     throw last
   }
 
-  async function status(): Promise<StoreStatus> {
-    const results = await Promise.all(
-      names.map((name) =>
-        ref(name)
-          .call('status', {}, { timeoutMs: statusTimeoutMs })
-          .then(
-            (found) => ({ name, found, error: undefined }),
-            (error: unknown) => ({ name, found: undefined, error }),
-          ),
-      ),
-    )
-    const members = await tryReplicas((name) => ref(name).call('members', {}, { timeoutMs: statusTimeoutMs })).catch(() => undefined)
-    const healthOf = ({ id, leader }: ReplicaStatus, lag: number): StoreReplica['health'] => {
-      if (members?.members.every((member) => member.id !== id)) return 'removed'
-      return leader === 0 ? 'no leader' : lag > lagMax ? 'behind' : 'healthy'
+  async function examine(name: string): Promise<Examined> {
+    const getStatus = () => ref(name).call('status', {}, { timeoutMs: statusTimeoutMs })
+    const readFailure = read(name).then(() => undefined, messageOf)
+    try {
+      await getStatus()
+      // Again, because the read may wait for an election.
+      return { name, readFailure: await readFailure, found: await getStatus() }
+    } catch (error) {
+      return { name, error }
     }
+  }
+
+  async function status(): Promise<StoreStatus> {
+    const results = await Promise.all(names.map(examine))
+    const serving = results.filter(({ found, readFailure }) => found && !readFailure)
+    const lists = serving.map(({ name }) => ref(name).call('members', {}, { timeoutMs: statusTimeoutMs }))
+    const members = (await Promise.any(lists).catch(() => undefined))?.members
     const found = results.flatMap((one) => one.found ?? [])
     const leader = found.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0]
     const commitIndex = Math.max(0, ...found.map((one) => one.commitIndex))
@@ -91,11 +132,7 @@ export function createClusterStore(context: () => Context | undefined, names: re
       commitIndex,
       revision: Math.max(0, ...found.map((one) => one.revision)),
       bytes: Math.max(0, ...found.map((one) => one.bytes)),
-      replicas: results.map(({ name, found: one, error }) => {
-        if (!one) return { name, health: codeOf(error) === 'NoLeader' ? 'joining' : 'down', message: messageOf(error) }
-        const lag = commitIndex - one.appliedIndex
-        return { name, health: healthOf(one, lag), lag, status: one }
-      }),
+      replicas: results.map((one) => describeReplica(one, commitIndex, members)),
     }
   }
 
@@ -104,8 +141,8 @@ export function createClusterStore(context: () => Context | undefined, names: re
     members: async () => (await tryReplicas((name) => ref(name).call('members', {}))).members,
     async changeMember(action, name) {
       // Try the affected replica last: adding or removing it restarts it before it can respond.
-      const order = [...names].sort((a, b) => Number(a === name) - Number(b === name))
-      await tryReplicas((replica) => ref(replica).call('changeMember', { action, name }), order)
+      const others = names.filter((other) => other !== name)
+      await tryReplicas((replica) => ref(replica).call('changeMember', { action, name }), others)
     },
     async moveLeader(to) {
       const { members } = await tryReplicas((name) => ref(name).call('members', {}))
@@ -119,8 +156,7 @@ export function createClusterStore(context: () => Context | undefined, names: re
       return (await status()).leader ?? ''
     },
     async *snapshot() {
-      const { replicas } = await status()
-      const name = replicas.find(({ health }) => health === 'healthy')?.name ?? names[0] ?? ''
+      const [name = ''] = await servingFirst()
       yield* ref(name).stream('backup', {}, { credit: 8 })
     },
     async defragment() {

@@ -13,7 +13,7 @@ import type { Started } from '../lifecycle.js'
 import { actorProblems } from './actors.js'
 import { certificateProblems, dataDirProblems } from './drivers/host.js'
 import { probe } from './probe.js'
-import { checkEtcd, lostQuorum, replicaProblems } from './store.js'
+import { checkEtcd, lostQuorum, replicaProblems, stalledReplicas } from './store.js'
 import type { Problem } from './types.js'
 
 export async function clusterProblems(started: Started): Promise<Problem[]> {
@@ -31,12 +31,17 @@ export async function clusterProblems(started: Started): Promise<Problem[]> {
   const quorum = lostQuorum(replicas)
   const canServe = quorum.length === 0 && actors.some((one) => one.role === 'apiserver' && one.state === 'running' && !one.paused)
   const folders = replicas.filter(({ state }) => state === 'running').map(({ name }) => name)
+  const [stalled, requests] = await Promise.all([
+    quorum.length === 0 ? stalledReplicas(replicas, started.store) : [],
+    canServe ? requestProblems(started, actors, clock) : [],
+  ])
   return [
     ...(await dataDirProblems(dataDir.path, ['pki', ...folders])),
     ...certificateProblems(certificates, clock.now(), 'Restart the cluster, which renews those that it issued'),
     ...quorum,
     ...replicaProblems(replicas),
-    ...(canServe ? await requestProblems(started, actors, clock) : []),
+    ...stalled,
+    ...requests,
     ...actorProblems(actors, supervisor.tree(), journal.crashes.list(), clock.now()),
   ]
 }

@@ -3,6 +3,7 @@ import { messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import type { Alarm, ReplicaStatus, StoreProtocol } from '../../store/protocol.js'
 import type { ActorInfo } from '../handle/actor-info.js'
+import type { ClusterStore } from '../handle/store.js'
 import type { Problem } from './types.js'
 
 /** What a replica shows to inspection. One without a usable log gives only the reason. */
@@ -33,6 +34,12 @@ export function replicaProblems(replicas: readonly ActorInfo[]): Problem[] {
     ...alarmProblems(replicas.flatMap((one) => detailsOf(one).alarms ?? [])),
     ...joining.map((one) => ({ actor: one.name, message: `It has no usable data and is waiting to rejoin: ${detailsOf(one).reason}` })),
   ]
+}
+
+/** The replicas that run but do not serve. One that was removed on request is stalled too, and is no problem. */
+export async function stalledReplicas(replicas: readonly ActorInfo[], store: Pick<ClusterStore, 'status'>): Promise<Problem[]> {
+  if (!replicas.map(detailsOf).some(({ stalled, leader }) => stalled || leader === 0)) return []
+  return (await store.status()).replicas.flatMap(({ name, status, message }) => (status && message ? { actor: name, message } : []))
 }
 
 /** Rejects if the external etcd behind this proxy does not serve reads. Resolves with its alarms. */

@@ -4,6 +4,7 @@ import { CodedError, codeOf } from '../../base/errors.js'
 import type { ActorRef, Context } from '../../kernel/context.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import { noNode } from '../../raft/types.js'
+import { awaitLeader } from '../await-leader.js'
 import type { ReplicaSettings } from '../config.js'
 import type { LeaseGrant, LeaseTimes, StoreProtocol } from '../protocol.js'
 import type { Replica } from '../replica.js'
@@ -96,7 +97,7 @@ function createOnLeader(context: Context, replica: Replica, noLeaderMs: number):
       const { leader } = replica
       const ref = leader === noNode ? undefined : replica.peer(leader)
       try {
-        if (ref) return await there(ref)
+        if (ref) return await awaitLeader(context.clock, replica, there(ref))
       } catch (error) {
         const code = codeOf(error)
         if (code !== 'NotLeader' && code !== 'ActorNotRunning' && code !== 'NoLeader' && !isOutcomeUnknown(code)) throw error

@@ -3,6 +3,7 @@ import { CodedError } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import { type ConfigChange, isVoter, memberIds } from '../../raft/membership.js'
 import { type ConfState, noNode } from '../../raft/types.js'
+import { awaitLeader } from '../await-leader.js'
 import type { ReplicaSettings } from '../config.js'
 import type { MemberStatus, StoreProtocol } from '../protocol.js'
 import type { Replica } from '../replica.js'
@@ -71,7 +72,7 @@ export function createMemberOperations(context: Context, settings: ReplicaSettin
   return {
     async members() {
       const other = leader()
-      if (other) return other.call('members', {})
+      if (other) return awaitLeader(context.clock, replica, other.call('members', {}))
       const { members, progress } = replica.raftStatus()
       return {
         members: memberIds(members).map((id) => {
