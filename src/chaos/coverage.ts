@@ -11,6 +11,8 @@ export interface Extent {
   /** Whether the wait for recovery ran to its end. */
   readonly awaitedRecovery: boolean
   readonly doubts: readonly string[]
+  /** The successful reads of read-check.ts. */
+  readonly reads: number
 }
 
 const namesShown = 5
@@ -18,13 +20,19 @@ const count = (n: number, noun: string): string => `${n} ${noun}${n === 1 ? '' :
 const some = (names: readonly string[]): string =>
   names.slice(0, namesShown).join(', ') + (names.length > namesShown ? ` and ${names.length - namesShown} more` : '')
 
-export function coverageOf(result: ChaosResult, { summary, awaitedRecovery, doubts }: Extent): { checked: string[]; notChecked: string[] } {
+export function coverageOf(
+  result: ChaosResult,
+  { summary, awaitedRecovery, doubts, reads }: Extent,
+): { checked: string[]; notChecked: string[] } {
   const { plan, workload, probes, verdict, preexisting = [], clients = [] } = result
   const checked: string[] = []
   const notChecked = doubts.filter((doubt) => !verdict.reasons.includes(doubt))
   if (workload)
     checked.push(`the cluster's store kept the writes of Troupe's own test client (${count(workload.acknowledged, 'ConfigMap write')})`)
   else notChecked.push("whether the cluster's store keeps acknowledged writes")
+  if (reads > 0)
+    checked.push(`availability of reads while the API server and a majority of the store had no fault (${count(reads, 'read')})`)
+  else if (workload) notChecked.push('whether reads go on during the faults')
   // QuietMeansNoWrites needs an idle cluster, which a plan never has.
   if (summary) checked.push(`${kubernetesInvariants.length - 1} Kubernetes invariants, on every change in the store`)
   else notChecked.push('the Kubernetes invariants')

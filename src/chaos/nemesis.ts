@@ -2,7 +2,7 @@
  * The nemesis executes a chaos plan:
  *
  * 1. It runs the `before` probes, and starts the plan's clients.
- * 2. It starts the workload and the `during` probes, and injects each step at its time or on its trigger.
+ * 2. It starts the workload, the read check and the `during` probes, and injects each step at its time or on its trigger.
  * 3. It heals every fault and waits for the cluster to recover.
  * 4. It reads back the acknowledged writes, runs the `after` probes, and checks the clients' histories.
  *
@@ -25,6 +25,7 @@ import type { Plan, ProbePhase, Step } from './plan/plan.js'
 import { resolvePlan, sampleActors } from './plan/resolve-plan.js'
 import { roundStarts, type StepSchedule } from './plan/schedule.js'
 import { ProbeRunner } from './probe-runner.js'
+import { checkReads } from './read-check.js'
 import { RecoveryCheck } from './recovery.js'
 import type { ChaosEvent, ChaosResult, ClientResult, Recovery, Verdict } from './result.js'
 import { StepRecord } from './step-record.js'
@@ -34,7 +35,7 @@ export interface RunOptions {
   /** Ends the plan early. All faults are healed, and the verdict is 'aborted'. */
   readonly signal?: AbortSignal
   readonly onEvent?: (event: ChaosEvent) => void
-  /** Options of the client that writes during the plan, or false for no client. */
+  /** Options of the client that writes and reads during the plan, or false for no client. */
   readonly workload?: WorkloadOptions | false
   /** Whether a step may have no effect, as in a random plan. Default false, which makes such a run inconclusive. */
   readonly mayIdle?: boolean
@@ -89,6 +90,7 @@ class Run {
   /** The start of the fault phase, on the scale of LoadMeter.awakeMs(). */
   #faultsBegan = 0
   #ids = 0
+  #reads = 0
 
   constructor(cluster: FaultTarget, plan: Plan, safety: PlanSafety, options: RunOptions) {
     this.#cluster = cluster
@@ -169,7 +171,7 @@ class Run {
       ],
       worse: summary?.worse ?? [],
     }
-    return { ...result, ...coverageOf(result, { summary, awaitedRecovery: this.#awaitedRecovery, doubts }) }
+    return { ...result, ...coverageOf(result, { summary, awaitedRecovery: this.#awaitedRecovery, doubts, reads: this.#reads }) }
   }
 
   #verdict(): Verdict {
@@ -209,11 +211,13 @@ class Run {
     }
     const phase = { durationMs, signal: this.#faultPhaseEnd.signal, rest: (ms: number) => this.#sleep(ms), abort: () => this.#endEarly() }
     const probing = this.#probes.filter(({ probe }) => probe.phases.includes('during')).map((probe) => probe.keepChecking(phase))
+    const reading = workload ? checkReads({ cluster: this.#cluster, meter: this.#meter, findings: this.#findings }, phase) : 0
     await this.#sleep(durationMs)
     this.#faultPhaseEnd.abort()
     await Promise.all([...this.#tasks, ...probing])
     await this.#healAll()
     this.#emit({ type: 'phase', phase: 'healed' })
+    this.#reads = await reading
     return this.#settle(workload)
   }
 

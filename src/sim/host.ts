@@ -127,6 +127,7 @@ export function createSimHost(options: SimHostOptions): SimHost {
     advanceClock: shared.clocks.advanceClock,
     fault: (name, spec) => faults.fault(name, spec),
     heal: (name, id) => faults.heal(name, id),
+    faultsOf: (name) => faults.of(name),
     onFaultHit: (listener) => faults.onFaultHit(listener),
     ...actorMonitor,
     living: () => [...actors.values()].sort((a, b) => (a.address.name < b.address.name ? -1 : 1)),

@@ -107,6 +107,7 @@ export function activatingFaults(faults: FaultHost, supervisor: Supervisor): Fau
       await activations.get(name)
       return faults.heal(name, id)
     },
+    faultsOf: faults.faultsOf,
     onFaultHit: (listener) => faults.onFaultHit(listener),
   }
 }
