@@ -47,6 +47,7 @@ const known = new Map(found.map((one) => [one.mutant, one]))
 const checkers = [
   ...[...storeInvariants, ...watchGuarantees, ...raftInvariants, ...objectWatchGuarantees, ...kubernetesInvariants].map(({ name }) => name),
   'SameEndState',
+  'MajorityServes',
 ]
 const chosen = process.env['MUTANTS']
 setMaxListeners(0)

@@ -138,4 +138,15 @@ export const storeMutants = {
       { file: 'src/store/mvcc/watch-hub.ts', find: '$refuse(keyspace, watcher.next)', replace: 'undefined' },
     ],
   },
+  'watch-stays-on-stalled-replica': {
+    about: 'a watch stays on a replica that hears the leader but does not keep up with it',
+    patches: [
+      { file: 'src/store/replica.ts', find: 'this.watches.watchers > 0', replace: 'false' },
+      { file: 'src/store/replica-selector.ts', find: '$detector.abandonStreams()', replace: 'undefined' },
+    ],
+  },
+  'stalled-leader-stays': {
+    about: 'a leader with a stuck disk or slow round trips does not step down',
+    patches: [{ file: 'src/store/replica.ts', find: 'this.#stepDown()', replace: 'undefined' }],
+  },
 } satisfies MutantTable

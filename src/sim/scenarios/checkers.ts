@@ -43,6 +43,9 @@ const idleMs = 3_000
 const idleWithinMs = 120_000
 const pollMs = 100
 
+/** Whether this is a directed run or its reference run. These have no faults but their plan's. */
+export const isDirected = ({ reference, onEnd }: ScenarioOptions): boolean => reference !== undefined || onEnd !== undefined
+
 /** Runs the scenario. Rejects with code 'Violated' if a check fails. */
 export async function runChecked(sim: ScenarioContext, options: ScenarioOptions, scenario: CheckedScenario): Promise<void> {
   const { clock } = sim.context
@@ -62,7 +65,7 @@ export async function runChecked(sim: ScenarioContext, options: ScenarioOptions,
   })
   const plan = options.plan ?? generatePlan(sim, options, scenario.faultsMs)
   options.onPlan?.(plan)
-  const directed = reference !== undefined || onEnd !== undefined
+  const directed = isDirected(options)
   options.explore?.()
   const working = scenario.work(sim)
   // A programming error in the workload ends the run at once. Other failures wait for the plan's verdict, which often explains them.

@@ -1,6 +1,6 @@
 /**
  * The default scenario of `troupe sim`. It creates a Deployment and crashes the store leader, the API server and a kubelet. All pods must
- * end up running.
+ * end up running. The cluster must then keep serving while one replica stays broken.
  */
 import type { Deployment } from '../../api/types/apps-v1.js'
 import { sleep } from '../../base/clock.js'
@@ -8,6 +8,8 @@ import { CodedError } from '../../base/errors.js'
 import { deployments, pods } from '../../client/resources.js'
 import type { TreeNode } from '../../kernel/supervision/supervisor.js'
 import type { ScenarioContext } from '../scenario-context.js'
+import { clusterMustServe } from './liveness/cluster.js'
+import { pickMinority } from './liveness/minority.js'
 import type { Scenario } from './scenario.js'
 
 function workers(node: TreeNode): readonly TreeNode[] {
@@ -21,7 +23,10 @@ export const crashes: Scenario = {
   description: 'creates a Deployment, then crashes the store leader, the API server and a kubelet',
   topology: 'cluster',
   takesNoPlan: true,
-  run: crashesUnderDeployment,
+  async run(sim, { seed }) {
+    await crashesUnderDeployment(sim)
+    await clusterMustServe(sim, await pickMinority(sim, seed), 'web')
+  },
 }
 
 async function crashesUnderDeployment({ context, client, supervisor, kill, leader, until }: ScenarioContext): Promise<void> {

@@ -1,7 +1,7 @@
 /**
  * Runs the store alone under random faults (store/random-faults.ts). Clients write, compare, read and watch a few keys, at current and past
  * revisions (store/clients.ts). The history must be linearizable, watches must keep etcd's guarantees, and every replica must keep Raft's
- * invariants after every round (store/members.ts).
+ * invariants after every round (store/members.ts). Finally, the store must keep serving while a minority stays broken (liveness/).
  */
 
 import { sleep } from '../../base/clock.js'
@@ -16,6 +16,8 @@ import { runPlan } from '../../chaos/nemesis.js'
 import { randomPlan } from '../../chaos/plan/random-plan.js'
 import { createStoreClient } from '../../store/client.js'
 import type { ScenarioContext } from '../scenario-context.js'
+import { pickMinority } from './liveness/minority.js'
+import { storeMustServe } from './liveness/store.js'
 import { mustHold, mustPass, type Scenario } from './scenario.js'
 import { compactSometimes, operate, watchEverything } from './store/clients.js'
 import { type Members, watchMembers } from './store/members.js'
@@ -75,6 +77,7 @@ export const store: Scenario = {
     if (checked.linearizability.verdict === 'unknown') onUnchecked?.(`The linearizability check gave up after ${stepsOfSearchMax} steps`)
     for (const violation of sortedByTime(checked.violations)) sim.violated(violation)
     mustHold([...members.violations, ...checked.violations])
+    await Promise.race([storeMustServe(sim, await pickMinority(sim, seed, fewestVoters(members))), members.broken])
   },
 }
 
@@ -101,6 +104,12 @@ async function recovered({ context, replicas }: ScenarioContext, { leader, views
     }
 }
 
+/** The number of voters that the membership changes have left, in the smaller half of a joint configuration. */
+function fewestVoters({ names, views, leader }: Members): number {
+  const halves = views.get(leader() ?? '')?.voters ?? []
+  return Math.min(names.length, ...halves.map(({ length }) => length || names.length))
+}
+
 function sortedByTime(violations: readonly Violation[]): Violation[] {
   return [...violations].sort((a, b) => (a.timeMs ?? Number.POSITIVE_INFINITY) - (b.timeMs ?? Number.POSITIVE_INFINITY))
 }
@@ -117,6 +126,7 @@ function storeOf(seed: string): { replicas: number; store: Readonly<Record<strin
       segmentBytesMax: random.pick([4_096, 1_048_576]),
       leaderLossHint: random.chance(0.2),
       progressMs: 300,
+      stallMs: 600,
     },
   }
 }

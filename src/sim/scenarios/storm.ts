@@ -1,7 +1,7 @@
 /**
  * Runs a busy cluster under random faults. A Deployment is created, scaled, rolled out and scaled again, a Job runs, a Service selects the
  * pods, and a client keeps writing ConfigMaps. After the faults, the cluster must reach the desired state. The Kubernetes invariants are
- * checked on every change in the store.
+ * checked on every change in the store. Finally, it must keep serving while one replica stays broken.
  */
 import type { Deployment } from '../../api/types/apps-v1.js'
 import type { Job } from '../../api/types/batch-v1.js'
@@ -9,7 +9,9 @@ import type { Service } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { deployments, jobs, services } from '../../client/resources.js'
 import type { ScenarioContext } from '../scenario-context.js'
-import { runChecked } from './checkers.js'
+import { isDirected, runChecked } from './checkers.js'
+import { clusterMustServe } from './liveness/cluster.js'
+import { pickMinority } from './liveness/minority.js'
 import type { Scenario } from './scenario.js'
 
 const namespace = 'default'
@@ -51,7 +53,13 @@ export const storm: Scenario = {
   description: 'runs a Deployment, a Job and a Service under random faults; checks the Kubernetes invariants',
   topology: 'cluster',
   directed: true,
-  run: (sim, options) => runChecked(sim, options, { work, converged, faultsMs, workload: { writers: 1, everyMs: 100 } }),
+  run(sim, options) {
+    const finish = async (): Promise<void> => {
+      await converged(sim)
+      if (!isDirected(options)) await clusterMustServe(sim, await pickMinority(sim, options.seed), 'web')
+    }
+    return runChecked(sim, options, { work, converged: finish, faultsMs, workload: { writers: 1, everyMs: 100 } })
+  },
 }
 
 /** The workload. Each request is retried until it succeeds. */
