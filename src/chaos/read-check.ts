@@ -33,7 +33,7 @@ export async function checkReads({ cluster, meter, findings }: ReadContext, { si
   let served = 0
   let since = meter.workMs()
   let known: string | undefined
-  let reading: Promise<void> | undefined
+  let isReading = false
   let failure: string | undefined
   let worst = { ms: 0, failure: '', hadLeader: true }
   // A restarted API server must fill its cache first.
@@ -41,8 +41,9 @@ export async function checkReads({ cluster, meter, findings }: ReadContext, { si
     if (cluster.actors().some(({ name, role }) => name === actor && role === 'apiserver')) since = meter.workMs()
   })
   const startRead = async (): Promise<void> => {
+    isReading = true
     failure = await read(cluster, signal)
-    reading = undefined
+    isReading = false
     if (failure) return
     served++
     since = meter.workMs()
@@ -52,7 +53,7 @@ export async function checkReads({ cluster, meter, findings }: ReadContext, { si
     // Each new fault can cause another failover.
     if (faults === undefined || faults !== known) since = meter.workMs()
     known = faults
-    if (faults !== undefined) reading ??= startRead()
+    if (faults !== undefined && !isReading) void startRead()
     const ms = meter.workMs() - since
     if (ms < suspectMs / 2) continue
     if (await isHung(cluster)) since = meter.workMs()

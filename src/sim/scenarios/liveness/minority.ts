@@ -58,14 +58,19 @@ export interface Minority {
   readonly idleMs: number
 }
 
-/** Picks as many replicas as a group of `voters` tolerates. It favours the leader, and the first replica, which clients try first. */
-export async function pickMinority({ replicas, leader }: ScenarioContext, seed: string, voters = replicas.length): Promise<Minority> {
+/** Picks as many replicas as a group of `voters` tolerates. It favours the leader, and the replicas that serve watches. */
+export async function pickMinority(sim: ScenarioContext, seed: string, voters = sim.replicas.length): Promise<Minority> {
   const random = createRandom(`minority/${seed}`)
-  const names = new Set([...random.pick([[await leader()], replicas.slice(0, 1), []]), ...random.shuffle(replicas)])
+  const names = new Set([...random.pick([[await sim.leader()], await watchedReplicas(sim), []]), ...random.shuffle(sim.replicas)])
   return {
     broken: [...names].slice(0, (voters - 1) >> 1).map((name) => ({ name, breakage: random.pick(Object.keys(breakages) as Breakage[]) })),
     idleMs: random.chance(0.3) ? random.between(500, 2_000) : 0,
   }
+}
+
+async function watchedReplicas({ replicas, supervisor }: ScenarioContext): Promise<Names> {
+  const states = await Promise.all(replicas.map((name) => supervisor.incarnation(name)?.inspect()))
+  return replicas.filter((_, i) => (states[i] as { readonly watchers?: number } | undefined)?.watchers)
 }
 
 export async function breakMinority(sim: ScenarioContext, { broken, idleMs }: Minority): Promise<void> {
