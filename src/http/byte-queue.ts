@@ -1,4 +1,4 @@
-/** A byte queue with one reader and backpressure: the writer waits while the buffer is full. */
+/** A byte queue with one reader and backpressure: writers wait while the buffer is full. */
 
 /** The buffer size above which the writer waits. */
 const heldBytesMax = 1024 * 1024
@@ -9,7 +9,7 @@ export class ByteQueue implements AsyncIterable<Uint8Array> {
   #ended = false
   #error: unknown
   #wakeReader: () => void = () => {}
-  #wakeWriter: () => void = () => {}
+  readonly #waitingWriters: (() => void)[] = []
 
   /** Resolves when there is room for more. Bytes written after end() are dropped. */
   async put(bytes: Uint8Array): Promise<void> {
@@ -17,7 +17,7 @@ export class ByteQueue implements AsyncIterable<Uint8Array> {
     this.#held.push(bytes)
     this.#size += bytes.length
     this.#wakeReader()
-    if (this.#size > heldBytesMax) await new Promise<void>((resolve) => (this.#wakeWriter = resolve))
+    if (this.#size > heldBytesMax) await new Promise<void>((resolve) => this.#waitingWriters.push(resolve))
   }
 
   /** Ends the queue. If `error` is given, the reader gets it after the buffered bytes. */
@@ -26,7 +26,15 @@ export class ByteQueue implements AsyncIterable<Uint8Array> {
     this.#ended = true
     this.#error = error
     this.#wakeReader()
-    this.#wakeWriter()
+    this.#wakeWriters()
+  }
+
+  get isEnded(): boolean {
+    return this.#ended
+  }
+
+  #wakeWriters(): void {
+    for (const wake of this.#waitingWriters.splice(0)) wake()
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
@@ -35,7 +43,7 @@ export class ByteQueue implements AsyncIterable<Uint8Array> {
         const bytes = this.#held.shift()
         if (bytes) {
           this.#size -= bytes.length
-          this.#wakeWriter()
+          if (this.#size <= heldBytesMax) this.#wakeWriters()
           yield bytes
         } else if (this.#ended) {
           if (this.#error !== undefined) throw this.#error

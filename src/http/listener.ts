@@ -39,7 +39,10 @@ export interface HttpRequest {
   readonly actor?: { readonly name: string; readonly role: string }
   /** The server address that the client connected to, as 'ip:port'. */
   readonly local: string
-  /** Aborted when the client disconnects, or by abort(). */
+  /**
+   * Aborted when the client disconnects, or by abort(). If the client closes an upgraded connection normally, its input may still be on the
+   * way, so the abort waits until the response's `run` has settled, for at most `lingerMsMax`.
+   */
   readonly signal: AbortSignal
   /** Aborts `signal`, for example when the request times out. */
   abort(): void
@@ -55,6 +58,8 @@ export interface ByteDuplex {
   readonly received: AsyncIterable<Uint8Array>
   /** Half-closes the connection: no more writes. */
   end(): void
+  /** Closes both directions once the peer has had time to read what was written. `received` must be read meanwhile. */
+  close(): void
   /** Closes both directions immediately. */
   destroy(): void
 }
@@ -67,6 +72,7 @@ export interface MessageSocket {
   send(message: string | Uint8Array): Promise<void>
   /** Text and binary messages, as bytes. It ends when the peer closes normally, and throws otherwise. */
   readonly received: AsyncIterable<Uint8Array>
+  /** A normal closure first sends the queued messages, however slowly the peer reads. */
   close(code?: number, reason?: string): void
 }
 

@@ -25,30 +25,37 @@ export function acceptSpdyChannels(
     // Protocols before v3 have no resize stream.
     const expected = streamTypes.filter((name) => name !== 'resize' || protocol === 'v4.channel.k8s.io' || protocol === 'v3.channel.k8s.io')
     const streams = new Map<string, SpdyStream>()
-    let started = false
-    await serveSpdy(duplex, compression, (stream) => {
+    let running: Promise<void> | undefined
+    const served: Promise<void> = serveSpdy(duplex, compression, (stream) => {
       streams.set(stream.headers.get('streamtype') ?? '', stream)
-      if (started || !expected.every((name) => streams.has(name))) return
-      started = true
-      void runSession(session, streams, protocol).then(
+      if (running || !expected.every((name) => streams.has(name))) return
+      running = runSession(session, streams, protocol, served).then(
         () => duplex.end(),
         () => duplex.destroy(),
       )
     })
+    await served
+    await running
   })
 }
 
-async function runSession(session: ChannelSession, streams: ReadonlyMap<string, SpdyStream>, protocol: string): Promise<void> {
+/** `served` settles when the connection has ended. */
+async function runSession(
+  session: ChannelSession,
+  streams: ReadonlyMap<string, SpdyStream>,
+  protocol: string,
+  served: Promise<void>,
+): Promise<void> {
   const merged = new Merged()
-  for (const name of ['stdin', 'resize']) {
+  const take = (name: string): Promise<void> | undefined => {
     const stream = streams.get(name)
-    if (stream) void merged.take(channels.indexOf(name), stream.received)
+    return stream && merged.take(channels.indexOf(name), stream.received)
   }
-  // The client never writes to the error stream, so a read error there means that the client is gone.
-  void untilEnd(streams.get('error')?.received).then(
-    () => {},
-    () => merged.end(),
-  )
+  const stdin = take('stdin')
+  // The client has left when it resets a stream or ends the connection. Its stdin may still be queued then.
+  void Promise.all([stdin, take('resize'), untilEnd(streams.get('error')?.received), served])
+    .catch(() => stdin?.catch(() => {}))
+    .then(() => merged.end())
   await session.run({
     protocol,
     send: async (channel, bytes) => {
@@ -69,12 +76,8 @@ class Merged implements AsyncIterable<Received> {
   readonly #bell = new ByteQueue()
 
   async take(channel: number, received: AsyncIterable<Uint8Array>): Promise<void> {
-    try {
-      for await (const bytes of received) await this.#push({ type: 'data', channel, bytes }, bytes)
-      await this.#push({ type: 'close', channel }, new Uint8Array(1))
-    } catch {
-      this.end()
-    }
+    for await (const bytes of received) await this.#push({ type: 'data', channel, bytes }, bytes)
+    await this.#push({ type: 'close', channel }, new Uint8Array(1))
   }
 
   end(): void {
@@ -89,7 +92,7 @@ class Merged implements AsyncIterable<Received> {
   }
 
   #push(received: Received, weight: Uint8Array): Promise<void> {
-    this.#order.push(received)
+    if (!this.#bell.isEnded) this.#order.push(received)
     return this.#bell.put(weight)
   }
 }

@@ -127,8 +127,9 @@ class Connection {
     }
   }
 
+  /** A reply that cannot be sent must not stop the reading: the frames behind it may hold the end of an upload. */
   #control(kind: number, flags: number, payload: Uint8Array): Promise<void> {
-    return this.#write(joinBytes([uint32((0x80030000 | kind) >>> 0), frameLength(flags, payload.length), payload]))
+    return this.#write(joinBytes([uint32((0x80030000 | kind) >>> 0), frameLength(flags, payload.length), payload])).catch(() => {})
   }
 
   /** Serializes writes, so that frames never interleave. */

@@ -39,26 +39,30 @@ export function acceptSpdy(
 
 /** Treats a WebSocket's binary messages as one byte stream, ignoring message boundaries (KEP-4006). */
 export function tunnel(socket: MessageSocket): ByteDuplex {
-  return { write: (bytes) => socket.send(bytes), received: socket.received, end: () => socket.close(), destroy: () => socket.close(1011) }
+  const close = (): void => socket.close()
+  return { write: (bytes) => socket.send(bytes), received: socket.received, end: close, close, destroy: () => socket.close(1011) }
 }
 
-/** For a WebSocket that only sends: unread messages would pause it, and hide the client's close. */
-export function ignoreInput(socket: MessageSocket): void {
+/** For a WebSocket that only sends: unread messages would pause it, and hide the client's close, which aborts the request. */
+export function ignoreInput(socket: MessageSocket, incoming: HttpRequest): void {
   const read = async (): Promise<void> => {
     for await (const _message of socket.received);
   }
-  read().catch(() => {})
+  const abort = (): void => incoming.abort()
+  read().then(abort, abort)
 }
 
-/** Copies data in both directions until the server's side ends. */
+/** Copies data in both directions until both have ended. Once the client has closed, the server's output is discarded. */
 export async function splice(client: ByteDuplex, server: ByteDuplex): Promise<void> {
-  void (async () => {
+  const upload = (async () => {
     try {
       for await (const bytes of client.received) await server.write(bytes)
-      server.end()
+      server.close()
     } catch {
       server.destroy()
     }
   })()
-  for await (const bytes of server.received) await client.write(bytes)
+  for await (const bytes of server.received) await client.write(bytes).catch(() => {})
+  client.end()
+  await upload
 }

@@ -24,3 +24,10 @@ export function dialError(reason: string): ApiError {
   const message = `error dialing backend: ${reason}`
   return new ApiError(500, 'InternalError', `Internal error occurred: ${message}`, { causes: [{ message }] })
 }
+
+const chunkBytesMax = 64 * 1024
+
+/** Splits a client's message for a stream to the kubelet, whose credit counts items of any size. */
+export function* chunksOf(bytes: Uint8Array): Generator<Uint8Array> {
+  for (let at = 0; at < bytes.length; at += chunkBytesMax) yield bytes.subarray(at, at + chunkBytesMax)
+}

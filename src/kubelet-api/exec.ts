@@ -9,7 +9,7 @@ import type { HttpRequest, HttpResponse } from '../http/listener.js'
 import { acceptSpdyChannels } from '../http/spdy-channels.js'
 import { requestsSpdy } from '../http/upgrade.js'
 import type { Stream } from '../kernel/stream.js'
-import { type Backend, kubeletError } from './backend.js'
+import { type Backend, chunksOf, kubeletError } from './backend.js'
 import type { ExecDown, ExecParams, ExecUp } from './protocol.js'
 
 /** The remotecommand channel numbers. */
@@ -41,7 +41,9 @@ export function serveExec({ kubelet, compression }: Backend, method: ExecMethod,
 
 function execSession(params: ExecParams, open: () => Stream<ExecDown, ExecUp>): ChannelSession {
   return {
-    async run(io) {
+    async run(channels) {
+      // Output for a client that has closed is discarded, so that its input is still delivered.
+      const io: Channels = { ...channels, send: (to, bytes) => channels.send(to, bytes).catch(() => {}) }
       const stream = open()
       // An empty message on the lowest writable channel signals to the client that the streams are ready.
       await io.send(params.stdout ? channel.stdout : params.stderr ? channel.stderr : channel.error, new Uint8Array(0))
@@ -58,12 +60,13 @@ function execSession(params: ExecParams, open: () => Stream<ExecDown, ExecUp>): 
 async function forward(io: Channels, stream: Stream<ExecDown, ExecUp>, { stdin, tty }: ExecParams): Promise<void> {
   try {
     for await (const received of io.receive) {
-      if (received.channel === channel.stdin && stdin)
-        await stream.send(received.type === 'close' ? { type: 'stdin-end' } : { type: 'stdin', bytes: received.bytes })
-      else if (received.channel === channel.resize && tty && received.type === 'data')
+      if (received.channel === channel.stdin && stdin) {
+        if (received.type === 'close') await stream.send({ type: 'stdin-end' })
+        else for (const bytes of chunksOf(received.bytes)) await stream.send({ type: 'stdin', bytes })
+      } else if (received.channel === channel.resize && tty && received.type === 'data')
         for (const size of sizesIn(received.bytes)) await stream.send(size)
     }
-    // The client has disconnected, and the command must not outlive it.
+    // The client has closed. The kubelet delivers the input that it holds, and then ends the session.
     stream.close()
   } catch {
     stream.close()

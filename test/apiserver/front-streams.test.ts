@@ -11,7 +11,8 @@ import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
 import { createHeaderCompression } from '../../src/http/drivers/compression.js'
 import { spdyDictionary } from '../../src/http/spdy-dictionary.js'
-import { serveConnection } from '../../src/node/kubelet/streams.js'
+import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { serveConnection } from '../../src/node/kubelet/stream-relay.js'
 import { connectionOf } from '../../src/node/runtime/drivers/client.js'
 import { adminToken, createFrontWorld, type FrontWorld } from '../support/front-world.js'
 import { kubectlPath, noKubectl } from '../support/kubectl.js'
@@ -62,7 +63,7 @@ const kubelet = playKubelet({
     if (port in podServers) {
       const socket = connect({ host: '127.0.0.1', port: podServers[port].address().port, allowHalfOpen: true })
       released = new Promise((resolve) => socket.once('close', () => resolve('closed')))
-      return serveConnection(connectionOf(socket), stream)
+      return serveConnection({ clock: createSystemClock(), log: console }, connectionOf(socket), stream)
     }
     if (port === 8081) return stream.send({ bytes: encoder.encode('HTTP/1.1 200 OK\r\nNo name: x\r\nContent-Length: 0\r\n\r\n') })
     if (port === 81) throw new CodedError('BadRequest', 'connection refused')

@@ -41,7 +41,8 @@ function serve(require) {
     const isChunked = !isTunnel && framing === 'chunked'
     streams.set(socket, { isTunnel, last: isChunked && source !== 'silent' ? '0\r\n\r\n' : '' })
     socket.once('close', () => streams.delete(socket))
-    if (source === 'deaf') socket.pause()
+    // After a large upload, a relay waits minutes for a pod that ignores the end of its input.
+    if (source === 'deaf') socket.pause().once('end', () => socket.end())
     if (source === 'silent') return
     const write = (text) => socket.writable && socket.write(isChunked ? `${text.length.toString(16)}\r\n${text}\r\n` : text)
     const head = isTunnel ? '101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket' : '200 OK\r\nConnection: close'

@@ -22,7 +22,13 @@ export function messageKubelet(context: Context, compression: CreateHeaderCompre
     async dial({ pod, port, tls }, signal) {
       if (!pod) throw new CodedError('NotFound', `nothing is listening on port ${port} of node ${JSON.stringify(node)}`)
       const stream = kubelet.stream('dial', { namespace: pod.namespace, pod: pod.pod, port, tls }, { signal })
-      return { write: (bytes) => stream.send({ bytes }), received: bytesOf(stream), end: () => stream.end(), destroy: () => stream.close() }
+      return {
+        write: (bytes) => stream.send({ bytes }),
+        received: bytesOf(stream),
+        end: () => stream.end(),
+        close: () => stream.close(),
+        destroy: () => stream.close(new CodedError('Cancelled', 'the connection was aborted')),
+      }
     },
   }
 }

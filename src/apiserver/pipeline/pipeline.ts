@@ -384,7 +384,7 @@ function watchResponse(
     protocol: '',
     headers: {},
     async run(socket) {
-      ignoreInput(socket)
+      ignoreInput(socket, incoming)
       for await (const chunk of chunks) for (const message of messagesOf(chunk, encoding)) await socket.send(message)
     },
   }

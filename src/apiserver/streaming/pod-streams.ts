@@ -40,7 +40,7 @@ function overWebSocket(bytes: AsyncIterable<Uint8Array>, incoming: HttpRequest):
   const protocol = ['binary.k8s.io', 'base64.binary.k8s.io'].find((one) => offered.includes(one)) ?? ''
   const encode = (chunk: Uint8Array): string | Uint8Array => (protocol === 'base64.binary.k8s.io' ? toBase64(chunk) : chunk)
   async function run(socket: MessageSocket): Promise<void> {
-    ignoreInput(socket)
+    ignoreInput(socket, incoming)
     await socket.send(encode(new Uint8Array(0)))
     for await (const chunk of bytes) await socket.send(encode(chunk))
   }

@@ -2,10 +2,12 @@
 import { once } from 'node:events'
 import type { Status } from '../../api/meta/status.js'
 import { CodedError } from '../../base/errors.js'
+import { lingerMsMax } from '../../base/linger.js'
 import { pathOf, pods } from '../../client/resources.js'
 import type { Connection } from '../../cluster/handle/connection.js'
 import { connectToApi } from '../../cluster/handle/drivers/remote-streams.js'
 import type { Started } from '../../cluster/lifecycle.js'
+import type { MessageSocket } from '../../http/listener.js'
 import type { Explanation, SchedulerProtocol } from '../../scheduler/protocol.js'
 import { actorsIn } from '../protocol/actors.js'
 import type { ContainerRef, PodsApi } from '../protocol/resources.js'
@@ -18,6 +20,8 @@ type TerminalStream = PodsApi['streams']['terminal']
 const channels = { stdin: 0, status: 3, resize: 4 }
 /** A browser's WebSocket has no flow control, so the page acknowledges output. */
 const unacknowledgedMax = 32
+/** Input cannot be made to wait, because the acknowledgements behind it would wait too. */
+const unsentMiBMax = 16
 
 const podPath = ({ namespace, name, container }: ContainerRef, subresource: string): string =>
   `${pathOf(pods, segment(namespace), segment(name), subresource)}?container=${encodeURIComponent(requireText(container, 'container'))}`
@@ -60,29 +64,47 @@ async function* exec(
   if (!Array.isArray(params.command)) throw new CodedError('BadRequest', '"command" must be a list of strings')
   const command = params.command.map((word) => `&command=${encodeURIComponent(word)}`).join('')
   const path = `${podPath(params, 'exec')}&stdin=true&stdout=true&stderr=false&tty=true${command}`
-  const socket = await connectToApi(connection, path, ['v4.channel.k8s.io'], signal)
-  const close = () => socket.close()
-  const write = (channel: number, text: string) => socket.send(Buffer.concat([Buffer.of(channel), Buffer.from(text)])).catch(close)
+  signal.throwIfAborted()
+  // The page's last input is still delivered after it has left.
+  const cut = new AbortController()
+  signal.addEventListener('abort', () => setTimeout(() => cut.abort(), lingerMsMax).unref())
+  const socket = await connectToApi(connection, path, ['v4.channel.k8s.io'], cut.signal)
   const acks = new EventTarget()
   let unacknowledged = 0
-  const forwardInput = async (): Promise<void> => {
-    for await (const message of input) {
-      if ('text' in message) write(channels.stdin, String(message.text))
-      else if ('cols' in message) write(channels.resize, JSON.stringify({ Width: message.cols, Height: message.rows }))
-      else if (unacknowledged-- > 0) acks.dispatchEvent(new Event('ack'))
-    }
-  }
-  forwardInput().then(close, close)
+  forwardInput(input, socket, () => unacknowledged-- > 0 && acks.dispatchEvent(new Event('ack'))).catch((error) => cut.abort(error))
   const decoder = new TextDecoder()
-  for await (const message of socket.received) {
-    if (message.length < 2) continue
-    if (message[0] === channels.status) {
-      const status = JSON.parse(new TextDecoder().decode(message.subarray(1))) as Status
-      if (status.status === 'Success') return
-      throw new CodedError('ExecFailed', status.message ?? 'The command failed')
+  const ended = AbortSignal.any([signal, cut.signal])
+  try {
+    for await (const message of socket.received) {
+      if (message.length < 2) continue
+      if (message[0] === channels.status) {
+        const status = JSON.parse(new TextDecoder().decode(message.subarray(1))) as Status
+        if (status.status === 'Success') return
+        throw new CodedError('ExecFailed', status.message ?? 'The command failed')
+      }
+      if (++unacknowledged > unacknowledgedMax) await once(acks, 'ack', { signal: ended })
+      yield decoder.decode(message.subarray(1), { stream: true })
     }
-    if (++unacknowledged > unacknowledgedMax) await once(acks, 'ack', { signal })
-    yield decoder.decode(message.subarray(1), { stream: true })
+  } catch (error) {
+    throw cut.signal.reason ?? error
   }
   throw new CodedError('ExecFailed', 'The connection to the container was lost')
+}
+
+async function forwardInput(input: AsyncIterable<TerminalStream['input']>, socket: MessageSocket, onAck: () => void): Promise<void> {
+  let unsentBytes = 0
+  const write = (channel: number, text: string): void => {
+    const message = Buffer.concat([Buffer.of(channel), Buffer.from(text)])
+    unsentBytes += message.length
+    if (unsentBytes > unsentMiBMax * 2 ** 20)
+      throw new CodedError('ExecFailed', `The command has left over ${unsentMiBMax} MiB of input unread`)
+    const release = (): number => (unsentBytes -= message.length)
+    socket.send(message).then(release, release)
+  }
+  for await (const message of input) {
+    if ('text' in message) write(channels.stdin, String(message.text))
+    else if ('cols' in message) write(channels.resize, JSON.stringify({ Width: message.cols, Height: message.rows }))
+    else onAck()
+  }
+  socket.close()
 }

@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { createWebSocketStream, type WebSocket, WebSocketServer } from 'ws'
 import { CodedError, codeOf, messageOf, type WireError } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
+import { respondToPings } from '../../http/drivers/websocket.js'
 import { type StreamFrame, subprotocol } from '../protocol/api.js'
 import { type Credentials, checkSource } from './access.js'
 import type { Asset } from './assets.js'
@@ -50,7 +51,12 @@ const wireError = (error: unknown): WireError => ({ code: codeOf(error) ?? 'Inte
 const statusOf = (error: unknown): number => statuses[wireError(error).code] ?? 400
 
 export async function listen(site: Site, port: number): Promise<{ readonly port: number; close(): Promise<void> }> {
-  const sockets = new WebSocketServer({ noServer: true, maxPayload: messageMiBMax * 2 ** 20, handleProtocols: () => subprotocol })
+  const sockets = new WebSocketServer({
+    noServer: true,
+    autoPong: false,
+    maxPayload: messageMiBMax * 2 ** 20,
+    handleProtocols: () => subprotocol,
+  })
   const server = createServer((request, response) => {
     respond(site, request, response).catch((error: unknown) => sendJson(response, statusOf(error), { error: wireError(error) }))
   })
@@ -131,6 +137,7 @@ function parseObject(text: string): object {
 async function runStream(stream: Stream, socket: WebSocket): Promise<void> {
   const left = new AbortController()
   socket.once('close', () => left.abort())
+  respondToPings(socket)
   const messages = createWebSocketStream(socket, { readableObjectMode: true, readableHighWaterMark: unreadMessagesMax }).on('error', () =>
     left.abort(),
   )

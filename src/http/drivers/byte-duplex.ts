@@ -1,14 +1,22 @@
 /** Adapts a Node stream to ByteDuplex. */
 import type { Duplex } from 'node:stream'
 import { CodedError } from '../../base/errors.js'
+import { lingerMs } from '../../base/linger.js'
 import { wasReset } from '../../base/tcp-reset.js'
 import type { ByteDuplex } from '../listener.js'
 
 export function duplexOf(socket: Duplex): ByteDuplex {
   // The reader learns of an error from the 'close' that follows, and a writer from its callback.
   socket.on('error', () => {})
+  let written = 0
   return {
-    write: (bytes) => new Promise((resolve, reject) => void socket.write(bytes, (error) => (error ? reject(error) : resolve()))),
+    write: (bytes) =>
+      new Promise((resolve, reject) => {
+        // A write after the end would destroy the socket, with the data that it still holds.
+        if (!socket.writable) return reject(new CodedError('RequestFailed', 'the connection is closed'))
+        written += bytes.length
+        socket.write(bytes, (error) => (error ? reject(error) : resolve()))
+      }),
     received: receivedFrom(
       (push, end) => {
         socket.on('data', push)
@@ -19,12 +27,18 @@ export function duplexOf(socket: Duplex): ByteDuplex {
       () => socket.resume(),
     ),
     end: () => void socket.end(),
+    close() {
+      if (socket.destroyed) return
+      const timer = setTimeout(() => socket.destroy(), lingerMs(written)).unref()
+      socket.end().once('close', () => clearTimeout(timer))
+    },
     destroy: () => void socket.destroy(),
   }
 }
 
-/** The number of unread chunks at which the source is paused. */
+/** The source is paused at either limit. */
 const unreadChunksMax = 64
+const unreadBytesMax = 4 * 1024 * 1024
 
 /**
  * Turns a push source into an async iterable that pauses the source while the reader is behind. Only the first end() counts. Once the
@@ -37,13 +51,15 @@ export function receivedFrom(
 ): AsyncIterable<Uint8Array> {
   const unread: Uint8Array[] = []
   let ended: { readonly error: Error | undefined } | undefined
+  let unreadBytes = 0
   let paused = false
   let wake: (() => void) | undefined
   start(
     (bytes) => {
       if (ended) return
       unread.push(bytes)
-      if (unread.length >= unreadChunksMax && !paused) {
+      unreadBytes += bytes.length
+      if ((unread.length >= unreadChunksMax || unreadBytes >= unreadBytesMax) && !paused) {
         paused = true
         pause()
       }
@@ -60,6 +76,7 @@ export function receivedFrom(
         for (;;) {
           const bytes = unread.shift()
           if (bytes) {
+            unreadBytes -= bytes.length
             if (paused && unread.length === 0) {
               paused = false
               resume()

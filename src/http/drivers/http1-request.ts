@@ -17,7 +17,7 @@ export interface Certificates {
   readonly verifier?: ClientCaVerifier | undefined
 }
 
-/** `response` is undefined for an upgrade request, which lasts as long as its connection. */
+/** `response` is undefined for an upgrade request, whose signal the upgrader aborts. */
 export function toHttpRequest(request: IncomingMessage, response: ServerResponse | undefined, certificates: Certificates): HttpRequest {
   const socket = request.socket as TLSSocket
   let certificate = certificates.known.get(socket)
@@ -85,10 +85,9 @@ class Http1Request implements HttpRequest {
     if (this.#abort) return this.#abort.signal
     const abort = (this.#abort = new AbortController())
     const response = this.#response
-    const over = response ?? this.#socket
-    if (over.destroyed) abort.abort()
+    if (response?.destroyed) abort.abort()
     // Listen on the response, not on the socket, which serves many requests and would accumulate listeners.
-    else over.once('close', () => response?.writableFinished || abort.abort())
+    else response?.once('close', () => response.writableFinished || abort.abort())
     return abort.signal
   }
 

@@ -4,22 +4,17 @@ import { type IncomingMessage, ServerResponse, STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type WebSocket, WebSocketServer } from 'ws'
-import { limits } from '../../base/limits.js'
+import { lingerMsMax } from '../../base/linger.js'
 import { isDisconnected } from '../../base/tcp-reset.js'
 import type { HttpRequest, HttpResponse, Serve } from '../listener.js'
 import { duplexOf } from './byte-duplex.js'
 import { ownTurn } from './own-turn.js'
 import { http1Writer } from './response-writer.js'
 import { discard, sendResponse } from './send-response.js'
-import { messageSocket } from './websocket.js'
+import { messageSocket, webSocketOptions } from './websocket.js'
 
 export function createUpgrader(serve: Serve, closing: AbortSignal, toHttpRequest: (request: IncomingMessage) => HttpRequest) {
-  const sockets = new WebSocketServer({
-    noServer: true,
-    clientTracking: false,
-    maxPayload: limits.messageBytesMax,
-    perMessageDeflate: false,
-  })
+  const sockets = new WebSocketServer({ noServer: true, clientTracking: false, ...webSocketOptions })
   const chosen = new WeakMap<IncomingMessage, Extract<HttpResponse, { type: 'websocket' }>>()
   sockets.on('headers', (lines, request) => {
     const { protocol, headers = {} } = chosen.get(request) ?? {}
@@ -30,7 +25,8 @@ export function createUpgrader(serve: Serve, closing: AbortSignal, toHttpRequest
     const incoming = toHttpRequest(request)
     // As for any other request, a client that ends its side before the response is gone.
     const leave = (): void => void socket.destroy()
-    socket.on('error', leave).once('end', leave)
+    const abort = (): void => incoming.abort()
+    socket.on('error', leave).once('end', leave).once('close', abort)
     destroyAfterReset(socket)
     await ownTurn()
     const reply = await serve(incoming)
@@ -41,11 +37,18 @@ export function createUpgrader(serve: Serve, closing: AbortSignal, toHttpRequest
         chosen.set(request, reply)
         // The protocol has been chosen, and ws would refuse the slash in "SPDY/3.1+portforward.k8s.io".
         delete request.headers['sec-websocket-protocol']
-        return sockets.handleUpgrade(request, socket, head, (websocket) => void runWebSocket(websocket, reply))
-      case 'raw':
+        return sockets.handleUpgrade(request, socket, head, (websocket) => {
+          socket.off('close', abort)
+          const running = runWebSocket(websocket, reply)
+          websocket.once('close', (code) => (code === noCloseFrame ? abort() : lingerUntil(running, abort)))
+        })
+      case 'raw': {
         socket.off('end', leave).write(`HTTP/1.1 101 ${STATUS_CODES[101]}\r\n${headerLines(reply.headers)}\r\n`)
         if (head.length > 0) socket.unshift(head)
-        return runRaw(socket, reply)
+        const running = runRaw(socket, reply)
+        socket.off('close', abort).once('close', () => (socket.readableEnded ? lingerUntil(running, abort) : abort()))
+        return running
+      }
       default:
         return sendResponse(incoming, http1Writer(responseOn(request, socket as Socket)), reply, closing)
     }
@@ -53,6 +56,18 @@ export function createUpgrader(serve: Serve, closing: AbortSignal, toHttpRequest
   return {
     upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => upgrade(request, socket, head).catch(() => socket.destroy()),
   }
+}
+
+/** RFC 6455 section 7.4.1. */
+const noCloseFrame = 1006
+
+/** Gives a handler time to deliver what its client sent before closing. */
+function lingerUntil(running: Promise<void>, abort: () => void): void {
+  const timer = setTimeout(abort, lingerMsMax).unref()
+  void running.then(() => {
+    clearTimeout(timer)
+    abort()
+  })
 }
 
 const resetCheckMs = 1_000

@@ -5,23 +5,47 @@ import { type ClientOptions, WebSocket } from 'ws'
 import { CodedError } from '../../base/errors.js'
 import { keepAlive } from '../../base/keep-alive.js'
 import { limits } from '../../base/limits.js'
+import { lingerMsMax } from '../../base/linger.js'
 import type { MessageSocket } from '../listener.js'
 import { receivedFrom } from './byte-duplex.js'
 
 /** Bytes a WebSocket may hold unsent before its sender is made to wait. */
 const unsentBytesMax = 1024 * 1024
+const unsentPongsMax = 64
 /** RFC 6455 section 7.4.1. */
 const normalClosure = 1000
 const noStatus = 1005
 
+/** For every WebSocket given to messageSocket(). A slow peer reaches the close frame only after the data before it. */
+export const webSocketOptions = { perMessageDeflate: false, maxPayload: limits.messageBytesMax, autoPong: false, closeTimeout: lingerMsMax }
+
+/** Replaces ws's `autoPong`, which queues without limit for a peer that does not read. RFC 6455 allows responding to the latest ping only. */
+export function respondToPings(websocket: WebSocket): void {
+  let unsent = 0
+  let skipped: Buffer | undefined
+  const respond = (data: Buffer): void => {
+    skipped = unsent >= unsentPongsMax ? data : undefined
+    if (skipped) return
+    unsent++
+    websocket.pong(data, undefined, () => {
+      unsent--
+      if (skipped) respond(skipped)
+    })
+  }
+  websocket.on('ping', respond)
+}
+
 export function messageSocket(websocket: WebSocket, protocol: string): MessageSocket {
+  respondToPings(websocket)
+  let flushed: Promise<unknown> = Promise.resolve()
   return {
     protocol,
-    send(message) {
-      return new Promise((resolve, reject) => {
-        websocket.send(message, { binary: typeof message !== 'string' }, (error) => (error ? reject(error) : resolve()))
-        if (websocket.bufferedAmount < unsentBytesMax) resolve()
-      })
+    async send(message) {
+      if (websocket.readyState !== WebSocket.OPEN) throw new CodedError('RequestFailed', 'the WebSocket is closed')
+      const sent = new Promise<Error | undefined>((resolve) => websocket.send(message, { binary: typeof message !== 'string' }, resolve))
+      flushed = sent
+      const error = websocket.bufferedAmount >= unsentBytesMax && (await sent)
+      if (error) throw error
     },
     received: receivedFrom(
       (push, end) => {
@@ -39,7 +63,10 @@ export function messageSocket(websocket: WebSocket, protocol: string): MessageSo
       () => websocket.pause(),
       () => websocket.resume(),
     ),
-    close: (code = normalClosure, reason = '') => websocket.close(code, reason),
+    close(code = normalClosure, reason = '') {
+      if (code === normalClosure) void flushed.then(() => websocket.close(code, reason))
+      else websocket.close(code, reason)
+    },
   }
 }
 
@@ -47,7 +74,7 @@ export function messageSocket(websocket: WebSocket, protocol: string): MessageSo
 export function connectWebSocket(url: string, protocols: string[], options: ClientOptions, signal: AbortSignal): Promise<MessageSocket> {
   return new Promise((resolve, reject) => {
     signal.throwIfAborted()
-    const websocket = new WebSocket(url, protocols, { ...options, perMessageDeflate: false, maxPayload: limits.messageBytesMax })
+    const websocket = new WebSocket(url, protocols, { ...options, ...webSocketOptions })
     const fail = (message: string): void => {
       reject(new CodedError('RequestFailed', message))
       websocket.terminate()

@@ -5,11 +5,13 @@ import { writeFile } from 'node:fs/promises'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
-import { type Duplex, pipeline } from 'node:stream'
+import type { Duplex } from 'node:stream'
 import { connect } from 'node:tls'
 import { routerAddresses } from '../../base/cluster-names.js'
 import { issueByClusterCa } from '../../cluster/handle/drivers/test-certificates.js'
 import type { Started } from '../../cluster/lifecycle.js'
+import { duplexOf } from '../../http/drivers/byte-duplex.js'
+import { splice } from '../../http/upgrade.js'
 import { apiServerNames } from '../operator/pod-template.js'
 import type { Gateway, GatewayClient, GatewayOptions } from '../ports.js'
 
@@ -107,6 +109,7 @@ async function forward(
 }
 
 function tunnel({ server, environment: { pki } }: Started, { user }: GatewayClient, request: IncomingMessage, socket: Duplex): void {
+  if (!socket.readable) return void socket.destroy()
   const { certificate: cert, key } = issueByClusterCa(pki, {
     subject: { commonName: user.name, organizations: user.groups },
     usage: 'client',
@@ -116,5 +119,6 @@ function tunnel({ server, environment: { pki } }: Started, { user }: GatewayClie
   const { authorization: _, ...headers } = request.headersDistinct
   const lines = Object.entries(headers).flatMap(([name, values = []]) => values.map((value) => `${name}: ${value}\r\n`))
   upstream.write(`${request.method} ${request.url} HTTP/1.1\r\n${lines.join('')}\r\n`)
-  pipeline(socket, upstream, socket, () => upstream.destroy())
+  socket.once('close', () => socket.readableEnded || upstream.destroy())
+  splice(duplexOf(socket), duplexOf(upstream)).catch(() => socket.destroy())
 }

@@ -4,14 +4,14 @@ import { parseTime } from '../../api/meta/time.js'
 import { CodedError } from '../../base/errors.js'
 import type { Instance } from '../../kernel/behaviour.js'
 import type { Stream } from '../../kernel/stream.js'
-import type { ExecDown, ExecParams, ExecUp, LogsParams, PodName, StreamTarget } from '../../kubelet-api/protocol.js'
-import type { Connection, Session } from '../runtime/runtime.js'
+import type { ExecParams, LogsParams, PodName, StreamTarget } from '../../kubelet-api/protocol.js'
 import { createLogFormatter } from './logs.js'
 import type { KubeletParts } from './parts.js'
 import { logPath } from './pod-actions.js'
 import type { ContainerRecord } from './pod-state.js'
 import { badRequest, type PodWorker } from './pod-worker.js'
 import type { KubeletProtocol } from './protocol.js'
+import { serveConnection, serveSession } from './stream-relay.js'
 
 export interface StreamParts extends KubeletParts {
   find(namespace: string, name: string, uid?: string): PodWorker | undefined
@@ -24,36 +24,17 @@ export function kubeletStreams(parts: StreamParts): NonNullable<Instance<Kubelet
       const { record } = running(parts, params)
       const { command, stdin, tty, killOnClose } = params
       const options = { command, stdin, tty, ...(killOnClose ? { killOnClose } : {}) }
-      await serveSession(await parts.runtime.exec(record.id ?? '', options), params, stream)
+      await serveSession(parts.context, await parts.runtime.exec(record.id ?? '', options), params, stream)
     },
     attach: async (params, stream) => {
       const { record } = running(parts, params)
       const { stdin, tty } = params
       // An attach session ends with code 0 when the container exits. Clients read the real exit code from the pod.
-      await serveSession(await parts.runtime.attach(record.id ?? '', { stdin, tty }), params, stream, 0)
+      await serveSession(parts.context, await parts.runtime.attach(record.id ?? '', { stdin, tty }), params, stream, 0)
     },
     dial: async ({ port, tls = false, localhost = false, ...name }, stream) => {
-      await serveConnection(await parts.runtime.dial(readySandbox(parts, name), port, { tls, localhost }), stream)
+      await serveConnection(parts.context, await parts.runtime.dial(readySandbox(parts, name), port, { tls, localhost }), stream)
     },
-  }
-}
-
-type Chunk = { readonly bytes: Uint8Array }
-
-/** Copies both directions between a stream and a connection to a pod. A half-close passes through. */
-export async function serveConnection(connection: Connection, stream: Stream<Chunk, Chunk>): Promise<void> {
-  const up = (async () => {
-    for await (const { bytes } of stream) await connection.write(bytes)
-    connection.end()
-  })().catch(() => connection.close())
-  // A pod may ignore the half-close and stay silent. After a failure, nothing waits for a pod that does not read.
-  void stream.closed.then(({ error }) => (error ? undefined : up)).then(() => connection.close())
-  try {
-    for await (const bytes of connection.input) await stream.send({ bytes: new Uint8Array(bytes) })
-    stream.end()
-    await up
-  } finally {
-    connection.close()
   }
 }
 
@@ -92,32 +73,6 @@ function running(parts: StreamParts, { container, ...name }: ExecParams): { reco
   const record = recordOf(podOf(parts, name), container)
   if (record.phase !== 'running' && record.phase !== 'stopping') throw new CodedError('NotFound', `container not found ("${container}")`)
   return { record }
-}
-
-async function serveSession(
-  session: Session,
-  { stdout, stderr, stdin, tty }: ExecParams,
-  stream: Stream<ExecUp, ExecDown>,
-  exitCode?: number,
-): Promise<void> {
-  const up = (async () => {
-    for await (const item of stream) {
-      if (item.type === 'stdin') await session.write(item.bytes)
-      else if (item.type === 'stdin-end') session.end()
-      else session.resize(item.width, item.height)
-    }
-  })().catch(() => session.close())
-  if (!stdin) session.end()
-  void stream.closed.then(() => session.close())
-  for await (const item of session.output) {
-    if ((item.type === 'stdout' && !stdout) || (item.type === 'stderr' && (!stderr || tty))) continue
-    await stream.send(
-      item.type === 'exit' && exitCode !== undefined && item.message === undefined ? { type: 'exit', code: exitCode } : item,
-    )
-  }
-  stream.end()
-  stream.close()
-  await up
 }
 
 async function serveLogs(parts: StreamParts, params: LogsParams, stream: Stream<never, { readonly bytes: Uint8Array }>): Promise<void> {

@@ -367,6 +367,8 @@ export interface Session {
   write(bytes: Uint8Array): Promise<void>
   end(): void
   resize(width: number, height: number): void
+  /** Closes after everything written has been delivered. The output ends then, and must be read until it does. */
+  detach(): void
   close(): void
 }
 

@@ -313,6 +313,7 @@ function silentSession({ state }: Run): Session {
     write: async () => {},
     end() {},
     resize() {},
+    detach() {},
     close() {},
   }
 }

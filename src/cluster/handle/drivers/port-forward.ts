@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { CodedError, messageOf } from '../../../base/errors.js'
+import { lingerMsMax } from '../../../base/linger.js'
 import { resetSocket } from '../../../base/tcp-reset.js'
 import type { Stream } from '../../../kernel/stream.js'
 import type { PortForward } from '../port-forward.js'
@@ -39,7 +40,7 @@ export async function forwardPort(localPort: number, dial: Dial, stopping: Abort
 
 async function relay(socket: Socket, dial: Dial): Promise<void> {
   const closed = new AbortController()
-  socket.once('close', () => closed.abort())
+  socket.once('close', () => socket.readableEnded || closed.abort())
   const stream = await dial(closed.signal)
   const upload = async () => {
     for await (const bytes of socket.iterator({ destroyOnReturn: false })) await stream.send({ bytes })
@@ -47,7 +48,15 @@ async function relay(socket: Socket, dial: Dial): Promise<void> {
     else stream.close()
   }
   // The pod may stop reading while its response is still on the way.
-  upload().catch(() => socket.resume())
+  const uploaded = upload().catch(() => socket.resume())
+  const closeAfterUpload = async (): Promise<void> => {
+    const timer = setTimeout(() => closed.abort(), lingerMsMax).unref()
+    await uploaded
+    clearTimeout(timer)
+    stream.close()
+  }
+  if (socket.closed) void closeAfterUpload()
+  else socket.once('close', closeAfterUpload)
   for await (const { bytes } of stream) await new Promise((written) => socket.write(bytes, written))
   socket.end()
 }

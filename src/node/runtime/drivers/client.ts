@@ -152,6 +152,7 @@ async function openSession(path: string, hello: Hello): Promise<Session> {
     write: (bytes) => new Promise((resolve) => socket.write(encodeFrame({ type: 'stdin' }, bytes), () => resolve())),
     end: () => void sendFrame(socket, { type: 'stdin-end' }),
     resize: (width, height) => void sendFrame(socket, { type: 'resize', width, height }),
+    detach: () => void (socket.writable && socket.end(encodeFrame({ type: 'detach' }))),
     close: () => void socket.destroy(),
   }
 }

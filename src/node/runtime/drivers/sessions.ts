@@ -1,7 +1,9 @@
 /** The runtime server's exec and attach sessions. Each has its own connection, and exec output follows the reader's backpressure. */
+import type { ChildProcess } from 'node:child_process'
 import type { Socket } from 'node:net'
 import type { Readable } from 'node:stream'
 import { messageOf } from '../../../base/errors.js'
+import { lingerMs } from '../../../base/linger.js'
 import type { ExecResult } from '../runtime.js'
 import type { ContainerTable } from './container-table.js'
 import { encodeFrame, type Frame, type Hello, sendFrame } from './frames.js'
@@ -10,6 +12,9 @@ import { exitOf, outputClosed } from './processes.js'
 type Receiver = (frame: Frame) => void
 
 const attachBacklogBytesMax = 16 * 1024 * 1024
+const peerCheckMs = 1_000
+/** A receiver gets this after the last frame of its connection. */
+const closedFrame: Frame = { header: { type: 'closed' }, payload: Buffer.alloc(0) }
 
 /** Serves an exec or attach connection. Returns the handler for the frames that follow the hello. */
 export function serveSession(hello: Extract<Hello, { type: 'exec' | 'attach' }>, socket: Socket, containers: ContainerTable): Receiver {
@@ -22,11 +27,19 @@ export function serveSession(hello: Extract<Hello, { type: 'exec' | 'attach' }>,
       return () => {}
     })
     .finally(() => socket.resume())
-  return (frame) => void opened.then((receive) => receive(frame))
+  const deliver: Receiver = (frame) => void opened.then((receive) => receive(frame))
+  // A paused socket does not see its peer close, but an empty write then fails.
+  const checkPeer = () => socket.isPaused() && socket.writable && socket.writableLength === 0 && socket.write('')
+  const timer = setInterval(checkPeer, peerCheckMs).unref()
+  socket.once('close', () => {
+    clearInterval(timer)
+    deliver(closedFrame)
+  })
+  return deliver
 }
 
-async function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket, containers: ContainerTable): Promise<Receiver> {
-  const { child, kill, resize } = await containers.exec(containers.running(hello.container), hello)
+/** Sends a command's output, and then its exit code. */
+function sendOutput(child: ChildProcess, tty: boolean, socket: Socket): void {
   const forward = (stream: 'stdout' | 'stderr', source: Readable | null) => {
     source?.on('data', (chunk: Buffer) => {
       if (sendFrame(socket, { type: stream }, chunk)) return
@@ -36,9 +49,7 @@ async function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket
     socket.once('close', () => source?.resume())
   }
   forward('stdout', child.stdout)
-  forward(hello.tty ? 'stdout' : 'stderr', child.stderr)
-  const resume = () => socket.resume()
-  child.stdin?.on('error', resume).on('close', resume).on('drain', resume)
+  forward(tty ? 'stdout' : 'stderr', child.stderr)
   child.once('error', (error) => {
     sendFrame(socket, { type: 'exit', code: 126, message: error.message })
     socket.end()
@@ -47,17 +58,33 @@ async function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket
     sendFrame(socket, { type: 'exit', code })
     socket.end()
   })
+}
+
+async function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket, containers: ContainerTable): Promise<Receiver> {
+  const { child, kill, resize } = await containers.exec(containers.running(hello.container), hello)
+  sendOutput(child, hello.tty, socket)
+  const resume = () => socket.resume()
+  child.stdin?.on('error', resume).on('close', resume).on('drain', resume)
+  const killIfRunning = () => child.exitCode === null && child.signalCode === null && kill()
+  let inputBytes = 0
+  let isDetached = false
   const hangUp = () => {
     child.stdin?.end()
-    if ((hello.tty || hello.killOnClose) && child.exitCode === null) kill()
+    // The terminal may still hold input.
+    if (hello.tty && isDetached && inputBytes > 0) setTimeout(killIfRunning, lingerMs(inputBytes)).unref()
+    else if (hello.tty || hello.killOnClose) killIfRunning()
   }
-  if (socket.closed) hangUp()
-  else socket.once('close', hangUp)
   return ({ header, payload }) => {
     switch (header['type']) {
       case 'stdin':
+        inputBytes += payload.length
         if (child.stdin?.writable && !child.stdin.write(payload)) socket.pause()
         return
+      case 'detach':
+        isDetached = true
+        return
+      case 'closed':
+        return hangUp()
       case 'stdin-end':
         return void child.stdin?.end()
       case 'resize':
@@ -69,29 +96,31 @@ async function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket
 function serveAttach(hello: Extract<Hello, { type: 'attach' }>, socket: Socket, containers: ContainerTable): Receiver {
   const entry = containers.running(hello.container)
   const stdin = hello.stdin ? entry.process?.stdin : undefined
+  let isAttached = true
   const onData = (stream: 'stdout' | 'stderr', chunk: Buffer) => {
     // A slow reader must not hold up the container and its log.
     if (socket.writableLength > attachBacklogBytesMax) detach({ code: 137, message: 'the client read the output too slowly' })
     else sendFrame(socket, { type: stream }, chunk)
   }
   const detach = (exit: { code: number; message?: string }) => {
+    isAttached = false
     entry.output.off('data', onData).off('end', onEnd)
     if (!socket.writableEnded) socket.resume().end(encodeFrame({ type: 'exit', ...exit }))
   }
   const onEnd = () => detach({ code: entry.state.type === 'exited' ? entry.state.code : 0 })
   const resume = () => socket.resume()
   const writeInput = (bytes: Buffer) => {
-    if (stdin?.writable && !socket.writableEnded && !stdin.write(bytes, resume)) socket.pause()
+    if (stdin?.writable && isAttached && !stdin.write(bytes, resume)) socket.pause()
   }
   entry.output.on('data', onData)
   entry.output.once('end', onEnd)
-  socket.once('close', () => {
-    entry.output.off('data', onData)
-    entry.output.off('end', onEnd)
-    if (hello.stdin && entry.config.stdinOnce) stdin?.end()
-  })
+  const hangUp = () => {
+    entry.output.off('data', onData).off('end', onEnd)
+    if (entry.config.stdinOnce) stdin?.end()
+  }
   return ({ header, payload }) => {
     if (header['type'] === 'stdin') writeInput(payload)
+    else if (header['type'] === 'closed') hangUp()
     else if (header['type'] === 'stdin-end' && entry.config.stdinOnce) stdin?.end()
     // The container's input stays open for the next client, so the end of this client's input detaches it, as under containerd.
     else if (header['type'] === 'stdin-end' && hello.stdin) onEnd()
