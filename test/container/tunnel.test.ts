@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { HostPorts } from '../../src/cli/container/ports.js'
 import { serveTunnel, Tunnel } from '../../src/cli/container/tunnel.js'
@@ -42,6 +43,19 @@ t.test('data arrives whole after a half close, also while another connection is 
   const echoed = await Promise.all(payloads.map((data) => exchange(port, data)))
   t.ok(echoed.every((data, i) => data.equals(payloads[i])))
   stalled.destroy()
+})
+
+t.test('a slow reader gets everything that was sent before a close, in both directions', async (t) => {
+  const { publish } = setUp(t)
+  const sendAndClose = (socket) => socket.end(Buffer.alloc(8 << 20), () => socket.destroy())
+  async function readSlowly(socket) {
+    let total = 0
+    for await (const { length } of socket.end()) total += await sleep(2, length)
+    return total
+  }
+  t.equal(await readSlowly(dial(await publish(sendAndClose))), 8 << 20)
+  const uploaded = new Promise((resolve) => publish((socket) => resolve(readSlowly(socket))).then((port) => sendAndClose(dial(port))))
+  t.equal(await uploaded, 8 << 20)
 })
 
 t.test('a refused connection ends, and thousands of resets do not end the tunnel', async (t) => {

@@ -21,7 +21,12 @@ async function join(token) {
   return { name: host.name, pid: node.pid(), socket, restartRuntime: () => containerd.kill().then(containerd.start) }
 }
 
-const options = { runtime: 'cri', remote: { upArguments: ['--advertise-address', bridgeAddress], join } }
+// containerd 1.6 refuses v5, closes a forwarded connection a second after its input ends, and can hang if a SPDY client leaves early.
+const options = {
+  runtime: 'cri',
+  lossyUploads: /v5|SPDY|port-forward/,
+  remote: { upArguments: ['--advertise-address', bridgeAddress], join },
+}
 await testStreams(t, options, (kind, ending, phase, protocol) => {
   // If a SPDY client leaves before containerd 1.6 has accepted its streams, containerd blocks for ever in spdystream's waitWriteReply.
   // For an attach it holds the lock on the container's output there, and never reports the container's exit.

@@ -226,6 +226,10 @@ export async function testStreams(t, options: SystemOptions, exception: Exceptio
       t.same(system.processes(), processes, 'no process ended')
     })
 
+  // kubelet-api/process-node covers the process runtime.
+  if (options.runtime === 'oci' || options.runtime === 'cri')
+    await t.test('uploads', { timeout: 600_000 }, (t) => system.testDelivery(t, options.lossyUploads))
+
   await round('stop the cluster', async (t) => {
     const { code, stderr } = await system.process.exited
     t.equal(code, 0)

@@ -6,9 +6,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
 import t from 'tap'
 import { forwardPort } from '../../src/cluster/handle/drivers/port-forward.js'
+import { createHeaderCompression } from '../../src/http/drivers/compression.js'
 import { httpListener } from '../../src/http/drivers/http.js'
+import { serveSpdy } from '../../src/http/spdy.js'
 import { splice } from '../../src/node/network/drivers/relay.js'
 import { selfSignedKeyPair } from '../../src/pki/drivers/self-signed.js'
+import { until } from '../support/cluster.js'
+import { watchTimers } from '../support/long-timers.js'
+import { upgraded, webSocket } from './clients.js'
 
 const dial = (port) => connect({ host: '127.0.0.1', port, allowHalfOpen: true }).on('error', () => {})
 
@@ -106,4 +111,67 @@ await t.test('an upgraded connection notices a reset while its input is not bein
   while (await Promise.race([write(), sleep(200, false)]));
   raw.resetAndDestroy()
   t.equal(await left, 'left')
+})
+
+/** Serves one upgrade. Resolves with the server's address and the request's signal. */
+async function upgrading(t, response) {
+  const pair = selfSignedKeyPair('server')
+  const found = { signal: undefined }
+  const serve = async ({ signal }) => Object.assign(found, { signal }) && { headers: {}, protocol: '', ...response }
+  const listening = await httpListener.listen({ host: '127.0.0.1', port: 0, ...pair, clientCa: pair.certificate, serve })
+  t.teardown(() => listening.close(0))
+  return Object.assign(found, { to: { host: '127.0.0.1', port: listening.port }, tls: { rejectUnauthorized: false } })
+}
+
+await t.test('a request outlives a normal close for a limited time, and an abort not at all', async (t) => {
+  const fire = watchTimers(t, 300_000)
+  const server = await upgrading(t, { type: 'websocket', run: () => new Promise(() => {}) })
+  const closing = webSocket(server, '/')
+  await closing.opened.then(() => closing.webSocket.close(1000)).then(() => closing.ended)
+  t.notOk(server.signal.aborted)
+  await until('the limit ends the request', () => fire() > 0 && server.signal.aborted)
+  const aborting = webSocket(server, '/')
+  await aborting.opened.then(() => aborting.webSocket.terminate())
+  await until('the abort ends the request', () => server.signal.aborted)
+})
+
+await t.test('a SPDY ping after the last frame does not cut the download', async (t) => {
+  let hasPinged = false
+  async function run(duplex) {
+    duplex.write(Buffer.alloc(20_000_000)).catch(() => {})
+    duplex.end()
+    const write = (bytes) => duplex.write(bytes).finally(() => (hasPinged = true))
+    await serveSpdy({ ...duplex, write }, createHeaderCompression, () => {})
+  }
+  const server = await upgrading(t, { type: 'raw', headers: { connection: 'Upgrade', upgrade: 'other' }, run })
+  const socket = await new Promise((resolve) => upgraded(server, '/', { upgrade: 'other' }, (_, one) => resolve(one)))
+  socket.write(Buffer.from('800300060000000400000001', 'hex'))
+  await until('the server has seen the ping', () => hasPinged)
+  t.equal((await buffer(socket)).length, 20_000_000)
+})
+
+await t.test("a WebSocket's close timeout starts only after its data has been sent", async (t) => {
+  const started = t.capture(globalThis, 'setTimeout', setTimeout)
+  const run = async (socket) => void socket.send(Buffer.alloc(20_000_000)).catch(() => {})
+  let received = 0
+  const client = webSocket(await upgrading(t, { type: 'websocket', run }), '/', [], ({ length }) => (received += length))
+  await client.opened
+  for (const { args } of started()) if ([30_000, 300_000].includes(args[1])) args[0]()
+  await client.ended
+  t.same([received, client.detail], [20_000_000, 'closed with 1000'])
+})
+
+await t.test('a forwarded upload is finished after both sides have ended', async (t) => {
+  let received = 0
+  let onClose: (bytes: number) => void
+  const closed = new Promise((resolve) => (onClose = resolve))
+  const open = (signal) => {
+    signal.addEventListener('abort', () => onClose(-1))
+    const send = ({ bytes }) => sleep(5).then(() => (received += bytes.length))
+    return { send, end() {}, close: () => onClose(received), async *[Symbol.asyncIterator]() {} }
+  }
+  const forward = await forwardPort(0, open, new AbortController().signal)
+  dial(forward.port).resume().end(Buffer.alloc(500_000))
+  t.equal(await closed, 500_000)
+  await forward.close()
 })

@@ -11,10 +11,13 @@ import { type Api, apiOf, until } from '../support/cluster.js'
 import { backend, ingress, object } from '../support/ingress.js'
 import { programsOf, type Running, startTroupe } from '../support/troupe.js'
 import type { Address } from './clients.js'
+import { testDelivery } from './delivery.js'
 import { podManifest } from './pod.js'
 
 export interface SystemOptions {
   readonly runtime: 'sim' | 'process' | 'oci' | 'cri'
+  /** Uploads that the runtime's own streaming server refuses or cuts short. */
+  readonly lossyUploads?: RegExp
   readonly env?: Record<string, string>
   /** For a node in another process: arguments of `troupe up`, and how to start the node. */
   readonly remote?: {
@@ -93,6 +96,7 @@ export class System {
   }
 
   tick = (value: number) => this.#rest.request('PATCH', `${paths.configMaps}/ticker`, { data: { value: String(value) } }, mergePatch)
+  testDelivery = (t, skipped?: RegExp) => testDelivery(t, this.#rest, this.api, this.kubelet.slice('kubelet-'.length), skipped)
   deletePod = () => this.#rest.request('DELETE', `${paths.pods}/${this.pod}`)
   stopDashboard = () => sendControl(this.#socket, 'dashboard-stop', {}, 60_000)
 

@@ -7,13 +7,13 @@ import { pathOf, pods } from '../../client/resources.js'
 import type { Connection } from '../../cluster/handle/connection.js'
 import { connectToApi } from '../../cluster/handle/drivers/remote-streams.js'
 import type { Started } from '../../cluster/lifecycle.js'
-import type { MessageSocket } from '../../http/listener.js'
 import type { Explanation, SchedulerProtocol } from '../../scheduler/protocol.js'
 import { actorsIn } from '../protocol/actors.js'
 import type { ContainerRef, PodsApi } from '../protocol/resources.js'
 import { connect, openStream, segment } from '../routes/resources/scope.js'
 import { type Backend, type Routes, requireText } from '../routes/route.js'
 
+type ExecSocket = Awaited<ReturnType<typeof connectToApi>>
 type TerminalStream = PodsApi['streams']['terminal']
 
 /** The first byte of each message in v4.channel.k8s.io. */
@@ -91,7 +91,7 @@ async function* exec(
   throw new CodedError('ExecFailed', 'The connection to the container was lost')
 }
 
-async function forwardInput(input: AsyncIterable<TerminalStream['input']>, socket: MessageSocket, onAck: () => void): Promise<void> {
+async function forwardInput(input: AsyncIterable<TerminalStream['input']>, socket: ExecSocket, onAck: () => void): Promise<void> {
   let unsentBytes = 0
   const write = (channel: number, text: string): void => {
     const message = Buffer.concat([Buffer.of(channel), Buffer.from(text)])

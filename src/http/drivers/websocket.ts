@@ -6,34 +6,18 @@ import { CodedError } from '../../base/errors.js'
 import { keepAlive } from '../../base/keep-alive.js'
 import { limits } from '../../base/limits.js'
 import { lingerMsMax } from '../../base/linger.js'
+import { respondToPings } from '../../base/websocket-pings.js'
 import type { MessageSocket } from '../listener.js'
 import { receivedFrom } from './byte-duplex.js'
 
 /** Bytes a WebSocket may hold unsent before its sender is made to wait. */
 const unsentBytesMax = 1024 * 1024
-const unsentPongsMax = 64
 /** RFC 6455 section 7.4.1. */
 const normalClosure = 1000
 const noStatus = 1005
 
 /** For every WebSocket given to messageSocket(). A slow peer reaches the close frame only after the data before it. */
 export const webSocketOptions = { perMessageDeflate: false, maxPayload: limits.messageBytesMax, autoPong: false, closeTimeout: lingerMsMax }
-
-/** Replaces ws's `autoPong`, which queues without limit for a peer that does not read. RFC 6455 allows responding to the latest ping only. */
-export function respondToPings(websocket: WebSocket): void {
-  let unsent = 0
-  let skipped: Buffer | undefined
-  const respond = (data: Buffer): void => {
-    skipped = unsent >= unsentPongsMax ? data : undefined
-    if (skipped) return
-    unsent++
-    websocket.pong(data, undefined, () => {
-      unsent--
-      if (skipped) respond(skipped)
-    })
-  }
-  websocket.on('ping', respond)
-}
 
 export function messageSocket(websocket: WebSocket, protocol: string): MessageSocket {
   respondToPings(websocket)

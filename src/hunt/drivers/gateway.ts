@@ -8,10 +8,9 @@ import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect } from 'node:tls'
 import { routerAddresses } from '../../base/cluster-names.js'
+import { lingerMsMax } from '../../base/linger.js'
 import { issueByClusterCa } from '../../cluster/handle/drivers/test-certificates.js'
 import type { Started } from '../../cluster/lifecycle.js'
-import { duplexOf } from '../../http/drivers/byte-duplex.js'
-import { splice } from '../../http/upgrade.js'
 import { apiServerNames } from '../operator/pod-template.js'
 import type { Gateway, GatewayClient, GatewayOptions } from '../ports.js'
 
@@ -119,6 +118,17 @@ function tunnel({ server, environment: { pki } }: Started, { user }: GatewayClie
   const { authorization: _, ...headers } = request.headersDistinct
   const lines = Object.entries(headers).flatMap(([name, values = []]) => values.map((value) => `${name}: ${value}\r\n`))
   upstream.write(`${request.method} ${request.url} HTTP/1.1\r\n${lines.join('')}\r\n`)
-  socket.once('close', () => socket.readableEnded || upstream.destroy())
-  splice(duplexOf(socket), duplexOf(upstream)).catch(() => socket.destroy())
+  copy(socket, upstream)
+  copy(upstream, socket)
+}
+
+/** After `from` has closed normally, `to` gets time to read the rest, and what it sends is discarded. */
+function copy(from: Duplex, to: Duplex): void {
+  from.on('error', () => {}).pipe(to)
+  from.once('close', () => {
+    if (!from.readableEnded || to.destroyed) return void to.destroy()
+    const timer = setTimeout(() => to.destroy(), lingerMsMax).unref()
+    to.once('close', () => clearTimeout(timer))
+    to.unpipe(from).resume()
+  })
 }
