@@ -58,6 +58,7 @@ export interface RecorderOptions {
 export function createEventRecorder({ context, client, component, host }: RecorderOptions): EventRecorder {
   const { clock, log, signal } = context
   const queue: (() => Promise<void>)[] = []
+  let dropped = 0
   let wake: (() => void) | undefined
   const correlator = createCorrelator()
 
@@ -87,6 +88,10 @@ export function createEventRecorder({ context, client, component, host }: Record
   signal.addEventListener('abort', () => wake?.(), { once: true })
   context.spawn('events', async () => {
     while (!signal.aborted) {
+      if (dropped > 0 && queue.length < queueEventsMax / 2) {
+        log.warn('Events were dropped because their queue was full', { count: dropped })
+        dropped = 0
+      }
       const next = queue.shift()
       if (next) await next()
       else
@@ -100,7 +105,8 @@ export function createEventRecorder({ context, client, component, host }: Record
       const now = clock.now()
       const reference = 'metadata' in object ? referenceTo(object) : object
       const found = correlator.correlate(reference, type, reason, message, now)
-      if (!found || queue.length >= queueEventsMax) return
+      if (!found) return
+      if (queue.length >= queueEventsMax) return void dropped++
       const { series } = found
       const event: Event = {
         apiVersion: 'v1',

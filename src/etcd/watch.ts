@@ -16,6 +16,8 @@ import { type EtcdServer, keyValueOf } from './server-context.js'
 
 /** Larger responses are fragmented if the client allows it. (etcd uses its maximum request size plus some overhead.) */
 const fragmentBytes = 1024 * 1024
+/** Unsent responses without events. At this number, requests wait. Periodic progress notifications may add one for each watch. */
+const noticesMax = 128
 
 interface OpenWatch {
   /** The revision up to which all events have been sent. */
@@ -29,7 +31,7 @@ export function createWatch(server: EtcdServer): ServiceApi<'etcdserverpb.Watch'
     async 'etcdserverpb.Watch/Watch'(requests, responses, call) {
       const session = new WatchSession(server, responses, call)
       const receive = async (): Promise<void> => {
-        for await (const request of requests) session.receive(request)
+        for await (const request of requests) await session.receive(request)
       }
       try {
         await Promise.race([receive(), session.failure])
@@ -50,7 +52,9 @@ class WatchSession {
   readonly #owner = `etcd-watch-${++sessions}`
   /** The revisions of unanswered progress requests. */
   #progressRequests: number[] = []
+  readonly #unsentNotices = new Set<Promise<void>>()
   #nextId = 0
+  #isClosed = false
   #fail: (error: unknown) => void = () => {}
   /** Rejects when a watch has failed in a way that ends the whole stream. */
   readonly failure: Promise<never>
@@ -65,29 +69,36 @@ class WatchSession {
     this.failure.catch(() => {})
   }
 
-  receive({ create_request, cancel_request, progress_request }: WatchRequest): void {
+  /** Resolves when there is room for another request. */
+  async receive({ create_request, cancel_request, progress_request }: WatchRequest): Promise<void> {
+    if (this.#isClosed) return
     if (create_request) this.#create(create_request)
     else if (cancel_request) this.#cancel(cancel_request.watch_id)
     else if (progress_request) {
+      // The response to a later request also satisfies an earlier one.
+      if (this.#progressRequests.length >= noticesMax) this.#progressRequests.pop()
       this.#progressRequests.push(this.#server.store.revision)
       this.#server.store.progress(this.#owner)
       this.#sendProgress()
     }
+    if (this.#unsentNotices.size >= noticesMax) await Promise.all(this.#unsentNotices)
   }
 
   close(): void {
+    this.#isClosed = true
     for (const watch of this.#watches.values()) watch.close()
     this.#watches.clear()
   }
 
-  #send(response: Sent<WatchResponse>): Promise<void> {
-    return this.#responses.send(response)
+  #notify(response: Sent<WatchResponse>): void {
+    const sent: Promise<void> = this.#responses.send(response).then(() => void this.#unsentNotices.delete(sent))
+    this.#unsentNotices.add(sent)
   }
 
   /** Rejects a create request as etcd does, with a response that is both `created` and `canceled`. */
   #reject(reason: string): void {
     const header = this.#server.header()
-    void this.#send({ header, watch_id: -1, created: true, canceled: true, cancel_reason: reason })
+    this.#notify({ header, watch_id: -1, created: true, canceled: true, cancel_reason: reason })
   }
 
   #create(request: WatchCreateRequest): void {
@@ -114,7 +125,7 @@ class WatchSession {
       id = this.#nextId++
     } else if (this.#watches.has(id)) return this.#reject('mvcc: duplicate watch ID provided on the WatchStream')
     const start = request.start_revision > 0 ? request.start_revision : this.#server.store.revision + 1
-    void this.#send({ header: this.#server.header(), watch_id: id, created: true })
+    this.#notify({ header: this.#server.header(), watch_id: id, created: true })
     this.#open(id, { ...params, startRevision: start }, request)
   }
 
@@ -144,10 +155,11 @@ class WatchSession {
       trySend: (item: WatchItem): boolean => {
         if (closed) return false
         watch.reached = Math.max(watch.reached, item.revision)
-        if (watch.notify && item.revision >= params.startRevision)
-          void this.#send({ header: this.#server.header(item.revision), watch_id: id })
+        const isDue = watch.notify && item.revision >= params.startRevision
+        const isSkipped = isDue && this.#unsentNotices.size >= noticesMax + this.#watches.size
+        if (isDue && !isSkipped) this.#notify({ header: this.#server.header(item.revision), watch_id: id })
         this.#sendProgress()
-        return true
+        return !isSkipped
       },
       // The store calls this when it has no leader. Only watches that require one fail, and the others resume later.
       close: (error?: unknown): void => {
@@ -170,7 +182,7 @@ class WatchSession {
     )
     const parts = fragment ? fragments(all) : [all]
     for (const [i, part] of parts.entries())
-      await this.#send({ header, watch_id: id, events: part, ...(i < parts.length - 1 ? { fragment: true } : {}) })
+      await this.#responses.send({ header, watch_id: id, events: part, ...(i < parts.length - 1 ? { fragment: true } : {}) })
   }
 
   #cancel(id: number): void {
@@ -178,7 +190,7 @@ class WatchSession {
     if (!watch) return
     this.#watches.delete(id)
     watch.close()
-    void this.#send({ header: this.#server.header(), watch_id: id, canceled: true })
+    this.#notify({ header: this.#server.header(), watch_id: id, canceled: true })
     this.#sendProgress()
   }
 
@@ -188,7 +200,7 @@ class WatchSession {
     if (storeCode(error) === 'Compacted') {
       this.#watches.delete(id)
       const details = (error as CodedError).details as { readonly compactRevision: number }
-      void this.#send({ header: this.#server.header(), watch_id: id, canceled: true, compact_revision: details.compactRevision })
+      this.#notify({ header: this.#server.header(), watch_id: id, canceled: true, compact_revision: details.compactRevision })
       return
     }
     this.#fail(toEtcdError(error))
@@ -200,7 +212,7 @@ class WatchSession {
     const due = this.#progressRequests.filter((revision) => revision <= reached)
     if (due.length === 0) return
     this.#progressRequests = this.#progressRequests.filter((revision) => revision > reached)
-    for (const revision of due) void this.#send({ header: this.#server.header(revision), watch_id: -1 })
+    for (const revision of due) this.#notify({ header: this.#server.header(revision), watch_id: -1 })
   }
 }
 

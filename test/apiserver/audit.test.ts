@@ -202,10 +202,10 @@ t.test('backends batch, block or drop events according to their mode', async (t)
     sent.push(events.map(({ auditID }) => auditID))
   }
   const backend = createBackend({ ...options, sink, batching: { mode: 'batch', bufferEvents: 3, batchEventsMax: 10, batchWaitMs: 60_000 } })
-  for (const id of ['a', 'b', 'c', 'd']) t.equal(backend.record(event(id)), undefined, 'batch mode does not block')
+  for (const id of 'abcdefg') t.equal(backend.record(event(id)), undefined, 'batch mode does not block')
   t.equal(lost, 1, 'the event that overflows the buffer is dropped')
   await backend.flush()
-  t.same(sent, [['a', 'b', 'c']])
+  t.same(sent, [[...'abc'], [...'def']])
   let open = () => {}
   gate = new Promise((resolve) => (open = resolve))
   const blocking = createBackend({ ...options, sink, batching: { mode: 'blocking', bufferEvents: 3, batchEventsMax: 1, batchWaitMs: 0 } })

@@ -297,5 +297,6 @@ t.test('a slow watcher gets 410 without affecting others', async (t) => {
     await quick.next(100)
   }
   t.equal((await slow.rest()).error?.code, 410)
+  t.match(world.context.metrics.text(), 'apiserver_terminated_watchers_total{group="",resource="configmaps"} 1\n')
   quick.close()
 })

@@ -41,6 +41,7 @@ export async function createAudit(context: Context, settings: AuditSettings, reg
   const events = metrics.counter('apiserver_audit_event_total', 'Counter of audit events generated and sent to the audit backend.')
   const lost = metrics.counter('apiserver_audit_error_total', 'Counter of audit events that failed to be audited properly.')
   const requests = metrics.counter('apiserver_audit_level_total', 'Counter of policy levels for audit events (1 per request).')
+  const rejected = metrics.counter('apiserver_audit_requests_rejected_total', 'Counter of requests rejected because auditing failed.')
   const backends: AuditBackend[] = []
   const backendOf = (batching: AuditBatching, sink: AuditSink, plugin: string): AuditBackend => {
     const drop = (count: number): void => void lost.add(count, { plugin })
@@ -60,7 +61,10 @@ export async function createAudit(context: Context, settings: AuditSettings, reg
   function record(event: AuditEvent): Promise<void> | undefined {
     events.add(1)
     const waits = backends.flatMap((backend) => strictOf(backend, event.stage, backend.record(event)))
-    return waits.length === 0 ? undefined : Promise.all(waits).then(() => {})
+    if (waits.length === 0) return undefined
+    const recorded = Promise.all(waits).then(() => {})
+    recorded.catch(() => rejected.add(1))
+    return recorded
   }
 
   return {

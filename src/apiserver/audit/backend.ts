@@ -3,7 +3,7 @@
  * dropped and counted. In the blocking modes, a request waits until its event is written.
  */
 import type { Clock, Timer } from '../../base/clock.js'
-import { messageOf } from '../../base/errors.js'
+import { CodedError, messageOf } from '../../base/errors.js'
 import type { Logger } from '../../base/log.js'
 import type { AuditEvent } from './event.js'
 import type { AuditBatching } from './protocol.js'
@@ -28,52 +28,101 @@ export interface BackendOptions {
   readonly lost: (count: number) => void
 }
 
-export function createBackend({ batching, sink, clock, log, lost }: BackendOptions): AuditBackend {
+/** In the blocking modes. Waiting requests are no bound, because a client can give up and send another. */
+const blockedEventsMax = 10_000
+const warningIntervalMs = 60_000
+
+export function createBackend(options: BackendOptions): AuditBackend {
+  return (options.batching.mode === 'batch' ? batchBackend : blockingBackend)(options, createDelivery(options))
+}
+
+interface Delivery {
+  /** Rejects only in mode 'blocking-strict'. */
+  send(events: readonly AuditEvent[]): Promise<void>
+  /** Counts an event that found no room. */
+  drop(): void
+}
+
+function createDelivery({ batching, sink, clock, log, lost }: BackendOptions): Delivery {
+  let warnedAt = Number.NEGATIVE_INFINITY
+  return {
+    async send(events) {
+      try {
+        await sink(events)
+      } catch (error) {
+        lost(events.length)
+        log.error('Audit events were lost', { count: events.length, error: messageOf(error) })
+        if (batching.mode === 'blocking-strict') throw error
+      }
+    },
+    drop() {
+      lost(1)
+      if (clock.monotonic() - warnedAt < warningIntervalMs) return
+      warnedAt = clock.monotonic()
+      log.error('The audit buffer is full, so events are dropped. The metric apiserver_audit_error_total counts them')
+    },
+  }
+}
+
+/** Batches are sent one at a time, in order. An event stays in the buffer until its batch is sent. */
+function batchBackend({ batching, clock }: BackendOptions, delivery: Delivery): AuditBackend {
   const { mode, bufferEvents, batchEventsMax, batchWaitMs } = batching
   const buffer: AuditEvent[] = []
   let timer: Timer | undefined
-  let work: Promise<void> = Promise.resolve()
+  let sending: Promise<void> | undefined
+  /** The number of events at the front of the buffer that no longer wait for a full batch. */
+  let overdue = 0
 
-  async function deliver(events: readonly AuditEvent[]): Promise<void> {
-    try {
-      await sink(events)
-    } catch (error) {
-      lost(events.length)
-      log.error('Audit events were lost', { count: events.length, error: messageOf(error) })
-      if (mode === 'blocking-strict') throw error
-    }
+  function sendIfDue(): void {
+    if (sending || (overdue === 0 && buffer.length < Math.min(batchEventsMax, bufferEvents))) return
+    const batch = buffer.splice(0, batchEventsMax)
+    overdue = Math.max(0, overdue - batch.length)
+    if (buffer.length === 0) cancelTimer()
+    sending = delivery.send(batch).then(() => {
+      sending = undefined
+      sendIfDue()
+    })
   }
-
-  /** Batches are sent one at a time to keep the events in order. */
-  function send(): Promise<void> {
+  function cancelTimer(): void {
     timer?.cancel()
     timer = undefined
-    const batch = buffer.splice(0, batchEventsMax)
-    if (batch.length === 0) return work
-    work = work.then(() => deliver(batch))
-    return work
   }
-
+  function sendAll(): void {
+    cancelTimer()
+    overdue = buffer.length
+    sendIfDue()
+  }
   return {
     mode,
     record(event) {
-      if (mode !== 'batch') {
-        const done = work.then(() => deliver([event]))
-        work = done.catch(() => {})
-        return done
-      }
-      if (buffer.length >= bufferEvents) {
-        lost(1)
-        return undefined
-      }
+      if (buffer.length >= bufferEvents) return void delivery.drop()
       buffer.push(event)
-      if (buffer.length >= batchEventsMax) void send()
-      else timer ??= clock.after(batchWaitMs, () => void send())
+      sendIfDue()
+      if (buffer.length > 0) timer ??= clock.after(batchWaitMs, sendAll)
       return undefined
     },
     async flush() {
-      while (buffer.length > 0) await send()
-      await work
+      for (sendAll(); sending; sendAll()) await sending
     },
+  }
+}
+
+function blockingBackend({ batching: { mode } }: BackendOptions, delivery: Delivery): AuditBackend {
+  let work: Promise<void> = Promise.resolve()
+  let waiting = 0
+  return {
+    mode,
+    record(event) {
+      if (waiting >= blockedEventsMax) {
+        delivery.drop()
+        if (mode === 'blocking') return undefined
+        return Promise.reject(new CodedError('Overloaded', `Cannot record the audit event: ${waiting} events are already waiting`))
+      }
+      waiting++
+      const done = work.then(() => delivery.send([event])).finally(() => waiting--)
+      work = done.catch(() => {})
+      return done
+    },
+    flush: () => work,
   }
 }

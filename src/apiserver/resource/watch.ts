@@ -236,12 +236,19 @@ class Watch extends Feed<Batch> {
   #batch(follower: Follower, end: number): ServedEvent[] {
     const batch: ServedEvent[] = []
     for (let bytes = 0; follower.cursor < end && !isFull(batch, bytes); follower.cursor++) {
-      if (this.#resourceCache.isTrimmed(follower.cursor)) throw expired('too old resource version: the watch fell too far behind')
+      if (this.#resourceCache.isTrimmed(follower.cursor)) throw this.#fellBehind()
       const event = this.#eventOf(this.#resourceCache.event(follower.cursor) as CacheEvent)
       if (event) batch.push(event)
       bytes += event?.served.size ?? 0
     }
     return batch
+  }
+
+  #fellBehind(): Error {
+    const { group, plural: resource } = this.#settings.kind
+    const help = 'Counter of watchers closed because they read too slowly.'
+    this.#scope.context.metrics.counter('apiserver_terminated_watchers_total', help).add(1, { group, resource })
+    return expired('too old resource version: the watch fell too far behind')
   }
 
   /** Memoizes the last result, because each event is evaluated twice in a row: to wake the watcher and to send it. */

@@ -6,9 +6,12 @@ import { defaultNodeName } from '../../join/settings.js'
 import { mergeComponentFlags } from '../component-flags.js'
 import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
+import { createLogWriter } from '../log-writer.js'
 import { print } from '../output.js'
 import { commandSocket, defaultDataDir, find, noteStarting, register, unregister } from '../registry.js'
 import { serveCommands } from '../socket/server.js'
+
+const writeLog = createLogWriter(process.stderr)
 
 interface JoinFlags extends JoinOptions {
   readonly kubeletArg: readonly string[]
@@ -37,7 +40,7 @@ export async function join(flags: JoinFlags, servers: string | undefined): Promi
     onLog({ level, actor, message, fields }) {
       if (isStarting && actor === 'node' && level === 'info') noteStarting(name, message)
       if (verbose || level === 'warn' || level === 'error' || (!quiet && actor === 'node' && level === 'info'))
-        process.stderr.write(`${actor === 'node' ? '' : `${actor}: `}${message}${fields ? ` ${JSON.stringify(fields)}` : ''}\n`)
+        writeLog(`${actor === 'node' ? '' : `${actor}: `}${message}${fields ? ` ${JSON.stringify(fields)}` : ''}`)
     },
   }).finally(() => {
     isStarting = false

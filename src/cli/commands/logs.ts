@@ -14,7 +14,8 @@ export async function logs({ name, json, ...query }: LogsOptions): Promise<numbe
   const { socket } = await registrationOf(name)
   if (query.actor !== undefined) await requireActor(socket, query.actor)
   try {
-    for await (const entry of read(socket, query)) process.stdout.write(`${json ? JSON.stringify(entry) : format(entry)}\n`)
+    for await (const entry of read(socket, query))
+      await new Promise((written) => process.stdout.write(`${json ? JSON.stringify(entry) : format(entry)}\n`, written))
   } catch (error) {
     if (!query.follow || !isCutOff(error)) throw error
     process.stderr.write(`Cluster "${name}" stopped\n`)

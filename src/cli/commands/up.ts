@@ -21,6 +21,7 @@ import { type Launcher, launcherOfThisProcess, startDetached } from '../detach.j
 import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
 import { addToIndex, dataDirOf } from '../known-clusters.js'
+import { createLogWriter } from '../log-writer.js'
 import { print } from '../output.js'
 import { applyClusterFlags } from '../program/cluster-flags.js'
 import { createProgressView } from '../progress.js'
@@ -40,6 +41,8 @@ import { type Recalled, recall } from '../remembered.js'
 import { isReduced, runtimeBanner } from '../runtime-banner.js'
 import { dataDirBeside } from '../runtime-data-dir.js'
 import { serveCommands } from '../socket/server.js'
+
+const writeLog = createLogWriter(process.stderr)
 
 /** The flags that are not cluster options. */
 interface UpFlags {
@@ -154,12 +157,12 @@ function startOptions({ cluster, name, ephemeral, verbose }: UpOptions, fresh: b
 }
 
 const printLog: NonNullable<ClusterOptions['onLog']> = ({ at, level, actor, message, fields }) => {
-  process.stderr.write(`${new Date(at).toISOString()} ${level} ${actor} ${message} ${fields ? JSON.stringify(fields) : ''}\n`)
+  writeLog(`${new Date(at).toISOString()} ${level} ${actor} ${message} ${fields ? JSON.stringify(fields) : ''}`)
 }
 
 /** The cluster's own warnings, such as a failed backup, are printed without --verbose too. */
 const printWarning: NonNullable<ClusterOptions['onLog']> = ({ level, actor, message, fields }) => {
-  if (actor === 'cluster' && level === 'warn') process.stderr.write(`Warning: ${message}${fields ? ` ${JSON.stringify(fields)}` : ''}\n`)
+  if (actor === 'cluster' && level === 'warn') writeLog(`Warning: ${message}${fields ? ` ${JSON.stringify(fields)}` : ''}`)
 }
 
 type UpCluster = Cluster | ContainerCluster

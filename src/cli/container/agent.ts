@@ -11,6 +11,7 @@ import { messageOf, toWire } from '../../base/errors.js'
 import { clusterOptions } from '../../cluster/config/cluster-options.js'
 import { withDefaults } from '../../cluster/config/option-table.js'
 import { type Cluster, createCluster } from '../../index.js'
+import { createLogWriter } from '../log-writer.js'
 import { imageRoutes } from '../socket/images.js'
 import { type Routes, routesOf } from '../socket/routes.js'
 import { serveRoutes } from '../socket/server.js'
@@ -19,34 +20,33 @@ import { type AgentEvent, inputPath, requestName, type Started, type StartReques
 import { serveTunnel } from './tunnel.js'
 
 const [commandSocket, credentialSocket] = [`${inputPath}/commands.sock`, `${inputPath}/credentials.sock`]
-/** Log records are dropped while the host has this much to read. */
-const unreadBytesMax = 1 << 22
-
 const request: StartRequest = JSON.parse(readFileSync(`${inputPath}/${requestName}`, 'utf8'))
 const starting = new AbortController()
 let running: Promise<Cluster | undefined> | undefined
 let events: ServerResponse | undefined
 
+const logLine = (log: Extract<AgentEvent, { log: unknown }>['log']): string => JSON.stringify({ log })
 const emit = (event: AgentEvent): void => void (events?.writableEnded || events?.write(`${JSON.stringify(event)}\n`))
 
 const routes: Record<string, Routes[string]> = {
   ...imageRoutes,
   'POST /start': ({ response }) => {
     events = response.writeHead(200, { 'content-type': 'application/x-ndjson' })
-    running = start().catch((error: unknown) => void emit({ failed: toWire(error) }))
+    running = start(createLogWriter(events, (message) => logLine({ at: Date.now(), level: 'warn', actor: 'cluster', message }))).catch(
+      (error: unknown) => void emit({ failed: toWire(error) }),
+    )
   },
   'POST /stop': async ({ request }) => void stop((await json(request)) as Parameters<Cluster['stop']>),
 }
 
-async function start(): Promise<Cluster> {
+async function start(writeLog: (line: string) => void): Promise<Cluster> {
   const { options, restore } = request
   if (restore !== undefined && options.dataDir !== undefined) {
     const { restoreFile } = await import('../commands/store-files.js')
     await restoreFile(restore, { dataDir: options.dataDir, replicas: withDefaults(clusterOptions, options).replicas, startsNext: true })
   }
-  const cluster = await createCluster(
-    { ...options, signal: starting.signal, onLog: (log) => (events?.writableLength ?? 0) < unreadBytesMax && emit({ log }) },
-    (progress) => emit({ progress }),
+  const cluster = await createCluster({ ...options, signal: starting.signal, onLog: (log) => writeLog(logLine(log)) }, (progress) =>
+    emit({ progress }),
   )
   // The host's process handles POST /down.
   Object.assign(

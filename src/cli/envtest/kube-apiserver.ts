@@ -4,10 +4,13 @@ import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError } from '../../base/errors.js'
 import { disabledBy } from '../../cluster/config/controller-list.js'
 import { createCluster } from '../../index.js'
+import { createLogWriter } from '../log-writer.js'
 import { launcherDataDir } from './etcd.js'
 import { dropHarmless, type Warn } from './flags.js'
 import { readApiServerFlags, storageFormatFlags } from './kube-apiserver-flags.js'
 import type { Settings } from './launchers.js'
+
+const writeLog = createLogWriter(process.stderr)
 
 export async function runApiServer(args: readonly string[], settings: Settings, warn: Warn, signal: AbortSignal): Promise<void> {
   const { controllers, nodes, kubernetesVersion } = settings
@@ -30,7 +33,7 @@ export async function runApiServer(args: readonly string[], settings: Settings, 
     onLog({ at, level, actor, message, fields }) {
       const text = fields ? `${message} ${JSON.stringify(fields)}` : message
       if (actor === 'cluster' && level === 'warn') warn(text)
-      else process.stderr.write(`${new Date(at).toISOString()} ${level} ${actor} ${text}\n`)
+      else writeLog(`${new Date(at).toISOString()} ${level} ${actor} ${text}`)
     },
   })
   if (!signal.aborted) await once(signal, 'abort')

@@ -14,7 +14,7 @@ import { CodedError } from '../../base/errors.js'
 import type { ActorRef, Context } from '../../kernel/context.js'
 import { whenActive } from '../../kernel/on-demand.js'
 import type { Supervisor } from '../../kernel/supervision/supervisor.js'
-import type { Journal, JournalEntry } from './journal.js'
+import { gapEntry, type Journal, type JournalEntry } from './journal.js'
 
 export interface LogsHost {
   readonly context: Context
@@ -22,7 +22,7 @@ export interface LogsHost {
   readonly journal: Journal
 }
 
-/** Lines that wait while the add-on is down. Beyond this, new ones are dropped. */
+/** Lines that wait while the add-on is down. Beyond this, new ones are dropped, and a line reports their number. */
 const waitingMax = 10_000
 const linesPerCall = 50
 const retryMs = 1_000
@@ -55,21 +55,26 @@ export async function forwardActorLogs(host: LogsHost, signal: AbortSignal): Pro
   const session = crypto.randomUUID()
   const waiting: ActorLine[] = []
   let sequence = 0
+  let dropped = 0
+  const enqueue = (entry: JournalEntry): number =>
+    waiting.push({ sequence: sequence++, at: entry.at, actor: entry.actor, level: entry.level, message: textOf(entry) })
   const send = async (): Promise<void> => {
     while (waiting.length > 0 && !signal.aborted) {
       const lines = waiting.slice(0, linesPerCall)
       try {
         await withAddon(host, signal, (addon) => addon.call('append', { session, lines }, { signal }))
         waiting.splice(0, lines.length)
+        if (dropped > 0) enqueue(gapEntry(dropped, { at: host.context.clock.now() }))
+        dropped = 0
       } catch {
         await sleep(host.context.clock, retryMs, signal).catch(() => {})
       }
     }
   }
   for await (const entry of host.journal.read({ follow: true, signal })) {
-    const { kind, at, actor, level } = entry
-    if ((kind === 'event' && level !== 'error') || waiting.length >= waitingMax) continue
-    if (waiting.push({ sequence: sequence++, at, actor, level, message: textOf(entry) }) === 1) void send()
+    if (entry.kind === 'event' && entry.level !== 'error') continue
+    if (waiting.length >= waitingMax) dropped++
+    else if (enqueue(entry) === 1) void send()
   }
 }
 

@@ -9,13 +9,17 @@ export interface EventStream<T> extends AsyncIterable<T> {
   close(): void
 }
 
-export function createEventStream<T>(eventsMax = 10_000): EventStream<T> {
-  const readers = new Set<{ queue: RingQueue<T>; wake: () => void }>()
+/** `gap` makes the event that a reader gets in place of those that it missed. `last` is the last of them. */
+export function createEventStream<T>(eventsMax = 10_000, gap?: (dropped: number, last: T) => T): EventStream<T> {
+  const readers = new Set<{ queue: RingQueue<T>; wake: () => void; dropped: number; last: T | undefined }>()
   let closed = false
   return {
     push(event) {
       for (const reader of readers) {
-        if (reader.queue.size >= eventsMax) reader.queue.shift()
+        if (reader.queue.size >= eventsMax) {
+          reader.last = reader.queue.shift()
+          reader.dropped++
+        }
         reader.queue.push(event)
         reader.wake()
       }
@@ -26,12 +30,13 @@ export function createEventStream<T>(eventsMax = 10_000): EventStream<T> {
     },
     // Subscribe when the iterator is created, not at its first next(), so that no event in between is missed.
     [Symbol.asyncIterator]() {
-      const reader = { queue: new RingQueue<T>(), wake: () => {} }
+      const reader = { queue: new RingQueue<T>(), wake: () => {}, dropped: 0, last: undefined as T | undefined }
       readers.add(reader)
       return {
         async next(): Promise<IteratorResult<T>> {
           for (;;) {
-            const value = reader.queue.shift()
+            const value = gap && reader.dropped > 0 ? gap(reader.dropped, reader.last as T) : reader.queue.shift()
+            reader.dropped = 0
             if (value !== undefined) return { done: false, value }
             if (closed || !readers.has(reader)) return { done: true, value: undefined }
             await new Promise<void>((resolve) => {

@@ -8,7 +8,7 @@ import { createEventStream } from './event-stream.js'
 
 export interface JournalEntry extends LogRecord {
   readonly kind: 'log' | 'event'
-  /** The type of an event, such as 'ended' or 'restarting'. */
+  /** The type of an event, such as 'ended' or 'restarting'. 'dropped' marks a gap, when a follower has read too slowly. */
   readonly type?: string
   /** The stack trace of a crash. */
   readonly stack?: string
@@ -28,11 +28,19 @@ export interface JournalQuery {
 
 /** For each kind, so that a noisy log cannot push out a crash. */
 const entriesMax = 5_000
+/** For each follower. */
+const unreadEntriesMax = 10_000
+
+/** The entry that stands for dropped ones. It matches every query. */
+export function gapEntry(dropped: number, { at }: Pick<JournalEntry, 'at'>): JournalEntry {
+  const message = `${dropped} entries were dropped because the reader was too slow`
+  return { kind: 'log', type: 'dropped', at, level: 'warn', actor: 'cluster', message }
+}
 
 export class Journal {
   readonly crashes = new Crashes()
   readonly #kept: Record<JournalEntry['kind'], { order: number; entry: JournalEntry }[]> = { log: [], event: [] }
-  readonly #live = createEventStream<JournalEntry>()
+  readonly #live = createEventStream<JournalEntry>(unreadEntriesMax, gapEntry)
   #count = 0
 
   log(record: LogRecord): void {
@@ -58,7 +66,7 @@ export class Journal {
     try {
       for (const { entry } of past.slice(Math.max(0, past.length - tail))) yield entry
       if (!follow || signal?.aborted) return
-      for await (const entry of { [Symbol.asyncIterator]: () => live }) if (matches(entry)) yield entry
+      for await (const entry of { [Symbol.asyncIterator]: () => live }) if (entry.type === 'dropped' || matches(entry)) yield entry
     } finally {
       signal?.removeEventListener('abort', stop)
       stop()

@@ -7,6 +7,13 @@ export function frameOf(message: Uint8Array): Buffer {
   return Buffer.concat([length, message])
 }
 
+/** Pauses `source`, the socket whose input caused the message, while `socket` is full. */
+export function writeFrame(socket: Socket, message: Uint8Array, source: Socket): void {
+  if (!socket.writable || socket.write(frameOf(message)) || source.isPaused()) return
+  source.pause()
+  socket.once('drain', () => source.resume())
+}
+
 /** Calls back with each received message. Buffers at most one incomplete message, which is at most 64 KiB. */
 export function readFrames(socket: Socket, onMessage: (message: Uint8Array) => void): void {
   let buffered: Buffer = Buffer.alloc(0)

@@ -9,7 +9,7 @@ import { findEngineHost } from '../../network/drivers/engine-host.js'
 import type { DnsPorts } from '../actor.js'
 import { type DnsResponse, emptyResponse } from '../message.js'
 import type { NameSockets, Query } from '../sockets.js'
-import { frameOf, readFrames } from './frames.js'
+import { readFrames, writeFrame } from './frames.js'
 import { queryResolvers, type ResolversOptions } from './resolvers.js'
 import { readQuery, readResponse, writeQuery, writeResponse } from './wire.js'
 
@@ -104,14 +104,20 @@ function listenUdp(ip: string, port: number, respond: (bytes: Uint8Array) => Pro
 
 function listenTcp(ip: string, port: number, respond: (bytes: Uint8Array) => Promise<Uint8Array | undefined>): Promise<{ close(): void }> {
   const connections = new Set<Socket>()
-  const server: Server = createServer({ noDelay: true }, (socket) => {
+  const server: Server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
     connections.add(socket)
     socket.once('close', () => connections.delete(socket))
     socket.setTimeout(idleMs, () => socket.destroy()).on('error', () => socket.destroy())
+    let unanswered = 0
+    const endIfDone = (): void => void (socket.readableEnded && unanswered === 0 && socket.end())
+    socket.once('end', endIfDone)
     readFrames(socket, async (message) => {
+      unanswered++
       const answer = await respond(message)
       if (!answer) socket.destroy()
-      else if (socket.writable) socket.write(frameOf(answer))
+      else writeFrame(socket, answer, socket)
+      unanswered--
+      endIfDone()
     })
   })
   server.maxConnections = connectionsMax

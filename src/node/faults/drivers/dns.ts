@@ -4,7 +4,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { DnsEffect } from '../../../base/pod-effects.js'
-import { frameOf, readFrames } from '../../dns/drivers/frames.js'
+import { readFrames, writeFrame } from '../../dns/drivers/frames.js'
 import { readQuery, writeResponse } from '../../dns/drivers/wire.js'
 import { type DnsResponse, emptyResponse, type Question } from '../../dns/message.js'
 import type { Address } from '../../network/protocol.js'
@@ -31,11 +31,11 @@ export async function interceptDns(scope: FaultScope, effect: DnsEffect, server:
       .on('error', () => {})
       .once('close', () => client.destroy())
     client.once('close', () => upstream.destroy())
-    readFrames(upstream, (response) => client.write(frameOf(response)))
+    readFrames(upstream, (response) => writeFrame(client, response, upstream))
     readFrames(client, (query) => {
       const response = falsify(query, effect, 'tcp')
-      if (response) client.write(frameOf(response))
-      else upstream.write(frameOf(query))
+      if (response) writeFrame(client, response, client)
+      else writeFrame(upstream, query, client)
     })
   })
   const rules = Object.entries({ udp: udp.address().port, tcp: tcpPort }).map(
