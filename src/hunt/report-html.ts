@@ -5,7 +5,7 @@ import { causeLines } from '../chaos/causes.js'
 import { table, text } from '../chaos/report/parts.js'
 import { style } from '../chaos/report/style.js'
 import { diffLines, headline, summary } from './report-text.js'
-import type { Difference, Finding, HuntResult, PointResult } from './types.js'
+import type { Difference, Finding, PointResult, ReportedResult } from './types.js'
 
 const ownStyle = `
 section{margin-top:28px;padding:0 20px 16px;border:1px solid var(--line);border-radius:8px}
@@ -52,7 +52,7 @@ function coverage(points: readonly PointResult[]): string {
   return table(['Fault', 'Passed', 'Failed', 'Unconfirmed', 'Not reached', 'Skipped'], rows)
 }
 
-export function htmlReport(result: HuntResult): string {
+export function htmlReport(result: ReportedResult): string {
   const { verdict, command, checked = [], notes, points, findings, varying } = result
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">

@@ -1,7 +1,7 @@
 /** A hunt's result as JUnit XML: a test case for the verdict, and one for each point. What is inconclusive is an error, not a failure. */
 import { escapeXml } from '../chaos/report/junit.js'
 import { findingLines, summary } from './report-text.js'
-import type { HuntResult, PointResult } from './types.js'
+import type { PointResult, ReportedResult } from './types.js'
 
 interface TestCase {
   readonly group: string
@@ -20,14 +20,14 @@ const tags = {
   skipped: 'skipped',
 } as const
 
-function caseOf({ findings }: HuntResult, { fault, description, outcome, finding = 0, symptoms = [] }: PointResult): TestCase {
+function caseOf({ findings }: ReportedResult, { fault, description, outcome, finding = 0, symptoms = [] }: PointResult): TestCase {
   const found = findings[finding - 1]
   const details = found ? { message: `Finding ${finding}`, lines: findingLines(found, finding - 1) } : { message: outcome, lines: symptoms }
   return { group: fault, name: description, tag: tags[outcome], ...details }
 }
 
-export function junitReport(result: HuntResult): string {
-  const { verdict, points, checked, notes, durationMs } = result
+export function junitReport(result: ReportedResult): string {
+  const { verdict, points, checked = [], notes, durationMs } = result
   const cases: TestCase[] = [
     { group: 'hunt', name: 'verdict', tag: tags[verdict], message: summary(result), lines: notes },
     ...points.map((point) => caseOf(result, point)),

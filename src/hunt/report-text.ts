@@ -1,7 +1,7 @@
 /** A hunt's result for a terminal or an assertion message. */
 import { causeLines } from '../chaos/causes.js'
 import { formatDuration } from '../chaos/plan/duration.js'
-import type { Difference, Finding, HuntPlan, HuntResult } from './types.js'
+import type { Difference, Finding, HuntPlan, ReportedResult } from './types.js'
 
 const linesMax = 8
 const valueLengthMax = 200
@@ -35,7 +35,7 @@ export function diffLines({ fields }: Difference): string[] {
   ])
 }
 
-export function summary({ findings, points, durationMs }: HuntResult): string {
+export function summary({ findings, points, durationMs }: ReportedResult): string {
   const outcomes = points.map(({ outcome }) => outcome)
   const counts = [...new Set(outcomes)].map((outcome) => `${outcomes.filter((one) => one === outcome).length} ${outcome.replace('-', ' ')}`)
   return `${counted(findings.length, 'finding')} in ${counted(points.length, 'point')} (${[...counts, formatDuration(durationMs)].join(', ')})`
@@ -57,7 +57,7 @@ export function findingLines({ fault, description, differences, failures, causes
   return [`Finding ${i + 1}: ${description}`, ...indented(details), '']
 }
 
-export function textReport(result: HuntResult): string {
+export function textReport(result: ReportedResult): string {
   const doubtful = result.points.filter(({ outcome }) => outcome === 'unconfirmed' || outcome === 'not-reached')
   return [
     ...result.findings.flatMap(findingLines),

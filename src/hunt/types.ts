@@ -265,3 +265,6 @@ export interface HuntResult {
   readonly durationMs: number
   readonly pointsPerMinute: number
 }
+
+/** What the reports accept. The result of an earlier release has no `checked`. */
+export type ReportedResult = Omit<HuntResult, 'checked'> & Partial<Pick<HuntResult, 'checked'>>

@@ -3,7 +3,7 @@
 import { apiVersionOf } from '../../api/meta/object.js'
 import type { ResourceType } from '../../client/resources.js'
 import type { Connection } from './connection.js'
-import type { AnyRef, ObjectModel, ObjectOf, ObjectRef, Stored, Unstructured } from './kinds.js'
+import type { AnyRef, Created, ObjectModel, ObjectOf, ObjectRef, OtherFields, Stored, Unstructured } from './kinds.js'
 import { listAll, listAndWatch, type ObjectEvent } from './list-watch.js'
 import { withApiNames } from './models.js'
 import type { CallOptions, NamespaceOptions, WriteOptions } from './options.js'
@@ -58,7 +58,10 @@ export interface ClusterClient {
    */
   watch<T = never, Type extends string = string>(type: Type, options?: ListOptions): AsyncIterable<ObjectEvent<ObjectOf<Type, T>>>
   /** The result has the type argument's type, or else the object's. */
-  create<T = never, Given extends object = object, Result = Stored<Given, T>>(object: Given, options?: WriteOptions): Promise<Result>
+  create<T = never, Given extends object = never, Result = Created<Given, T>>(
+    object: Given | OtherFields,
+    options?: WriteOptions,
+  ): Promise<Result>
   update<T extends Exclude<ObjectRef, string>>(object: T, options?: ObjectOptions & WriteOptions): Promise<T>
   update<T extends ObjectModel>(object: T, options?: ObjectOptions & WriteOptions): Promise<Stored<T>>
   patch<T = never, Ref extends AnyRef = AnyRef>(ref: Ref, patch: object, options?: PatchOptions): Promise<ObjectOf<Ref, T>>

@@ -93,16 +93,28 @@ export type ObjectModel = object & {
 export type AnyRef = ObjectRef | ObjectModel
 
 /**
- * The type of the server's copy of an object: `Given` if the caller passed a type argument, otherwise the object's own type. The type of
- * an object literal says nothing of the fields that the server adds, so that gives Unstructured.
+ * The type of the server's copy of an object: `Given` if the caller passed a type argument, otherwise the object's own type, open to
+ * the fields that the server adds. An object literal gives Unstructured.
  */
 export type Stored<T, Given = never> = [Given] extends [never]
   ? T extends unknown
     ? IsDeclared<T> extends true
       ? ApiObject & Filled<Omit<T, keyof ApiObject | 'spec' | 'status'>> & Identity<T> & SpecAndStatus<T>
-      : Unstructured
+      : IsStored<T> extends true
+        ? T
+        : Unstructured
     : never
   : NotInferred<Given>
+
+/** Like Stored, but a type argument alone gives exactly `Given`, even in a generic function. `T` is then `never`. */
+export type Created<T, Given> = Given | Stored<T, Given & (T extends unknown ? unknown : never)>
+
+/** Any field that a type does not declare. The symbol key distinguishes this from a user's own index signature. */
+export interface OtherFields {
+  [field: string | symbol]: Unstructured[string]
+}
+
+type IsStored<T> = unknown extends T ? false : symbol extends keyof T ? (T extends ApiObject ? true : false) : false
 
 /** Whether T is an interface or class, or an alias with an optional status. */
 type IsDeclared<T> = string extends keyof T
@@ -131,15 +143,18 @@ interface SpecAndStatus<T> {
   set status(value: Unstructured[string])
 }
 
-/** As JSON, with every field readable without a check, as those of Unstructured are. An array also takes items of the original type. */
+/**
+ * As JSON, with every field readable without a check, as those of Unstructured are. An array also takes items of the original type. A Date
+ * arrives as a string, but is `any`, so that a part of the result still fits the type that it came from.
+ */
 type Filled<T> = unknown extends T
-  ? T
+  ? Unstructured[string]
   : T extends Date
-    ? string
+    ? Unstructured[string]
     : T extends readonly (infer Item)[]
       ? Filled<Item>[] & { push(...items: Item[]): number; unshift(...items: Item[]): number }
       : T extends object
-        ? { -readonly [K in keyof T as ApiName<K>]-?: Filled<Exclude<T[K], undefined>> }
+        ? { -readonly [K in keyof T as ApiName<K>]-?: Filled<Exclude<T[K], undefined>> } & (string extends keyof T ? unknown : OtherFields)
         : T
 
 /** See models.ts. */

@@ -21,10 +21,14 @@ use<Website>(created)
 use<Website>(await cluster.waitFor(created, (one) => one.status.visits > 0))
 // @ts-expect-error It is a string.
 use<number>(created.spec.html)
-// @ts-expect-error There is no such field.
-use((await client.create(website as Alias)).spec.htlm)
-// @ts-expect-error There is no such field.
-await cluster.waitFor(website, (one) => one.status.vists)
+// @ts-expect-error It is a string.
+use<number>((await client.create(website as Alias)).spec.html)
+// @ts-expect-error It is a number.
+await cluster.waitFor(website, (one) => one.status.visits.length)
+// @ts-expect-error With a type argument, there is no such field.
+use((await client.create<Website>(website)).spec.htlm)
+// @ts-expect-error It is no object.
+await client.create('website/home')
 
 const pod = await client.get('pod/web')
 use<typeof pod>(await cluster.waitFor(pod, 'Ready'))
@@ -34,10 +38,8 @@ use<undefined>(await cluster.waitFor(pod, 'delete'))
 
 const ready = await cluster.waitFor(model, (one) => one.status.phase === 'Running')
 use<string>(ready.status.startTime)
-// @ts-expect-error Times arrive as text.
-ready.status.startTime.getTime()
-// @ts-expect-error There is no such field.
-use(ready.spec.nodename)
+// @ts-expect-error It is a string.
+use<number>(ready.spec.nodeName)
 use<string>((await client.update(model)).spec.nodeName)
 await Promise.all([client.get(model), client.patch(model, {}), client.logs(model), client.delete(model), cluster.pods.crash(model)])
 await cluster.apply([model])
