@@ -1,12 +1,10 @@
-/** Images share their layers: what a rebuild costs, and what removal, interruption and an older store leave intact. */
+/** Images share their layers: what a rebuild costs, and what removal and interruption leave intact. */
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { lstatSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { lstatSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { brotliDecompressSync } from 'node:zlib'
 import t from 'tap'
-import { currentIdMapping } from '../../src/images/drivers/ownership.js'
 import { readImageFile, resolveInImage } from '../../src/node/runtime/drivers/oci/image-files.js'
 import { buildImage, digestOf, ociArchiveOf, tarOf } from '../support/image-builder.js'
 import { filesIn, importImage, temporaryStore } from '../support/image-store.js'
@@ -145,26 +143,4 @@ t.test('a damaged listing is made again', async (t) => {
   await store.acquireLayers('app:1')
   for (const name of filesIn(store, 'listings')) writeFileSync(join(store.dir, 'listings', name), '')
   t.equal(textOf(await store.acquire('app:1'), 'etc/config'), 'base')
-})
-
-t.test('a store written by commit 3b4467b opens whole', async (t) => {
-  const { store, home } = temporaryStore(t)
-  const archive = readFileSync(new URL('../../../test/images/fixtures/3b4467b.tar.br', import.meta.url))
-  execFileSync('tar', ['-xf', '-', '-C', home], { input: brotliDecompressSync(archive) })
-  renameSync(join(home, 'store'), store.dir)
-  const [unpacked] = filesIn(store, 'rootfs')
-  t.same(await store.list(), JSON.parse(readFileSync(join(home, 'list.json'), 'utf8')))
-  for (const tag of ['unpacked', 'packed']) {
-    const { layers, release } = await store.acquireLayers(`app:${tag}`)
-    t.same(
-      [readImageFile(layers, 'version'), readImageFile(layers, 'etc/base'), resolveInImage(layers, 'etc/gone')],
-      [tag, 'base', undefined],
-    )
-    if (tag === 'unpacked' && unpacked.endsWith(currentIdMapping().key)) t.same(layers, [join(store.dir, 'rootfs', unpacked, 'root')])
-    const lease = await store.acquire(`app:${tag}`)
-    t.same(readdirSync(lease.rootfs, { recursive: true }).sort(), ['etc', 'etc/base', 'version'])
-    await Promise.all([release(), lease.release()])
-  }
-  t.equal((await store.prune({ all: true })).deleted.length, 2)
-  t.same(filesIn(store, 'blobs', 'listings', 'layers', 'rootfs', 'tmp'), [])
 })

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import t from 'tap'
 
 const marker = 'TROUPE_TEST_OWN_NETWORK'
-const packages = { ip: 'iproute2', nft: 'nftables', getent: 'libc-bin' }
+const packages = { ip: 'iproute2', nft: 'nftables', getent: 'libc-bin', busybox: 'busybox-static' }
 
 /**
  * Call it first in a test file. It runs the file again as root of new user, mount, PID and network namespaces, and returns only

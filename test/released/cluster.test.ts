@@ -1,22 +1,15 @@
 /** A data directory, backup and trace written by the released commit bb0764e still open whole. See fixtures/README.md. */
-import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { brotliDecompressSync } from 'node:zlib'
 import t from 'tap'
 import { apiOf, startCluster, until } from '../support/cluster.js'
 import { troupe } from '../support/troupe.js'
+import { unpack } from './unpack.js'
 
 t.setTimeout(290_000)
 
-const dir = mkdtempSync(join(tmpdir(), 'troupe-released-'))
-t.teardown(() => rmSync(dir, { recursive: true, force: true }))
-const archive = readFileSync(new URL('../../../test/cluster/fixtures/bb0764e.tar.br', import.meta.url))
-execFileSync('tar', ['-xf', '-', '-C', dir], { input: brotliDecompressSync(archive) })
-
-const read = (name) => readFileSync(join(dir, name), 'utf8')
+const { dir, read } = unpack('bb0764e')
 const linesOf = (text) =>
   text
     .trim()
