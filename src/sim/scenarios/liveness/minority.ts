@@ -3,6 +3,7 @@ import { sleep } from '../../../base/clock.js'
 import { createRandom, type Random } from '../../../base/random.js'
 import type { Fault } from '../../../chaos/catalog.js'
 import { inject } from '../../../chaos/injection.js'
+import type { StoreProtocol } from '../../../store/protocol.js'
 import { type ScenarioContext, scenarioActorName } from '../../scenario-context.js'
 
 type Names = readonly string[]
@@ -56,6 +57,8 @@ export interface Minority {
   readonly broken: readonly { readonly name: string; readonly breakage: Breakage }[]
   /** A time without requests, before and after the faults start, in which Raft can quiesce. */
   readonly idleMs: number
+  /** Whether to make the first one the leader beforehand. A leader that also serves the watches is the worst to lose. */
+  readonly leads?: boolean
 }
 
 /** Picks as many replicas as a group of `voters` tolerates. It favours the leader, and the replicas that serve watches. */
@@ -65,6 +68,7 @@ export async function pickMinority(sim: ScenarioContext, seed: string, voters = 
   return {
     broken: [...names].slice(0, (voters - 1) >> 1).map((name) => ({ name, breakage: random.pick(Object.keys(breakages) as Breakage[]) })),
     idleMs: random.chance(0.3) ? random.between(500, 2_000) : 0,
+    leads: random.chance(0.3),
   }
 }
 
@@ -73,11 +77,18 @@ async function watchedReplicas({ replicas, supervisor }: ScenarioContext): Promi
   return replicas.filter((_, i) => (states[i] as { readonly watchers?: number } | undefined)?.watchers)
 }
 
-export async function breakMinority(sim: ScenarioContext, { broken, idleMs }: Minority): Promise<void> {
+async function makeLeader({ context }: ScenarioContext, name: string): Promise<void> {
+  const replica = context.actor<StoreProtocol>(name)
+  await replica.call('transferLeadership', { to: (await replica.call('status', {})).id })
+}
+
+export async function breakMinority(sim: ScenarioContext, { broken, idleMs, leads }: Minority): Promise<void> {
   const { context, replicas, supervisor, faultTarget } = sim
   const random = context.random.fork('minority')
   // The scenario's actor is a client too, but is outside the supervision tree.
   const target = { ...faultTarget, actors: () => [...faultTarget.actors(), { name: scenarioActorName, role: 'cluster', running: true }] }
+  // A transfer that fails only leaves an easier case.
+  if (leads && broken[0]) await makeLeader(sim, broken[0].name).catch(() => {})
   await sleep(context.clock, idleMs)
   for (const { name, breakage } of broken) {
     const fault = breakages[breakage]({ self: [name], peers: replicas.filter((other) => other !== name), random })
