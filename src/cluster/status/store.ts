@@ -38,8 +38,11 @@ export function replicaProblems(replicas: readonly ActorInfo[]): Problem[] {
 
 /** The replicas that run but do not serve. One that was removed on request is stalled too, and is no problem. */
 export async function stalledReplicas(replicas: readonly ActorInfo[], store: Pick<ClusterStore, 'status'>): Promise<Problem[]> {
-  if (!replicas.map(detailsOf).some(({ stalled, leader }) => stalled || leader === 0)) return []
-  return (await store.status()).replicas.flatMap(({ name, status, message }) => (status && message ? { actor: name, message } : []))
+  const suspects = replicas.filter((one) => !one.paused && (detailsOf(one).stalled || detailsOf(one).leader === 0)).map(({ name }) => name)
+  if (suspects.length === 0) return []
+  return (await store.status()).replicas.flatMap(({ name, message }) =>
+    message && suspects.includes(name) ? { actor: name, message } : [],
+  )
 }
 
 /** Rejects if the external etcd behind this proxy does not serve reads. Resolves with its alarms. */
