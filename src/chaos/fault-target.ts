@@ -62,8 +62,8 @@ export interface PodAccess {
 export interface NodeControl {
   readonly runtime: string
   powerOff(node: string): Promise<Undo | false>
-  /** The ids come from a pod's status, which its users may be able to write, so those of other pods are ignored. */
-  killContainers(node: string, ids: readonly string[], podUid: string): Promise<boolean>
+  /** The ids come from a pod's status, which its users may be able to write, so those outside `podUid` are ignored. */
+  killContainers(node: string, ids: readonly string[], podUid?: string): Promise<boolean>
   /** Returns the reason that this machine cannot apply the effect, if any. Needs the oci runtime. */
   whyUnsupported(effect: PodEffect): Promise<string | undefined>
   /** Needs the oci runtime. */

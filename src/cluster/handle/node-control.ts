@@ -46,7 +46,7 @@ export class LiveNodes implements NodeControl {
     }
   }
 
-  async killContainers(node: string, ids: readonly string[], podUid: string): Promise<boolean> {
+  async killContainers(node: string, ids: readonly string[], podUid?: string): Promise<boolean> {
     const { killed } = await this.#context
       .actor<KubeletProtocol>(`kubelet-${node}`)
       .call('killContainers', { podUid, ids }, { timeoutMs: 30_000 })

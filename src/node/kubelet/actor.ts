@@ -178,7 +178,8 @@ class Kubelet {
         http: ({ path }: { path: string }) => http(path),
         shutDown: ({ graceMs }) => shutDownPods(parts, this.#manager?.freeze() ?? [], graceMs).then(() => ({})),
         powerOff: () => this.#powerOff(),
-        killContainers: ({ podUid, ids }) => killContainers(runtime, (one) => one.podUid === podUid && ids.includes(one.id)),
+        killContainers: ({ podUid, ids }) =>
+          killContainers(runtime, (one) => (podUid === undefined || one.podUid === podUid) && ids.includes(one.id)),
         changeContainer: async ({ podUid, id, change }) => ({ changed: this.#manager?.workers.get(podUid)?.change(id, change) ?? false }),
       },
       casts: {

@@ -5,8 +5,11 @@ export type { KubeletResponse as NodeAnswer } from '../../kubelet-api/protocol.j
 
 export interface KubeletProtocol extends KubeletApiProtocol {
   calls: KubeletApiProtocol['calls'] & {
-    /** Fault injection: kills the listed containers that are running in this pod. */
-    killContainers: { params: { readonly podUid: string; readonly ids: readonly string[] }; result: { readonly killed: number } }
+    /** Fault injection: kills the listed containers that are running, and belong to `podUid` if that is given. */
+    killContainers: {
+      params: { readonly podUid?: string | undefined; readonly ids: readonly string[] }
+      result: { readonly killed: number }
+    }
     /** Changes a container of a simulated node. `changed` is false unless it is running, and for readiness also started. */
     changeContainer: {
       params: { readonly podUid: string; readonly id: string; readonly change: ContainerChange }
