@@ -54,6 +54,9 @@ function takeChildCpuSeconds(): number {
   return Math.round(ticks / 10) / 10
 }
 
+// A shell that ran the build and then became this process leaves the build's time in the counters.
+takeChildCpuSeconds()
+
 export async function runFile(root: string, file: string): Promise<FileResult> {
   const startedAt = performance.now()
   const crashLog = createCrashLog()
