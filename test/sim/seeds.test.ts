@@ -1,6 +1,8 @@
 import t from 'tap'
 import { jobsEntry } from '../../src/cluster/topology/entries.js'
+import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { createJobPool } from '../../src/kernel/thread/pool.js'
+import { executeRun } from '../../src/sim/run.js'
 import type { SimulationResult } from '../../src/sim/simulation.js'
 
 const first = Number(process.env['SEED'] ?? 1)
@@ -25,6 +27,14 @@ t.test('a cluster survives the crash of its leader, its API server and a kubelet
     'the same seed gives the same run',
   )
   await pool.close()
+})
+
+t.test('the crashes of a replica whose disk was broken on purpose are expected', async (t) => {
+  for (let seed = 7_310_410; seed < 7_310_510; seed++) {
+    const { ok, crashes } = await executeRun({ seed: String(seed) }, { turn: nextTurn })
+    if (crashes) return t.same([ok, crashes.filter(({ expected }) => !expected)], [true, []])
+  }
+  t.fail('no seed broke a disk')
 })
 
 t.test('runs start in submission order, even with an abort signal', async (t) => {

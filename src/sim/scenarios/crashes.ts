@@ -23,6 +23,8 @@ export const crashes: Scenario = {
   description: 'creates a Deployment, then crashes the store leader, the API server and a kubelet',
   topology: 'cluster',
   takesNoPlan: true,
+  // The replica that stays broken may have a full or failing disk.
+  expectedCrashes: [{ message: /: (no space is left|input\/output error)/ }],
   async run(sim, { seed }) {
     await crashesUnderDeployment(sim)
     await clusterMustServe(sim, await pickMinority(sim, seed), 'web')

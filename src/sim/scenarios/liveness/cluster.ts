@@ -39,7 +39,11 @@ async function prepareRound({ client, faultTarget }: ScenarioContext): Promise<R
   return {
     'a create'() {
       name = `liveness-${++count}`
-      return client.create(configMaps, { metadata: { name, namespace, labels: { check: 'liveness' } } })
+      return client.create(configMaps, {
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata: { name, namespace, labels: { check: 'liveness' } },
+      })
     },
     'a get': () => client.get(configMaps, name, { namespace }),
     'a list': () => client.list(configMaps, selection),
