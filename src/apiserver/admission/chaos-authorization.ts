@@ -110,7 +110,7 @@ function plainRead(user: User, url: string): Access | undefined {
   const [, path, search] = plainUrl.exec(url) ?? []
   const query = new URLSearchParams(search)
   if (!path || /^\/(api|apis\/[^/]+)\/[^/]+\/(watch|proxy)(\/|$)/.test(path)) return undefined
-  if ([...query.keys()].some((key) => !plainParameters.includes(key))) return undefined
+  if ([...query].some(([key]) => !plainParameters.includes(key))) return undefined
   const { type, verb, group, version, resource, subresource, namespace, name } = requestInfo('GET', path, query)
   if (type === 'path') return healthPath.test(path) ? { user, verb, path } : undefined
   if (!plainSubresources.includes(subresource)) return undefined
