@@ -7,6 +7,7 @@ import { inject } from '../../src/chaos/injection.js'
 import { runPlan } from '../../src/chaos/nemesis.js'
 import { parseFault } from '../../src/chaos/plan/parse-fault.js'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
+import { Keyspace } from '../../src/cluster/handle/keyspace.js'
 import { createClusterStore } from '../../src/cluster/handle/store.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { apiMustServe } from '../../src/sim/scenarios/liveness/cluster.js'
@@ -108,6 +109,34 @@ t.test('a stalled replica refuses a write for certain, and serves again once hea
     return [early, refusal, (await replica.call('range', { key: 'k' })).count, (await store.status()).replicas[0].health]
   })
   t.same(found, ['behind', 'NoLeader', 0, 'healthy'])
+})
+
+t.test('a reset passes a silent replica, and the attempt left there never takes effect', async (t) => {
+  const key = '/registry/configmaps/default/a'
+  for (const silence of [
+    { type: 'pause', actors: 'store-1' },
+    { type: 'clog', from: 'store-1', to: 'store-replica' },
+  ]) {
+    const found = await run({ leader: 2 }, async (sim) => {
+      const { context, replicas } = sim
+      const [{ clock }, healthy] = [context, context.actor('store-2')]
+      const remove = () =>
+        new Keyspace({ context, clock }, replicas).write([{ operation: { type: 'delete', key }, bytes: 0 }], new AbortController().signal)
+      const count = async () => (await healthy.call('range', { key })).count
+      await healthy.call('txn', put(key, 'old'))
+      const fault = await injectNow(sim, silence)
+      const began = clock.monotonic()
+      await remove()
+      const [isPrompt, afterReset] = [clock.monotonic() - began < 5_000, await count()]
+      await healthy.call('txn', put(key, 'new'))
+      await fault.heal()
+      await sleep(clock, 3_000)
+      const afterHealing = await count()
+      await remove()
+      return { isPrompt, afterReset, afterHealing, afterRestart: await count() }
+    })
+    t.same(found, { isPrompt: true, afterReset: 0, afterHealing: 1, afterRestart: 0 }, silence.type)
+  }
 })
 
 t.test('the leader stays if every disk is slow', async (t) => {

@@ -1,9 +1,10 @@
 /** Reads and writes the API server's keys directly in the store, where no finalizer, webhook or policy applies. */
 import { exactJson, parseExact } from '../../api/codec/exact-json.js'
-import { sleep } from '../../base/clock.js'
+import { type Clock, sleep } from '../../base/clock.js'
 import { codeOf } from '../../base/errors.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
-import type { KeyValue, Operation, StoreProtocol } from '../../store/protocol.js'
+import { createStoreClient, type StoreClient } from '../../store/client.js'
+import type { Compare, KeyValue, Operation, TxnParams } from '../../store/protocol.js'
 import type { Connection } from './connection.js'
 import type { Unstructured } from './kinds.js'
 
@@ -21,12 +22,13 @@ export const prefixes = {
   endpointSlices: '/registry/endpointslices/',
 } as const
 
-/** etcd's default limits are 128 operations and 1.5 MiB. */
-const txnOperationsMax = 128
+/** etcd's default limits are 128 operations and 1.5 MiB. One operation is kept for the fence. */
+const txnOperationsMax = 127
 const txnBytesMax = 1024 * 1024
 const pageKeys = 2_000
 const retryMs = 25
 const retried = ['NoLeader', 'LeaderChanged', 'ActorNotRunning', 'Overloaded']
+const fence = { type: 'put', key: '/troupe/reset-fence', value: new Uint8Array() } as const
 
 /** `bytes` counts the values that the operation writes and replaces, which watchers receive in one message. */
 export interface Write {
@@ -35,20 +37,23 @@ export interface Write {
 }
 
 export class Keyspace {
-  readonly #connection: Connection
-  readonly #replicas: readonly string[]
-  #turn = 0
+  readonly #clock: Clock
+  readonly #store: StoreClient
+  /** The revision of the last write. */
+  #revision = 0
+  #needsFence = false
 
-  constructor(connection: Connection, replicas: readonly string[]) {
-    this.#connection = connection
-    this.#replicas = replicas
+  constructor({ context, clock }: Pick<Connection, 'context' | 'clock'>, replicas: readonly string[]) {
+    this.#clock = clock
+    this.#store = createStoreClient(context, replicas)
   }
 
   /** All keys, at one revision. */
   async read(signal: AbortSignal): Promise<{ revision: number; snapshot: Snapshot }> {
     const snapshot: Snapshot = new Map()
     for (let key = '/registry/', revision = 0; ; ) {
-      const page = await this.#call('range', { key, end: '/registry0', revision, limit: pageKeys }, signal)
+      const params = { key, end: '/registry0', revision, limit: pageKeys }
+      const page = await this.#retry(() => this.#store.range(params, { signal, onePage: true }), signal)
       revision ||= page.revision
       for (const item of page.items) snapshot.set(item.key, item)
       if (!page.more) return { revision, snapshot }
@@ -56,7 +61,7 @@ export class Keyspace {
     }
   }
 
-  /** Uses as few transactions as the limits allow. */
+  /** Uses as few transactions as the limits allow. Calls must not overlap. */
   async write(writes: readonly Write[], signal: AbortSignal): Promise<void> {
     let batch: Operation[] = []
     let size = 0
@@ -65,7 +70,7 @@ export class Keyspace {
       size += bytes
       const next = writes[i + 1]
       if (next && batch.length < txnOperationsMax && size + next.bytes <= txnBytesMax) continue
-      await this.#call('txn', { compare: [], success: batch, failure: [] }, signal)
+      await this.#commit(batch, signal)
       batch = []
       size = 0
     }
@@ -73,24 +78,38 @@ export class Keyspace {
 
   /** The revision after all writes that the store has received. Deleting an absent key queues behind them and changes nothing. */
   async flush(signal: AbortSignal): Promise<number> {
-    return (await this.#call('txn', { compare: [], success: [{ type: 'delete', key: '/registry/' }], failure: [] }, signal)).revision
+    const params: TxnParams = { compare: [], success: [{ type: 'delete', key: '/registry/' }], failure: [] }
+    return (await this.#retry(() => this.#store.txn(params, { signal }), signal)).revision
   }
 
-  /** Every request here is idempotent, so one with an unknown outcome is repeated too. */
-  async #call<Name extends 'range' | 'txn'>(
-    name: Name,
-    params: StoreProtocol['calls'][Name]['params'],
-    signal: AbortSignal,
-  ): Promise<StoreProtocol['calls'][Name]['result']> {
-    const { context, clock } = this.#connection
-    for (; ; this.#turn++) {
+  /**
+   * A paused replica can hold an abandoned attempt, and apply it later over newer writes. So each attempt requires an unchanged fence key,
+   * and the one after a failure changes that key.
+   */
+  async #commit(operations: readonly Operation[], signal: AbortSignal): Promise<void> {
+    const attempt = async (): Promise<boolean> => {
+      const compare: Compare[] = [{ key: fence.key, target: 'modRevision', is: '<', value: this.#revision + 1 }]
+      const success = this.#needsFence ? [...operations, fence] : operations
       try {
-        return await context
-          .actor<StoreProtocol>(this.#replicas[this.#turn % this.#replicas.length] ?? '')
-          .call(name, params, { signal, timeoutMs: 10_000 })
+        const result = await this.#store.txn({ compare, success, failure: [] }, { signal })
+        this.#revision = result.revision
+        if (result.succeeded) this.#needsFence = false
+        return result.succeeded
+      } catch (error) {
+        this.#needsFence = true
+        throw error
+      }
+    }
+    while (!(await this.#retry(attempt, signal)));
+  }
+
+  async #retry<T>(request: () => Promise<T>, signal: AbortSignal): Promise<T> {
+    for (;;) {
+      try {
+        return await request()
       } catch (error) {
         if (!retried.includes(codeOf(error) ?? '') && !isOutcomeUnknown(codeOf(error))) throw error
-        await sleep(clock, retryMs, signal)
+        await sleep(this.#clock, retryMs, signal)
       }
     }
   }
