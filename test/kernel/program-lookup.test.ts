@@ -8,6 +8,7 @@ import { checkKubectl } from '../../src/cli/doctor/kubectl.js'
 import { buildKustomization } from '../../src/cluster/handle/drivers/kustomize.js'
 import { renderChart } from '../../src/hunt/drivers/operator/helm.js'
 import { startProcess } from '../../src/hunt/drivers/process.js'
+import { spawnCommand } from '../../src/kernel/drivers/spawn-command.js'
 
 // Root may search any folder.
 if (process.getuid?.() === 0) process.setuid(65_534)
@@ -28,8 +29,8 @@ for (const obstacle of ['an unreadable folder', 'a file'])
     await t.rejects(runEngine('podman', ['info']), /it is not installed/)
     await t.rejects(renderChart({ chart: 'x' }, '1.36.0', []), { code: 'FileUnusable', message: /helm is not on the PATH/ })
     t.match(await checkKubectl(), { message: 'it is not on the PATH' })
-    if (obstacle !== 'a file')
-      t.match(await startProcess(['operator'], { env: {}, onOutput() {} }).exit, { message: /operator is not on the PATH/ })
+    if (obstacle === 'a file') t.throws(() => spawnCommand('make', [], {}), { code: 'CommandFailed', message: /make is not on the PATH/ })
+    t.match(await startProcess(['operator'], { env: {}, onOutput() {} }).exit, { message: /operator is not on the PATH/ })
 
     writeFileSync(join(dir, 'kubectl'), '#!/bin/sh\necho "$1"', { mode: 0o755 })
     t.equal(await build(), 'kustomize\n', 'the next program is tried')

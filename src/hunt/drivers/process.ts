@@ -1,5 +1,5 @@
 /** Runs a user's command in a process group of its own. */
-import { spawn } from 'node:child_process'
+import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { spawnProblem } from '../../kernel/drivers/host-tools.js'
@@ -13,7 +13,15 @@ const drainMs = 500
 export function startProcess([program = '', ...args]: readonly string[], { env, onOutput }: ProcessOptions): RunningProcess {
   // With these, a client library would choose the cluster that Troupe itself runs in.
   const { KUBERNETES_SERVICE_HOST: _host, KUBERNETES_SERVICE_PORT: _port, KUBERNETES_MASTER: _master, ...inherited } = process.env
-  const child = spawn(program, args, { env: { ...inherited, ...env }, detached: true, stdio: ['ignore', 'pipe', 'pipe'] })
+  const notRun = (error: unknown) => ({ ok: false, message: `could not be run: ${spawnProblem(program, error)}` })
+  let child: ChildProcessByStdio<null, Readable, Readable>
+  try {
+    child = spawn(program, args, { env: { ...inherited, ...env }, detached: true, stdio: ['ignore', 'pipe', 'pipe'] })
+  } catch (error) {
+    // Node throws some spawn errors at once.
+    const exit = Promise.resolve(notRun(error))
+    return { pid: undefined, kill() {}, setSuspended() {}, isRunnable: () => false, isStarved: () => false, exit }
+  }
   const { pid } = child
   const reaper = pid === undefined ? undefined : startReaper(pid)
   let hasExited = false
@@ -34,7 +42,7 @@ export function startProcess([program = '', ...args]: readonly string[], { env, 
     isRunnable: () => pid !== undefined && !hasExited && isRunnable(String(pid)),
     isStarved: () => pid !== undefined && !hasExited && isStarved(String(pid)),
     exit: new Promise((resolve) => {
-      child.once('error', (error) => resolve({ ok: false, message: `could not be run: ${spawnProblem(program, error)}` }))
+      child.once('error', (error) => resolve(notRun(error)))
       child.once('close', (code, signal) =>
         resolve({ ok: code === 0, message: signal ? `was ended by ${signal}` : `exited with code ${code}` }),
       )

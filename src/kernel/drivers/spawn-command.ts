@@ -2,7 +2,7 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { CodedError } from '../../base/errors.js'
-import { isFile } from './host-tools.js'
+import { isFile, spawnProblem } from './host-tools.js'
 
 export { isNotInstalled, spawnProblem } from './host-tools.js'
 
@@ -26,10 +26,14 @@ function quoteForCmd(word: string): string {
   return `"${escaped}"`
 }
 
-/** Throws 'InvalidOption' for an argument that cannot reach a batch file. */
+/** Throws 'InvalidOption' for an argument that cannot reach a batch file, and 'CommandFailed' for a spawn error that Node throws. */
 export function spawnCommand(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
   const batchFile = process.platform === 'win32' ? findBatchFile(program) : undefined
-  if (batchFile === undefined) return spawn(program, args, options)
+  try {
+    if (batchFile === undefined) return spawn(program, args, options)
+  } catch (cause) {
+    throw new CodedError('CommandFailed', `Cannot run "${program}": ${spawnProblem(program, cause)}`, { cause })
+  }
   if (args.some((arg) => /[\r\n]/.test(arg)))
     throw new CodedError('InvalidOption', `Cannot run "${program}": it is a batch file, whose arguments cannot contain line breaks`)
   const line = [batchFile, ...args].map(quoteForCmd).join(' ')
