@@ -36,17 +36,29 @@ await t.test('exec, logs and port-forward over HTTPS', { skip: noKubectl() }, as
   // The proxy refuses a joined node's loopback addresses.
   await t.test('uploads to a joined node', (t) => testDelivery(t, rest, api, 'worker', /proxy/))
 
-  await t.test("the dashboard's terminal delivers a paste after the page has left", async (t) => {
-    const dashboard = await startDashboard(cluster)
-    const page = webSocket({ to: { host: '127.0.0.1', port: dashboard.port } }, '/api/pods/terminal', [
-      'troupe-dashboard',
-      dashboard.url.split('#token=')[1],
-    ])
-    const file = `/tmp/paste-${process.pid}`
-    const command = ['sh', '-c', `stty -echo; echo ready; sleep 1; head -n 3000 | wc -c >${file}`]
+  const dashboard = await startDashboard(cluster)
+  const terminal = async (script) => {
+    const protocols = ['troupe-dashboard', dashboard.url.split('#token=')[1]]
+    const page = webSocket({ to: { host: '127.0.0.1', port: dashboard.port } }, '/api/pods/terminal', protocols)
     await page.opened
-    page.webSocket.send(JSON.stringify({ namespace: 'default', name: 'p', container: containers[0].name, command }))
+    page.webSocket.send(JSON.stringify({ namespace: 'default', name: 'p', container: containers[0].name, command: ['sh', '-c', script] }))
     await page.flowing
+    return page
+  }
+
+  await t.test("the dashboard's terminal closes when too much input is unread", async (t) => {
+    // The parent is script(1), which would take any amount of input.
+    const { webSocket: page } = await terminal('stty raw -echo; echo ready; head -c1; kill -STOP $PPID; sleep 300')
+    let last = ''
+    page.on('message', (message) => (last = String(message)))
+    const paste = JSON.stringify({ text: 'x'.repeat(2 ** 19) })
+    for (let sent = 0; sent < 400 && page.readyState === page.OPEN; sent++) await new Promise((resolve) => page.send(paste, resolve))
+    await t.resolves(until('the page is told why', () => last.includes('over 16 MiB of input unread')))
+  })
+
+  await t.test("the dashboard's terminal delivers a paste after the page has left", async (t) => {
+    const file = `/tmp/paste-${process.pid}`
+    const page = await terminal(`stty -echo; echo ready; sleep 1; head -n 3000 | wc -c >${file}`)
     page.webSocket.send(JSON.stringify({ text: `${'x'.repeat(99)}\n`.repeat(3_000) }))
     page.webSocket.close(1001)
     const count = async () => (await client.exec('pod/p', ['sh', '-c', `grep . ${file} && rm ${file}`])).stdout || false

@@ -8,6 +8,8 @@ import { createBackend } from '../../src/apiserver/audit/backend.js'
 import { createRandom } from '../../src/base/random.js'
 import { respondToPings } from '../../src/base/websocket-pings.js'
 import { createLogWriter } from '../../src/cli/log-writer.js'
+import { createEventRecorder } from '../../src/client/events.js'
+import { forwardActorLogs } from '../../src/cluster/handle/collected-logs.js'
 import { Journal } from '../../src/cluster/handle/journal.js'
 import { createWatch } from '../../src/etcd/watch.js'
 import { ByteQueue } from '../../src/http/byte-queue.js'
@@ -31,7 +33,7 @@ function manualContext() {
     await turn()
   }
   const log = (message) => logged.push(message)
-  return { clock: { after, monotonic: () => now }, log: { warn: log, error: log }, logged, advance }
+  return { clock: { after, monotonic: () => now, now: () => now }, log: { warn: log, error: log }, logged, advance }
 }
 
 /** A write finishes when the test lets the peer read it. */
@@ -120,6 +122,25 @@ t.test('a slow follower of the journal learns how many entries it missed', async
   for (let at = 0; at < 10_007; at++) journal.log({ at, level: 'info', actor: 'a', message: '' })
   t.match((await first).value, { type: 'dropped', message: /^7 entries/ })
   t.equal((await entries.next()).value.at, 7)
+})
+
+t.test('Events beyond the queue are counted', async (t) => {
+  const [peer, counts, { signal }] = [stalledPeer(), [], new AbortController()]
+  const log = { warn: (_, { count }) => counts.push(count) }
+  const context = { ...manualContext(), log, signal, random: createRandom('1'), spawn: (_, run) => run() }
+  const recorder = createEventRecorder({ context, client: { create: peer.write }, component: 'test' })
+  for (let pod = 0; pod < 1_007; pod++) recorder.event({ kind: 'Pod', name: `p${pod}`, namespace: 'default' }, 'Normal', 'Seen', '')
+  await turn().then(peer.readAll)
+  t.same([peer.received.length, counts], [1_000, [7]])
+})
+
+t.test("actors' lines that the logs add-on cannot take are counted", async (t) => {
+  const peer = stalledPeer()
+  const context = { ...manualContext(), actor: () => ({ call: (_, { lines }) => peer.write(lines) }) }
+  const read = () => Array.from({ length: 10_007 }, (_, at) => ({ kind: 'log', at, level: 'info', actor: 'a', message: '' }))
+  await forwardActorLogs({ context, journal: { read } }, new AbortController().signal)
+  await peer.readAll()
+  t.match(peer.received.flat().slice(9_999), { 0: { at: 9_999 }, 1: { message: /^7 entries/ }, length: 2 })
 })
 
 t.test('log lines beyond 4 MiB of unread output are counted', async (t) => {

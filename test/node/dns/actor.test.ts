@@ -2,6 +2,7 @@
 import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { connect } from 'node:net'
+import { buffer } from 'node:stream/consumers'
 import packet from 'dns-packet'
 import t, { type Test } from 'tap'
 import { createRandom } from '../../../src/base/random.js'
@@ -90,6 +91,14 @@ t.test('responses follow the current Services', async (t) => {
       ),
     ),
   )
+})
+
+t.test('a TCP client that half-closes after its query gets a late response', async (t) => {
+  const [ip, sockets] = ['127.244.9.70', createNameSockets([])]
+  t.teardown(() => sockets.close())
+  await sockets.serve({ ip, port }, ({ bytes }) => new Promise((resolve) => setTimeout(resolve, 50, bytes)))
+  const query = packet.streamEncode({ type: 'query', id: 7, questions: [{ type: 'A', name: 'example.test' }] })
+  t.same(await buffer(connect(port, ip).end(query)), query)
 })
 
 t.test('large responses are truncated over UDP and complete over TCP', async (t) => {
