@@ -8,13 +8,13 @@ const [plain, withPod] = [createApp(), createApp({ replicas: 1 })]
 const planOf = (point) => ({ kind: 'HuntPlan', point })
 
 for (const [bug, steps, report] of [
-  ['cached-count', [withPod], /The cache of pods lags.*Duplicates: .* objects of kind Pod instead of 1/s],
-  ['logged-error', [plain], /Error \d+ on "update widgets.example.com\/status.*- status.phase: "Ready"/s],
-  ['final-429', [plain], /Finding 1: Error 429 on/],
-  ['error-as-absent', [plain], /Error \d+ on "get secrets.*Secret default\/demo has a generated value that was replaced/s],
-  ['ignored-deletion', [plain], /Finding 1: Delete \w+ default\/demo.* is missing.*--allow-drift/s],
-  ['late-generation', [plain, repaint], /Change 2 arrives before.*- data.color: "blue"\s+\+ data.color: "red"/s],
-  ['skip-in-rollout', [withPod, { wait: 'widget/demo', for: 'Ready' }, repaint], /pending until.*\+ data.color: "red"/s],
+  ['cached-count', [withPod], /Duplicates: .* objects of kind Pod instead of 1.*The watch of pods stopped/s],
+  ['logged-error', [plain], /- status.phase: "Ready".*"update widgets.example.com\/status" fails with 429/s],
+  ['final-429', [plain], /ConfigMap default\/demo is missing.*fails with 429/s],
+  ['error-as-absent', [plain], /Secret default\/demo has a generated value that was replaced.*"get secrets" fails with 500/s],
+  ['ignored-deletion', [plain], /Secret default\/demo is missing.*Another client deleted.*--allow-drift/s],
+  ['late-generation', [plain, repaint], /- data.color: "blue"\s+\+ data.color: "red".*until the next change was made/s],
+  ['skip-in-rollout', [withPod, { wait: 'widget/demo', for: 'Ready' }, repaint], /\+ data.color: "red".*New pods stay pending/s],
   ['split-password', [plain], /copy of a generated value.*data.url \(a copy of Secret default\/demo: data.password\)/s],
 ])
   t.test(`its plan finds the ${bug} bug`, { ...needsPython }, async (t) => {

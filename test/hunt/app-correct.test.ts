@@ -10,6 +10,16 @@ const runs = Number(process.env.TROUPE_HUNT_RUNS ?? 1)
 t.setTimeout(runs * 1_200_000)
 const workload = [createApp({ replicas: 1 }), { wait: 'widget/demo', for: 'Ready' }, repaint]
 const needsReplicas = ['deposed-leader', 'hand-over']
+/** app-bugs.test.ts replays such points, so a search must offer them. */
+const revealingPoints = [
+  /The cache of pods lags from "create pods/,
+  /Error \d+ on "update widgets.example.com\/status/,
+  /Error 429 on/,
+  /Error \d+ on "get secrets/,
+  /Delete Secret default\/demo/,
+  /Change 2 arrives before/,
+  /pending until/,
+]
 
 for (let run = 1; run <= runs; run++) {
   t.test(`every point passes (run ${run})`, { ...needsPython }, async (t) => {
@@ -20,6 +30,7 @@ for (let run = 1; run <= runs; run++) {
     const result = await hunt({ ...base, command, workload, jobs: 2, check: ['ls', cloud], reset: ['sh', '-c', 'rm -f "$0"/*', cloud] })
     t.equal(result.verdict, 'passed', textReport(result))
     t.same(new Set(result.points.map(({ fault }) => fault)), new Set(huntFaults.filter((fault) => !needsReplicas.includes(fault))))
+    for (const point of revealingPoints) t.match(result.points.map(({ description }) => description).join('\n'), point)
     const isAtStart = result.points.map(({ description }) => description.includes('(at start'))
     t.same([isAtStart, isAtStart.at(-1)], [isAtStart.toSorted(), true], "the points of the operator's start come last")
   })
