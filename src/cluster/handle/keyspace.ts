@@ -1,10 +1,10 @@
 /** Reads and writes the API server's keys directly in the store, where no finalizer, webhook or policy applies. */
 import { exactJson, parseExact } from '../../api/codec/exact-json.js'
-import { type Clock, sleep } from '../../base/clock.js'
+import { sleep } from '../../base/clock.js'
 import { codeOf } from '../../base/errors.js'
+import type { ActorRef, CallOptions } from '../../kernel/context.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
-import { createStoreClient, type StoreClient } from '../../store/client.js'
-import type { Compare, KeyValue, Operation, TxnParams } from '../../store/protocol.js'
+import type { Compare, KeyValue, Operation, StoreProtocol, TxnParams } from '../../store/protocol.js'
 import type { Connection } from './connection.js'
 import type { Unstructured } from './kinds.js'
 
@@ -26,6 +26,9 @@ export const prefixes = {
 const txnOperationsMax = 127
 const txnBytesMax = 1024 * 1024
 const pageKeys = 2_000
+/** The shorter timeout applies while there is a replica that has not been tried. */
+const failoverMs = 2_500
+const callTimeoutMs = 10_000
 const retryMs = 25
 const retried = ['NoLeader', 'LeaderChanged', 'ActorNotRunning', 'Overloaded']
 const fence = { type: 'put', key: '/troupe/reset-fence', value: new Uint8Array() } as const
@@ -36,16 +39,19 @@ export interface Write {
   readonly bytes: number
 }
 
+type Request<T> = (replica: ActorRef<StoreProtocol>, options: CallOptions) => Promise<T>
+
 export class Keyspace {
-  readonly #clock: Clock
-  readonly #store: StoreClient
+  readonly #connection: Connection
+  readonly #replicas: readonly string[]
+  #turn = 0
   /** The revision of the last write. */
   #revision = 0
   #needsFence = false
 
-  constructor({ context, clock }: Pick<Connection, 'context' | 'clock'>, replicas: readonly string[]) {
-    this.#clock = clock
-    this.#store = createStoreClient(context, replicas)
+  constructor(connection: Connection, replicas: readonly string[]) {
+    this.#connection = connection
+    this.#replicas = replicas
   }
 
   /** All keys, at one revision. */
@@ -53,7 +59,7 @@ export class Keyspace {
     const snapshot: Snapshot = new Map()
     for (let key = '/registry/', revision = 0; ; ) {
       const params = { key, end: '/registry0', revision, limit: pageKeys }
-      const page = await this.#retry(() => this.#store.range(params, { signal, onePage: true }), signal)
+      const page = await this.#retry((replica, options) => replica.call('range', params, options), signal)
       revision ||= page.revision
       for (const item of page.items) snapshot.set(item.key, item)
       if (!page.more) return { revision, snapshot }
@@ -79,7 +85,7 @@ export class Keyspace {
   /** The revision after all writes that the store has received. Deleting an absent key queues behind them and changes nothing. */
   async flush(signal: AbortSignal): Promise<number> {
     const params: TxnParams = { compare: [], success: [{ type: 'delete', key: '/registry/' }], failure: [] }
-    return (await this.#retry(() => this.#store.txn(params, { signal }), signal)).revision
+    return (await this.#retry((replica, options) => replica.call('txn', params, options), signal)).revision
   }
 
   /**
@@ -87,11 +93,11 @@ export class Keyspace {
    * and the one after a failure changes that key.
    */
   async #commit(operations: readonly Operation[], signal: AbortSignal): Promise<void> {
-    const attempt = async (): Promise<boolean> => {
+    const attempt: Request<boolean> = async (replica, options) => {
       const compare: Compare[] = [{ key: fence.key, target: 'modRevision', is: '<', value: this.#revision + 1 }]
       const success = this.#needsFence ? [...operations, fence] : operations
       try {
-        const result = await this.#store.txn({ compare, success, failure: [] }, { signal })
+        const result = await replica.call('txn', { compare, success, failure: [] }, options)
         this.#revision = result.revision
         if (result.succeeded) this.#needsFence = false
         return result.succeeded
@@ -103,13 +109,17 @@ export class Keyspace {
     while (!(await this.#retry(attempt, signal)));
   }
 
-  async #retry<T>(request: () => Promise<T>, signal: AbortSignal): Promise<T> {
-    for (;;) {
+  /** Tries the replicas in turn, even after an unknown outcome. */
+  async #retry<T>(request: Request<T>, signal: AbortSignal): Promise<T> {
+    const { context, clock } = this.#connection
+    const count = this.#replicas.length
+    for (let attempts = 1, turn = this.#turn; ; attempts++, this.#turn = ++turn) {
+      const timeoutMs = attempts < count ? failoverMs : callTimeoutMs
       try {
-        return await request()
+        return await request(context.actor(this.#replicas[turn % count] ?? ''), { signal, timeoutMs })
       } catch (error) {
         if (!retried.includes(codeOf(error) ?? '') && !isOutcomeUnknown(codeOf(error))) throw error
-        await sleep(this.#clock, retryMs, signal)
+        await sleep(clock, retryMs, signal)
       }
     }
   }
