@@ -2,6 +2,8 @@
 import { deepStrictEqual } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'
+import { encode } from '../../src/cluster/handle/keyspace.js'
+import { planSweep } from '../../src/cluster/handle/restore-plan.js'
 import { startCluster, until } from '../support/cluster.js'
 import { configMap, deployment, namesOf, podSpec, service, widget, widgetCrd } from '../support/manifests.js'
 
@@ -82,6 +84,15 @@ t.test('a reset undoes a deletion that a controller is carrying out', async (t) 
     await Promise.all([cluster.waitFor(first, 'delete', { namespace: 'team' }), client.delete(ref)])
     await t.resolves(resetAndCompare(saved), ref)
   }
+})
+
+t.test('a replacement pod that its owner has deleted again does not outlast the reset', async (t) => {
+  const entry = (path, metadata) => [`/registry/${path}`, { key: `/registry/${path}`, value: encode({ metadata }) }]
+  const pod = (name, deletionTimestamp?) => entry(`pods/a/${name}`, { ownerReferences: [{ uid: 'owner' }], deletionTimestamp })
+  const [owner, saved] = [entry('replicasets/a/owner', { uid: 'owner' }), pod('saved', '2026-01-01T00:00:00Z')]
+  const current = new Map([pod('needed'), saved, pod('surplus', '2026-01-01T00:00:00Z'), owner])
+  const swept = planSweep(new Map([saved, owner]), new Map(), current).map(({ operation }) => operation.key)
+  t.same(swept, ['/registry/pods/a/surplus'])
 })
 
 const place = { name: fc.constantFrom('a', 'b', 'c'), namespace: fc.constantFrom('default', 'team') }

@@ -87,7 +87,8 @@ function withUids(snapshot: Snapshot, uids: ReadonlyMap<string, string>): Snapsh
 
 /**
  * Deletes what controllers wrote from stale caches just after a restore: events, the contents of removed namespaces, dependents of removed
- * owners, and removed objects that were created again. `before` is the state that the restore replaced.
+ * owners, removed objects that were created again, and surplus ones that are already terminating. `before` is the state that the restore
+ * replaced.
  */
 export function planSweep(saved: Snapshot, before: Snapshot, current: Snapshot): Write[] {
   const isLive = liveKeys(saved, current)
@@ -99,8 +100,8 @@ export function planSweep(saved: Snapshot, before: Snapshot, current: Snapshot):
   return deletions(current, saved, (item: KeyValue) => {
     const { key } = item
     if (isLive(key)) return false
-    const { namespace, ownerReferences: owners = [] } = decode(item)?.metadata ?? {}
-    if (namespace && !current.has(prefixes.namespaces + namespace)) return true
+    const { namespace, deletionTimestamp, ownerReferences: owners = [] } = decode(item)?.metadata ?? {}
+    if (deletionTimestamp || (namespace && !current.has(prefixes.namespaces + namespace))) return true
     return owners.length > 0 ? !owners.some(exists) : key.startsWith(prefixes.events) || before.has(key)
   })
 }
