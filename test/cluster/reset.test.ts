@@ -3,7 +3,7 @@ import { deepStrictEqual } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'
 import { encode } from '../../src/cluster/handle/keyspace.js'
-import { planSweep } from '../../src/cluster/handle/restore-plan.js'
+import { planLostPods, planRestore, planSweep } from '../../src/cluster/handle/restore-plan.js'
 import { startCluster, until } from '../support/cluster.js'
 import { configMap, deployment, namesOf, podSpec, service, widget, widgetCrd } from '../support/manifests.js'
 
@@ -93,6 +93,14 @@ t.test('a replacement pod that its owner has deleted again does not outlast the 
   const current = new Map([pod('needed'), saved, pod('surplus', '2026-01-01T00:00:00Z'), owner])
   const swept = planSweep(new Map([saved, owner]), new Map(), current).map(({ operation }) => operation.key)
   t.same(swept, ['/registry/pods/a/surplus'])
+})
+
+t.test('a pod that is deleted between the read and the write of a reset is not kept', async (t) => {
+  const key = '/registry/pods/a/p'
+  const state = (metadata) => new Map([[key, { key, value: encode({ metadata: { uid: 'p', ...metadata }, spec: {} }) }]])
+  const plan = planRestore(state({}), state({ labels: { a: 'b' } }), () => false)
+  const lost = (replaced) => planLostPods(plan, replaced).map(({ operation }) => operation.key)
+  t.same([state({ deletionTimestamp: '2026-01-01T00:00:00Z' }), new Map(), state({ labels: {} })].map(lost), [[key], [key], []])
 })
 
 const place = { name: fc.constantFrom('a', 'b', 'c'), namespace: fc.constantFrom('default', 'team') }

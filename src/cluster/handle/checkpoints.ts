@@ -12,7 +12,7 @@ import { decode, type Keyspace, prefixes, type Snapshot } from './keyspace.js'
 import type { Unstructured } from './kinds.js'
 import type { NodePool, PoolNode } from './node-pool.js'
 import type { CallOptions } from './options.js'
-import { disturbedKeys, isEndpointsKey, planRestore, planSweep, type RestorePlan } from './restore-plan.js'
+import { disturbedKeys, isEndpointsKey, planLostPods, planRestore, planSweep, type RestorePlan } from './restore-plan.js'
 import { settle } from './settle.js'
 import type { Checkpoint } from './types.js'
 import { watchUntil } from './wait.js'
@@ -155,7 +155,8 @@ export class Checkpoints {
     }
   }
 
-  async #write({ writes, revives, reopensNamespace }: RestorePlan, signal: AbortSignal): Promise<void> {
+  async #write(plan: RestorePlan, signal: AbortSignal): Promise<void> {
+    const { writes, revives, reopensNamespace } = plan
     const { supervisor } = this.#cluster
     const held = [
       // It remembers deleted owners by UID, and would delete the dependents of one that returns.
@@ -165,7 +166,8 @@ export class Checkpoints {
     ].filter((name) => supervisor.incarnation(name) !== undefined)
     for (const name of held) await supervisor.stopChild(name)
     try {
-      await this.#keyspace.write(writes, signal)
+      const replaced = await this.#keyspace.write(writes, signal)
+      await this.#keyspace.write(planLostPods(plan, replaced), signal)
     } finally {
       for (const name of held) await supervisor.restart(name)
     }

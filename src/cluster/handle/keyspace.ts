@@ -4,7 +4,7 @@ import { sleep } from '../../base/clock.js'
 import { codeOf } from '../../base/errors.js'
 import type { ActorRef, CallOptions } from '../../kernel/context.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
-import type { Compare, KeyValue, Operation, StoreProtocol, TxnParams } from '../../store/protocol.js'
+import type { Compare, KeyValue, Operation, StoreProtocol, TxnParams, TxnResult } from '../../store/protocol.js'
 import type { Connection } from './connection.js'
 import type { Unstructured } from './kinds.js'
 
@@ -67,8 +67,9 @@ export class Keyspace {
     }
   }
 
-  /** Uses as few transactions as the limits allow. Calls must not overlap. */
-  async write(writes: readonly Write[], signal: AbortSignal): Promise<void> {
+  /** Uses as few transactions as the limits allow. Calls must not overlap. Returns the old values of the puts that ask for them. */
+  async write(writes: readonly Write[], signal: AbortSignal): Promise<Snapshot> {
+    const replaced: Snapshot = new Map()
     let batch: Operation[] = []
     let size = 0
     for (const [i, { operation, bytes }] of writes.entries()) {
@@ -76,10 +77,12 @@ export class Keyspace {
       size += bytes
       const next = writes[i + 1]
       if (next && batch.length < txnOperationsMax && size + next.bytes <= txnBytesMax) continue
-      await this.#commit(batch, signal)
+      for (const result of (await this.#commit(batch, signal)).results)
+        if (result.type === 'put' && result.previous) replaced.set(result.previous.key, result.previous)
       batch = []
       size = 0
     }
+    return replaced
   }
 
   /** The revision after all writes that the store has received. Deleting an absent key queues behind them and changes nothing. */
@@ -92,21 +95,24 @@ export class Keyspace {
    * A paused replica can hold an abandoned attempt, and apply it later over newer writes. So each attempt requires an unchanged fence key,
    * and the one after a failure changes that key.
    */
-  async #commit(operations: readonly Operation[], signal: AbortSignal): Promise<void> {
-    const attempt: Request<boolean> = async (replica, options) => {
+  async #commit(operations: readonly Operation[], signal: AbortSignal): Promise<TxnResult> {
+    const attempt: Request<TxnResult> = async (replica, options) => {
       const compare: Compare[] = [{ key: fence.key, target: 'modRevision', is: '<', value: this.#revision + 1 }]
       const success = this.#needsFence ? [...operations, fence] : operations
       try {
         const result = await replica.call('txn', { compare, success, failure: [] }, options)
         this.#revision = result.revision
         if (result.succeeded) this.#needsFence = false
-        return result.succeeded
+        return result
       } catch (error) {
         this.#needsFence = true
         throw error
       }
     }
-    while (!(await this.#retry(attempt, signal)));
+    for (;;) {
+      const result = await this.#retry(attempt, signal)
+      if (result.succeeded) return result
+    }
   }
 
   /** Tries the replicas in turn, even after an unknown outcome. */

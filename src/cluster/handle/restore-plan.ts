@@ -45,16 +45,27 @@ export function planRestore(
     const isSameObject = live && object?.metadata.uid === liveObject?.metadata.uid
     reopensNamespace ||= key.startsWith(prefixes.namespaces) && liveObject?.metadata.deletionTimestamp !== undefined
     let { value } = item
+    let previous = false
     if (object && key.startsWith(prefixes.pods) && !isTerminal(object)) {
-      if (!isSameObject) rerun.push(object)
+      if (isSameObject) previous = true
+      else rerun.push(object)
       value = encode({ ...object, status: isSameObject ? liveObject?.status : pendingStatus(object) })
     } else if (!isSameObject && !key.startsWith(prefixes.events)) revives = true
     if (!live || Buffer.compare(live.value, value) !== 0)
-      writes.push({ operation: { type: 'put', key, value }, bytes: value.length + (live?.value.length ?? 0) })
+      writes.push({ operation: { type: 'put', key, value, previous }, bytes: value.length + (live?.value.length ?? 0) })
   }
   // Pods go last, so that a controller sees its own object disappear before it misses the pods.
   const rank = ({ operation }: Write) => Number(operation.key.startsWith(prefixes.pods))
   return { writes: writes.sort((a, b) => rank(a) - rank(b)), saved, rerun, revives, reopensNamespace }
+}
+
+/** Deletes the pods that a restore kept, but whose run ended between its read and its write. The next restore runs them again. */
+export function planLostPods({ writes, saved }: RestorePlan, replaced: Snapshot): Write[] {
+  return writes.flatMap(({ operation, bytes }): Write[] => {
+    const { key } = operation
+    const pod = operation.type === 'put' && operation.previous ? decode(saved.get(key)) : undefined
+    return pod && !isSameRun(pod, decode(replaced.get(key))) ? [{ operation: { type: 'delete', key }, bytes }] : []
+  })
 }
 
 function isSameRun(pod: Unstructured, live: Unstructured | undefined): boolean {
