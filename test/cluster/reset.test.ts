@@ -62,7 +62,12 @@ async function resetAndCompare(saved) {
   await cluster.reset(saved.checkpoint)
   const found = await objects()
   const onlyIn = (a, b) => Object.keys(a).filter((key) => !(key in b))
-  deepStrictEqual({ extra: onlyIn(found, saved.objects), missing: onlyIn(saved.objects, found) }, { extra: [], missing: [] })
+  const [extra, missing] = [onlyIn(found, saved.objects), onlyIn(saved.objects, found)]
+  if (extra.length + missing.length > 0) {
+    const pods = await client.list('pods', { allNamespaces: true })
+    const states = pods.map(({ metadata, status }) => [metadata.name, status.phase, metadata.deletionTimestamp])
+    throw new Error(`The objects differ from the checkpoint's: ${JSON.stringify({ extra, missing, states })}`)
+  }
   for (const key of Object.keys(found)) deepStrictEqual(found[key], saved.objects[key])
 }
 
@@ -93,6 +98,23 @@ t.test('a replacement pod that its owner has deleted again does not outlast the 
   const current = new Map([pod('needed'), saved, pod('surplus', '2026-01-01T00:00:00Z'), owner])
   const swept = planSweep(new Map([saved, owner]), new Map(), current).map(({ operation }) => operation.key)
   t.same(swept, ['/registry/pods/a/surplus'])
+})
+
+t.test("a new pod is swept if the checkpoint's pods already complete its ReplicaSet", async (t) => {
+  const entry = (path, object) => [`/registry/${path}`, { key: `/registry/${path}`, value: encode(object) }]
+  const ownerReferences = [{ kind: 'ReplicaSet', name: 'web', uid: 'web' }]
+  const pod = (name, phase) => entry(`pods/a/${name}`, { metadata: { namespace: 'a', ownerReferences }, status: { phase } })
+  const swept = (replicas, phase) => {
+    const saved = [
+      entry('namespaces/a', {}),
+      pod('web-1', phase),
+      entry('replicasets/a/web', { metadata: { uid: 'web' }, spec: { replicas } }),
+    ]
+    return planSweep(new Map(saved), new Map(), new Map(saved.toSpliced(2, 0, pod('web-2', 'Pending')))).map(
+      ({ operation }) => operation.key,
+    )
+  }
+  t.same([swept(1, 'Running'), swept(2, 'Running'), swept(1, 'Failed')], [['/registry/pods/a/web-2'], [], []])
 })
 
 t.test('a pod that is deleted between the read and the write of a reset is not kept', async (t) => {

@@ -17,6 +17,7 @@ export const prefixes = {
   nodeLeases: '/registry/leases/kube-node-lease/',
   csiNodes: '/registry/csinodes/',
   pods: '/registry/pods/',
+  replicaSets: '/registry/replicasets/',
   events: '/registry/events/',
   endpoints: '/registry/services/endpoints/',
   endpointSlices: '/registry/endpointslices/',

@@ -98,8 +98,8 @@ function withUids(snapshot: Snapshot, uids: ReadonlyMap<string, string>): Snapsh
 
 /**
  * Deletes what controllers wrote from stale caches just after a restore: events, the contents of removed namespaces, dependents of removed
- * owners, removed objects that were created again, and surplus ones that are already terminating. `before` is the state that the restore
- * replaced.
+ * owners, removed objects that were created again, surplus replicas, and new objects that are already terminating. `before` is the state
+ * that the restore replaced.
  */
 export function planSweep(saved: Snapshot, before: Snapshot, current: Snapshot): Write[] {
   const isLive = liveKeys(saved, current)
@@ -113,8 +113,24 @@ export function planSweep(saved: Snapshot, before: Snapshot, current: Snapshot):
     if (isLive(key)) return false
     const { namespace, deletionTimestamp, ownerReferences: owners = [] } = decode(item)?.metadata ?? {}
     if (deletionTimestamp || (namespace && !current.has(prefixes.namespaces + namespace))) return true
+    if (
+      key.startsWith(prefixes.pods) &&
+      owners.some(({ kind, name }) => kind === 'ReplicaSet' && isComplete(saved, current, `${namespace}/${name}`))
+    )
+      return true
     return owners.length > 0 ? !owners.some(exists) : key.startsWith(prefixes.events) || before.has(key)
   })
+}
+
+/** Whether the checkpoint's own pods give a ReplicaSet, named NAMESPACE/NAME, all its replicas. */
+function isComplete(saved: Snapshot, current: Snapshot, name: string): boolean {
+  const owner = decode(current.get(prefixes.replicaSets + name))
+  const isReplica = (key: string): boolean => {
+    const pod = key.startsWith(prefixes.pods + name) ? decode(current.get(key)) : undefined
+    if (!pod || isTerminal(pod) || pod.metadata.deletionTimestamp) return false
+    return pod.metadata.ownerReferences?.some(({ uid }) => uid === owner?.metadata.uid) ?? false
+  }
+  return owner !== undefined && [...saved.keys()].filter(isReplica).length >= owner.spec.replicas
 }
 
 /** These follow the addresses of pods, which a reset does not restore. */
