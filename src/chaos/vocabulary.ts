@@ -45,6 +45,8 @@ export interface Parameter {
 export interface FaultKind {
   readonly layer: FaultLayer | 'node'
   readonly about: string
+  /** What one hit is, such as 'packet dropped'. A step without hits has tested nothing. */
+  readonly hit?: string
   readonly stages: readonly ExecutionMode[]
   readonly within: FaultSafety
   /** Whether the fault lasts until it is healed. Otherwise it is a one-shot fault. */
