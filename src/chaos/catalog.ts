@@ -11,7 +11,8 @@ import { type ApiFault, apiCommands, apiFaults } from './faults/api.js'
 import { type ClockFault, clockCommands, clockFaults } from './faults/clock.js'
 import { type DiskFault, diskCommands, diskFaults } from './faults/disk.js'
 import { type MessageFault, messageCommands, messageFaults } from './faults/message.js'
-import { type NodeFault, type PodFault, podFaults } from './faults/pods.js'
+import { type NodeFault, nodeFaults } from './faults/nodes.js'
+import { type PodFault, podFaults } from './faults/pods.js'
 import type { FaultCommand, FaultKind, FaultSafety, Pick, TargetActor } from './vocabulary.js'
 
 export type Fault = ActorFault | MessageFault | ApiFault | DiskFault | ClockFault | PodFault | NodeFault
@@ -24,6 +25,7 @@ export const faultCatalog: Readonly<Record<FaultType, FaultKind>> = {
   ...diskFaults,
   ...clockFaults,
   ...podFaults,
+  ...nodeFaults,
 }
 
 export const faultTypes = Object.keys(faultCatalog) as readonly FaultType[]

@@ -3,6 +3,7 @@
 import type { Random } from '../base/random.js'
 import { chooseActors, commandsOf, type Fault } from './catalog.js'
 import type { FaultTarget } from './fault-target.js'
+import { injectIntoNodes } from './nodes/inject.js'
 import { applyToTargets } from './pods/inject.js'
 
 export interface Injection {
@@ -27,6 +28,7 @@ export interface InjectOptions {
 /** Resolves when the fault is active. The caller must have validated it. */
 export async function inject(cluster: FaultTarget, fault: Fault, options: InjectOptions): Promise<Injection> {
   if (!('mode' in fault)) return injectIntoActors(cluster, fault, options)
+  if ('nodes' in fault) return { id: options.id, fault, ...(await injectIntoNodes(cluster, fault, options)) }
   const { id, random, onHit } = options
   const { targets, undo } = await applyToTargets(cluster, fault, id, random)
   if (targets.length > 0) onHit?.(targets.length)

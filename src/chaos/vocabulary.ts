@@ -47,6 +47,8 @@ export interface FaultKind {
   readonly about: string
   /** What one hit is, such as 'packet dropped'. A step without hits has tested nothing. */
   readonly hit?: string
+  /** What a reader might take the fault to test, although it does not. A run with this fault lists it in `notChecked`. */
+  readonly notChecked?: string
   readonly stages: readonly ExecutionMode[]
   readonly within: FaultSafety
   /** Whether the fault lasts until it is healed. Otherwise it is a one-shot fault. */

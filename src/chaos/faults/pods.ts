@@ -1,4 +1,4 @@
-/** Faults of pods and of whole nodes. The parameters of pod faults have Chaos Mesh's names. pods/inject.ts applies them. */
+/** Faults of pods. Their parameters have Chaos Mesh's names. pods/inject.ts applies them. */
 import { clockNames, ioMethods } from '../../base/container-effects.js'
 import type { DnsEffect, HttpEffect, Stressors, TrafficEffects } from '../../base/pod-effects.js'
 import { type PlanReader, refusePlan } from '../plan/plan-reader.js'
@@ -14,7 +14,7 @@ import {
   parseReplace,
   parseStressors,
 } from '../pods/parse-effects.js'
-import { modes, type PodTarget, parseSample, parseSelector, type Sample } from '../pods/selector.js'
+import { modes, type PodTarget, parseSample, parseSelector } from '../pods/selector.js'
 import { bothModes, type FaultKind, type Parameter } from '../vocabulary.js'
 
 export interface Peers {
@@ -36,11 +36,6 @@ export type PodFault = PodTarget &
     | ({ readonly type: 'pod-http' } & HttpEffect)
   )
 
-export type NodeFault = Sample & { readonly nodes: readonly string[] } & (
-    | { readonly type: 'node-stop' }
-    | { readonly type: 'node-partition' }
-  )
-
 export const networkFaultTypes: readonly string[] = ['pod-partition', 'pod-traffic', 'pod-dns', 'pod-http']
 export const ociFaultTypes = [...networkFaultTypes, 'pod-stress', 'pod-io-error', 'pod-io-latency', 'pod-disk-full', 'pod-clock-skew']
 export const netemFields = ['delay', 'loss', 'duplicate', 'corrupt', 'rate'] as const
@@ -53,7 +48,7 @@ const object = (about: string, parse: (reader: PlanReader, name: string) => unkn
 const headers = (about: string): Parameter => ({ type: 'object', about, parse: (reader, name) => reader.stringMap(name) })
 const required = (parameter: Parameter): Parameter => ({ ...parameter, required: true })
 
-const sample: FaultKind['parameters'] = {
+export const sampleParameters: FaultKind['parameters'] = {
   mode: { type: 'choice', about: 'How many of the matches to affect', choices: modes, default: 'all' },
   value: { type: 'integer', about: 'The count or percentage for `mode`', parse: (reader) => parseSample(reader).value },
 }
@@ -87,15 +82,10 @@ const podKind = (about: string, parameters: FaultKind['parameters'] = {}): Fault
   stages: ['threads'],
   within: 'safe',
   lasts: true,
-  parameters: { selector: required(object('A pod selector, as in Chaos Mesh', parseSelector)), ...sample, ...parameters },
-})
-const nodeKind = (about: string): FaultKind => ({
-  ...podKind(about),
-  layer: 'node',
-  parameters: { nodes: required({ type: 'list', about: 'Node names; `*` is a wildcard' }), ...sample },
+  parameters: { selector: required(object('A pod selector, as in Chaos Mesh', parseSelector)), ...sampleParameters, ...parameters },
 })
 
-export const podFaults: Readonly<Record<(PodFault | NodeFault)['type'], FaultKind>> = {
+export const podFaults: Readonly<Record<PodFault['type'], FaultKind>> = {
   'pod-kill': {
     ...podKind('Deletes the pod.', { gracePeriod: { type: 'integer', about: 'Grace period in seconds', default: 0, min: 0 } }),
     stages: bothModes,
@@ -159,13 +149,10 @@ export const podFaults: Readonly<Record<(PodFault | NodeFault)['type'], FaultKin
     replace: object('New path, method, code, body (base64), queries or headers', parseReplace),
     patch: object('A JSON merge patch for the body, and queries or headers to append', parsePatch),
   }),
-  'node-stop': nodeKind('Powers the node off, which ends its containers and actors. It starts again when healed.'),
-  'node-partition': { ...nodeKind('Cuts the node off from the API servers. Its containers keep running.'), stages: bothModes },
 }
 
 /** Refuses combinations of parameters that would have no effect. */
-export function checkCombination(fault: PodFault | NodeFault, reader: PlanReader): void {
-  parseSample(reader)
+export function checkCombination(fault: PodFault, reader: PlanReader): void {
   if (fault.type === 'pod-traffic') {
     if (netemFields.some((field) => fault[field]) === Boolean(fault.bandwidth))
       refusePlan(reader.path, `must set either bandwidth, or any of ${netemFields.join(', ')}`)

@@ -2,6 +2,7 @@
 import { type Fault, type FaultType, faultCatalog, faultTypes, isFaultType } from '../catalog.js'
 import { errorCodes, type RequestSelector } from '../faults/api.js'
 import { checkCombination } from '../faults/pods.js'
+import { parseSample } from '../pods/selector.js'
 import { canonicalActor, type Parameter, type Pick } from '../vocabulary.js'
 import { PlanReader, refusePlan, show } from './plan-reader.js'
 
@@ -24,7 +25,8 @@ export function parseFault(value: unknown, path = 'fault'): Fault {
   }
   reader.end()
   const parsed = fault as unknown as Fault
-  if ('mode' in parsed) checkCombination(parsed, reader)
+  if ('mode' in parsed) parseSample(reader)
+  if ('selector' in parsed) checkCombination(parsed, reader)
   return parsed
 }
 

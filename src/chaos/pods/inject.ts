@@ -1,4 +1,4 @@
-/** Applies pod and node faults. Selecting pods uses the API; healing never does. */
+/** Applies pod faults. Selecting pods uses the API; healing never does. */
 import type { Pod } from '../../api/types/core-v1.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { PodEffect } from '../../base/pod-effects.js'
@@ -6,16 +6,14 @@ import type { Random } from '../../base/random.js'
 import type { Client } from '../../client/client.js'
 import { keyOf, pods } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
-import { matchesGlob } from '../../kernel/faults.js'
 import { clientOf, type FaultTarget, type NodeControl, type Undo } from '../fault-target.js'
-import { messageCommands } from '../faults/message.js'
-import type { NodeFault, Peers, PodFault } from '../faults/pods.js'
+import type { Peers, PodFault } from '../faults/pods.js'
 import { hasRunningContainer } from '../invariants/kubernetes/pods.js'
 import type { FaultCommand, TargetActor } from '../vocabulary.js'
 import { containerEffectOf } from './io-time.js'
 import { matchingPods, type PodTarget, sample } from './selector.js'
 
-/** The part of a fault for one pod or node. It resolves with false if there was nothing to act on. */
+/** The part of a fault for one pod. It resolves with false if there was nothing to act on. */
 type Action = readonly [target: string, apply: () => Promise<Undo | boolean>]
 
 export const nodeNames = (actors: readonly TargetActor[]): string[] =>
@@ -27,11 +25,11 @@ export const nodeNames = (actors: readonly TargetActor[]): string[] =>
  */
 export async function applyToTargets(
   cluster: FaultTarget,
-  fault: PodFault | NodeFault,
+  fault: PodFault,
   id: string,
   random: Random,
 ): Promise<{ targets: string[]; undo: () => Promise<number> }> {
-  const actions = 'nodes' in fault ? nodeActions(cluster, fault, id, random) : await podActions(cluster, fault, id, random)
+  const actions = await podActions(cluster, fault, id, random)
   const results = await Promise.allSettled(actions.map(async ([, apply]) => apply()))
   const values = results.map((result) => result.status === 'fulfilled' && result.value)
   const undoOne = async (value: Undo | boolean, i: number): Promise<boolean> => {
@@ -63,21 +61,6 @@ function controlOf({ nodes }: FaultTarget): NodeControl {
 async function send({ faults }: FaultTarget, commands: readonly FaultCommand[]): Promise<Undo> {
   await Promise.all(commands.map(({ actor, spec }) => faults.fault(actor, spec)))
   return () => Promise.all(commands.map(({ actor, spec }) => faults.heal(actor, spec.id)))
-}
-
-function nodeActions(cluster: FaultTarget, fault: NodeFault, id: string, random: Random): Action[] {
-  const actors = cluster.actors()
-  const matching = nodeNames(actors).filter((node) => fault.nodes.some((glob) => matchesGlob(glob, node)))
-  const cut = (node: string) =>
-    messageCommands(
-      { type: 'partition', a: [`kubelet-${node}`, `proxy-${node}`], b: ['apiserver'], direction: 'both' },
-      `${id}/${node}`,
-      actors,
-    )
-  return sample(matching, fault, random).map((node) => [
-    node,
-    () => (fault.type === 'node-stop' ? controlOf(cluster).powerOff(node) : send(cluster, cut(node))),
-  ])
 }
 
 async function podActions(cluster: FaultTarget, fault: PodFault, id: string, random: Random): Promise<Action[]> {

@@ -1,0 +1,33 @@
+/** Faults of whole nodes. nodes/inject.ts applies them. */
+import type { Sample } from '../pods/selector.js'
+import { bothModes, type FaultKind } from '../vocabulary.js'
+import { sampleParameters } from './pods.js'
+
+export type NodeFault = Sample & { readonly nodes: readonly string[] } & (
+    | { readonly type: 'node-stop' }
+    | { readonly type: 'node-partition' }
+  )
+
+const common: Omit<FaultKind, 'about' | 'hit'> = {
+  layer: 'node',
+  stages: ['threads'],
+  within: 'safe',
+  lasts: true,
+  parameters: { nodes: { type: 'list', about: 'Node names; `*` is a wildcard', required: true }, ...sampleParameters },
+}
+
+export const nodeFaults: Readonly<Record<NodeFault['type'], FaultKind>> = {
+  'node-stop': {
+    ...common,
+    about:
+      'Stops the node, which ends its containers and actors and empties its memory. Unsynced data is kept. It starts again when healed.',
+    hit: 'running node stopped',
+    notChecked: 'loss of unsynced data: node-stop keeps everything written to disk, synced or not. Use power-loss to test that',
+  },
+  'node-partition': {
+    ...common,
+    about: 'Cuts the node off from the API servers. Its containers keep running.',
+    hit: 'message blocked',
+    stages: bothModes,
+  },
+}

@@ -1,0 +1,85 @@
+/** Applies node faults and measures their effect. */
+import { CodedError, messageOf } from '../../base/errors.js'
+import type { Random } from '../../base/random.js'
+import { matchesGlob } from '../../kernel/faults.js'
+import type { FaultTarget } from '../fault-target.js'
+import { messageCommands } from '../faults/message.js'
+import type { NodeFault } from '../faults/nodes.js'
+import { nodeNames } from '../pods/inject.js'
+import { sample } from '../pods/selector.js'
+
+/** A fault in force on one node. */
+interface Applied {
+  readonly node: string
+  undo(): Promise<unknown>
+}
+
+interface Options {
+  readonly id: string
+  readonly random: Random
+  readonly onHit?: (count: number) => void
+}
+
+/** Reports the total so far of one source of hits. */
+type Count = (source: string, hits: number) => void
+
+/** If one node fails, the others are healed and it rejects with code 'InjectionFailed'. */
+export async function injectIntoNodes(
+  cluster: FaultTarget,
+  fault: NodeFault,
+  { id, random, onHit }: Options,
+): Promise<{ actors: string[]; hits(): number; heal(): Promise<number> }> {
+  const matching = nodeNames(cluster.actors()).filter((node) => fault.nodes.some((glob) => matchesGlob(glob, node)))
+  const chosen = sample(matching, fault, random)
+  const counts = new Map<string, number>()
+  const hits = (): number => [...counts.values()].reduce((sum, count) => sum + count, 0)
+  let healed: Promise<number> | undefined
+  const count: Count = (source, total) => {
+    if (total <= (counts.get(source) ?? 0)) return
+    counts.set(source, total)
+    if (!healed) onHit?.(hits())
+  }
+  const results = await Promise.allSettled(
+    chosen.map((node) => (fault.type === 'node-partition' ? partition(cluster, node, `${id}/${node}`, count) : stop(cluster, node, count))),
+  )
+  const applied = results.flatMap((result) => (result.status === 'fulfilled' && result.value) || [])
+  const heal = async (): Promise<number> => {
+    const undoing = applied.map((one) => one.undo())
+    await Promise.allSettled(undoing)
+    await Promise.all(undoing)
+    return hits()
+  }
+  for (const [i, result] of results.entries())
+    if (result.status === 'rejected') {
+      await heal()
+      throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${chosen[i]}: ${messageOf(result.reason)}`)
+    }
+  return { actors: applied.map(({ node }) => node), hits, heal: () => (healed ??= heal()) }
+}
+
+async function stop({ nodes }: FaultTarget, node: string, count: Count): Promise<Applied | undefined> {
+  if (!nodes) throw new CodedError('InvalidPlan', 'this fault needs a live cluster')
+  const undo = await nodes.powerOff(node)
+  if (!undo) return undefined
+  count(node, 1)
+  return { node, undo }
+}
+
+async function partition(cluster: FaultTarget, node: string, id: string, count: Count): Promise<Applied> {
+  const { faults } = cluster
+  const sides = { a: [`kubelet-${node}`, `proxy-${node}`], b: ['apiserver'] }
+  const commands = messageCommands({ type: 'partition', ...sides, direction: 'both' }, id, cluster.actors())
+  const listening = faults.onFaultHit((hit) => {
+    if (hit.id === id) count(`${node}/${hit.actor}`, hit.count)
+  })
+  const undo = (): Promise<unknown> => {
+    listening.cancel()
+    return Promise.all(commands.map(async ({ actor }) => count(`${node}/${actor}`, await faults.heal(actor, id))))
+  }
+  await Promise.all(commands.map(({ actor, spec }) => faults.fault(actor, spec))).catch(async (error: unknown) => {
+    // Other actors may have accepted the fault.
+    await undo().catch(() => {})
+    throw error
+  })
+  return { node, undo }
+}
