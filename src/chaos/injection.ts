@@ -6,6 +6,15 @@ import type { FaultTarget } from './fault-target.js'
 import { injectIntoNodes } from './nodes/inject.js'
 import { applyToTargets } from './pods/inject.js'
 
+/** The fault ended on one target before it was healed, as when its pod was deleted. */
+export interface Lapse {
+  /** One of the injection's `actors`. */
+  readonly target: string
+  /** When it stopped being in force, by the cluster's monotonic clock. */
+  readonly atMs: number
+  readonly reason: string
+}
+
 export interface Injection {
   readonly id: string
   readonly fault: Fault
@@ -13,6 +22,10 @@ export interface Injection {
   readonly actors: readonly string[]
   /** Returns how often the fault is known to have taken effect. */
   hits(): number
+  /** Brings hits() and lapses() up to date, and resolves with the hit count. */
+  measure(): Promise<number>
+  /** At most one for each target. Complete after heal(). */
+  lapses(): readonly Lapse[]
   /** Ends the fault and resolves with its hit count. A one-shot fault has nothing to undo. Idempotent. */
   heal(): Promise<number>
 }
@@ -27,16 +40,21 @@ export interface InjectOptions {
 
 /** Resolves when the fault is active. The caller must have validated it. */
 export async function inject(cluster: FaultTarget, fault: Fault, options: InjectOptions): Promise<Injection> {
-  if (!('mode' in fault)) return injectIntoActors(cluster, fault, options)
-  if ('nodes' in fault) return { id: options.id, fault, ...(await injectIntoNodes(cluster, fault, options)) }
+  if (!('mode' in fault)) return selfReporting(await injectIntoActors(cluster, fault, options))
+  if ('nodes' in fault) return selfReporting({ id: options.id, fault, ...(await injectIntoNodes(cluster, fault, options)) })
   const { id, random, onHit } = options
   const { targets, undo } = await applyToTargets(cluster, fault, id, random)
   if (targets.length > 0) onHit?.(targets.length)
   let healed: Promise<number> | undefined
-  return { id, fault, actors: targets, hits: () => targets.length, heal: () => (healed ??= undo()) }
+  return selfReporting({ id, fault, actors: targets, hits: () => targets.length, heal: () => (healed ??= undo()) })
 }
 
-async function injectIntoActors(cluster: FaultTarget, fault: Fault, { id, random, signal, onHit }: InjectOptions): Promise<Injection> {
+/** A fault that reports its hits as they happen, and outlasts restarts of its targets. */
+type SelfReporting = Omit<Injection, 'measure' | 'lapses'>
+
+const selfReporting = (injection: SelfReporting): Injection => ({ measure: async () => injection.hits(), lapses: () => [], ...injection })
+
+async function injectIntoActors(cluster: FaultTarget, fault: Fault, { id, random, signal, onHit }: InjectOptions): Promise<SelfReporting> {
   const actors = cluster.actors()
   const leader = 'pick' in fault && fault.pick === 'leader' ? await cluster.leader() : undefined
   const chosen = 'actors' in fault ? chooseActors(fault, actors, { random, leader }) : []
