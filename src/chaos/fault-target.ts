@@ -61,7 +61,10 @@ export interface PodAccess {
 /** Access to the nodes of a live cluster. A method resolves with false if there was nothing to act on. */
 export interface NodeControl {
   readonly runtime: string
-  powerOff(node: string): Promise<Undo | false>
+  /** Why power-loss cannot work here, as a phrase that starts with "needs". */
+  readonly powerLossObstacle?: string | undefined
+  /** With `losesUnsynced`, it also cuts the power of the node's power-loss volumes. */
+  powerOff(node: string, losesUnsynced: boolean): Promise<{ readonly volumesCut: number; readonly undo: Undo } | false>
   /** The ids come from a pod's status, which its users may be able to write, so those outside `podUid` are ignored. */
   killContainers(node: string, ids: readonly string[], podUid?: string): Promise<boolean>
   /** Returns the reason that this machine cannot apply the effect, if any. Needs the oci runtime. */

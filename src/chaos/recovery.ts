@@ -31,7 +31,7 @@ interface State {
 const pollMs = 100
 /** A write gets at least this long after the faults, whatever `settle` is. */
 const writeMsMin = 1_000
-const containerKillers: readonly string[] = ['container-kill', 'pod-failure', 'node-stop']
+const containerKillers: readonly string[] = ['container-kill', 'pod-failure', 'node-stop', 'power-loss']
 
 const notConverged = (problem: Violation): string => `not converged: ${describeViolation(problem)}`
 

@@ -39,7 +39,7 @@ export class StepRecord {
     const [first] = acted
     if (!first) return `step "${name}" never took effect`
     // A node has lost its containers however soon it is back.
-    if (!faultCatalog[fault.type].lasts || fault.type === 'node-stop' || !acted.every(isCutShort)) return undefined
+    if (!faultCatalog[fault.type].lasts || ['node-stop', 'power-loss'].includes(fault.type) || !acted.every(isCutShort)) return undefined
     const [active, planned] = [first.activeMs, first.plannedMs].map((ms) => formatDuration(Math.round(ms)))
     return `step "${name}" was active for only ${active} of ${planned}, because the machine or the injection was too slow`
   }

@@ -24,7 +24,7 @@ import { createTraceFeed, type TraceFeed } from './handle/trace-feed.js'
 import { entryOf } from './topology/entries.js'
 import { sparesOf, withPlacement } from './topology/placement.js'
 import { podRouteOf } from './topology/pod-network.js'
-import { replicaNames, topology } from './topology/topology.js'
+import { powerLossObstacle, replicaNames, topology } from './topology/topology.js'
 
 export interface ActorSystem {
   readonly host: ThreadHost
@@ -96,7 +96,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const { caCertificate: ca, adminCertificate: cert, adminKey: key } = environment.pki
   const https = createHttpTransport({ server, ca, cert, key })
   const env = { ...process.env, KUBECONFIG: `${environment.directory}/kubeconfig` }
-  const nodeControl = new LiveNodes(context, settings.runtime, environment.runtimeSocket, signal)
+  const nodeControl = new LiveNodes(context, settings.runtime, environment.runtimeSocket, signal, powerLossObstacle(settings, environment))
   const faultTarget = createThreadTarget({
     nodes: nodeControl,
     pods: createPodAccess(context, serviceRouteOf(config)),

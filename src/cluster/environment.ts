@@ -1,6 +1,8 @@
 /** Prepares what the actors need before any of them starts: certificates, ports, socket paths and the kubeconfig. */
+
 import { parseIp } from '../api/validation/ip.js'
 import { CodedError } from '../base/errors.js'
+import { loopObstacle } from '../kernel/drivers/loop-support.js'
 import { randomSeed } from '../kernel/thread/platform.js'
 import { servingPairIn } from './config/drivers/argument-files.js'
 import type { ClusterOptions, ClusterSettings } from './config/options.js'
@@ -67,6 +69,7 @@ export async function prepare(
     kubeletPki: createKubeletPki(pki),
     port,
     morePorts,
+    loopObstacle: settings.runtime === 'oci' ? loopObstacle() : undefined,
     runtimeSocket: hasContainers(settings) ? runtimeSocketOf(dataDir.path, runId) : '',
     ...(nameServer ? { nameServer } : {}),
     ...(externalEtcd ? { externalEtcd } : { store: await storeOf(dataDir) }),

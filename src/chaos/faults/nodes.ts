@@ -5,6 +5,7 @@ import { sampleParameters } from './pods.js'
 
 export type NodeFault = Sample & { readonly nodes: readonly string[] } & (
     | { readonly type: 'node-stop' }
+    | { readonly type: 'power-loss' }
     | { readonly type: 'node-partition' }
   )
 
@@ -24,9 +25,16 @@ export const nodeFaults: Readonly<Record<NodeFault['type'], FaultKind>> = {
     hit: 'running node stopped',
     notChecked: 'loss of unsynced data: node-stop keeps everything written to disk, synced or not. Use power-loss to test that',
   },
+  'power-loss': {
+    ...common,
+    about:
+      'Like node-stop, but the claims of a StorageClass with the parameter `powerLoss: "true"` also lose their unsynced data. Needs the oci runtime as root.',
+    hit: 'volume of a powerLoss StorageClass cut',
+    notChecked: 'loss of unsynced data on other volumes: power-loss acts only on claims of a StorageClass with powerLoss: "true"',
+  },
   'node-partition': {
     ...common,
-    about: 'Cuts the node off from the API servers. Its containers keep running.',
+    about: 'Cuts the node off from the API servers. Its containers keep running. An idle node sends a message only every 10 seconds.',
     hit: 'message blocked',
     stages: bothModes,
   },

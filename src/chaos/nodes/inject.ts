@@ -40,7 +40,11 @@ export async function injectIntoNodes(
     if (!healed) onHit?.(hits())
   }
   const results = await Promise.allSettled(
-    chosen.map((node) => (fault.type === 'node-partition' ? partition(cluster, node, `${id}/${node}`, count) : stop(cluster, node, count))),
+    chosen.map((node) =>
+      fault.type === 'node-partition'
+        ? partition(cluster, node, `${id}/${node}`, count)
+        : stop(cluster, node, fault.type === 'power-loss', count),
+    ),
   )
   const applied = results.flatMap((result) => (result.status === 'fulfilled' && result.value) || [])
   const heal = async (): Promise<number> => {
@@ -57,12 +61,12 @@ export async function injectIntoNodes(
   return { actors: applied.map(({ node }) => node), hits, heal: () => (healed ??= heal()) }
 }
 
-async function stop({ nodes }: FaultTarget, node: string, count: Count): Promise<Applied | undefined> {
+async function stop({ nodes }: FaultTarget, node: string, losesUnsynced: boolean, count: Count): Promise<Applied | undefined> {
   if (!nodes) throw new CodedError('InvalidPlan', 'this fault needs a live cluster')
-  const undo = await nodes.powerOff(node)
-  if (!undo) return undefined
-  count(node, 1)
-  return { node, undo }
+  const stopped = await nodes.powerOff(node, losesUnsynced)
+  if (!stopped) return undefined
+  count(node, losesUnsynced ? stopped.volumesCut : 1)
+  return { node, undo: stopped.undo }
 }
 
 async function partition(cluster: FaultTarget, node: string, id: string, count: Count): Promise<Applied> {

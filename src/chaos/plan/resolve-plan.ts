@@ -33,6 +33,8 @@ export async function checkNodes(cluster: FaultTarget, fault: Fault, path: strin
   if (runtime !== 'oci' && ociFaultTypes.includes(fault.type))
     refusePlan(path, `has type ${fault.type}, which needs the oci runtime; this cluster uses ${runtime}`)
   if (!('nodes' in fault)) return
+  const obstacle = fault.type === 'power-loss' && cluster.nodes?.powerLossObstacle
+  if (obstacle) refusePlan(path, `has type ${fault.type}, which ${obstacle}`)
   const local = new Set(nodeNames(cluster.actors()))
   // A fault that names its nodes also works while the API server is down.
   if (fault.nodes.every((name) => local.has(name))) return

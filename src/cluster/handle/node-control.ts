@@ -11,15 +11,16 @@ interface PoolNode {
   readonly running: boolean
 }
 
-/** The part of testing/node-pool.ts that faults use. */
+/** The part of node-pool.ts that faults use. */
 interface Pool {
   list(): PoolNode[]
-  stop(name: string): Promise<void>
+  stop(name: string, losesUnsynced: boolean): Promise<number>
   start(node: PoolNode): Promise<void>
 }
 
 export class LiveNodes implements NodeControl {
   readonly runtime: string
+  readonly powerLossObstacle: string | undefined
   /** The pool is created after the actors have started. A node fault from an earlier run waits for it. */
   usePool: (pool: Pool) => void = () => {}
   readonly #pool = new Promise<Pool>((resolve) => (this.usePool = resolve))
@@ -28,22 +29,24 @@ export class LiveNodes implements NodeControl {
   readonly #stopping: AbortSignal
   #faults = 0
 
-  constructor(context: Context, runtime: string, runtimeSocket: string, stopping: AbortSignal) {
+  constructor(context: Context, runtime: string, runtimeSocket: string, stopping: AbortSignal, powerLossObstacle?: string) {
+    this.powerLossObstacle = powerLossObstacle
     this.runtime = runtime
     this.#context = context
     this.#socket = networkSocketOf(runtimeSocket)
     this.#stopping = stopping
   }
 
-  async powerOff(name: string): Promise<Undo | false> {
+  async powerOff(name: string, losesUnsynced: boolean): ReturnType<NodeControl['powerOff']> {
     const pool = await this.#pool
     const find = () => pool.list().find((node) => node.name === name)
     if (!find()?.running) return false
-    await pool.stop(name)
-    return async () => {
+    const volumesCut = await pool.stop(name, losesUnsynced)
+    const undo = async () => {
       const node = find()
       if (node && !this.#stopping.aborted) await pool.start(node)
     }
+    return { volumesCut, undo }
   }
 
   async killContainers(node: string, ids: readonly string[], podUid?: string): Promise<boolean> {

@@ -1,5 +1,5 @@
 /** The actors and containers of nodes that are added, stopped and removed while the cluster runs. nodes.ts handles the Node objects. */
-import { CodedError } from '../../base/errors.js'
+import { CodedError, codeOf } from '../../base/errors.js'
 import { networkSocketOf } from '../../base/network-socket.js'
 import type { SupervisorSpec } from '../../kernel/supervision/child-spec.js'
 import type { KubeletConfig } from '../../node/kubelet/config.js'
@@ -93,22 +93,31 @@ export class NodePool {
     await (this.#hasActors(node.name) ? supervisor.restart(actorsOf(node.name)) : supervisor.startChild('nodes', this.#specOf(node)))
   }
 
-  /** Kills the node's containers and stops its actors. */
-  async stop(name: string): Promise<void> {
+  /** Kills the node's containers, empties its memory and stops its actors. Returns the number of volumes whose power was cut. */
+  async stop(name: string, losesUnsynced = false): Promise<number> {
     const node = this.get(name)
-    if (!node.running) return
-    const { supervisor, context, settings, environment } = this.#cluster
-    if (settings.runtime !== 'sim') {
-      const kubelet = `kubelet-${name}`
-      await (supervisor.incarnation(kubelet)?.ready ?? supervisor.restart(kubelet))
-      await context.actor<KubeletProtocol>(kubelet).call('powerOff', {}, { timeoutMs: 30_000 })
-    }
+    if (!node.running) return 0
+    const { supervisor, settings, environment } = this.#cluster
+    const volumesCut = settings.runtime === 'sim' ? 0 : await this.#powerOff(`kubelet-${name}`, losesUnsynced)
     await supervisor.stopChild(actorsOf(name))
     // A runtime server that cannot be reached is restarting, and loses the node's rules anyway.
     if (settings.runtime === 'oci')
       await sendFaultRequest(networkSocketOf(environment.runtimeSocket), 'nodeDown', { node: name }).catch(() => {})
     this.#nodes.set(name, { ...node, running: false })
     await this.onChange()
+    return volumesCut
+  }
+
+  async #powerOff(kubelet: string, losesUnsynced: boolean): Promise<number> {
+    const { supervisor, context } = this.#cluster
+    await (supervisor.incarnation(kubelet)?.ready ?? supervisor.restart(kubelet))
+    try {
+      return (await context.actor<KubeletProtocol>(kubelet).call('powerOff', { losesUnsynced }, { timeoutMs: 30_000 })).volumesCut
+    } catch (error) {
+      // The node still counts as running, but this kubelet has given up its pods.
+      if (codeOf(error) === 'PowerOffFailed') await supervisor.restart(kubelet)
+      throw error
+    }
   }
 
   async remove(name: string): Promise<void> {

@@ -18,7 +18,7 @@ export const controllerAccounts: readonly ControllerAccount[] = controllerCatalo
 }))
 
 /** Returns the enabled controllers. Those with triggers start on demand, and are followed by the activator that starts them. */
-export function controllerWorkers(settings: ClusterSettings, pki: ClusterPki, directory: string): WorkerSpec[] {
+export function controllerWorkers(settings: ClusterSettings, pki: ClusterPki, directory: string, powerLossObstacle?: string): WorkerSpec[] {
   const { components, kubernetesVersion } = settings
   const apisOn = components?.apiServer.apisOn ?? []
   const manager = electionOf(settings, 'kube-controller-manager')
@@ -29,7 +29,7 @@ export function controllerWorkers(settings: ClusterSettings, pki: ClusterPki, di
     ...components?.controllerSettings,
     ...(apisOn.length > 0 ? { apisOn } : {}),
   }
-  const available = privateSettingsOf(settings, pki, directory)
+  const available = { ...privateSettingsOf(settings, pki, directory), ...(powerLossObstacle ? { powerLossObstacle } : {}) }
   const enabled = controllerCatalog.filter(
     ({ name, requiresApi, requiresSetting, ...rest }) =>
       isInRelease(rest, shared) &&

@@ -42,6 +42,8 @@ export interface ClusterEnvironment {
   readonly nameServer?: NameServer
   /** Path of the runtime server's socket; '' where containers are simulated. */
   readonly runtimeSocket: string
+  /** What this machine lacks for ext4 on loop devices. Checked only for the oci runtime. */
+  readonly loopObstacle?: string | undefined
   /** The etcd API's port for each replica, if the API is served. */
   readonly etcd?: { readonly ports: readonly number[]; readonly pki: EtcdPki }
   /** An external etcd that replaces the replicas. Certificates and the key are PEM text. */
@@ -148,7 +150,7 @@ function controlPlane(settings: ClusterSettings, environment: ClusterEnvironment
           }),
         ]
       : []),
-    ...controllerWorkers(settings, environment.pki, environment.directory),
+    ...controllerWorkers(settings, environment.pki, environment.directory, powerLossObstacle(settings, environment)),
     ...electorOf(settings),
   ]
 }
@@ -232,4 +234,9 @@ function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environme
       ...components?.proxy,
     })
   return supervisor(`${node.name}-actors`, [...kubelets, ...(components?.hasProxies === false ? [] : [proxy()])])
+}
+
+/** Why the cluster can have neither power-loss volumes nor that fault, as a phrase that starts with "needs". */
+export function powerLossObstacle({ runtime }: ClusterSettings, { loopObstacle }: ClusterEnvironment): string | undefined {
+  return runtime === 'oci' ? loopObstacle : `needs the oci runtime as root; this cluster uses ${runtime}`
 }

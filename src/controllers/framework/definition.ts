@@ -6,7 +6,10 @@ import type { Trigger } from './activation/trigger.js'
 import type { ControllerSettings } from './settings.js'
 
 /** The settings that a controller gets only if its definition lists them. `signing` holds a CA's private key. */
-export type PrivateSettings = Pick<ControllerSettings, 'nodeIpam' | 'signing' | 'volumeDirectory' | 'nodeLocalVolumes'>
+export type PrivateSettings = Pick<
+  ControllerSettings,
+  'nodeIpam' | 'signing' | 'volumeDirectory' | 'nodeLocalVolumes' | 'powerLossObstacle'
+>
 
 interface Rule {
   readonly apiGroups: readonly string[]

@@ -31,6 +31,8 @@ export interface ControllerSettings extends Versioned {
   readonly volumeDirectory?: string
   /** Whether nodes can be on different machines, in which case a provisioned volume is tied to one node. */
   readonly nodeLocalVolumes?: boolean
+  /** Why the nodes cannot mount power-loss volumes, if so. */
+  readonly powerLossObstacle?: string
   /** --disable-force-detach-on-timeout */
   readonly disableForceDetach?: boolean
   /** The most terminated pods to keep (--terminated-pod-gc-threshold). 0 or less keeps all. */

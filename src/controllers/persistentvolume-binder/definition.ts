@@ -5,5 +5,5 @@ export const persistentVolumeBinderDefinition = {
   name: 'persistentvolume-binder-controller',
   serviceAccount: 'persistent-volume-binder',
   triggers: [{ resource: persistentVolumeClaims }, { resource: persistentVolumes }],
-  privateSettings: ['volumeDirectory', 'nodeLocalVolumes'],
+  privateSettings: ['volumeDirectory', 'nodeLocalVolumes', 'powerLossObstacle'],
 } as const satisfies ControllerDefinition

@@ -8,6 +8,7 @@ import { boundByControllerAnnotation, classOfClaim, selectedNodeAnnotation } fro
 import { persistentVolumeClaims, persistentVolumes } from '../../client/resources.js'
 import { isAlreadyExists } from '../../client/status-error.js'
 import type { Binder } from './binding.js'
+import { powerLossRefusal, withPowerLoss } from './power-loss.js'
 
 export const hostPathProvisioner = 'kubernetes.io/host-path'
 export const provisionedByAnnotation = 'pv.kubernetes.io/provisioned-by'
@@ -41,7 +42,10 @@ export async function provision(binder: Binder, claim: PersistentVolumeClaim, st
     return fail(
       `StorageClass "${storageClass.metadata.name}" needs volumeBindingMode WaitForFirstConsumer: a directory is on one host only`,
     )
-  const volume = volumeFor(annotated, storageClass, volumeDirectory ?? '', node)
+  const refusal = checkParameters(binder, annotated, storageClass)
+  if (refusal) return fail(`The parameter powerLoss of StorageClass "${storageClass.metadata.name}" ${refusal}`)
+  const plain = volumeFor(annotated, storageClass, volumeDirectory ?? '', node)
+  const volume = storageClass.parameters?.['powerLoss'] === 'true' ? withPowerLoss(plain) : plain
   try {
     await kit.client.create(persistentVolumes, volume)
   } catch (error) {
@@ -55,6 +59,17 @@ export async function provision(binder: Binder, claim: PersistentVolumeClaim, st
     'ProvisioningSucceeded',
     `Successfully provisioned volume ${volume.metadata.name} using ${provisioner}`,
   )
+}
+
+/** Warns of unknown parameters, and returns why `powerLoss` cannot be honoured. */
+function checkParameters({ kit }: Binder, claim: PersistentVolumeClaim, { metadata, parameters = {} }: StorageClass): string | undefined {
+  const { powerLoss = 'false', ...unknown } = parameters
+  const names = Object.keys(unknown).join(', ')
+  const warning = `StorageClass "${metadata.name}" has parameters without effect: ${names}. The provisioner knows only powerLoss`
+  if (names) kit.events.event(claim, 'Warning', 'UnknownParameter', warning)
+  if (powerLoss === 'false') return undefined
+  if (powerLoss !== 'true') return `is "${powerLoss}", but must be "true" or "false"`
+  return kit.settings.powerLossObstacle ?? powerLossRefusal(claim)
 }
 
 /** Annotates the claim with its provisioner, which signals an external provisioner to act. */

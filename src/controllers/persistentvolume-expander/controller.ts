@@ -5,6 +5,7 @@
 
 import { Quantity } from '../../api/meta/quantity.js'
 import type { PersistentVolumeClaim } from '../../api/types/core-v1.js'
+import { isPowerLossVolume } from '../../api/volumes/power-loss.js'
 import { persistentVolumeClaims, persistentVolumes } from '../../client/resources.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { volumeExpanderDefinition } from './definition.js'
@@ -26,6 +27,10 @@ export const volumeExpanderController: Controller = {
       if (volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] !== hostPathProvisioner) {
         const message = 'waiting for an external controller to expand this PVC'
         kit.events.event(claim, 'Normal', 'ExternalExpanding', message)
+        return undefined
+      }
+      if (isPowerLossVolume(volume)) {
+        kit.events.event(claim, 'Warning', 'VolumeResizeFailed', 'A volume of a StorageClass with powerLoss cannot be expanded')
         return undefined
       }
       if (Quantity.parse(volume.spec?.capacity?.['storage'] ?? '0').cmp(Quantity.parse(storage)) < 0)

@@ -7,7 +7,7 @@
 
 import type { Pod, Service } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
-import { messageOf } from '../../base/errors.js'
+import { CodedError, messageOf } from '../../base/errors.js'
 import { createClient } from '../../client/client.js'
 import { createEventRecorder } from '../../client/events.js'
 import { createInformer, type Informer } from '../../client/informer.js'
@@ -39,6 +39,7 @@ import { type CreatePodKey, createPodCertificates } from './pod-certificates.js'
 import { PodManager } from './pod-manager.js'
 import { isStaticPod, type PodState } from './pod-state.js'
 import type { PodWorker } from './pod-worker.js'
+import { powerOff } from './power-off.js'
 import type { Prober } from './probes.js'
 import type { KubeletProtocol } from './protocol.js'
 import { RetainedLogs } from './retained-logs.js'
@@ -111,6 +112,7 @@ class Kubelet {
   // Both are created after the first successful list of the runtime.
   #manager: PodManager | undefined
   #staticPods: StaticPods | undefined
+  #isOff = false
 
   constructor({ context, config, transport, runtime, volumes, prober, forwarder, ports }: KubeletOptions) {
     const { clock } = context
@@ -177,7 +179,7 @@ class Kubelet {
       calls: {
         http: ({ path }: { path: string }) => http(path),
         shutDown: ({ graceMs }) => shutDownPods(parts, this.#manager?.freeze() ?? [], graceMs).then(() => ({})),
-        powerOff: () => this.#powerOff(),
+        powerOff: ({ losesUnsynced }) => this.#powerOff(losesUnsynced),
         killContainers: ({ podUid, ids }) =>
           killContainers(runtime, (one) => (podUid === undefined || one.podUid === podUid) && ids.includes(one.id)),
         changeContainer: async ({ podUid, id, change }) => ({ changed: this.#manager?.workers.get(podUid)?.change(id, change) ?? false }),
@@ -216,6 +218,7 @@ class Kubelet {
     await this.#registration.registered
     recorder.event(nodeReference(config), 'Normal', 'Starting', 'Starting kubelet.')
     const listed = await untilListed(context, runtime)
+    if (this.#isOff) return
     this.#manager = new PodManager({ parts, ...listed, admit: this.#eviction.admit, rereadNode: this.#registration.reread })
     this.#staticPods = createStaticPods(parts, this.#manager, this.#readManifests)
     if (this.#serviceInformer) await unlessStopped(this.#serviceInformer.synced(), context)
@@ -251,7 +254,8 @@ class Kubelet {
 
   async #housekeeping(relist: () => Promise<RuntimeState>): Promise<void> {
     const { csi, attachments } = this.#parts
-    const isKnown = (uid: string) => Boolean(this.#manager?.workers.has(uid) || this.#staticPods?.has(uid))
+    // A node that is powering off has no workers, but its pods are not orphans.
+    const isKnown = (uid: string) => Boolean(this.#isOff || this.#manager?.workers.has(uid) || this.#staticPods?.has(uid))
     await removeOrphans(this.#parts, await synchronizeLogLinks(this.#parts, relist), isKnown)
     if (!csi || csi.isRecovered()) attachments.reconstruct(this.#states())
   }
@@ -271,14 +275,15 @@ class Kubelet {
     return found
   }
 
-  async #powerOff(): Promise<Record<never, never>> {
-    const { runtime } = this.#parts
+  async #powerOff(losesUnsynced: boolean): Promise<{ volumesCut: number }> {
+    this.#isOff = true
     for (const worker of this.#workers()) worker.stop()
     this.#manager = undefined
     this.#staticPods = undefined
-    const { sandboxes } = await runtime.list()
-    await Promise.all(sandboxes.map(({ id }) => runtime.removeSandbox(id)))
-    return {}
+    const volumesCut = await powerOff(this.#parts, losesUnsynced).catch((error: unknown) => {
+      throw new CodedError('PowerOffFailed', messageOf(error))
+    })
+    return { volumesCut }
   }
 
   async #terminate(): Promise<void> {

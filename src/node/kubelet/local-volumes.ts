@@ -1,11 +1,13 @@
-/** Sets up local PersistentVolumes, and hostPath ones in Block mode. The runtime checks the path and does the mounting. */
+/** Sets up local and power-loss PersistentVolumes, and hostPath ones in Block mode. The runtime checks the path and does the mounting. */
 import type { PersistentVolume, Volume } from '../../api/types/core-v1.js'
+import { isPowerLossVolume } from '../../api/volumes/power-loss.js'
 import { codeOf } from '../../base/errors.js'
 import type { LocalVolume } from '../runtime/runtime.js'
 import { firstUser, VolumeError } from './claims.js'
 import { completeResize } from './expansion.js'
 import { locateOnNode } from './host-paths.js'
 import type { KubeletParts } from './parts.js'
+import { bytesOf } from './pod-resources.js'
 import { type PodState, podReference } from './pod-state.js'
 import type { MountedVolume } from './volumes.js'
 
@@ -33,6 +35,7 @@ export async function setUpLocal(
     fsType: local?.fsType || 'ext4',
     nodeDirectory: config.directory,
     podUid: state.pod.metadata.uid ?? '',
+    ...(isPowerLossVolume(persistent) ? { imageBytes: imageBytes(parts, state, persistent) } : {}),
   }
   const { path: hostPath, mounted } = await runtime.mountLocal(request).catch((error: unknown) => {
     throw VolumeError.at(failedStep(block, codeOf(error)), name, error)
@@ -50,6 +53,14 @@ export async function setUpLocal(
     warn('AlreadyMountedVolume', `The requested fsGroup is ${wanted}, but the volume ${name} ${has}. The volume may not be shareable.`)
   }
   return { hostPath, mounted, expand, managed: wanted === given, shared: first !== state }
+}
+
+/** Throws if the power-loss volume must not be mounted. */
+function imageBytes({ config, pods }: KubeletParts, state: PodState, { spec }: PersistentVolume): number {
+  if (config.runtime !== 'oci') throw new Error(`a power-loss volume needs the oci runtime as root; this node uses ${config.runtime}`)
+  // A node that was powered off meanwhile would keep the disk from the others.
+  if (!pods().includes(state)) throw new Error('the pod no longer runs on this node')
+  return bytesOf(spec?.capacity?.['storage'])
 }
 
 function failedStep(block: boolean, code: string | undefined): string {

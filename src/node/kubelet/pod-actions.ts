@@ -20,6 +20,7 @@ import { linkLog } from './log-links.js'
 import type { KubeletParts } from './parts.js'
 import { describeUnsupported, hasFeature, unsupportedFields } from './pod-fields.js'
 import { containerReference, containerSpec, isStaticPod, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
+import { markAsMemory } from './power-off.js'
 import { runHandler } from './probes.js'
 import { allocatedPod, allocatedSpec } from './resize.js'
 import { widenSandbox } from './resize-actions.js'
@@ -140,6 +141,7 @@ async function mountVolume(
   const hostPath = await parts.volumes.setUp(directory, content)
   if (content.type !== 'empty') return { hostPath, readOnly: persistentVolumeClaim?.readOnly === true }
   if (!content.memory) return { hostPath, isEmptyDir: true, managed: true }
+  if (parts.config.runtime !== 'sim') await markAsMemory(parts, podDirectory(parts, state), name)
   const inMemory = await parts.runtime.mountMemory(hostPath, content.memory)
   // If the runtime cannot mount a tmpfs, the volume stays on disk and the pod gets a warning.
   if (!inMemory && !volumes.has(name))

@@ -17,8 +17,8 @@ export interface KubeletProtocol extends KubeletApiProtocol {
     }
     /** The cluster is stopping: ends the containers within `graceMs` and starts no more. See shutdown.ts. */
     shutDown: { params: { readonly graceMs: number }; result: Record<never, never> }
-    /** Kills all containers without reporting it, as a power cut would. The caller then stops the kubelet. */
-    powerOff: { params: Record<never, never>; result: Record<never, never> }
+    /** Kills all containers without reporting it, as in power-off.ts. The caller then stops the kubelet. Throws 'PowerOffFailed'. */
+    powerOff: { params: { readonly losesUnsynced: boolean }; result: { readonly volumesCut: number } }
   }
   casts: {
     /** A reset is removing these pods. Once their objects are gone, simulated containers end at once and without Events. */

@@ -7,6 +7,7 @@ import { Quantity } from '../../api/meta/quantity.js'
 import type { ClusterTrustBundle } from '../../api/types/certificates-v1beta1.js'
 import type { ConfigMap, KeyToPath, PersistentVolume, Pod, PodCertificateProjection, Secret, Volume } from '../../api/types/core-v1.js'
 import { type CsiVolumeId, cloudDiskDriver } from '../../api/volumes/attachment.js'
+import { isPowerLossVolume } from '../../api/volumes/power-loss.js'
 import { bytesOfBase64 } from '../../base/bytes.js'
 import type { MemoryOptions, NodePath } from '../runtime/runtime.js'
 import { ConfigError, fieldValue, resourceValue } from './environment.js'
@@ -44,7 +45,7 @@ export type VolumeContent =
       readonly managed?: boolean
       readonly readOnly?: boolean
     }
-  /** A local PersistentVolume, or a hostPath one in Block mode. */
+  /** A local or power-loss PersistentVolume, or a hostPath one in Block mode. */
   | { readonly type: 'local'; readonly path: string; readonly persistent: PersistentVolume }
   /** A volume type without a driver. Only simulated nodes can set it up. */
   | { readonly type: 'unsupported'; readonly message: string }
@@ -169,7 +170,8 @@ export async function persistentContent(volume: PersistentVolume, sources: Volum
   if (volume.spec?.csi) return { type: 'csi', persistent: volume }
   const path = volume.spec?.hostPath?.path ?? volume.spec?.local?.path
   if (path === undefined) return { type: 'unsupported', message: `this node has no driver for persistent volume "${volume.metadata.name}"` }
-  if (volume.spec?.local || volume.spec?.volumeMode === 'Block') return { type: 'local', path, persistent: volume }
+  if (volume.spec?.local || volume.spec?.volumeMode === 'Block' || isPowerLossVolume(volume))
+    return { type: 'local', path, persistent: volume }
   const managed = volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined
   return { type: 'host', path, hostType: volume.spec?.hostPath?.type || (managed ? 'DirectoryOrCreate' : ''), managed }
 }

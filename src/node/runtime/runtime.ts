@@ -202,6 +202,8 @@ export interface LocalVolume {
   readonly name: string
   /** A directory or a block device on the node. */
   readonly path: string
+  /** The capacity of a power-loss volume. `path` is then the directory of its disk image. */
+  readonly imageBytes?: number
   /** volumeMode Block: the container gets the device itself. */
   readonly block: boolean
   readonly readOnly: boolean
@@ -456,6 +458,8 @@ export interface Runtime {
   mountLocal?(volume: LocalVolume): Promise<LocalVolumeMount>
   /** Unmounts the node's devices whose last pod's directory has been removed. */
   releaseLocal?(nodeDirectory: string): Promise<void>
+  /** Unmounts the power-loss volumes of an oci node. With `losesUnsynced` it first cuts their power, and resolves with their number. */
+  detachDisks?(nodeDirectory: string, losesUnsynced: boolean): Promise<number>
   /** Grows the file system of a mounted device. Other local volumes need no step. */
   expandLocal?(volume: LocalVolume): Promise<void>
   /** Changes SandboxConfig.resources. Rejects with an Error whose message users see. */

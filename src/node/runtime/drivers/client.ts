@@ -49,6 +49,7 @@ export function connectRuntime({ socket: path, node }: RuntimeClientOptions): Ru
     mountMemory: (directory, options) => call('mountMemory', { directory, options }),
     mountLocal: (volume) => call('mountLocal', { volume }),
     releaseLocal: async (directory) => void (await call('releaseLocal', { directory })),
+    detachDisks: (directory, losesUnsynced) => call('detachDisks', { directory, losesUnsynced }),
     expandLocal: async (volume) => void (await call('expandLocal', { volume })),
     stopSandbox: async (id) => void (await call('stopSandbox', { id })),
     removeSandbox: async (id) => void (await call('removeSandbox', { id })),

@@ -1,14 +1,17 @@
 /**
  * Local PersistentVolumes (pkg/volume/local). This runs where containers get their mounts from, so it sees what privileged pods have
  * mounted. A device is mounted once per node and bound into the directory of each pod that uses it. Those directories are the only record.
+ * A power-loss volume is mounted in the same way, from a disk image.
  */
 import { existsSync } from 'node:fs'
 import { access, constants, mkdir, readdir, realpath, rmdir, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { createLimiter } from '../../../base/limiter.js'
+import { loopObstacle } from '../../../kernel/drivers/loop-support.js'
 import { type HostMount, readMounts } from '../../../kernel/drivers/mounts.js'
 import type { LocalVolume, LocalVolumeMount } from '../runtime.js'
+import { cutPower, imageIn, mountImage } from './disk-images.js'
 import { formatAndMount, growFileSystem } from './file-systems.js'
 import { isWithin, runTool } from './mount-points.js'
 import type { Calls } from './serve.js'
@@ -20,6 +23,8 @@ const devicesPath = 'plugins/kubernetes.io/local-volume/mounts'
 const podPath = 'volumes/kubernetes.io~local-volume'
 /** For all nodes, because two of them may name the same device. */
 const exclusively = createLimiter(1)
+/** The mounted power-loss volumes, by mount point. */
+const disks = new Map<string, { readonly image: string; readonly nodeDirectory: string }>()
 
 /** The calls that a runtime server adds. */
 export function localVolumeCalls(may: MountAccess): Calls {
@@ -32,6 +37,8 @@ export function localVolumeCalls(may: MountAccess): Calls {
 
 /** Implements Runtime.mountLocal. */
 export async function mountLocal(volume: LocalVolume, may: MountAccess): Promise<LocalVolumeMount> {
+  const { imageBytes } = volume
+  if (imageBytes !== undefined) return exclusively(() => mountDisk(volume, imageBytes))
   const { source, isDevice } = await inspect(volume)
   if (isDevice) await checkDeviceAccess(volume, source, may)
   if (volume.block || (!isDevice && (volume.mountOptions.length === 0 || may === 'none'))) return { path: source, mounted: false }
@@ -50,17 +57,60 @@ export async function releaseLocal(nodeDirectory: string): Promise<void> {
   const isUsed = async (name: string) => (await readdir(pods)).some((uid) => existsSync(join(pods, uid, podPath, name)))
   const release = async (name: string) => {
     const path = await realpath(join(nodeDirectory, devicesPath, name)).catch(() => undefined)
-    if (!path || (await isUsed(name))) return
-    if (mountAt(path)) await runTool('umount', '-n', path)
-    // This also detaches the copies of the mount in other mount namespaces.
-    await rmdir(path)
+    if (path && !(await isUsed(name))) await removeMountPoint(path)
   }
   const names = await readdir(join(nodeDirectory, devicesPath)).catch(() => [])
   await Promise.all(names.map(async (name) => (await isUsed(name)) || exclusively(() => release(name))))
 }
 
+async function removeMountPoint(path: string, ...flags: string[]): Promise<void> {
+  if (mountAt(path)) await runTool('umount', '-n', ...flags, path)
+  disks.delete(path)
+  // This also detaches the copies of the mount in other mount namespaces.
+  await rmdir(path)
+}
+
+async function mountDisk({ nodeDirectory, name, path, podUid }: LocalVolume, bytes: number): Promise<LocalVolumeMount> {
+  const obstacle = loopObstacle()
+  if (obstacle) throw new CodedError('MountDevice', `a power-loss volume ${obstacle}`)
+  const image = await imageIn(path)
+  const other = [...disks.values()].find((disk) => disk.image === image && disk.nodeDirectory !== nodeDirectory)
+  if (other)
+    throw new CodedError(
+      'MountDevice',
+      `a power-loss volume can be on one node at a time, and ${basename(other.nodeDirectory)} has this one`,
+    )
+  const shared = await makeMountPoint(join(nodeDirectory, devicesPath, name))
+  if (!disks.has(shared)) await mountImage(image, bytes, shared)
+  disks.set(shared, { image, nodeDirectory })
+  const target = await makeMountPoint(join(nodeDirectory, 'pods', podUid, podPath, name))
+  if (!mountAt(target)) await runTool('mount', '-n', '--bind', shared, target)
+  return { path: target, mounted: true }
+}
+
+/** Implements Runtime.detachDisks. The power is cut if `shutdownProgram` is given. */
+export function detachDisks(nodeDirectory: string, shutdownProgram: string | undefined): Promise<number> {
+  const pods = join(nodeDirectory, 'pods')
+  return exclusively(async () => {
+    const own = [...disks].filter(([, disk]) => disk.nodeDirectory === nodeDirectory)
+    const cuts = shutdownProgram ? own.map(([shared, { image }]) => cutPower(image, shared, shutdownProgram)) : []
+    // If one fails, the others must still be mounted again before they work.
+    await Promise.allSettled(cuts)
+    for (const [shared] of own) {
+      for (const uid of await readdir(pods)) {
+        const target = join(await realpath(pods), uid, podPath, basename(shared))
+        // Not every pod has the volume, and the kubelet may be removing one that does.
+        await removeMountPoint(target, '--lazy').catch((error: unknown) => existsSync(target) && Promise.reject(error))
+      }
+      await removeMountPoint(shared, '--lazy')
+    }
+    return (await Promise.all(cuts)).length
+  })
+}
+
 /** Implements Runtime.expandLocal. */
 export async function expandLocal(volume: LocalVolume): Promise<void> {
+  if (volume.imageBytes !== undefined) throw new Error('a power-loss volume cannot be expanded')
   const { source, isDevice } = await inspect(volume)
   if (isDevice && !volume.block) await exclusively(() => growFileSystem(source, join(volume.nodeDirectory, devicesPath, volume.name)))
 }

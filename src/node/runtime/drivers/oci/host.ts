@@ -54,6 +54,7 @@ export function prepareHost(given: string, engine: EngineName): Host {
   for (const name of ['proc', 'dev']) mkdirSync(join(runDirectory, 'pause', name), { recursive: true })
   installProgram(join(runDirectory, 'pause'), 'pause')
   installProgram(runDirectory, 'idmap')
+  installProgram(runDirectory, 'shutdown')
   const uidCount = mappedIds('uid_map')
   const rootless = uidCount < 2 ** 32 - 1
   return {

@@ -135,7 +135,36 @@ const keyring: Program = {
   ],
 }
 
-const programs = { pause, idmap, keyring }
+/** `shutdown < DIRECTORY` stops that ext4 file system without flushing its data or its journal, and exits with the errno. */
+const shutdown: Program = {
+  x64: [
+    '6a02', // push 2 (EXT4_GOING_FLAGS_NOLOGFLUSH)
+    '4889e2', // mov rdx, rsp
+    '31ff', // xor edi, edi
+    'be7d580480', // mov esi, 0x8004587d (EXT4_IOC_SHUTDOWN)
+    'b810000000', // mov eax, 16 (ioctl)
+    '0f05', // syscall
+    'f7d8', // neg eax
+    '89c7', // mov edi, eax
+    'b83c000000', // mov eax, 60 (exit)
+    '0f05', // syscall
+  ],
+  arm64: [
+    'd2800040', // mov x0, 2 (EXT4_GOING_FLAGS_NOLOGFLUSH)
+    'a9bf7fe0', // stp x0, xzr, [sp, -16]!
+    '910003e2', // mov x2, sp
+    'd2800000', // mov x0, 0
+    'd28b0fa1', // mov x1, 0x587d
+    'f2b00081', // movk x1, 0x8004, lsl 16 (EXT4_IOC_SHUTDOWN)
+    'd28003a8', // mov x8, 29 (ioctl)
+    'd4000001', // svc 0
+    'cb0003e0', // neg x0, x0
+    'd2800ba8', // mov x8, 93 (exit)
+    'd4000001', // svc 0
+  ],
+}
+
+const programs = { pause, idmap, keyring, shutdown }
 
 /** Writes a program for this machine into a directory, and returns its path. */
 export function installProgram(directory: string, name: keyof typeof programs): string {

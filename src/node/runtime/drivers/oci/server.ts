@@ -4,6 +4,7 @@
  */
 
 import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { CodedError } from '../../../../base/errors.js'
 import { withPullAdvice } from '../../../../images/advice.js'
 import { openImageStore } from '../../../../images/drivers/store.js'
@@ -13,7 +14,7 @@ import { openPodNetwork } from '../../../network/drivers/pod-network.js'
 import { contains, ipv4Range } from '../../../network/ipam.js'
 import type { PodNetworkConfig } from '../../../network/protocol.js'
 import type { MemoryOptions, PulledImage, PullOptions } from '../../runtime.js'
-import { localVolumeCalls } from '../local-volumes.js'
+import { detachDisks, localVolumeCalls } from '../local-volumes.js'
 import { mountMemory } from '../mount-points.js'
 import { serveRuntime } from '../serve.js'
 import { directoryBytes, readVolumeFile } from '../volume-files.js'
@@ -57,6 +58,8 @@ async function main(options: OciServerOptions): Promise<void> {
     // The mount exists only in this namespace. The kernel detaches it when the kubelet removes the directory.
     mountMemory: (params) => mountMemory(params['directory'] as string, params['options'] as MemoryOptions),
     ...localVolumeCalls(host.rootless ? 'rootless' : 'root'),
+    detachDisks: ({ directory, losesUnsynced }) =>
+      detachDisks(directory as string, losesUnsynced ? join(host.runDirectory, 'shutdown') : undefined),
     readVolumeFile: ({ volume, path }) => readVolumeFile(volume as string, path as string),
     diskUsage: async (params) => ({
       containers: await Promise.all((params['containers'] as string[]).map((id) => containers.writtenBytes(id))),
