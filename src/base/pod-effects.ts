@@ -69,3 +69,18 @@ export type PodEffect =
   | ({ readonly type: 'dns' } & DnsEffect)
   | ({ readonly type: 'http' } & HttpEffect)
   | ContainerEffect
+
+/** Why a fault ended before it was healed. */
+export interface EarlyEnd {
+  readonly reason: string
+  /** Its own effect ended it, as when memory stress leads to an OOM kill. More time would have tested nothing more. */
+  readonly isComplete?: boolean
+}
+
+/** What a fault has done to one pod so far. */
+export interface EffectReport {
+  readonly hits: number
+  readonly ended?: (EarlyEnd & { readonly agoMs: number }) | undefined
+  /** Why Troupe could not keep the fault in force all the time. */
+  readonly interruption?: string | undefined
+}

@@ -5,7 +5,7 @@
 
 import type { Pod } from '../api/types/core-v1.js'
 import type { Clock } from '../base/clock.js'
-import type { PodEffect } from '../base/pod-effects.js'
+import type { EffectReport, PodEffect } from '../base/pod-effects.js'
 import { type Client, createClient } from '../client/client.js'
 import type { Transport } from '../client/transport.js'
 import type { FaultHost } from '../kernel/host.js'
@@ -58,6 +58,12 @@ export interface PodAccess {
   request(request: ServiceRequest, signal: AbortSignal): Promise<number>
 }
 
+/** A fault in one pod. Each method resolves with false if the runtime server has ended, and the fault with it. */
+export interface AppliedEffect {
+  measure(): Promise<EffectReport | false>
+  heal(): Promise<EffectReport | false>
+}
+
 /** Access to the nodes of a live cluster. A method resolves with false if there was nothing to act on. */
 export interface NodeControl {
   readonly runtime: string
@@ -65,12 +71,12 @@ export interface NodeControl {
   readonly powerLossObstacle?: string | undefined
   /** With `losesUnsynced`, it also cuts the power of the node's power-loss volumes. */
   powerOff(node: string, losesUnsynced: boolean): Promise<{ readonly volumesCut: number; readonly undo: Undo } | false>
-  /** The ids come from a pod's status, which its users may be able to write, so those outside `podUid` are ignored. */
-  killContainers(node: string, ids: readonly string[], podUid?: string): Promise<boolean>
+  /** Resolves with the number killed. Users may be able to write the ids in a pod's status, so those outside `podUid` are ignored. */
+  killContainers(node: string, ids: readonly string[], podUid?: string): Promise<number>
   /** Returns the reason that this machine cannot apply the effect, if any. Needs the oci runtime. */
   whyUnsupported(effect: PodEffect): Promise<string | undefined>
   /** Needs the oci runtime. */
-  affectPod(uid: string, effect: PodEffect): Promise<Undo | false>
+  affectPod(uid: string, effect: PodEffect): Promise<AppliedEffect | false>
 }
 
 export interface FaultTarget {

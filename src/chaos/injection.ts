@@ -1,18 +1,18 @@
 /** Injects one fault, counts how often it takes effect, and heals it. */
 
+import type { EarlyEnd } from '../base/pod-effects.js'
 import type { Random } from '../base/random.js'
 import { chooseActors, commandsOf, type Fault } from './catalog.js'
 import type { FaultTarget } from './fault-target.js'
 import { injectIntoNodes } from './nodes/inject.js'
-import { applyToTargets } from './pods/inject.js'
+import { injectIntoPods } from './pods/inject.js'
 
 /** The fault ended on one target before it was healed, as when its pod was deleted. */
-export interface Lapse {
+export interface Lapse extends EarlyEnd {
   /** One of the injection's `actors`. */
   readonly target: string
   /** When it stopped being in force, by the cluster's monotonic clock. */
   readonly atMs: number
-  readonly reason: string
 }
 
 export interface Injection {
@@ -42,11 +42,7 @@ export interface InjectOptions {
 export async function inject(cluster: FaultTarget, fault: Fault, options: InjectOptions): Promise<Injection> {
   if (!('mode' in fault)) return selfReporting(await injectIntoActors(cluster, fault, options))
   if ('nodes' in fault) return selfReporting({ id: options.id, fault, ...(await injectIntoNodes(cluster, fault, options)) })
-  const { id, random, onHit } = options
-  const { targets, undo } = await applyToTargets(cluster, fault, id, random)
-  if (targets.length > 0) onHit?.(targets.length)
-  let healed: Promise<number> | undefined
-  return selfReporting({ id, fault, actors: targets, hits: () => targets.length, heal: () => (healed ??= undo()) })
+  return injectIntoPods(cluster, fault, options)
 }
 
 /** A fault that reports its hits as they happen, and outlasts restarts of its targets. */

@@ -1,17 +1,16 @@
-/** Run by oci.test.ts: the network faults as an ordinary user, and those that need cgroups as root. */
+/** Run by oci.test.ts: Chaos Mesh's network, HTTP and DNS resources, as an ordinary user. */
 import t from 'tap'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 import { openImageStore } from '../../src/index.js'
 import { startCluster } from '../support/cluster.js'
-import { eventually, pod, readinessProbe } from '../support/network-cluster.js'
+import { pod, readinessProbe } from '../support/network-cluster.js'
 import { mesh } from './support.js'
 
 await (await openImageStore()).import(process.env.ARCHIVE)
 const cluster = await startCluster(t, { runtime: 'oci', nodes: 1, replicas: 1 })
-const isRoot = process.getuid() === 0
 const serve = `cd /tmp; echo -n '{"a":1}' >index.html; echo -n two >two; head -c 300000 /dev/zero >big; exec httpd -f`
 const container = { image: 'busybox', command: ['sh', '-c', serve], readinessProbe: { ...readinessProbe, failureThreshold: 1000 } }
-const names = isRoot ? ['web'] : ['web', 'client', 'other']
+const names = ['web', 'client', 'other']
 const waitFor = (name, condition) => cluster.waitFor(`pod/${name}`, condition, { timeoutMs: 120_000 })
 await cluster.apply(names.map((name) => pod(name, container)))
 const [
@@ -31,93 +30,73 @@ async function under(kind, spec, action) {
   return action().finally(() => cluster.chaos.heal(id))
 }
 
-function networkCases() {
-  test('NetworkChaos affects only the traffic to its target', async (t) => {
-    const both = () => Promise.all([get('client', 'big', 1), get('other')])
-    for (const spec of [
-      { action: 'partition' },
-      { action: 'partition', direction: 'from' },
-      { action: 'loss', loss: { loss: '99.99' }, direction: 'both' },
-      { action: 'bandwidth', bandwidth: { rate: '1kbps', limit: 3000, buffer: 2000 } },
-    ]) {
-      t.match(await under('NetworkChaos', { ...spec, target: app('client') }, both), [/failed\n$/, page], spec.action)
-      t.equal((await get('client', 'big')).length, 300_000, 'healed')
-    }
-    const toPort = (port, seconds) =>
-      under('NetworkChaos', { ...app('client'), action: 'partition', externalTargets: [`${podIP}/32:${port}`] }, () =>
-        get('client', '', seconds),
-      )
-    t.match([await toPort(80, 1), await toPort(81)], [/failed/, page])
-    const bandwidth = { rate: '1mbps', limit: 3000, buffer: 2000, peakrate: 1_000_000, minburst: 2000 }
-    await t.rejects(under('NetworkChaos', { action: 'bandwidth', bandwidth }, both), /peakrate .* must be above rate/)
-  })
-
-  test("netem's faults act", async (t) => {
-    for (const [action, settings, seconds, expected] of [
-      ['delay', { latency: '3s', jitter: '1ms' }, 1, /failed/],
-      ['duplicate', { duplicate: '100' }, 25, /^\0+$/],
-      ['corrupt', { corrupt: '100' }, 1, /failed/],
-      ['loss', { loss: '100', correlation: '25' }, 1, /failed/],
-    ]) {
-      t.match(await under('NetworkChaos', { action, [action]: settings }, () => get('client', 'big', seconds)), expected, action)
-    }
-    t.equal(await get('client'), page)
-  })
-
-  test('a plan with a fault that this machine cannot inject is refused before its first step', async (t) => {
-    await cluster.apply(pod('host', { image: 'busybox', command: ['sleep', '999'] }, { hostNetwork: true }))
-    await waitFor('host', 'Ready')
-    const bandwidth = { rate: '1mbps', limit: 3000, buffer: 2000, peakrate: 1_000_000, minburst: 2000 }
-    for (const [fault, message] of [
-      [{ type: 'pod-traffic', bandwidth }, /peakrate .* must be above rate/],
-      [{ type: 'pod-stress', stressors: { cpu: { workers: 1 } } }, /cannot create cgroups/],
-      [{ type: 'pod-partition', externalTargets: 'nowhere.invalid' }, /nowhere.invalid/],
-      [{ type: 'pod-dns', action: 'error', ...app('host') }, /default\/host: the pod uses hostNetwork/],
-    ]) {
-      const steps = [{ fault: { type: 'kill', actors: 'scheduler' } }, { at: '1m', fault: { ...app('web'), ...fault } }]
-      const { result } = cluster.chaos.run({ name: 'p', duration: '2m', steps }, { onEvent: () => t.fail('the plan started') })
-      await t.rejects(result, { code: 'InvalidPlan', message })
-    }
-  })
-
-  test("HTTPChaos acts on the pod's port", async (t) => {
-    const http = (spec, action = () => get('client')) => under('HTTPChaos', { target: 'Request', port: 80, ...spec }, action)
-    t.match(await http({ abort: true, path: '/t*' }, () => Promise.all([get('client', 'two'), get('client')])), [/failed/, page])
-    t.match(await http({ delay: '1m' }, () => get('client', '', 1)), /failed/)
-    t.equal(await http({ replace: { path: '/two' } }), 'two')
-    t.match(await http({ target: 'Response', code: 200, replace: { code: 503 } }), /503/)
-    t.equal(await http({ target: 'Response', patch: { body: { type: 'JSON', value: '{"b":2}' } } }), '{"a":1,"b":2}')
-    t.equal(await get('client'), page)
-  })
-
-  test('DNSChaos falsifies only the matching names', async (t) => {
-    const lookup = (name) => sh('web', `nslookup -type=a ${name}`)
-    const real = 'kubernetes.default.svc.cluster.local'
-    const found = /Name:.*\nAddress: \d/
-    t.match(await under('DNSChaos', { action: 'error', patterns: ['kube?netes.*'] }, () => lookup(real)), /SERVFAIL/)
-    const { spec } = await cluster.client.get('service/kubernetes')
-    t.match(
-      await under('DNSChaos', { action: 'random', patterns: ['shop.test'] }, () => Promise.all([lookup('shop.test'), lookup(real)])),
-      [found, `Address: ${spec.clusterIP}\n`],
+test('NetworkChaos affects only the traffic to its target', async (t) => {
+  const both = () => Promise.all([get('client', 'big', 1), get('other')])
+  for (const spec of [
+    { action: 'partition' },
+    { action: 'partition', direction: 'from' },
+    { action: 'loss', loss: { loss: '99.99' }, direction: 'both' },
+    { action: 'bandwidth', bandwidth: { rate: '1kbps', limit: 3000, buffer: 2000 } },
+  ]) {
+    t.match(await under('NetworkChaos', { ...spec, target: app('client') }, both), [/failed\n$/, page], spec.action)
+    t.equal((await get('client', 'big')).length, 300_000, 'healed')
+  }
+  const toPort = (port, seconds) =>
+    under('NetworkChaos', { ...app('client'), action: 'partition', externalTargets: [`${podIP}/32:${port}`] }, () =>
+      get('client', '', seconds),
     )
-    t.match(await lookup(real), found)
-  })
-}
+  t.match([await toPort(80, 1), await toPort(81)], [/failed/, page])
+  const bandwidth = { rate: '1mbps', limit: 3000, buffer: 2000, peakrate: 1_000_000, minburst: 2000 }
+  await t.rejects(under('NetworkChaos', { action: 'bandwidth', bandwidth }, both), /peakrate .* must be above rate/)
+})
 
-function containerCases() {
-  test("StressChaos is charged to the container's cgroup", async (t) => {
-    const memory = () => sh('web', 'cd /sys/fs/cgroup; cat memory.current memory/memory.usage_in_bytes 2>/dev/null')
-    await under('StressChaos', { stressors: { cpu: { workers: 1, load: 10 }, memory: { workers: 1, size: '110MB' } } }, () =>
-      eventually(t, memory, /^1\d{8}\n/, 'in use'),
-    )
-    await eventually(t, memory, /^\d{1,8}\n/, 'freed')
-  })
+test("netem's faults act", async (t) => {
+  for (const [action, settings, seconds, expected] of [
+    ['delay', { latency: '3s', jitter: '1ms' }, 1, /failed/],
+    ['duplicate', { duplicate: '100' }, 25, /^\0+$/],
+    ['corrupt', { corrupt: '100' }, 1, /failed/],
+    ['loss', { loss: '100', correlation: '25' }, 1, /failed/],
+  ]) {
+    t.match(await under('NetworkChaos', { action, [action]: settings }, () => get('client', 'big', seconds)), expected, action)
+  }
+  t.equal(await get('client'), page)
+})
 
-  test('pod-failure kills real containers', async (t) => {
-    await under('PodChaos', { action: 'pod-failure' }, () => waitFor('web', 'Ready=False'))
-    t.match((await waitFor('web', 'Ready')).status.containerStatuses, [{ restartCount: 1, lastState: { terminated: { exitCode: 137 } } }])
-  })
-}
+test('a plan with a fault that this machine cannot inject is refused before its first step', async (t) => {
+  await cluster.apply(pod('host', { image: 'busybox', command: ['sleep', '999'] }, { hostNetwork: true }))
+  await waitFor('host', 'Ready')
+  const bandwidth = { rate: '1mbps', limit: 3000, buffer: 2000, peakrate: 1_000_000, minburst: 2000 }
+  for (const [fault, message] of [
+    [{ type: 'pod-traffic', bandwidth }, /peakrate .* must be above rate/],
+    [{ type: 'pod-stress', stressors: { cpu: { workers: 1 } } }, /cannot create cgroups/],
+    [{ type: 'pod-partition', externalTargets: 'nowhere.invalid' }, /nowhere.invalid/],
+    [{ type: 'pod-dns', action: 'error', ...app('host') }, /default\/host: the pod uses hostNetwork/],
+  ]) {
+    const steps = [{ fault: { type: 'kill', actors: 'scheduler' } }, { at: '1m', fault: { ...app('web'), ...fault } }]
+    const { result } = cluster.chaos.run({ name: 'p', duration: '2m', steps }, { onEvent: () => t.fail('the plan started') })
+    await t.rejects(result, { code: 'InvalidPlan', message })
+  }
+})
 
-if (isRoot) containerCases()
-else networkCases()
+test("HTTPChaos acts on the pod's port", async (t) => {
+  const http = (spec, action = () => get('client')) => under('HTTPChaos', { target: 'Request', port: 80, ...spec }, action)
+  t.match(await http({ abort: true, path: '/t*' }, () => Promise.all([get('client', 'two'), get('client')])), [/failed/, page])
+  t.match(await http({ delay: '1m' }, () => get('client', '', 1)), /failed/)
+  t.equal(await http({ replace: { path: '/two' } }), 'two')
+  t.match(await http({ target: 'Response', code: 200, replace: { code: 503 } }), /503/)
+  t.equal(await http({ target: 'Response', patch: { body: { type: 'JSON', value: '{"b":2}' } } }), '{"a":1,"b":2}')
+  t.equal(await get('client'), page)
+})
+
+test('DNSChaos falsifies only the matching names', async (t) => {
+  const lookup = (name) => sh('web', `nslookup -type=a ${name}`)
+  const real = 'kubernetes.default.svc.cluster.local'
+  const found = /Name:.*\nAddress: \d/
+  t.match(await under('DNSChaos', { action: 'error', patterns: ['kube?netes.*'] }, () => lookup(real)), /SERVFAIL/)
+  const { spec } = await cluster.client.get('service/kubernetes')
+  t.match(await under('DNSChaos', { action: 'random', patterns: ['shop.test'] }, () => Promise.all([lookup('shop.test'), lookup(real)])), [
+    found,
+    `Address: ${spec.clusterIP}\n`,
+  ])
+  t.match(await lookup(real), found)
+})

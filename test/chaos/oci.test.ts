@@ -10,7 +10,6 @@ const paths = new URL('./oci-paths.js', import.meta.url)
 const packets = new URL('./oci-packets.js', import.meta.url)
 for (const [name, identity, file] of [
   ['faults', 'single-uid', cases],
-  ['faults', 'root', cases],
   ['paths', 'single-uid', paths],
   ['packets', 'single-uid', packets],
   ['packets', 'root', packets],

@@ -67,7 +67,7 @@ export function scriptedStage() {
     /** What http and command probes do. Resolves with whether the check passes. */
     respond: async (_options) => true,
     wait: (ms) => sleep(clock, ms),
-    killContainers: async () => true,
+    killContainers: async () => 1,
     run,
   }
   const slowdown = () => script.slowdown

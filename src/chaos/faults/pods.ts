@@ -76,9 +76,10 @@ const ioFilter: FaultKind['parameters'] = {
 }
 const needsTracer = 'Needs the oci runtime on x86-64.'
 
-const podKind = (about: string, parameters: FaultKind['parameters'] = {}): FaultKind => ({
+const podKind = (about: string, hit: string, parameters: FaultKind['parameters'] = {}): FaultKind => ({
   layer: 'pod',
   about,
+  hit,
   stages: ['threads'],
   within: 'safe',
   lasts: true,
@@ -87,20 +88,23 @@ const podKind = (about: string, parameters: FaultKind['parameters'] = {}): Fault
 
 export const podFaults: Readonly<Record<PodFault['type'], FaultKind>> = {
   'pod-kill': {
-    ...podKind('Deletes the pod.', { gracePeriod: { type: 'integer', about: 'Grace period in seconds', default: 0, min: 0 } }),
+    ...podKind('Deletes the pod.', 'pod deleted', {
+      gracePeriod: { type: 'integer', about: 'Grace period in seconds', default: 0, min: 0 },
+    }),
     stages: bothModes,
     lasts: false,
   },
   'container-kill': {
-    ...podKind('Kills containers. The restart policy applies.', {
+    ...podKind('Kills containers. The restart policy applies.', 'container killed', {
       containerNames: required({ type: 'list', about: 'Containers to kill' }),
     }),
     lasts: false,
   },
-  'pod-failure': podKind("Kills the pod's containers and keeps them from starting."),
-  'pod-partition': podKind('Drops all packets between pods. Needs the oci runtime.', peers),
+  'pod-failure': podKind("Kills the pod's containers and keeps them from starting.", 'container killed or kept from starting'),
+  'pod-partition': podKind('Drops all packets between pods. Needs the oci runtime.', 'packet dropped', peers),
   'pod-traffic': podKind(
     "Degrades a pod's outgoing traffic. Needs the oci runtime. Uses netem, or a packet relay if the kernel lacks it.",
+    'packet affected',
     {
       ...peers,
       delay: object('latency, jitter, correlation, reorder', parseDelay),
@@ -111,44 +115,56 @@ export const podFaults: Readonly<Record<PodFault['type'], FaultKind>> = {
       bandwidth: object('A token bucket: rate, limit, buffer, peakrate, minburst', parseBandwidth),
     },
   ),
-  'pod-stress': podKind("Uses CPU or memory in a container's cgroup. Needs the oci runtime with cgroups.", {
-    stressors: required(object('cpu (workers, load) and memory (workers, size, oomScoreAdj)', parseStressors)),
-    containerNames: { type: 'list', about: 'Containers to stress (default: the first)' },
-  }),
-  'pod-io-error': podKind(`Fails a container's file operations in a directory. ${needsTracer}`, {
+  'pod-stress': podKind(
+    "Uses CPU or memory in a container's cgroup. Needs the oci runtime with cgroups.",
+    'worker that used CPU or memory',
+    {
+      stressors: required(object('cpu (workers, load) and memory (workers, size, oomScoreAdj)', parseStressors)),
+      containerNames: { type: 'list', about: 'Containers to stress (default: the first)' },
+    },
+  ),
+  'pod-io-error': podKind(`Fails a container's file operations in a directory. ${needsTracer}`, 'call failed', {
     ...ioFilter,
     errno: { type: 'integer', about: 'Linux error number; 5 is EIO', default: 5, min: 1, max: 133 },
   }),
-  'pod-io-latency': podKind(`Delays a container's file operations in a directory. ${needsTracer}`, {
+  'pod-io-latency': podKind(`Delays a container's file operations in a directory. ${needsTracer}`, 'call delayed', {
     ...ioFilter,
     delay: required({ type: 'duration', about: 'Delay added to each call', min: 1, max: 3_600_000 }),
   }),
-  'pod-disk-full': podKind(`Fails a container's writes and new files in a directory with ENOSPC. ${needsTracer}`, {
-    volumePath,
-    containerNames,
-  }),
-  'pod-clock-skew': podKind(`Shifts the clocks of a container. ${needsTracer}`, {
+  'pod-disk-full': podKind(
+    `Fails a container's writes and new files in a directory with ENOSPC. ${needsTracer}`,
+    'call that met the full disk',
+    {
+      volumePath,
+      containerNames,
+    },
+  ),
+  'pod-clock-skew': podKind(`Shifts the clocks of a container. ${needsTracer}`, 'read of a shifted clock', {
     timeOffset: required({ type: 'duration', about: 'Offset, which may be negative; at most 100 years', parse: parseTimeOffset }),
     clockIds: { type: 'choices', about: 'Clocks to shift', choices: clockNames, default: ['CLOCK_REALTIME'] },
     containerNames,
   }),
-  'pod-dns': podKind("Falsifies the responses to a pod's DNS queries. Needs the oci runtime.", {
+  'pod-dns': podKind("Falsifies the responses to a pod's DNS queries. Needs the oci runtime.", 'query falsified', {
     action: required({ type: 'choice', about: 'Respond with SERVFAIL, or with a random address', choices: ['error', 'random'] }),
     patterns: { type: 'list', about: 'Domain names, with `?` and a final `*` as wildcards (default: all)', parse: parsePatterns },
   }),
-  'pod-http': podKind("Aborts, delays or changes HTTP/1 exchanges on a pod's port. Needs the oci runtime.", {
-    target: required({ type: 'choice', about: 'The message to act on', choices: ['Request', 'Response'] }),
-    port: required({ type: 'integer', about: 'The port that the pod listens on', min: 1, max: 65_535 }),
-    path: { type: 'text', about: 'Path to match; `*` and `?` are wildcards' },
-    method: { type: 'text', about: 'Method to match' },
-    code: { type: 'integer', about: 'Response status to match', min: 100, max: 599 },
-    request_headers: headers('Request headers to match'),
-    response_headers: headers('Response headers to match'),
-    abort: { type: 'boolean', about: 'Close the connection' },
-    delay: { type: 'duration', about: 'Time to hold the message', min: 0, max: 86_400_000 },
-    replace: object('New path, method, code, body (base64), queries or headers', parseReplace),
-    patch: object('A JSON merge patch for the body, and queries or headers to append', parsePatch),
-  }),
+  'pod-http': podKind(
+    "Aborts, delays or changes a pod's incoming and outgoing HTTP/1 exchanges. Needs the oci runtime.",
+    'exchange affected',
+    {
+      target: required({ type: 'choice', about: 'The message to act on', choices: ['Request', 'Response'] }),
+      port: required({ type: 'integer', about: 'The port that the pod listens on, or connects to', min: 1, max: 65_535 }),
+      path: { type: 'text', about: 'Path to match; `*` and `?` are wildcards' },
+      method: { type: 'text', about: 'Method to match' },
+      code: { type: 'integer', about: 'Response status to match', min: 100, max: 599 },
+      request_headers: headers('Request headers to match'),
+      response_headers: headers('Response headers to match'),
+      abort: { type: 'boolean', about: 'Close the connection' },
+      delay: { type: 'duration', about: 'Time to hold the message', min: 0, max: 86_400_000 },
+      replace: object('New path, method, code, body (base64), queries or headers', parseReplace),
+      patch: object('A JSON merge patch for the body, and queries or headers to append', parsePatch),
+    },
+  ),
 }
 
 /** Refuses combinations of parameters that would have no effect. */

@@ -6,61 +6,49 @@ import type { Random } from '../../base/random.js'
 import type { Client } from '../../client/client.js'
 import { keyOf, pods } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
-import { clientOf, type FaultTarget, type NodeControl, type Undo } from '../fault-target.js'
+import { type AppliedEffect, clientOf, type FaultTarget, type NodeControl } from '../fault-target.js'
 import type { Peers, PodFault } from '../faults/pods.js'
+import type { Injection, InjectOptions } from '../injection.js'
 import { hasRunningContainer } from '../invariants/kubernetes/pods.js'
-import type { FaultCommand, TargetActor } from '../vocabulary.js'
+import type { TargetActor } from '../vocabulary.js'
+import { failPod } from './failure.js'
 import { containerEffectOf } from './io-time.js'
+import { type AffectedPod, PodInjection } from './pod-injection.js'
 import { matchingPods, type PodTarget, sample } from './selector.js'
 
-/** The part of a fault for one pod. It resolves with false if there was nothing to act on. */
-type Action = readonly [target: string, apply: () => Promise<Undo | boolean>]
+/** The part of a fault for one pod. */
+interface Action extends Omit<AffectedPod, 'effect'> {
+  /** Resolves with false or 0 if there was nothing to act on. */
+  apply(): Promise<AppliedEffect | number | false>
+}
 
 export const nodeNames = (actors: readonly TargetActor[]): string[] =>
   actors.filter(({ role }) => role === 'kubelet').map(({ name }) => name.slice('kubelet-'.length))
 
-/**
- * If one target fails, the others are healed and it rejects with code 'InjectionFailed'. `undo` resolves with the number of targets on
- * which the fault took effect. It rejects with that code if the fault is healed, but was not in force all the time.
- */
-export async function applyToTargets(
-  cluster: FaultTarget,
-  fault: PodFault,
-  id: string,
-  random: Random,
-): Promise<{ targets: string[]; undo: () => Promise<number> }> {
-  const actions = await podActions(cluster, fault, id, random)
-  const results = await Promise.allSettled(actions.map(async ([, apply]) => apply()))
-  const values = results.map((result) => result.status === 'fulfilled' && result.value)
-  const undoOne = async (value: Undo | boolean, i: number): Promise<boolean> => {
+/** If one pod fails, the others are healed and it rejects with code 'InjectionFailed'. */
+export async function injectIntoPods(cluster: FaultTarget, fault: PodFault, options: InjectOptions): Promise<Injection> {
+  const failures: string[] = []
+  const applying = (await podActions(cluster, fault, options.id, options.random)).map(async ({ apply, ...part }) => {
     try {
-      return typeof value === 'function' ? (await value()) !== 'no-effect' : value
+      const effect = await apply()
+      return effect ? [{ ...part, effect }] : []
     } catch (error) {
-      if (codeOf(error) !== 'InjectionFailed') throw error
-      throw new CodedError('InjectionFailed', `${fault.type} was not always in force in ${actions[i]?.[0]}: ${messageOf(error)}`)
+      failures.push(`${keyOf(part.pod)}: ${messageOf(error)}`)
+      return []
     }
+  })
+  const injection = new PodInjection(cluster, fault, (await Promise.all(applying)).flat(), options)
+  if (failures.length > 0) {
+    await injection.heal().catch((error: unknown) => codeOf(error) === 'InjectionFailed' || Promise.reject(error))
+    throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${failures.sort()[0]}`)
   }
-  const undo = async (): Promise<number> => {
-    const undoing = values.map(undoOne)
-    await Promise.allSettled(undoing)
-    return (await Promise.all(undoing)).filter(Boolean).length
-  }
-  for (const [i, result] of results.entries())
-    if (result.status === 'rejected') {
-      await undo().catch((error: unknown) => codeOf(error) === 'InjectionFailed' || Promise.reject(error))
-      throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${actions[i]?.[0]}: ${messageOf(result.reason)}`)
-    }
-  return { targets: actions.filter((_, i) => values[i]).map(([target]) => target), undo }
+  injection.start()
+  return injection
 }
 
 function controlOf({ nodes }: FaultTarget): NodeControl {
   if (!nodes) throw new CodedError('InvalidPlan', 'this fault needs a live cluster')
   return nodes
-}
-
-async function send({ faults }: FaultTarget, commands: readonly FaultCommand[]): Promise<Undo> {
-  await Promise.all(commands.map(({ actor, spec }) => faults.fault(actor, spec)))
-  return () => Promise.all(commands.map(({ actor, spec }) => faults.heal(actor, spec.id)))
 }
 
 async function podActions(cluster: FaultTarget, fault: PodFault, id: string, random: Random): Promise<Action[]> {
@@ -72,10 +60,9 @@ async function podActions(cluster: FaultTarget, fault: PodFault, id: string, ran
     return sample(candidates, target, random)
   }
   const selected = await select(fault)
-  const each = (apply: (pod: Pod) => Promise<Undo | boolean>, among = selected): Action[] =>
-    among.map((pod) => [keyOf(pod), () => apply(pod)])
-  const affect = (effect: (pod: Pod) => PodEffect, among = selected) =>
-    each((pod) => controlOf(cluster).affectPod(pod.metadata.uid ?? '', effect(pod)), among)
+  const each = (apply: (pod: Pod) => ReturnType<Action['apply']>): Action[] => selected.map((pod) => ({ pod, apply: () => apply(pod) }))
+  const affectPod = (pod: Pod, effect: PodEffect) => controlOf(cluster).affectPod(pod.metadata.uid ?? '', effect)
+  const affect = (effect: (pod: Pod) => PodEffect) => each((pod) => affectPod(pod, effect(pod)))
   switch (fault.type) {
     case 'pod-kill':
       return each((pod) => deletePod(client, pod, fault.gracePeriod))
@@ -84,9 +71,7 @@ async function podActions(cluster: FaultTarget, fault: PodFault, id: string, ran
         controlOf(cluster).killContainers(pod.spec?.nodeName ?? '', containerIds(pod, fault.containerNames), pod.metadata.uid ?? ''),
       )
     case 'pod-failure':
-      return each(({ spec, metadata: { uid = '' } }) =>
-        send(cluster, [{ actor: `kubelet-${spec?.nodeName}`, spec: { id: `${id}/${uid}`, layer: 'pod', type: 'failure', uid } }]),
-      )
+      return each((pod) => failPod(cluster, pod, id))
     case 'pod-stress':
       return affect((pod) => ({ type: 'stress', stressors: fault.stressors, containerIds: containerIds(pod, fault.containerNames) }))
     case 'pod-io-error':
@@ -95,23 +80,25 @@ async function podActions(cluster: FaultTarget, fault: PodFault, id: string, ran
     case 'pod-clock-skew':
       return each(async (pod) => {
         const effect = containerEffectOf(fault, fault.containerNames ?? firstContainer(pod), random.fork(keyOf(pod)).uint32())
-        return containerIds(pod, effect.containerNames).length > 0 && controlOf(cluster).affectPod(pod.metadata.uid ?? '', effect)
+        return containerIds(pod, effect.containerNames).length > 0 && affectPod(pod, effect)
       })
     case 'pod-dns':
       return affect(() => ({ ...fault, type: 'dns' }))
     case 'pod-http':
       return affect(() => ({ ...fault, type: 'http' }))
     case 'pod-partition': {
-      const peers = peersOf(fault, fault.target && (await select(fault.target)))
-      const ends = withOthers(selected.map((pod) => ({ pod, peers })))
-      return ends.flatMap(({ pod, peers }) => affect(() => ({ type: 'partition', direction: fault.direction, peers }), [pod]))
+      const others = fault.target && (await select(fault.target))
+      const ends = selected.flatMap((pod) => endOf(pod, others, fault))
+      return ends.map(({ peers, ...end }) => ({
+        ...end,
+        apply: () => affectPod(end.pod, { type: 'partition', direction: fault.direction, peers }),
+      }))
     }
-    case 'pod-traffic': {
-      const senders = sendersOf(fault, selected, fault.target && (await select(fault.target)))
-      return senders.flatMap(({ pod, peers }) =>
-        affect(() => ({ ...fault, type: 'traffic', peers, seed: random.fork(keyOf(pod)).uint32() }), [pod]),
-      )
-    }
+    case 'pod-traffic':
+      return sendersOf(fault, selected, fault.target && (await select(fault.target))).map(({ peers, ...end }) => ({
+        ...end,
+        apply: () => affectPod(end.pod, { ...fault, type: 'traffic', peers, seed: random.fork(keyOf(end.pod)).uint32() }),
+      }))
   }
 }
 
@@ -134,14 +121,16 @@ export function remotePodRefusal(cluster: FaultTarget, { type }: PodFault, candi
 
 async function deletePod(
   client: Client,
-  { metadata: { name, namespace = '', uid = '' } }: Pod,
+  { metadata: { name, namespace = '', uid = '', deletionGracePeriodSeconds } }: Pod,
   gracePeriodSeconds: number,
-): Promise<boolean> {
+): Promise<number> {
+  // Deleting a terminating pod can only shorten its grace period.
+  if (deletionGracePeriodSeconds !== undefined && deletionGracePeriodSeconds <= gracePeriodSeconds) return 0
   try {
     await client.delete(pods, name, { namespace, gracePeriodSeconds, preconditions: { uid } })
-    return true
+    return 1
   } catch (error) {
-    if (isNotFound(error) || isConflict(error)) return false
+    if (isNotFound(error) || isConflict(error)) return 0
     throw error
   }
 }
@@ -159,28 +148,25 @@ function containerIds(pod: Pod, names: readonly string[] = firstContainer(pod)):
   })
 }
 
-const addressesOf = (some: readonly Pod[]): string[] => some.flatMap(({ status }) => status?.podIP ?? [])
-
-function peersOf({ externalTargets }: Peers, targets: readonly Pod[] | undefined): string[] | undefined {
-  return targets || externalTargets ? [...addressesOf(targets ?? []), ...(externalTargets ?? [])] : undefined
-}
-
 /** Traffic is shaped where it leaves a pod, so direction `from` acts on the targets. A pod can be on both sides. */
-function sendersOf(fault: Peers, selected: readonly Pod[], targets: readonly Pod[] | undefined) {
-  const senders = new Map(fault.direction === 'from' ? [] : selected.map((pod) => [keyOf(pod), { pod, peers: peersOf(fault, targets) }]))
+function sendersOf(fault: Peers, selected: readonly Pod[], targets: readonly Pod[] | undefined): End[] {
+  const senders = new Map(fault.direction === 'from' ? [] : selected.map((pod) => [keyOf(pod), { pod, others: targets }]))
   for (const pod of fault.direction === 'to' ? [] : (targets ?? []))
-    senders.set(keyOf(pod), { pod, peers: [...(senders.get(keyOf(pod))?.peers ?? []), ...addressesOf(selected)] })
-  return withOthers([...senders.values()])
+    senders.set(keyOf(pod), { pod, others: [...(senders.get(keyOf(pod))?.others ?? []), ...selected] })
+  return [...senders.values()].flatMap(({ pod, others }) => endOf(pod, others, fault))
 }
 
-interface End {
-  readonly pod: Pod
+interface End extends Omit<AffectedPod, 'effect'> {
+  /** Undefined means all traffic. */
   readonly peers: readonly string[] | undefined
 }
 
 /** A pod is not its own peer, and one without peers is not affected. */
-function withOthers(ends: readonly End[]): End[] {
-  return ends
-    .map(({ pod, peers }) => ({ pod, peers: peers?.filter((peer) => pod.spec?.hostNetwork || peer !== pod.status?.podIP) }))
-    .filter(({ peers }) => peers?.length !== 0)
+function endOf(pod: Pod, others: readonly Pod[] | undefined, { externalTargets }: Peers): End[] {
+  if (!others && !externalTargets) return [{ pod, peers: undefined }]
+  const isOther = (address: string | undefined) => address && (pod.spec?.hostNetwork || address !== pod.status?.podIP)
+  const peerPods = others?.filter(({ status }) => isOther(status?.podIP)) ?? []
+  const external = externalTargets?.filter(isOther) ?? []
+  const peers = [...peerPods.flatMap(({ status }) => status?.podIP ?? []), ...external]
+  return peers.length === 0 ? [] : [{ pod, peers, peerPods: external.length > 0 ? undefined : peerPods }]
 }

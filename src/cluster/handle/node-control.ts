@@ -1,7 +1,7 @@
 /** How pod and node faults reach the kubelets, the runtime server and the node pool of a live cluster. */
 import { networkSocketOf } from '../../base/network-socket.js'
 import type { PodEffect } from '../../base/pod-effects.js'
-import type { NodeControl, Undo } from '../../chaos/fault-target.js'
+import type { AppliedEffect, NodeControl } from '../../chaos/fault-target.js'
 import type { Context } from '../../kernel/context.js'
 import type { KubeletProtocol } from '../../node/kubelet/protocol.js'
 import { sendFaultRequest } from './drivers/fault-socket.js'
@@ -49,11 +49,11 @@ export class LiveNodes implements NodeControl {
     return { volumesCut, undo }
   }
 
-  async killContainers(node: string, ids: readonly string[], podUid?: string): Promise<boolean> {
+  async killContainers(node: string, ids: readonly string[], podUid?: string): Promise<number> {
     const { killed } = await this.#context
       .actor<KubeletProtocol>(`kubelet-${node}`)
       .call('killContainers', { podUid, ids }, { timeoutMs: 30_000 })
-    return killed > 0
+    return killed
   }
 
   whyUnsupported(effect: PodEffect): Promise<string | undefined> {
@@ -64,18 +64,16 @@ export class LiveNodes implements NodeControl {
     )
   }
 
-  async affectPod(uid: string, effect: PodEffect): Promise<Undo | false> {
+  async affectPod(uid: string, effect: PodEffect): Promise<AppliedEffect | false> {
     const id = ++this.#faults
-    const heal = async () => {
-      const hasActed = await sendFaultRequest(this.#socket, 'heal', { id }).catch((error: NodeJS.ErrnoException) => {
-        // The faults of a runtime server end with it.
-        if (!['ENOENT', 'ECONNREFUSED', 'ECONNRESET'].includes(error.code ?? '')) throw error
+    const request = (name: 'measure' | 'heal') =>
+      sendFaultRequest(this.#socket, name, { id }).catch((error: NodeJS.ErrnoException) => {
+        if (!['ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE'].includes(error.code ?? '')) throw error
+        return false as const
       })
-      // Only these faults can tell that they acted on nothing.
-      return !hasActed && (effect.type === 'io' || effect.type === 'clock') ? 'no-effect' : undefined
-    }
+    const heal = () => request('heal')
     try {
-      return (await sendFaultRequest(this.#socket, 'fault', { id, uid, effect })) && heal
+      return (await sendFaultRequest(this.#socket, 'fault', { id, uid, effect })) && { measure: () => request('measure'), heal }
     } catch (error) {
       // After a timeout, the fault may still be applied.
       heal().catch(() => {})

@@ -51,6 +51,7 @@ export class PacketQueue {
   readonly #delayMs: () => number
   readonly #gap: number
   readonly #msPerByte: number
+  #hits = 0
   #sequence = 0
   #sinceReordered = 0
   #busyUntilMs = 0
@@ -75,11 +76,16 @@ export class PacketQueue {
 
   /** A duplicate is lost, corrupted and delayed independently of its original. */
   add(packet: Packet, nowMs: number): void {
-    for (let copies = this.#isDuplicated() ? 2 : 1; copies > 0; copies--) {
-      if (this.#isLost() || this.#held.size >= maxHeldPackets) continue
-      const sent = this.#isCorrupted() ? this.#flipBit(packet) : packet
-      this.#held.push({ packet: sent, dueMs: this.#schedule(packet, nowMs), sequence: this.#sequence++ })
-    }
+    const isDuplicated = this.#isDuplicated()
+    if (isDuplicated) this.#hold(packet, nowMs)
+    if (this.#hold(packet, nowMs) || isDuplicated) this.#hits++
+  }
+
+  /** Returns how many packets were lost, duplicated, corrupted or delayed since the last call. */
+  takeHits(): number {
+    const hits = this.#hits
+    this.#hits = 0
+    return hits
   }
 
   /** Removes the packets that are due, in the order to send them. */
@@ -90,6 +96,15 @@ export class PacketQueue {
       due.push(next.packet)
     }
     return due
+  }
+
+  /** Returns whether the packet is lost, corrupted or delayed. */
+  #hold(packet: Packet, nowMs: number): boolean {
+    if (this.#isLost() || this.#held.size >= maxHeldPackets) return true
+    const sent = this.#isCorrupted() ? this.#flipBit(packet) : packet
+    const dueMs = this.#schedule(packet, nowMs)
+    this.#held.push({ packet: sent, dueMs, sequence: this.#sequence++ })
+    return sent !== packet || dueMs > nowMs
   }
 
   #schedule({ frame }: Packet, nowMs: number): number {

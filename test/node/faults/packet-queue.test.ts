@@ -1,5 +1,6 @@
 import t from 'tap'
 import { createRandom } from '../../../src/base/random.js'
+import { affectedShare } from '../../../src/node/faults/drivers/traffic.js'
 import { maxHeldPackets, PacketQueue } from '../../../src/node/faults/packet-queue.js'
 
 const numbers = (count) => Array.from({ length: count }, (_, i) => i)
@@ -78,4 +79,19 @@ t.test('the seed decides', async (t) => {
   const effects = { delay: { latency: 10, jitter: 5 }, loss: { loss: 10 }, duplicate: { duplicate: 10 }, corrupt: { corrupt: 10 } }
   t.same(through(effects, 50, 7), through(effects, 50, 7))
   t.notSame(order(through(effects, 50, 7)), order(through(effects, 50, 8)))
+})
+
+t.test('only a packet that is changed is a hit, and counts once', async (t) => {
+  const hits = (effects) => {
+    const queue = new PacketQueue(effects, createRandom(1))
+    for (const link of numbers(1000)) queue.add({ link, frame: Buffer.alloc(100) }, 0)
+    const count = queue.takeHits()
+    t.equal(queue.takeHits(), 0)
+    near(t, count, 1000 * affectedShare(effects), 50)
+    return count
+  }
+  t.equal(hits({ delay: { latency: 0 }, rate: { rate: '0bps' } }), 0)
+  t.equal(hits({ delay: { latency: 1 }, duplicate: { duplicate: 100 } }), 1000)
+  t.equal(hits({ loss: { loss: 30 } }), 1000 - through({ loss: { loss: 30 } }, 1000).length)
+  near(t, hits({ corrupt: { corrupt: 50 }, duplicate: { duplicate: 50 } }), 750, 50)
 })

@@ -15,12 +15,17 @@ const forwardTimeoutMs = 5_000
 const forwardsMax = 256
 
 export async function interceptDns(scope: FaultScope, effect: DnsEffect, server: Address): Promise<void> {
+  const respond = (query: Uint8Array, protocol: 'udp' | 'tcp'): Uint8Array | undefined => {
+    const response = falsify(query, effect, protocol)
+    if (response) scope.meter.hits++
+    return response
+  }
   const udp = await scope.pod.sockets.bindUdp({ host: '127.0.0.1', port: 0 })
   scope.defer(() => udp.close())
   let forwards = 0
   udp.on('message', async (query, { address, port }) => {
     try {
-      if (++forwards <= forwardsMax) udp.send(falsify(query, effect, 'udp') ?? (await forward(query, server)), port, address)
+      if (++forwards <= forwardsMax) udp.send(respond(query, 'udp') ?? (await forward(query, server)), port, address)
     } catch {
       // The client retries, as after any lost datagram.
     }
@@ -33,7 +38,7 @@ export async function interceptDns(scope: FaultScope, effect: DnsEffect, server:
     client.once('close', () => upstream.destroy())
     readFrames(upstream, (response) => writeFrame(client, response, upstream))
     readFrames(client, (query) => {
-      const response = falsify(query, effect, 'tcp')
+      const response = respond(query, 'tcp')
       if (response) writeFrame(client, response, client)
       else writeFrame(upstream, query, client)
     })

@@ -1,4 +1,7 @@
-/** Redirects connections to a pod's port through an HTTP/1 proxy, which applies abort, delay, replace and patch, in that order. */
+/**
+ * Redirects a pod's connections to one port number, incoming and outgoing, through an HTTP/1 proxy. It applies abort, delay, replace and
+ * patch, in that order.
+ */
 
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse, request as send } from 'node:http'
@@ -19,19 +22,43 @@ interface Content {
 /** Only a body that is patched is held in memory. */
 const patchedBytesMax = 16 * 1024 * 1024
 
+/** The proxy makes its outgoing connections from this address, which exempts them from the redirect. */
+const proxyAddress = '127.255.255.254'
+
 export async function interceptHttp(scope: FaultScope, effect: HttpEffect): Promise<void> {
   const { sockets, config } = scope.pod
-  // From inside the pod, which the redirect does not cover.
-  const dial = () => sockets.connect({ host: config.ip, port: effect.port })
-  const proxy = createServer({ requireHostHeader: false }, (request, response) => {
-    exchange(request, response, effect, dial).catch(() => response.destroy())
+  const port = Number(effect.port)
+  const onHit = (): void => {
+    if (effect.abort || effect.delay || Object.keys({ ...effect.replace, ...effect.patch }).length > 0) scope.meter.hits++
+  }
+  const serve = (host: string, dial: (client: Socket) => Promise<Socket>): Promise<number> => {
+    const proxy = createServer({ requireHostHeader: false }, (request, response) => {
+      exchange(request, response, effect, dial, onHit).catch(() => response.destroy())
+    })
+    return scope.listen(host, (socket) => proxy.emit('connection', socket))
+  }
+  // No redirect covers a connection that stays inside the pod.
+  const incomingPort = await serve(config.ip, () => sockets.connect({ host: config.ip, port }))
+  const outgoingPort = await serve('127.0.0.1', async ({ remoteAddress: host }) => {
+    if (!host) throw new Error('the client has closed the connection')
+    return sockets.connect({ host, port }, proxyAddress)
   })
-  const port = await scope.listen(config.ip, (socket) => proxy.emit('connection', socket))
-  const match = `iifname "eth0" tcp dport ${Number(effect.port)}`
+  const incoming = `iifname "eth0" tcp dport ${port}`
+  const outgoing = `oifname "eth0" ip saddr != ${proxyAddress} tcp dport ${port}`
   await scope.addTable({
-    incoming: { hook: 'nat hook prerouting priority -100', rules: [`${match} redirect to :${port}`] },
+    incoming: { hook: 'nat hook prerouting priority -100', rules: [`${incoming} redirect to :${incomingPort}`] },
+    outgoing: { hook: 'nat hook output priority -100', rules: [`${outgoing} redirect to :${outgoingPort}`] },
+    sources: {
+      hook: 'nat hook postrouting priority 100',
+      rules: [
+        // Node cannot read SO_ORIGINAL_DST, so the proxy gets the original destination as the connection's source.
+        `ip daddr 127.0.0.1 tcp dport ${outgoingPort} snat to ct original ip daddr`,
+        `ip saddr ${proxyAddress} snat to ${config.ip}`,
+      ],
+    },
     // A connection from before the fault would bypass the proxy.
-    earlier: { hook: 'filter hook input priority 0', rules: [`${match} reject with tcp reset`] },
+    earlierIncoming: { hook: 'filter hook input priority 0', rules: [`${incoming} reject with tcp reset`] },
+    earlierOutgoing: { hook: 'filter hook output priority 0', rules: [`${outgoing} reject with tcp reset`] },
   })
 }
 
@@ -39,18 +66,21 @@ async function exchange(
   request: IncomingMessage,
   response: ServerResponse,
   effect: HttpEffect,
-  dial: () => Promise<Socket>,
+  dial: (client: Socket) => Promise<Socket>,
+  onHit: () => void,
 ): Promise<void> {
+  const { socket: client } = request
   const closed = new AbortController()
   const { signal } = closed
   response.once('close', () => closed.abort())
   const isSelected = matchesRequest(request, effect)
   const onRequest = isSelected && effect.target === 'Request' ? effect : undefined
+  if (onRequest) onHit()
   const { headers, body } = await transform(request, onRequest, signal)
   // A patch needs an uncompressed response, and the proxy does not switch protocols.
   if (isSelected && effect.target === 'Response' && effect.patch?.body) delete headers['accept-encoding']
   delete headers['upgrade']
-  const socket = await dial()
+  const socket = await dial(client)
   try {
     const method = onRequest?.replace?.method ?? request.method
     const outgoing = send({ createConnection: () => socket, method, path: urlOf(request, onRequest), headers, setHost: false, signal })
@@ -61,6 +91,7 @@ async function exchange(
     const [answer] = (await once(outgoing, 'response')) as [IncomingMessage]
     const matches = (effect.code ?? answer.statusCode) === answer.statusCode && hasHeaders(answer, effect.response_headers)
     const onResponse = isSelected && matches && effect.target === 'Response' ? effect : undefined
+    if (onResponse) onHit()
     const content = await transform(answer, onResponse, signal)
     await pipeline(content.body, response.writeHead(onResponse?.replace?.code ?? answer.statusCode ?? 502, content.headers))
   } finally {

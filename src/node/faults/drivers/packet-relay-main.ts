@@ -11,12 +11,15 @@ export type RelayRequest =
   | { readonly type: 'open'; readonly queue: number; readonly effects: TrafficEffects; readonly seed: number }
   /** Names a veth pair whose ends are both still in the relay's namespace. The outer one will leave it. */
   | { readonly type: 'connect'; readonly queue: number; readonly inner: string; readonly outer: string }
+  /** Responds with the hits since the last such request. */
+  | { readonly type: 'count'; readonly queue: number }
   /** Sends the held frames now. Later ones pass unchanged. */
   | { readonly type: 'close'; readonly queue: number }
 
 export interface RelayResponse {
   readonly id: number
   readonly error?: string
+  readonly hits?: number | undefined
 }
 
 const maxTimerMs = 60_000
@@ -38,12 +41,13 @@ class Relay {
     }
   }
 
-  handle(request: RelayRequest): void {
+  handle(request: RelayRequest): number | undefined {
     this.#forward()
     if (request.type === 'sync') return
     if (request.type === 'open') return void this.#queues.set(request.queue, new PacketQueue(request.effects, createRandom(request.seed)))
     const queue = this.#queues.get(request.queue)
     if (!queue) return
+    if (request.type === 'count') return queue.takeHits()
     if (request.type === 'connect') {
       this.#socket.disableOffload(request.outer)
       return void this.#queueOfLink.set(this.#socket.indexOf(request.inner), queue)
@@ -51,6 +55,7 @@ class Relay {
     this.#queues.delete(request.queue)
     for (const [link, one] of this.#queueOfLink) if (one === queue) this.#queueOfLink.delete(link)
     for (const packet of queue.takeDue(Number.POSITIVE_INFINITY)) this.#socket.send(packet)
+    return undefined
   }
 
   #forward(): void {
@@ -80,8 +85,8 @@ void started.then((relay) => relay.run())
 process.on('message', async ({ id, request }: { id: number; request: RelayRequest }) => {
   const relay = await started
   try {
-    relay.handle(request)
-    process.send?.({ id } satisfies RelayResponse)
+    const hits = relay.handle(request)
+    process.send?.({ id, hits } satisfies RelayResponse)
   } catch (error) {
     process.send?.({ id, error: messageOf(error) } satisfies RelayResponse)
   }

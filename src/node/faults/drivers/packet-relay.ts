@@ -70,16 +70,17 @@ export class PacketRelay {
     return `/proc/${this.#child.pid}/ns/net`
   }
 
-  async request(request: RelayRequest): Promise<void> {
+  /** Resolves with the hits of a 'count' request, and otherwise with 0. */
+  async request(request: RelayRequest): Promise<number> {
     const id = ++this.#lastId
-    const error =
-      this.#cause ??
-      (await new Promise<string | undefined>((resolve) => {
-        this.#pending.set(id, (response) => resolve(response.error))
-        // A failure to send is reported when the process has ended, with its cause.
-        this.#child.send({ id, request }, () => {})
-      }))
+    const { error, hits = 0 } = await new Promise<RelayResponse>((resolve) => {
+      if (this.#cause !== undefined) return resolve({ id, error: this.#cause })
+      this.#pending.set(id, resolve)
+      // A failure to send is reported when the process has ended, with its cause.
+      this.#child.send({ id, request }, () => {})
+    })
     if (error !== undefined) throw new Error(`the packet relay failed: ${error}`)
+    return hits
   }
 
   async release(): Promise<void> {

@@ -5,7 +5,7 @@ import type { PodEffect } from '../../../base/pod-effects.js'
 import type { PodNetwork } from '../../network/drivers/pod-network.js'
 import type { PodNetworkConfig } from '../../network/protocol.js'
 import type { ContainerFaults } from '../../runtime/drivers/oci/tracer/container-faults.js'
-import type { FaultRequests, Lapse } from '../protocol.js'
+import type { FaultRequests, FaultResponses } from '../protocol.js'
 import { NodeClasses } from './qdisc.js'
 import { relayTraffic } from './relayed-traffic.js'
 import { FaultScope } from './scope.js'
@@ -23,9 +23,8 @@ export function servePodFaults(
   hasCgroups: boolean,
   containerFaults: ContainerFaults,
 ): void {
-  const active = new Map<number, { readonly scope: FaultScope; readonly applied: Promise<void> }>()
-  /** The results of the faults that ended with their pod, until they are healed. */
-  const ended = new Map<number, Promise<boolean | Lapse>>()
+  /** A fault that has ended with its pod stays here until it is healed. */
+  const faults = new Map<number, { readonly scope: FaultScope; close(): Promise<void> }>()
   const claims = new Map<string, FaultScope>()
   const classes = new NodeClasses()
 
@@ -45,15 +44,24 @@ export function servePodFaults(
     return (await import('./dns.js')).interceptDns(scope, effect, config.dns.server)
   }
 
-  async function heal({ id }: FaultRequests['heal']): Promise<boolean | Lapse> {
-    const found = active.get(id)
-    if (!found) return (ended.get(id) ?? Promise.resolve(false)).finally(() => ended.delete(id))
-    active.delete(id)
-    await found.applied.catch(() => {})
-    await found.scope.close().finally(() => {
-      for (const [key, holder] of claims) if (holder === found.scope) claims.delete(key)
+  async function remove(scope: FaultScope, applied: Promise<void>): Promise<void> {
+    await applied.catch(() => {})
+    await scope.meter.finish()
+    await scope.close().finally(() => {
+      for (const [key, holder] of claims) if (holder === scope) claims.delete(key)
     })
-    return found.scope.lapse ? { lapse: found.scope.lapse } : !found.scope.isIdle
+  }
+
+  async function measure({ id }: FaultRequests['measure']): Promise<FaultResponses['measure']> {
+    const meter = faults.get(id)?.scope.meter
+    await meter?.collect()
+    return meter?.report() ?? false
+  }
+
+  async function heal({ id }: FaultRequests['heal']): Promise<FaultResponses['heal']> {
+    const found = faults.get(id)
+    await found?.close().finally(() => faults.delete(id))
+    return found?.scope.meter.report() ?? false
   }
 
   async function fault({ id, uid, effect }: FaultRequests['fault']): Promise<boolean> {
@@ -61,18 +69,26 @@ export function servePodFaults(
     if (!pod || (effect.type === 'stress' && effect.containerIds.length === 0)) return false
     const scope = new FaultScope(String(Number(id)), pod)
     const { signal } = pod.detached
-    const end = () => heal({ id }).catch(() => true)
+    let closed: Promise<void> | undefined
+    const close = (): Promise<void> => (closed ??= remove(scope, applied))
+    const onPodEnd = (): void => {
+      scope.meter.end({ reason: "the pod's sandbox was stopped" })
+      close().catch(() => {})
+    }
     setMaxListeners(0, signal)
-    const onPodEnd = () => ended.set(id, end())
     signal.addEventListener('abort', onPodEnd)
     scope.defer(() => signal.removeEventListener('abort', onPodEnd))
     const applied = apply(scope, effect)
-    active.set(id, { scope, applied })
-    await applied.catch(async (error) => {
-      await end()
+    faults.set(id, { scope, close })
+    try {
+      await applied
+      signal.throwIfAborted()
+      return true
+    } catch (error) {
+      await heal({ id }).catch(() => {})
       if (!signal.aborted) throw error
-    })
-    return !signal.aborted
+      return false
+    }
   }
 
   async function check({ effect }: FaultRequests['check']): Promise<boolean> {
@@ -81,7 +97,7 @@ export function servePodFaults(
     return true
   }
 
-  network.handle({ fault, heal, check })
+  network.handle({ fault, measure, heal, check })
 }
 
 /** A pod has one queueing discipline, and one proxy for each port. */

@@ -64,8 +64,13 @@ class Diversion {
 
   async open(effect: Traffic, peers: readonly Peer[] | undefined, network: PodNetwork): Promise<void> {
     await this.#relay.request({ type: 'open', queue: this.#queue, effects: effect, seed: effect.seed ?? 0 })
+    this.#scope.meter.addSource(async () => {
+      // close() reports a relay that has failed.
+      const hits = await this.#relay.request({ type: 'count', queue: this.#queue }).catch(() => 0)
+      this.#scope.meter.hits += hits
+    })
     await this.#divertUplink(this.#rules.pod.namespace)
-    await classifyInPod(this.#rules, peers, this.#classId)
+    await this.#rules.addTable(classifyInPod(peers, this.#classId))
     if (!peers) return
     await this.#rules.onEveryNode(network, async (node) => {
       const toRelay = await this.#divertUplink(node.namespace)
@@ -78,7 +83,7 @@ class Diversion {
             if (!/Interface does not exist|No such file or directory/.test(messageOf(error))) throw error
           })
       }
-      await classifyAfterNat(this.#rules, node, peers, this.#classId)
+      await this.#rules.addTable(classifyAfterNat(this.#scope.pod.config.ip, peers, this.#classId), node.namespace)
     })
   }
 
@@ -86,7 +91,7 @@ class Diversion {
   close(): Promise<void> {
     this.#closed ??= this.#relay
       .request({ type: 'close', queue: this.#queue })
-      .catch((error: unknown) => (this.#scope.lapse ??= messageOf(error)))
+      .catch((error: unknown) => (this.#scope.meter.interruption ??= messageOf(error)))
       .then(() => this.#rules.close())
       .finally(() => this.#relay.request({ type: 'sync' }).catch(() => {}))
       .finally(() => this.#links.close())
@@ -101,7 +106,7 @@ class Diversion {
   }
 }
 
-/** If the relay ends, the fault moves to a new one, and `scope.lapse` records that it was not in force meanwhile. */
+/** If the relay ends, the fault moves to a new one, and its meter records that it was not in force meanwhile. */
 export async function relayTraffic(scope: FaultScope, effect: Traffic, network: PodNetwork): Promise<void> {
   const peers = await resolvePeers(effect.peers)
   let current: Diversion | undefined
@@ -117,7 +122,7 @@ export async function relayTraffic(scope: FaultScope, effect: Traffic, network: 
     void relay.ended.then(() => {
       if (isHealed) return
       const restart = () => (restarts < maxRestarts && !isHealed ? start(restarts + 1) : undefined)
-      // The lapse already reports a failure here, and traffic then flows without the fault.
+      // The interruption already reports a failure here, and traffic then flows without the fault.
       starting = diversion
         .close()
         .then(restart)

@@ -11,7 +11,7 @@ import { noCgroups } from './support.js'
 export interface StressedContainer {
   readonly config: { readonly memoryLimitBytes?: number }
   readonly sandbox: { readonly config: { readonly uid: string } }
-  readonly group?: { readonly joining: readonly string[] }
+  readonly group?: { readonly joining: readonly string[]; oomKills(): number }
   readonly engine?: { readonly exited: Promise<unknown> }
 }
 
@@ -39,10 +39,17 @@ async function startWorker(
   const exited = once(child, 'exit').catch(() => {})
   const stop = (): unknown => child.kill('SIGKILL') && exited
   scope.defer(stop)
-  void engine?.exited.then(stop)
+  const earlierOomKills = group.oomKills()
+  const end = (reason: string): void => {
+    scope.meter.end(group.oomKills() > earlierOomKills ? { reason: 'the container ran out of memory', isComplete: true } : { reason })
+    stop()
+  }
+  void engine?.exited.then(() => end('the container ended'))
+  void exited.then(() => end('a stress worker was killed'))
   // It joins after its start, so that Node's own memory is not charged to the container.
   await Promise.race([once(child.stdout, 'data'), exited])
   for (const thread of readdirSync(`/proc/${child.pid}/task`)) for (const file of group.joining) writeFileSync(file, thread)
   if (oomScoreAdj) writeFileSync(`/proc/${child.pid}/oom_score_adj`, String(oomScoreAdj))
+  child.stdout.once('data', () => scope.meter.hits++)
   child.stdin.on('error', () => {}).write('start')
 }

@@ -16,7 +16,7 @@ export type Traffic = Extract<PodEffect, { type: 'traffic' }>
 type Partition = Extract<PodEffect, { type: 'partition' }>
 
 /** These hooks come after destination NAT and before source NAT, so both addresses are the real ones. Input leads to hostNetwork pods. */
-function afterNat(rules: readonly string[]): Record<string, NftChain> {
+function afterNat(rules: readonly string[]): Record<'forwarded' | 'local', NftChain> {
   return { forwarded: { hook: 'filter hook forward priority -20', rules }, local: { hook: 'filter hook input priority -20', rules } }
 }
 
@@ -24,14 +24,17 @@ export async function partition(scope: FaultScope, effect: Partition, network: P
   const peers = await resolvePeers(effect.peers)
   const sent = effect.direction === 'from' ? [] : matchesOf(peers, 'd')
   const received = effect.direction === 'to' ? [] : matchesOf(peers, 's')
-  await scope.addTable({
-    sent: { hook: 'filter hook output priority -300', rules: sent.map((match) => `oifname "eth0" ${match} drop`) },
-    received: { hook: 'filter hook input priority 0', rules: received.map((match) => `iifname "eth0" ${match} drop`) },
+  await scope.addCountingTable({
+    sent: { hook: 'filter hook output priority -300', rules: sent.map((match) => `oifname "eth0" ${match} counter drop`) },
+    received: { hook: 'filter hook input priority 0', rules: received.map((match) => `iifname "eth0" ${match} counter drop`) },
   })
   if (!peers) return
   const { ip } = scope.pod.config
-  const rules = [...sent.map((match) => `ip saddr ${ip} ${match} drop`), ...received.map((match) => `ip daddr ${ip} ${match} drop`)]
-  await scope.onEveryNode(network, ({ namespace }) => scope.addTable(afterNat(rules), namespace))
+  const rules = [
+    ...sent.map((match) => `ip saddr ${ip} ${match} counter drop`),
+    ...received.map((match) => `ip daddr ${ip} ${match} counter drop`),
+  ]
+  await scope.onEveryNode(network, ({ namespace }) => scope.addCountingTable(afterNat(rules), namespace))
 }
 
 export function isPlainLoss({ loss, delay, duplicate, corrupt, rate }: TrafficEffects): boolean {
@@ -43,23 +46,32 @@ export async function dropRandomly(scope: FaultScope, effect: Traffic, network: 
   const { uid, ip, node } = scope.pod.config
   const peers = await resolvePeers(effect.peers)
   const perMillion = Math.round((effect.loss?.loss ?? 0) * 10_000)
-  const lossy = { rules: [perMillion < 1e6 ? `numgen random mod 1000000 < ${perMillion} drop` : 'drop'] }
+  const lossy = { rules: [perMillion < 1e6 ? `numgen random mod 1000000 < ${perMillion} counter drop` : 'counter drop'] }
   const rules = matchesOf(peers, 'd').map((match) => `iifname "${podInterface(uid)}" ${match} goto lossy`)
-  await scope.addTable({ lossy, sent: { hook: 'filter hook prerouting priority -300', rules } }, await network.nodeNamespace(node))
+  await scope.addCountingTable({ lossy, sent: { hook: 'filter hook prerouting priority -300', rules } }, await network.nodeNamespace(node))
   if (!peers) return
   const translated = { lossy, ...afterNat(translatedRules(ip, peers, 'goto lossy')) }
-  await scope.onEveryNode(network, ({ namespace }) => scope.addTable(translated, namespace))
+  await scope.onEveryNode(network, ({ namespace }) => scope.addCountingTable(translated, namespace))
 }
 
-/** Gives the class to the packets that the pod addresses to a peer. */
-export function classifyInPod(scope: FaultScope, peers: readonly Peer[] | undefined, classId: string): Promise<void> {
-  const rules = matchesOf(peers, 'd').map((match) => `oifname "eth0" ${match} meta priority set ${classId}`)
-  return scope.addTable({ sent: { hook: 'filter hook postrouting priority 0', rules } })
+/** `accept` keeps a packet that matches two peers from being counted twice. */
+const classify = (classId: string): string => `meta priority set ${classId} counter accept`
+
+/** Chains that give the class to the packets that a pod addresses to a peer. */
+export function classifyInPod(peers: readonly Peer[] | undefined, classId: string): Record<string, NftChain> {
+  const rules = matchesOf(peers, 'd').map((match) => `oifname "eth0" ${match} ${classify(classId)}`)
+  return { sent: { hook: 'filter hook postrouting priority 0', rules } }
 }
 
-/** Gives the class to the pod's packets that this node translates towards a peer. */
-export function classifyAfterNat(scope: FaultScope, node: NodeNetwork, peers: readonly Peer[], classId: string): Promise<void> {
-  return scope.addTable(afterNat(translatedRules(scope.pod.config.ip, peers, `meta priority set ${classId}`)), node.namespace)
+/** Chains that give the class to the packets from `source` that a node translates towards a peer. Only forwarded ones pass a queue. */
+export function classifyAfterNat(source: string, peers: readonly Peer[], classId: string): Record<string, NftChain> {
+  return { forwarded: afterNat(translatedRules(source, peers, classify(classId))).forwarded }
+}
+
+/** netem does not count the packets that it duplicates or corrupts, so its hits are this expected share of the packets that it gets. */
+export function affectedShare({ bandwidth, delay, rate, loss, duplicate, corrupt }: TrafficEffects): number {
+  if (bandwidth || delay?.latency || delay?.jitter || Number.parseInt(rate?.rate ?? '0', 10) > 0) return 1
+  return 1 - [loss?.loss, duplicate?.duplicate, corrupt?.corrupt].reduce((spared: number, percent = 0) => spared * (1 - percent / 100), 1)
 }
 
 /** A translated packet leaves its node towards another node, or towards one of these pods. */
@@ -74,7 +86,7 @@ export async function shape(scope: FaultScope, effect: Traffic, network: PodNetw
   await tc(namespace, [addRoot('eth0')])
   scope.deferInPod(() => tc(namespace, ['qdisc del dev eth0 root']))
   await tc(namespace, addClass('eth0', '1:1', qdisc))
-  await classifyInPod(scope, peers, '1:1')
+  await scope.addCountingTable(classifyInPod(peers, '1:1'), namespace, affectedShare(effect))
   if (!peers) return
   // A rate is each pod's own. Other effects are shared, because some kernels allow only one duplicating netem on a link.
   const id = classes.idOf(qdisc, effect.bandwidth || effect.rate ? config.ip : undefined)
@@ -84,7 +96,7 @@ export async function shape(scope: FaultScope, effect: Traffic, network: PodNetw
       scope.defer(release)
       await added
     }
-    await classifyAfterNat(scope, node, peers, id)
+    await scope.addCountingTable(classifyAfterNat(config.ip, peers, id), node.namespace, affectedShare(effect))
   })
 }
 

@@ -9,7 +9,7 @@ import type { SocketRequest, SocketResponse } from './socket-helper.js'
 
 /** Errors carry the system's `code`. */
 export interface NamespaceSockets {
-  connect(address: Address): Promise<Socket>
+  connect(address: Address, localAddress?: string): Promise<Socket>
   listen(address: Address): Promise<Server>
   bindUdp(address: Address): Promise<UdpSocket>
   /** Starts the helper ahead of its use. */
@@ -53,16 +53,16 @@ export function namespaceSockets(namespace: string, idleMs = 120_000): Namespace
     })
     return { child, pending, idle }
   }
-  function open<Handle>(type: SocketRequest['type'], { host, port }: Address): Promise<Handle> {
+  function open<Handle>(type: SocketRequest['type'], { host, port }: Address, localAddress?: string): Promise<Handle> {
     return new Promise((resolve, reject) => {
       helper ??= start()
       helper.idle.refresh()
       helper.pending.set(++lastId, { resolve, reject })
-      helper.child.send({ id: lastId, type, host, port } satisfies SocketRequest)
+      helper.child.send({ id: lastId, type, host, port, localAddress } satisfies SocketRequest)
     })
   }
   return {
-    connect: async (address) => Object.assign(await open<Socket>('connect', address), { allowHalfOpen: true }),
+    connect: async (address, localAddress) => Object.assign(await open<Socket>('connect', address, localAddress), { allowHalfOpen: true }),
     listen: (address) => open('listen', address),
     bindUdp: (address) => open('udp', address),
     prepare() {

@@ -11,6 +11,7 @@ export interface SocketRequest {
   readonly type: 'connect' | 'listen' | 'udp'
   readonly host: string
   readonly port: number
+  readonly localAddress: string | undefined
 }
 
 export interface SocketResponse {
@@ -20,13 +21,13 @@ export interface SocketResponse {
 
 const connectTimeoutMs = 30_000
 
-function open({ id, type, host, port }: SocketRequest): void {
+function open({ id, type, host, port, localAddress }: SocketRequest): void {
   const fail = ({ code, message }: NodeJS.ErrnoException) => process.send?.({ id, error: { code, message } })
   const pass = (handle: SendHandle, sent?: () => void) => process.send?.({ id }, handle, {}, sent)
   try {
     if (type === 'connect') {
       // Paused, or this process would read the greeting of a server that speaks first.
-      const socket = connect({ host, port, noDelay: true, timeout: connectTimeoutMs }).pause().on('error', fail)
+      const socket = connect({ host, port, localAddress, noDelay: true, timeout: connectTimeoutMs }).pause().on('error', fail)
       socket.once('timeout', () => socket.destroy(Object.assign(new Error(`connect ETIMEDOUT ${host}:${port}`), { code: 'ETIMEDOUT' })))
       socket.once('connect', () => pass(socket.setTimeout(0)))
     } else if (type === 'listen') {

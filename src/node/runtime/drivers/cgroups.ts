@@ -50,6 +50,7 @@ export interface ContainerGroup extends ControlGroups {
   update(resources: ContainerResources): void
   /** Whether the OOM killer has killed a process of the group. */
   hasKilled(): boolean
+  oomKills(): number
   /** CPU time and memory working set. */
   usage(): Usage
   /** Call after its processes have exited. */
@@ -184,6 +185,7 @@ function createGroup(parent: Hierarchy, id: string, { resources = {}, pidsLimit 
     makePod: (name, limits) => createGroup(own, name, limits, true),
     update: (wanted) => write(version.settings(wanted, weightOf)),
     hasKilled: () => read('memory', version.events, 'oom_kill') > 0,
+    oomKills: () => read('memory', version.events, 'oom_kill'),
     usage: () => version.usage(read),
     remove() {
       for (const { directory } of distinct) removeGroup(directory)

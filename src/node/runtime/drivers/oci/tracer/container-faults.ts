@@ -11,7 +11,8 @@ export interface RunningContainer {
   killsOnUnknownCall(): boolean
 }
 
-interface Scope extends Outcome {
+interface Scope {
+  readonly meter: Outcome & { addSource(collect: () => Promise<void>): void }
   readonly pod: { readonly config: { readonly uid: string } }
   defer(undo: () => unknown): void
 }
@@ -42,14 +43,14 @@ export class ContainerFaults {
   async apply(scope: Scope, effect: ContainerEffect): Promise<void> {
     await this.check(effect)
     const { uid } = scope.pod.config
-    scope.isIdle = true
     for (const name of new Set(effect.containerNames)) {
       const key = `${uid}/${name}`
       const fault = faultFor(++this.#ids, effect, name, this.#find(uid, name))
       const container = this.#containers.get(key) ?? new TracedContainer(() => this.#find(uid, name)?.pid)
       this.#containers.set(key, container)
       scope.defer(() => container.remove(fault).finally(() => container.hasFaults || this.#containers.delete(key)))
-      await container.add(fault, scope)
+      scope.meter.addSource(() => container.count())
+      await container.add(fault, scope.meter)
     }
   }
 

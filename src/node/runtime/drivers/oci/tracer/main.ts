@@ -28,7 +28,8 @@ process.on('message', async (request: TracerRequest) => {
     const tracer = await loading
     if (request.type === 'check') tracer.check(request.kind)
     else if (request.type === 'follow') tracer.follow(request.pid)
-    else tracer.configure(request.faults, request.pid)
+    else if (request.type === 'configure') tracer.configure(request.faults, request.pid)
+    tracer.sendHits()
     send({ type: 'done' })
   } catch (error) {
     send({ type: 'done', error: messageOf(error) })

@@ -14,12 +14,14 @@ export type TracerRequest =
   | { readonly type: 'configure'; readonly faults: readonly TracedFault[]; readonly pid: number | undefined }
   /** Attaches to the shell that is about to run crun or runc for the container. */
   | { readonly type: 'follow'; readonly pid: number }
+  /** Sends the hits that it has not sent yet. */
+  | { readonly type: 'count' }
   /** Gets no response. */
   | { readonly type: 'exit' }
 
 export type TracerMessage =
   | { readonly type: 'done'; readonly error?: string }
-  /** The fault has acted for the first time. */
-  | { readonly type: 'hit'; readonly id: number }
+  /** The fault's hits since the last such message. */
+  | { readonly type: 'hits'; readonly id: number; readonly count: number }
   /** A process of the container runs without the faults. */
-  | { readonly type: 'lapse'; readonly reason: string }
+  | { readonly type: 'interruption'; readonly reason: string }

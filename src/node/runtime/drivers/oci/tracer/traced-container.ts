@@ -6,10 +6,9 @@ import { TracerProcess } from './tracer-process.js'
 
 /** What became of a fault. Its containers share one. */
 export interface Outcome {
-  /** True until it has acted on a process. */
-  isIdle: boolean
+  hits: number
   /** The first reason that it was not in force. */
-  lapse: string | undefined
+  interruption: string | undefined
 }
 
 const restartDelayMs = 500
@@ -48,18 +47,23 @@ export class TracedContainer {
       // If the tracer dies meanwhile, another one must restore the clocks.
       return this.#configure()
         .catch((error: unknown) => {
-          this.#lapse(messageOf(error))
+          this.#interrupt(messageOf(error))
           return this.#configure()
         })
         .finally(() => this.#outcomes.delete(fault.id))
     })
   }
 
+  /** Brings the outcomes' hits up to date. A tracer that has died is reported as an interruption. */
+  count(): Promise<void> {
+    return this.#inTurn(async () => this.#tracer?.request({ type: 'count' }).catch(() => {}))
+  }
+
   /** Traces an engine before it starts a process in the container. Resolves with the tracer that did, for adopt(). */
   follow(pid: number): Promise<TracerProcess | undefined> {
     return this.#inTurn(async () => {
       const tracer = this.#tracer
-      await tracer?.request({ type: 'follow', pid }).catch((error: unknown) => this.#lapse(messageOf(error)))
+      await tracer?.request({ type: 'follow', pid }).catch((error: unknown) => this.#interrupt(messageOf(error)))
       return tracer
     })
   }
@@ -67,7 +71,7 @@ export class TracedContainer {
   /** Attaches to the container's processes, unless the current tracer has followed them from their start. */
   adopt(follower?: TracerProcess): Promise<void> {
     return this.#inTurn(async () => {
-      if (!follower || follower !== this.#tracer) await this.#configure().catch((error: unknown) => this.#lapse(messageOf(error)))
+      if (!follower || follower !== this.#tracer) await this.#configure().catch((error: unknown) => this.#interrupt(messageOf(error)))
     })
   }
 
@@ -100,7 +104,7 @@ export class TracedContainer {
         if (this.#tracer !== tracer) return
         this.#tracer = undefined
         this.#noteClocks()
-        this.#lapse(reason)
+        this.#interrupt(reason)
         void sleep(restartDelayMs).then(() => this.adopt())
       },
     })
@@ -108,16 +112,17 @@ export class TracedContainer {
   }
 
   #onMessage(message: TracerMessage): void {
-    if (message.type === 'lapse') this.#lapse(message.reason)
-    const outcome = message.type === 'hit' && this.#outcomes.get(message.id)
-    if (outcome) outcome.isIdle = false
+    if (message.type === 'interruption') this.#interrupt(message.reason)
+    if (message.type !== 'hits') return
+    const outcome = this.#outcomes.get(message.id)
+    if (outcome) outcome.hits += message.count
   }
 
   #noteClocks(): void {
     this.#hasChangedClocks ||= [...this.#faults].some(({ type }) => type === 'clock')
   }
 
-  #lapse(reason: string): void {
-    for (const outcome of this.#outcomes.values()) outcome.lapse ??= reason
+  #interrupt(reason: string): void {
+    for (const outcome of this.#outcomes.values()) outcome.interruption ??= reason
   }
 }

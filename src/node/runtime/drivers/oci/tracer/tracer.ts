@@ -6,17 +6,22 @@ import { accessesOf } from './file-calls.js'
 import { type ActiveIoFault, verdictOf } from './io-faults.js'
 import type { ClockFault, IoFault, TracedFault, TracerMessage } from './messages.js'
 import { is32Bit, statusOf } from './procfs.js'
-import { callInfo, listen, resume, setResult, skipCall, writeWord } from './ptrace.js'
+import { type CallInfo, callInfo, listen, resume, setResult, skipCall, writeWord } from './ptrace.js'
 import { sleepSync, type Thread, Threads } from './threads.js'
 import { Vdso } from './vdso.js'
 
 const only64Bit = 'the container runs a 32-bit program, and only 64-bit programs can be traced'
 const attemptsMax = 100
+/** To count clock reads, every system call must stop. So the counting ends this many calls after a fault's first hit. */
+const countedCallsMax = 2_000
 
 export class Tracer {
   readonly #threads = new Threads()
   readonly #send: (message: TracerMessage) => void
-  readonly #hit = new Set<number>()
+  /** The hits that are not sent yet, by fault id. */
+  readonly #hits = new Map<number, number>()
+  /** By the id of a clock fault that has had a hit: the system calls since then. */
+  readonly #countedCalls = new Map<number, number>()
   #io: readonly ActiveIoFault[] = []
   #clocks: readonly ClockFault[] = []
   /** Set once a clock may have been changed, by this tracer or an earlier one. */
@@ -107,7 +112,7 @@ export class Tracer {
   }
 
   #resume({ tid, isInContainer, call }: Thread, signal = 0): void {
-    resume(tid, call !== undefined || (isInContainer && this.#io.length > 0), signal)
+    resume(tid, call !== undefined || (isInContainer && this.#io.length + this.#countedClocks().length > 0), signal)
   }
 
   /** After fork(2) or execve(2). The faults may have changed since a child copied its parent's memory. */
@@ -116,21 +121,35 @@ export class Tracer {
       if (is32Bit(tid)) throw new Error(only64Bit)
       this.#setClocks(tid)
     } catch (error) {
-      this.#send({ type: 'lapse', reason: messageOf(error) })
+      this.#send({ type: 'interruption', reason: messageOf(error) })
     }
   }
 
   #setClocks(tid: number): void {
-    if (this.#vdso && !is32Bit(tid) && this.#vdso.apply(tid, this.#clocks)) this.#report(this.#clocks.map(({ id }) => id))
+    if (this.#vdso && !is32Bit(tid)) this.#vdso.apply(tid, this.#clocks)
+  }
+
+  #countedClocks(): ClockFault[] {
+    return this.#clocks.filter(({ id, timeOffset }) => timeOffset !== 0 && (this.#countedCalls.get(id) ?? 0) < countedCallsMax)
+  }
+
+  #countClockRead(tid: number, call: CallInfo): void {
+    for (const { id, clockIds } of this.#countedClocks()) {
+      const isHit = clockIds.includes(this.#vdso?.clockReadBy(tid, call) ?? '')
+      if (isHit) this.#count(id)
+      if (isHit || this.#countedCalls.has(id)) this.#countedCalls.set(id, (this.#countedCalls.get(id) ?? 0) + 1)
+    }
   }
 
   #onCall(thread: Thread): void {
     const { tid } = thread
-    const { entry, result } = callInfo(tid) ?? {}
+    const info = callInfo(tid)
+    const { entry, result } = info ?? {}
+    if (info?.entry) this.#countClockRead(tid, info)
     if (result !== undefined) this.#finishCall(thread, result)
-    const verdict = entry && verdictOf(this.#io, accessesOf({ tid, ...entry }))
-    if (verdict) {
-      this.#report(verdict.ids)
+    const verdict = entry && this.#io.length > 0 ? verdictOf(this.#io, accessesOf({ tid, ...entry })) : undefined
+    if (entry && verdict) {
+      for (const id of verdict.ids) this.#count(id)
       thread.call = { verdict, args: entry.args }
     }
     if (verdict?.delayMs) thread.delay = setTimeout(() => this.#startCall(thread), verdict.delayMs)
@@ -160,10 +179,12 @@ export class Tracer {
     this.#startCall(thread)
   }
 
-  #report(ids: readonly number[]): void {
-    for (const id of ids.filter((one) => !this.#hit.has(one))) {
-      this.#hit.add(id)
-      this.#send({ type: 'hit', id })
-    }
+  #count(id: number): void {
+    this.#hits.set(id, (this.#hits.get(id) ?? 0) + 1)
+  }
+
+  sendHits(): void {
+    for (const [id, count] of this.#hits) this.#send({ type: 'hits', id, count })
+    this.#hits.clear()
   }
 }

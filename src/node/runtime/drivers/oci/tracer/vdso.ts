@@ -7,7 +7,7 @@ import { clockNames } from '../../../../../base/container-effects.js'
 import { attempt } from '../../processes.js'
 import type { ClockFault } from './messages.js'
 import { readBytes } from './procfs.js'
-import { writeWord } from './ptrace.js'
+import { type CallInfo, writeWord } from './ptrace.js'
 
 /** Each line is machine code, followed by its source. The table `offsets`, in nanoseconds by clock id, comes just before it. */
 const replacements = {
@@ -51,6 +51,7 @@ const replacements = {
   ],
 }
 
+const clockGettime = 228
 const jumpBytes = 5
 /** For the table and the replacements. */
 const reservedBytes = 256
@@ -105,6 +106,13 @@ export class Vdso {
   isInPrologue(tid: number, instructionPointer: number): boolean {
     const offset = instructionPointer - (addressOf(tid) ?? 0)
     return this.#functions.some(({ entry }) => offset > entry && offset < entry + jumpBytes)
+  }
+
+  /** The clock that a thread reads, if it is entering the system call of the replaced clock_gettime. The other replacements call that. */
+  clockReadBy(tid: number, { entry, instructionPointer }: CallInfo): string | undefined {
+    if (entry?.number !== clockGettime) return undefined
+    const beforeEnd = (addressOf(tid) ?? 0) + this.#original.length - instructionPointer
+    return beforeEnd > 0 && beforeEnd < reservedBytes ? clockNames[Number(BigInt.asIntN(32, entry.args[0] ?? 0n))] : undefined
   }
 
   /**
